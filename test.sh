@@ -69,8 +69,8 @@ wait "$installing"
 # actors' tests those with many threads, of http's and the cluster's those with sockets; the others run on one thread. outbound's handle
 # what C libraries allocate.
 sanitizers=(asan tsan)
-asan_tests=(http:server outbound cluster:links)
-tsan_tests=(cluster:links)
+asan_tests=(http:server outbound cluster:transport)
+tsan_tests=(cluster:transport)
 chosen=(-E "$soaks")
 if [[ -n $soak ]]; then
   asan_tests+=(storage cluster:threads)

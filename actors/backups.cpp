@@ -39,7 +39,7 @@ void backups::start(const backup_request& wanted, std::function<void(std::option
       else
         of_.copy_to(wanted.directory, stop_.get_token());
       tell(std::nullopt);
-    } catch (const storage::storage_error& e) { tell(refusal_of(e)); } catch (const query_refused& e) {
+    } catch (const storage::storage_error& e) { tell(refusal_of(e)); } catch (const query_rejected& e) {
       tell(e.why());
     } catch (const std::exception& e) { tell(rejection::invalid("directory", e.what())); }
   }));

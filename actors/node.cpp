@@ -20,7 +20,7 @@
 #include "actors/messaging/reference_message.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/guarded_clock.hpp"
-#include "actors/runtime/taking_turns.hpp"
+#include "actors/runtime/scheduler_policy.hpp"
 #include "actors/supervision/root_supervisor.hpp"
 #include "actors/supervision/services.hpp"
 #include "actors/view_copier.hpp"
@@ -88,7 +88,7 @@ std::function<std::string()> seeded_tokens(const runtime_settings& s, std::uint6
   };
 }
 
-storage::commit_fault commit_fault_of(const strike& s) {
+storage::commit_fault commit_fault_of(const fired_fault& s) {
   storage::commit_fault a;
   switch (s.kind) {
     case fault_kind::slow: a.delay = milliseconds(s.delay_ms); break;
@@ -106,14 +106,14 @@ storage::commit_fault commit_fault_of(const strike& s) {
 class node::keys_in_flight {
  public:
   /// Returns false if the key is in flight; `on_answer` is then queued.
-  bool enter(const idempotency_key& key, answer_handler& on_answer) {
+  bool enter(const idempotency_key& key, response_handler& on_answer) {
     const std::lock_guard lock(mutex_);
     const auto [at, first] = under_way_.try_emplace(key.key, waiting{key.fingerprint, {}});
     if (first) return true;
     if (at->second.fingerprint == key.fingerprint)
       at->second.also.push_back(std::move(on_answer));
     else
-      at->second.also.push_back([tell = std::move(on_answer)](const command_answer&) { tell({key_used_otherwise(), {}, false}); });
+      at->second.also.push_back([tell = std::move(on_answer)](const command_response&) { tell({key_used_otherwise(), {}, false}); });
     return false;
   }
 
@@ -124,16 +124,16 @@ class node::keys_in_flight {
   }
 
   /// Returns the queued handlers.
-  std::vector<answer_handler> leave(const idempotency_key& key) {
+  std::vector<response_handler> leave(const idempotency_key& key) {
     const std::lock_guard lock(mutex_);
     const auto left = under_way_.extract(key.key);
-    return left ? std::move(left.mapped().also) : std::vector<answer_handler>();
+    return left ? std::move(left.mapped().also) : std::vector<response_handler>();
   }
 
  private:
   struct waiting {
     std::uint64_t fingerprint = 0;
-    std::vector<answer_handler> also;
+    std::vector<response_handler> also;
   };
   std::mutex mutex_;
   std::map<std::array<std::uint8_t, 16>, waiting> under_way_;
@@ -145,10 +145,10 @@ node::node(node_dependencies given, runtime_settings settings)
       queries_(*given_.system, *given_.store, settings_.sort_rows_max),
       keys_(std::make_unique<keys_in_flight>()),
       backups_(*given_.store) {
-  if (given_.by_hand)
+  if (given_.manual_scheduler)
     config_.set("scheduler.policy", caf::atom("testing"));
   else
-    share_in_turns(config_, settings_.threads > 0 ? settings_.threads : process::available_cores());
+    use_scheduler_policy(config_, settings_.threads > 0 ? settings_.threads : process::available_cores());
 }
 
 node::~node() { stop(); }
@@ -160,7 +160,7 @@ void node::start() {
   storage::prepare(*given_.store, *given_.system, settings_.partitions, random_source(settings_.seed).next(), settings_.place);
   storage::keep_currency(*given_.store, settings_.currency);
   storage::begin_serving(*given_.store, *given_.system, settings_.system, given_.time->wall());
-  if (const auto old = storage::note_spellings(*given_.store, *given_.system); old > 0)
+  if (const auto old = storage::record_spellings(*given_.store, *given_.system); old > 0)
     telemetry::log(telemetry::level::info, with_program_name("phone numbers in other spellings were found; 'crema restore' rewrites them"),
                    {{"spellings", std::to_string(old)}});
   journal_ = std::make_unique<journal>(*given_.store, *given_.system, settings_, *given_.time, *given_.metrics);
@@ -169,10 +169,10 @@ void node::start() {
   };
   if (!settings_.random_token) settings_.random_token = seeded_tokens(settings_, journal_->durable(), given_.time->wall());
   journal_->on_failure(give_up);
-  journal_->confirm_by(given_.confirm_lead);
+  journal_->confirm_by(given_.confirm_leadership);
   actors_ = std::make_unique<caf::actor_system>(config_);
   shared_ = std::make_unique<services>(*given_.system, settings_, *given_.time, *given_.store, *journal_, *given_.metrics, *given_.traces,
-                                       faults_, given_.homes);
+                                       faults_, given_.shard_map);
   if (given_.read)
     shared_->read = [this](collection_ref from, std::uint64_t id, auto done) { given_.read(from, id, answers_.guard(std::move(done))); };
   shared_->sink = given_.sink;
@@ -184,7 +184,7 @@ void node::start() {
       std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, shared_->directory.reference_copier);
   shared_->dispatcher.count_stored();
   journal_->add_listener([&s = *shared_](const committed_batch_ptr& b) { s.dispatcher.count_consumed(*b); });
-  if (!given_.by_hand) journal_->start();
+  if (!given_.manual_scheduler) journal_->start();
   root_ = spawn_root_supervisor(*actors_, *shared_, give_up);
   metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_));
   if (given_.copy) copier_ = std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics);
@@ -204,23 +204,23 @@ void node::stop() {
   answers_.close();
   // The journal first commits its queue and runs the callbacks. Then appends are refused, and the actors terminate.
   shared_->closing = true;
-  if (!given_.by_hand) journal_->stop();  // in virtual time, unwritten steps are discarded
+  if (!given_.manual_scheduler) journal_->stop();  // in virtual time, unwritten steps are discarded
   if (root_) caf::anon_send_exit(root_, caf::exit_reason::kill);
   root_ = nullptr;
   shared_->directory.clear();
-  if (given_.by_hand) given_.by_hand(*actors_);
+  if (given_.manual_scheduler) given_.manual_scheduler(*actors_);
   await_all_actors(*actors_);
   shared_->directory.clear();            // actors may have registered while terminating; no handle may outlive the actor system
   shared_->references->take_requests();  // they have handles, too
   actors_.reset();
   journal_->drop_queue();
-  if (given_.advise_store) given_.advise_store({});
+  if (given_.install_commit_hook) given_.install_commit_hook({});
 }
 
 bool node::runs() const noexcept { return started_ && !stopped_ && !journal_->failed(); }
 
 bool node::ready() const noexcept {
-  if (!runs() || !given_.store->has_room()) return false;
+  if (!runs() || !given_.store->has_capacity()) return false;
   if (shared_->undos.stuck() > 0) return false;  // part of a rejected request is still in effect
   if (recovered_) return true;
   for (const auto& c : system().contexts) {
@@ -233,21 +233,21 @@ bool node::ready() const noexcept {
 
 bool node::live() const noexcept { return started_ && !journal_->failed() && !faults_.zombie(given_.time->steady_ms()); }
 
-void node::ask(command_request r, answer_handler on_answer) {
+void node::ask(command_request r, response_handler on_answer) {
   if (r.is_external_fact) return store_fact(std::move(r), std::move(on_answer));
   if (settings_.place.shards > 1 && system().contexts[r.context].is_reference_data)
     on_answer = after_copying(std::move(on_answer), r.time_limit);
   if (r.idempotency) {
     const auto key = *r.idempotency;
     if (!keys_->enter(key, on_answer)) return;
-    on_answer = [this, key, first = std::move(on_answer)](command_answer a) {
+    on_answer = [this, key, first = std::move(on_answer)](command_response a) {
       const auto others = keys_->leave(key);
       first(a);
       a.replayed = !a.refused;
       for (const auto& also : others) also(a);
     };
     // Looked up only now that no other request with this key is under way.
-    if (auto before = answered_before(key)) return on_answer(std::move(*before));
+    if (auto before = stored_response(key)) return on_answer(std::move(*before));
   }
   if (auto why = overload()) return on_answer({std::move(*why), {}, false});
   auto d = std::make_shared<delivery>(shared_->dispatcher, delivery_kind::request);
@@ -269,12 +269,12 @@ void node::ask(command_request r, answer_handler on_answer) {
 
 // A replayed answer waits, too: the first attempt may have ended between its commit and the copying. A quarter of the time limit is left
 // for the response.
-answer_handler node::after_copying(answer_handler on_answer, milliseconds time_limit) {
-  return [this, tell = std::move(on_answer), deadline_ms = given_.time->steady_ms() + time_limit.count() * 3 / 4](command_answer a) {
+response_handler node::after_copying(response_handler on_answer, milliseconds time_limit) {
+  return [this, tell = std::move(on_answer), deadline_ms = given_.time->steady_ms() + time_limit.count() * 3 / 4](command_response a) {
     if (a.refused) return tell(std::move(a));
-    const auto answer = std::make_shared<command_answer>(std::move(a));
+    const auto answer = std::make_shared<command_response>(std::move(a));
     const auto pending = std::make_shared<pending_operation>([tell, answer](std::optional<rejection> why) {
-      tell(why ? command_answer{std::move(why), {}, false} : std::move(*answer));
+      tell(why ? command_response{std::move(why), {}, false} : std::move(*answer));
     });
     const auto copied = [answer, pending](const reference_data::sync_result& found) {
       for (const auto shard : found.missing)
@@ -300,7 +300,7 @@ bool node::has_aggregate(const storage::address& a) const {
 }
 
 // Stores the message or its dead letter in a record that belongs to no aggregate.
-void node::store_fact(command_request request, answer_handler on_answer) {
+void node::store_fact(command_request request, response_handler on_answer) {
   const auto pending = std::make_shared<pending_operation>([tell = std::move(on_answer)](std::optional<rejection> why) {
     tell({std::move(why), {}, false});
   });
@@ -314,7 +314,7 @@ void node::store_fact(command_request request, answer_handler on_answer) {
   m.trace = r->trace = request.trace;
   m.is_external_fact = true;
   m.payload = std::move(request.command);
-  if (shared_->dispatcher.without_room(m) != nullptr)
+  if (shared_->dispatcher.without_capacity(m) != nullptr)
     return pending->answer(rejection::overloaded("Too many messages wait (runtime.outboxMax)."));
   bool has_receiver = false;
   try {
@@ -338,18 +338,18 @@ void node::store_fact(command_request request, answer_handler on_answer) {
 }
 
 // An unreadable stored response is not treated as absent: the request may have been executed.
-std::optional<command_answer> node::answered_before(const idempotency_key& key) const try {
+std::optional<command_response> node::stored_response(const idempotency_key& key) const try {
   const auto now = given_.store->read();
   const auto bytes = now->get(storage::table::idempotency, stored_key(key));
   if (!bytes) return std::nullopt;
   const auto entry = storage::decode_idempotency(*bytes);
   if (shared_->ages.has_expired(entry.at, storage::decode_row_header(entry.row_bytes).sequence)) return std::nullopt;
   const auto* const state = system().contexts[index_of_context(shared_->types, to_number(entry.context))].state;  // null: it was removed
-  if (entry.fingerprint != key.fingerprint || state == nullptr) return command_answer{key_used_otherwise(), {}, false};
-  return command_answer{std::nullopt, storage::decode_row(*state, entry.id, entry.row_bytes), true};
+  if (entry.fingerprint != key.fingerprint || state == nullptr) return command_response{key_used_otherwise(), {}, false};
+  return command_response{std::nullopt, storage::decode_row(*state, entry.id, entry.row_bytes), true};
 } catch (const std::exception& e) {
   telemetry::log(telemetry::level::error, "cannot read the stored response of an idempotency key", {{"error", e.what()}});
-  return command_answer{
+  return command_response{
       rejection::internal("The stored response for this Idempotency-Key cannot be read, so the request was not repeated."), {}, false};
 }
 
@@ -359,7 +359,7 @@ std::optional<rejection> node::overload() const {
     return rejection::overloaded("Too many requests are being handled (runtime.inFlightMax).");
   if (journal_->depth() >= settings_.journal_queue_max)
     return rejection::overloaded("The disk cannot keep up with writes (journal.queueMax).");
-  switch (given_.store->short_of()) {
+  switch (given_.store->current_shortage()) {
     case storage::shortage::none: break;
     case storage::shortage::disk: return rejection::overloaded("The disk is full (data.reserveBytes).");
     case storage::shortage::limit: return rejection::overloaded("The data file is near its size limit (data.mapBytesMax).");
@@ -367,10 +367,10 @@ std::optional<rejection> node::overload() const {
   return std::nullopt;
 }
 
-void node::submit(delivery_ptr d, milliseconds time_limit, answer_handler on_answer) {
+void node::submit(delivery_ptr d, milliseconds time_limit, response_handler on_answer) {
   ++shared_->in_flight;
   d->deadline_ms = given_.time->steady_ms() + time_limit.count();
-  d->on_answer = [count = &shared_->in_flight, tell = std::move(on_answer)](command_answer a) {
+  d->on_answer = [count = &shared_->in_flight, tell = std::move(on_answer)](command_response a) {
     --*count;
     tell(std::move(a));
   };
@@ -382,15 +382,15 @@ void node::skip_to(std::uint64_t next_offset) {
   journal_->append({.record = shared_->records.new_record({}), .not_before = next_offset - 1});
 }
 
-void node::take_in(message_batch messages, std::function<void(const batch_receipt&)> done) {
+void node::receive_batch(message_batch messages, std::function<void(const batch_receipt&)> done) {
   const auto running = answers_.enter();
   if (!running) return;
   if (messages.context == reference_message::context) return send_to(shared_->directory.reference_copier.get(), std::move(messages));
   if (std::ranges::count(shared_->types.contexts, messages.context) == 0) return;  // of a newer version: the sender keeps the messages
-  send_to(shared_->directory.arrivals.get(), arriving{std::move(messages), std::move(done)});
+  send_to(shared_->directory.arrivals.get(), incoming_batch{std::move(messages), std::move(done)});
 }
 
-void node::take_receipt(const batch_receipt& r) {
+void node::receive_receipt(const batch_receipt& r) {
   const auto context = std::ranges::find(system().contexts, r.context, &context_declaration::id);
   if (context == system().contexts.end() || r.to >= settings_.place.shards) return;
   const auto lane = storage::lane_to_shard(context->index, r.to);
@@ -509,7 +509,7 @@ void node::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done)
       letter = storage::decode_dead_letter(*bytes, shared_->types);
   }
   if (!letter) return done(rejection::not_found("There is no dead letter " + std::to_string(id) + "."));
-  if (const auto why = replay ? why_given_up(*shared_, id, *letter) : std::nullopt) return done(not_replayable(id, *why));
+  if (const auto why = replay ? why_not_replayable(*shared_, id, *letter) : std::nullopt) return done(not_replayable(id, *why));
   {
     const std::lock_guard lock(letters_mutex_);
     if (!letters_resolved_.insert(id).second)
@@ -522,14 +522,14 @@ void node::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done)
     }
     tell(std::move(why));
   };
-  if (replay && letter->was == storage::letter_kind::request)
+  if (replay && letter->was == storage::dead_letter_kind::request)
     replay_request(id, *letter, std::move(resolved));
   else
-    remove_letter(id, *letter, replay, std::move(resolved));
+    remove_dead_letter(id, *letter, replay, std::move(resolved));
 }
 
 // With `replay`, the record that removes the dead letter also resends its message.
-void node::remove_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done) {
+void node::remove_dead_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done) {
   const auto r = std::make_shared<storage::journal_record>();
   r->at = given_.time->wall();
   r->subject = letter.message.to;
@@ -545,7 +545,7 @@ void node::remove_letter(std::uint64_t id, const storage::dead_letter& letter, b
   }
   if (replay) {
     r->messages.push_back(letter.message);
-    if (is_call) r->messages.back().first_id = letter.message.known_as();
+    if (is_call) r->messages.back().first_id = letter.message.external_id();
   }
   const auto pending = std::make_shared<pending_operation>(std::move(done));
   const auto written = journal_->append({.record = r, .on_durable = {[pending] { pending->answer({}); }}});
@@ -559,11 +559,11 @@ void node::replay_request(std::uint64_t id, const storage::dead_letter& letter, 
   const auto key = *letter.idempotency;
   if (!keys_->enter_alone(key)) return done(not_replayable(id, "a request with its Idempotency-Key is being handled."));
   // Looked up again only now that no other request with this key is under way.
-  if (const auto before = answered_before(key)) {
+  if (const auto before = stored_response(key)) {
     for (const auto& also : keys_->leave(key)) also(*before);
     return done(not_replayable(id, key_answered));
   }
-  auto answer_all = [this, key, done](command_answer a) {
+  auto answer_all = [this, key, done](command_response a) {
     a.replayed = !a.refused;
     for (const auto& also : keys_->leave(key)) also(a);
     done(std::move(a.refused));
@@ -586,7 +586,7 @@ void node::prepare_faults() {
   for (std::size_t k = 0; k < fault_kind_count; ++k)
     counters[k] = given_.metrics->make_counter("crema_faults_fired_total", "Times that injected faults fired",
                                                {{"kind", std::string(name_of(static_cast<fault_kind>(k)))}});
-  faults_.on_strike([this, counters](const fault& f, bool worth_a_line) {
+  faults_.on_fired([this, counters](const fault& f, bool worth_a_line) {
     counters[static_cast<std::size_t>(f.asked.kind)].add();
     if (worth_a_line)
       telemetry::log(telemetry::level::warn, "an injected fault fired",
@@ -597,8 +597,8 @@ void node::prepare_faults() {
     if (f.asked.kind == fault_kind::kill && given_.kill_process) given_.kill_process();
   });
   const auto* real = given_.time;
-  if (given_.advise_store)
-    given_.advise_store([this, real] {
+  if (given_.install_commit_hook)
+    given_.install_commit_hook([this, real] {
       const auto hit = faults_.at_commit(real->steady_ms());
       return hit ? commit_fault_of(*hit) : storage::commit_fault{};
     });
@@ -611,7 +611,7 @@ result<json> node::add_fault(const json& fields) {
     return rejection::not_found("Faults are not enabled on this node; start it with faults.enabled and http.managementToken set.");
   auto f = fault_from_json(fields, *given_.system, settings_.partitions, shared_->random.next());
   if (!f) return f.why();
-  if (f->target.is == fault_target::scope::journal && !given_.advise_store)
+  if (f->target.is == fault_target::target_kind::journal && !given_.install_commit_hook)
     return rejection::invalid("target", "Field 'target' names the journal, but this node's store does not support fault injection.");
   f->id = faults_.add(*f, given_.time->steady_ms());
   send_to(root_, faults_changed{});

@@ -22,17 +22,17 @@
 #include "actors/runtime/message_batch.hpp"
 #include "actors/settings.hpp"
 #include "actors/stored_queries.hpp"
-#include "base/process/gate.hpp"
+#include "base/process/lifetime_guard.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
-#include "core/ports/front_door.hpp"
 #include "core/ports/notification_sink.hpp"
 #include "core/ports/service_transport.hpp"
+#include "core/ports/system_facade.hpp"
 #include "core/ports/view_copy.hpp"
 #include "storage/faulty/commit_fault.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/homes.hpp"
+#include "storage/tables/shard_map.hpp"
 
 namespace crema::actors {
 
@@ -54,19 +54,19 @@ struct node_dependencies {
   /// Called once, from any thread, when the node cannot continue (a failed write, the root's restart intensity).
   std::function<void(const std::string& why)> on_failure;
   /// In a cluster: blocks until leadership is confirmed, or throws storage_error. If set, every response waits for a commit or this check.
-  std::function<void()> confirm_lead;
+  std::function<void()> confirm_leadership;
   // Only with several shards
-  read_elsewhere read;
+  remote_reader read;
   std::function<void(const message_batch&)> send_to_shard;  ///< to that shard's leader; lost batches are resent
-  const storage::homes* homes = nullptr;
+  const storage::shard_map* shard_map = nullptr;
   /// For fault injection: sets the hook that `store` calls before a commit ({} removes it), and kills this process.
-  std::function<void(storage::commit_adviser)> advise_store;
+  std::function<void(storage::commit_fault_hook)> install_commit_hook;
   std::function<void()> kill_process;
   /// Set: virtual time. Actors and journal have no threads of their own; this runs every actor that can run.
-  std::function<void(caf::actor_system&)> by_hand;
+  std::function<void(caf::actor_system&)> manual_scheduler;
 };
 
-class node final : public shard_door {
+class node final : public shard_facade {
  public:
   using done_handler = std::function<void(std::optional<rejection>)>;
 
@@ -82,12 +82,12 @@ class node final : public shard_door {
   void skip_to(std::uint64_t next_offset);
   /// Receives messages from another shard. For `done`, see `arriving` in actors/messaging/arrivals.hpp; it is not called for a
   /// reference_message.
-  void take_in(message_batch messages, std::function<void(const batch_receipt&)> done);
+  void receive_batch(message_batch messages, std::function<void(const batch_receipt&)> done);
   /// Receives the receipt for a batch that this shard sent.
-  void take_receipt(const batch_receipt& r);
+  void receive_receipt(const batch_receipt& r);
 
   const system_declaration& system() const noexcept override { return *given_.system; }
-  void ask(command_request request, answer_handler on_answer) override;
+  void ask(command_request request, response_handler on_answer) override;
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override { return queries_.get(from, id); }
   result<page> list(collection_ref from, const page_request& request) const override { return queries_.list(from, request); }
   result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
@@ -129,13 +129,13 @@ class node final : public shard_door {
  private:
   class keys_in_flight;
 
-  std::optional<command_answer> answered_before(const idempotency_key& key) const;
+  std::optional<command_response> stored_response(const idempotency_key& key) const;
   std::optional<rejection> overload() const;
   bool has_aggregate(const storage::address& a) const;
-  void store_fact(command_request request, answer_handler on_answer);
-  answer_handler after_copying(answer_handler on_answer, milliseconds time_limit);
-  void submit(std::shared_ptr<delivery> d, milliseconds time_limit, answer_handler on_answer);
-  void remove_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done);
+  void store_fact(command_request request, response_handler on_answer);
+  response_handler after_copying(response_handler on_answer, milliseconds time_limit);
+  void submit(std::shared_ptr<delivery> d, milliseconds time_limit, response_handler on_answer);
+  void remove_dead_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done);
   void replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done);
   template <class Message>
   void send_about_call(call_id id, Message message, done_handler done);
@@ -144,7 +144,7 @@ class node final : public shard_door {
   node_dependencies given_;
   runtime_settings settings_;  // does not change after start()
   const stored_queries queries_;
-  mutable fault_board faults_;
+  mutable fault_registry faults_;
   std::unique_ptr<clock> jumping_;          // replaces the given clock if fault injection is enabled
   std::unique_ptr<guarded_clock> guarded_;  // wraps either clock
   std::unique_ptr<journal> journal_;
@@ -152,7 +152,7 @@ class node final : public shard_door {
   std::unique_ptr<caf::actor_system> actors_;
   std::unique_ptr<services> shared_;
   caf::actor root_;
-  process::gate answers_;  // guards responses from other shards and services, which could wake aggregates during shutdown
+  process::lifetime_guard answers_;  // guards responses from other shards and services, which could wake aggregates during shutdown
   const std::unique_ptr<keys_in_flight> keys_;
   std::atomic<bool> started_{false}, stopped_{false};
   mutable std::atomic<bool> recovered_{false};                                                  // nothing of the last run is half-finished

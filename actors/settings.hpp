@@ -15,7 +15,7 @@
 namespace crema::actors {
 
 /// Reads the current row of an aggregate in another shard. `done` is called once, on any thread, with the row or an error.
-using read_elsewhere =
+using remote_reader =
     std::function<void(collection_ref from, std::uint64_t id, std::function<void(result<std::optional<stored_row>>)> done)>;
 
 using std::chrono::milliseconds;
@@ -56,7 +56,7 @@ struct context_settings {
 };
 
 struct runtime_settings {
-  shard_place place;  ///< the shard whose aggregates run here
+  shard_position place;  ///< the shard whose aggregates run here
   std::uint16_t partitions = 16;
   std::size_t threads = 0;              ///< 0: one per core
   milliseconds idle{30000};             ///< an aggregate unused for this long is passivated

@@ -55,7 +55,7 @@ bool stored_feed::write_notes(std::uint64_t in_term, notes changed, std::functio
   const auto l = lead_();
   if (in_term == 0 || term_of_writer(l) != in_term) return false;
   auto& shared = l.here->shared();
-  if (!changed.empty() && !shared.store.has_room()) return false;
+  if (!changed.empty() && !shared.store.has_capacity()) return false;
   for (auto& note : changed) note.first.insert(0, storage::feed_notes_prefix);
   const auto awaited = std::make_shared<awaited_notes>();
   awaited->done = std::move(done);

@@ -13,7 +13,7 @@ namespace crema::actors {
 std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t id) const {
   if (const auto view = virtual_view::of(system_, from)) return view->select(get(view->source(), id));
   return query([&](const auto& now) {
-    if (auto why = derived_.refusal(now, resource_of(system_, from).id)) throw query_refused(std::move(*why));
+    if (auto why = derived_.refusal(now, resource_of(system_, from).id)) throw query_rejected(std::move(*why));
     return storage::read_row(now, *resource_of(system_, from).row, resource_of(system_, from).id, id);
   });
 }
@@ -42,7 +42,7 @@ result<page> stored_queries::find(collection_ref from, const finder_declaration&
 // If the read expires, the next page starts at the same offset. The trail is dropped, since it may be past events that were not returned.
 event_page stored_queries::events(const event_query& wanted) const try {
   return query([&](const auto& now) { return storage::read_events(now, types_, wanted); });
-} catch (const query_refused&) { return {{}, wanted.from, false, false, nullptr}; }
+} catch (const query_rejected&) { return {{}, wanted.from, false, false, nullptr}; }
 
 // Read from the same source as the events, so it is beyond every event that a reader has seen.
 std::uint64_t stored_queries::next_offset() const {

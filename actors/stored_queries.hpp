@@ -12,8 +12,8 @@
 
 namespace crema::actors {
 
-/// The queries of the system facade. Each reads one committed snapshot, and throws query_refused if it takes too long. Queries of a view or
-/// finder that is being built are rejected.
+/// The queries of the system facade. Each reads one committed snapshot, and throws query_rejected if it takes too long. Queries of a view
+/// or finder that is being built are rejected.
 class stored_queries {
  public:
   /// `sort_rows_max`: sorting that would look at more rows is refused.
@@ -36,7 +36,7 @@ class stored_queries {
       return read(*store_.read());
     } catch (const storage::storage_error& e) {
       if (e.code() != storage::storage_errc::expired) throw;
-      throw query_refused(rejection::overloaded(e.what()));
+      throw query_rejected(rejection::overloaded(e.what()));
     }
   }
 

@@ -108,7 +108,7 @@ void view_copier::follow(const std::stop_token& stop) {
 
 // The journal may be behind the checkpoint, if older data was put in place or a cluster recovered without its last acknowledged commits.
 void view_copier::resume(std::string_view checkpoint) {
-  records_ = storage::shown_records(all_views(system_));
+  records_ = storage::visible_records(all_views(system_));
   last_ = {};
   caught_up_ = false;
   if (!checkpoint.empty()) {
@@ -147,7 +147,7 @@ bool view_copier::copy_some() {
   for (const auto& r : some) {
     for (std::size_t i = 0; i < r->events.size(); ++i)
       to_.add({r->sequence + i, r->subject.context, r->subject.id, r->at, r->trace, r->events[i]});
-    for (const auto& shown : records_.take_in(r))
+    for (const auto& shown : records_.receive_batch(r))
       if (!left_out_.contains(shown->sequence)) show(*shown);
   }
   std::string checkpoint;

@@ -48,7 +48,7 @@ class view_copier {
   const storage::store& from_;
   const std::string history_;
   view_copy& to_;
-  storage::shown_records records_;
+  storage::visible_records records_;
   place last_;
   std::set<std::uint64_t> left_out_;  ///< records on which a view throws
   bool caught_up_ = false;            ///< as last reported to the copy

@@ -95,9 +95,9 @@ actors::runtime_settings settings_for_bulk() {
   s.ask_time_limit = 60s;
   s.notify_concurrent_max = 1000;
   for (const char* asked : {"payment", "sale"}) {
-    auto& gate = s.contexts[asked].bulkhead;
-    gate.concurrent_max = 2 * under_way_max;
-    gate.call_timeout = 60s;
+    auto& bulkhead_limits = s.contexts[asked].bulkhead;
+    bulkhead_limits.concurrent_max = 2 * under_way_max;
+    bulkhead_limits.call_timeout = 60s;
   }
   return s;
 }
@@ -162,7 +162,7 @@ class loader {
       if (!refused_.empty()) return false;
       ++under_way_;
     }
-    node_.ask(std::move(order), [this](const command_answer& a) {
+    node_.ask(std::move(order), [this](const command_response& a) {
       const std::lock_guard lock(mutex_);
       if (a.refused) refused_ = a.refused->detail;
       --under_way_;

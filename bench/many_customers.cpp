@@ -116,9 +116,9 @@ class customer : public std::enable_shared_from_this<customer> {
 };
 
 // Lets one customer after the other in, evenly over the time.
-class door {
+class facade {
  public:
-  door(asio::io_context& io, tally& all, tcp::endpoint to, unsigned customers, std::chrono::nanoseconds over)
+  facade(asio::io_context& io, tally& all, tcp::endpoint to, unsigned customers, std::chrono::nanoseconds over)
       : io_(io), timer_(io), all_(all), to_(std::move(to)), left_(customers), apart_(over / customers), next_(steady::now()) {}
 
   void open() {
@@ -173,7 +173,8 @@ int main(int argc, char** argv) try {
   tally all;
   all.from = steady::now() + 2 * std::chrono::seconds(*come_s);
   all.to = all.from + std::chrono::seconds(*seconds);
-  door entrance(io, all, {asio::ip::address_v4::loopback(), static_cast<std::uint16_t>(*port)}, *customers, std::chrono::seconds(*come_s));
+  facade entrance(io, all, {asio::ip::address_v4::loopback(), static_cast<std::uint16_t>(*port)}, *customers,
+                  std::chrono::seconds(*come_s));
   entrance.open();
   io.run();
   return report(all, *seconds);

@@ -11,7 +11,7 @@ crema_raft_ids view(const std::vector<replica_id>& ids) { return {ids.data(), id
 crema_raft_members view(const members& m) {
   return {view(m.voters), view(m.learners), view(m.voters_outgoing), view(m.learners_next), static_cast<std::uint8_t>(m.auto_leave)};
 }
-crema_raft_snapshot view(const state_mark& state, std::string_view payload) {
+crema_raft_snapshot view(const snapshot_metadata& state, std::string_view payload) {
   return {state.index, state.term, view(state.who), view(payload)};
 }
 std::vector<crema_raft_entry> view(const std::vector<entry>& entries) {
@@ -60,7 +60,7 @@ consensus::consensus(const consensus_options& o, const stored_replica& stored) :
 
 void consensus::tick() { crema_raft_tick(raft_.get()); }
 
-void consensus::give_way(bool yes) { crema_raft_give_way(raft_.get(), static_cast<std::uint8_t>(yes)); }
+void consensus::defer_elections(bool yes) { crema_raft_defer_elections(raft_.get(), static_cast<std::uint8_t>(yes)); }
 
 heard consensus::step(std::string_view message) { return static_cast<heard>(crema_raft_step(raft_.get(), view(message))); }
 

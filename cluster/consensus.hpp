@@ -61,14 +61,14 @@ struct ballot {
 };
 
 /// Identifies the state after applying all entries up to `index`.
-struct state_mark {
+struct snapshot_metadata {
   std::uint64_t index = 0, term = 0;  ///< of the last one
   members who;
 };
 
 /// `payload` tells the receiver how to get the state. It is opaque to consensus.
 struct snapshot_offer {
-  state_mark of;
+  snapshot_metadata of;
   std::string payload;
 };
 
@@ -119,13 +119,13 @@ struct stored_replica {
   ballot last_ballot;
   /// For a new shard: index 1, term 1 and the initial voters, on every replica. No log has entry 1, so a replica that joins later receives
   /// a snapshot, and with it the members. Empty for a joining replica.
-  state_mark state;
+  snapshot_metadata state;
   std::vector<entry> entries;  ///< behind the state
 };
 
 enum class heard : std::uint8_t {
   taken,
-  of_no_use,      ///< old, not for this replica, or not understood
+  discarded,      ///< old, not for this replica, or not understood
   contradiction,  ///< the log has lost synced entries, or had another writer: this replica must rejoin as a new one
 };
 
@@ -135,7 +135,7 @@ class consensus {
 
   void tick();
   /// If true, prefers other leaders. This replica still campaigns after several timeouts without a candidate: it may have the longest log.
-  void give_way(bool yes);
+  void defer_elections(bool yes);
   heard step(std::string_view message);
 
   /// Returns the pending work, if any. Call it again after each input.

@@ -10,7 +10,7 @@
 #include <memory>
 #include <optional>
 
-#include "cluster/links/links.hpp"
+#include "cluster/transport/peer_transport.hpp"
 
 namespace crema::cluster {
 
@@ -53,8 +53,8 @@ class environment {
   virtual instant now() const noexcept = 0;
   virtual std::uint64_t random() = 0;
   virtual resource_usage usage(const std::filesystem::path& directory) = 0;
-  /// As cluster::open_links().
-  virtual std::unique_ptr<link_port> connect(const link_settings& settings, const link_owner& owner, link_events events) = 0;
+  /// As cluster::open_transport().
+  virtual std::unique_ptr<peer_transport> connect(const transport_settings& settings, const local_peer& owner, transport_events events) = 0;
 
   /// `step` throws nothing.
   virtual std::unique_ptr<event_loop> make_loop(blocking kind, event_loop::step_function step) = 0;

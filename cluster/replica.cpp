@@ -17,10 +17,10 @@ namespace {
 
 namespace fs = std::filesystem;
 using storage::log_entry;
+using storage::standalone_shard;
 using storage::storage_errc;
 using storage::storage_error;
 using storage::table;
-using storage::the_shard;
 
 constexpr std::string_view row_key = "replica", identity_key = "replica.identity";  // FROZEN
 constexpr std::uint64_t fetched_bytes = 4ULL << 20U;
@@ -33,7 +33,7 @@ entry entry_of(const log_entry& e) {
 }
 
 void append_note(storage::write_ahead_log& log, const replica_note& n, std::uint64_t next_index) {
-  log.append({the_shard, 0, next_index, encode(n), storage::entry_kind::note});
+  log.append({standalone_shard, 0, next_index, encode(n), storage::entry_kind::note});
 }
 
 // A replica that waits for its first state has nothing.
@@ -51,7 +51,7 @@ struct stored_entries {
   bool belongs = false;  // what comes next belongs to the state
 
   void take(const log_entry& e) {
-    if (e.shard != the_shard) return;
+    if (e.shard != standalone_shard) return;
     if (e.kind == storage::entry_kind::note) {
       const auto note = decode<replica_note>(e.payload);
       last_ballot = note.last;
@@ -65,16 +65,16 @@ struct stored_entries {
 };
 
 struct found_replica {
-  storage::state_place place;
+  storage::state_position place;
   replica_row row;
   replica_identity identity;
   std::shared_ptr<storage::write_ahead_log> log;
   stored_entries entries;
 };
 
-std::optional<found_replica> find_replica(const replica_parts& parts, const storage::store& state) {
+std::optional<found_replica> find_replica(const replica_dependencies& parts, const storage::store& state) {
   const auto now = state.read();
-  const auto place = storage::read_place(*now);
+  const auto place = storage::read_state_position(*now);
   const auto row = now->get(table::applied, row_key), identity = now->get(table::applied, identity_key);
   if (!place || !row || !identity) return std::nullopt;
   const auto who = decode<replica_identity>(*identity);
@@ -83,8 +83,8 @@ std::optional<found_replica> find_replica(const replica_parts& parts, const stor
   if (storage::id_of_log(directory) != place->log_id)
     throw storage_error(storage_errc::corrupt, "The log that belongs to the data in " + parts.directory.string() +
                                                    " is missing; remove this replica from its cluster, and add it as a new one.");
-  found.log =
-      storage::open_log(directory, parts.storage.log, [&](const log_entry& e) { found.entries.take(e); }, {{the_shard, place->index}});
+  found.log = storage::open_log(directory, parts.storage.log, [&](const log_entry& e) { found.entries.take(e); },
+                                {{standalone_shard, place->index}});
   if (found.entries.belongs && found.entries.last < place->index)
     throw storage_error(storage_errc::corrupt, "The log in " + directory.string() +
                                                    " is truncated; remove this replica from its cluster, and add it as a new one.");
@@ -93,20 +93,20 @@ std::optional<found_replica> find_replica(const replica_parts& parts, const stor
 
 }  // namespace
 
-std::unique_ptr<storage::store> read_replica(const replica_parts& parts) {
+std::unique_ptr<storage::store> read_replica(const replica_dependencies& parts) {
   if (!fs::exists(storage::log_directory_of(parts.directory))) return nullptr;  // a backup, which a node alone can serve
   auto state = parts.open_state(parts.directory);
   const auto found = find_replica(parts, *state);
   if (!found) return nullptr;
   std::vector<log_entry> behind;
   for (const auto& e : found->entries.entries)
-    behind.push_back({the_shard, e.term, e.index, e.kind == entry_kind::data ? std::string_view(e.payload) : std::string_view()});
+    behind.push_back({standalone_shard, e.term, e.index, e.kind == entry_kind::data ? std::string_view(e.payload) : std::string_view()});
   return storage::make_store_to_read(std::move(state), found->place, behind, parts.storage);
 }
 
-void make_replica(const replica_parts& parts, const members& who, std::string_view first_changes) {
+void make_replica(const replica_dependencies& parts, const members& who, std::string_view first_changes) {
   const auto state = parts.open_state(parts.directory);
-  const auto place = storage::read_place(*state->read());
+  const auto place = storage::read_state_position(*state->read());
   const bool joins = who.voters.empty();
   if (place && !was_never_let_in(*state->read()) && (!place->closed || joins))
     throw storage_error(storage_errc::unsupported,
@@ -114,7 +114,7 @@ void make_replica(const replica_parts& parts, const members& who, std::string_vi
                               : "The data in " + parts.directory.string() +
                                     " was not closed cleanly; start its node with the previous settings, then stop it.");
   const auto index = joins ? 0 : std::max<std::uint64_t>(place ? place->index : 0, 1);
-  const std::uint64_t term = joins ? 0 : storage::the_term, number = 1;
+  const std::uint64_t term = joins ? 0 : storage::standalone_term, number = 1;
   const auto directory = storage::log_directory_of(parts.directory);
   storage::make_log(directory, parts.storage.new_log_id, parts.storage.log);
   const auto log = storage::open_log(directory, parts.storage.log, [](const log_entry&) {});
@@ -122,14 +122,14 @@ void make_replica(const replica_parts& parts, const members& who, std::string_vi
   log->sync();
   const auto tx = state->write();
   if (storage::is_backup(*tx)) storage::begin_history(*tx, parts.storage.new_log_id, parts.started_at);
-  storage::put_place(*tx, {parts.storage.new_log_id, index, false});
+  storage::put_state_position(*tx, {parts.storage.new_log_id, index, false});
   tx->put(table::applied, row_key, encode(replica_row{term, who, joins ? 0 : parts.consensus.id}));
   tx->put(table::applied, identity_key, encode(replica_identity{parts.consensus.id, number}));
   storage::visit_changes(first_changes, [&](const storage::change& c) { tx->put(c.where, c.key, c.value.value()); });
   tx->commit();
 }
 
-void make_only_member(replica_parts parts, const std::function<void(storage::transaction&)>& first) {
+void make_only_member(replica_dependencies parts, const std::function<void(storage::transaction&)>& first) {
   struct : storage::commit_order {
     replica* of = nullptr;
     void commit(std::string_view changes) override {
@@ -151,7 +151,7 @@ void make_only_member(replica_parts parts, const std::function<void(storage::tra
   tx->commit();
 }  // closing it writes the members, and all of the log, to the state
 
-replica::replica(replica_parts parts) : parts_(std::move(parts)) {
+replica::replica(replica_dependencies parts) : parts_(std::move(parts)) {
   auto state = parts_.open_state(parts_.directory);
   auto there = find_replica(parts_, *state);
   if (!there) throw storage_error(storage_errc::format, "There is no replica of a cluster in " + parts_.directory.string() + ".");
@@ -183,7 +183,7 @@ replica::~replica() {
 bool replica::is_copy_of(const fs::path& state, std::uint64_t index) const {
   if (!fs::exists(state / storage::data_file_name)) return false;
   const auto copy = parts_.storage.open_copy(state);
-  const auto place = storage::read_place(*copy->read());
+  const auto place = storage::read_state_position(*copy->read());
   return place && place->index == index;
 }
 
@@ -217,7 +217,7 @@ void replica::begin(work w) {
   if (w.install) install(*w.install);
   if (w.cast) note(*w.cast, w.append.empty() ? last_ + 1 : w.append.front().index);
   for (const auto& e : w.append) {
-    log_->append({the_shard, e.term, e.index, e.payload, kind_of(e)});
+    log_->append({standalone_shard, e.term, e.index, e.payload, kind_of(e)});
     last_ = e.index;
   }
   for (const auto& e : w.committed) apply(e);
@@ -265,14 +265,14 @@ void replica::install(const snapshot_offer& offer) {
     storage::accept_copy(*incoming, received_);
     {
       const auto now = incoming->read();
-      const auto place = storage::read_place(*now);
+      const auto place = storage::read_state_position(*now);
       const auto row = now->get(table::applied, row_key);
       if (!place || !row || place->index != offer.of.index)
         throw storage_error(storage_errc::corrupt, "The state in " + received_.string() + " is not the one that was offered.");
       cluster = decode<replica_row>(*row).cluster;
     }
     const auto tx = incoming->write();
-    storage::put_place(*tx, {place_.log_id, offer.of.index, false});
+    storage::put_state_position(*tx, {place_.log_id, offer.of.index, false});
     tx->put(table::applied, identity_key, encode(identity));
     tx->commit();
   }
@@ -297,27 +297,27 @@ void replica::fetch(std::uint64_t from) {
     if ((bytes += e.payload.size()) >= fetched_bytes) throw enough{};
   };
   try {
-    (void)log_->read(the_shard, from, take);
+    (void)log_->read(standalone_shard, from, take);
   } catch (const enough&) {}
   consensus_->supply(found);
 }
 
-bool replica::log_goes_on_from(std::uint64_t index) const {
+bool replica::log_continues_from(std::uint64_t index) const {
   struct there {};
   try {
-    return log_->read(the_shard, index, [](const log_entry&) { throw there{}; });
+    return log_->read(standalone_shard, index, [](const log_entry&) { throw there{}; });
   } catch (const there&) { return true; }
 }
 
 void replica::copy_state(std::uint64_t least) {
   if (copy_) return;
   // Reuse the last copy, even if partly transferred, as long as its membership is current and the log has all later entries.
-  const bool will_do = offered_ && offered_->index >= least && offered_->who == row_.who && log_goes_on_from(offered_->index + 1);
-  if (will_do) return consensus_->supply({*offered_, {}});
+  const bool is_suitable = offered_ && offered_->index >= least && offered_->who == row_.who && log_continues_from(offered_->index + 1);
+  if (is_suitable) return consensus_->supply({*offered_, {}});
   offered_.reset();
   copy_ = std::make_unique<state_copy>();
   // Otherwise, under load, the log would be trimmed past the copy before it arrives. Beyond the copy's size, a new copy is cheaper.
-  log_->keep_behind(the_shard, applied_, fs::file_size(parts_.directory / storage::data_file_name));
+  log_->retain_after(standalone_shard, applied_, fs::file_size(parts_.directory / storage::data_file_name));
   const auto work = [this, &copy = *copy_](const std::stop_token& stop) {
     try {
       std::error_code none;
@@ -325,16 +325,16 @@ void replica::copy_state(std::uint64_t least) {
       store_->copy_to(offered_state(), stop);
       const auto copied = parts_.storage.open_copy(offered_state());
       const auto now = copied->read();
-      const auto place = storage::read_place(*now);
+      const auto place = storage::read_state_position(*now);
       const auto row = now->get(table::applied, row_key);
       if (place && row) {
         const auto as_copied = decode<replica_row>(*row);
-        copy.made = state_mark{place->index, as_copied.term, as_copied.who};
+        copy.made = snapshot_metadata{place->index, as_copied.term, as_copied.who};
       }
     } catch (const storage_error&) {}  // a follower that needs it asks again
     copy.over = true;
   };
-  if (parts_.copy_beside)
+  if (parts_.copy_in_background)
     copy_->thread = std::jthread(work);
   else
     work({});

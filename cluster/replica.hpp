@@ -78,13 +78,13 @@ enum class proposal_result : std::uint8_t {
   unknown,  ///< leadership was lost before a majority answered: it may or may not be committed
 };
 
-struct replica_parts {
+struct replica_dependencies {
   consensus_options consensus;  ///< `id` is for make_replica: later it is what the disk says
   std::filesystem::path directory;
   storage::logged_options storage;  ///< with open_copy
   /// Opens the state store in a directory, or makes it.
   std::function<std::shared_ptr<storage::store>(const std::filesystem::path&)> open_state;
-  bool copy_beside = true;                 ///< a state for a follower is copied on a thread of its own; false: by the call that needs it
+  bool copy_in_background = true;          ///< a state for a follower is copied on a thread of its own; false: by the call that needs it
   storage::commit_order* order = nullptr;  ///< of transactions on state()
   bool only_member = false;                ///< all other members are out: make_only_member
   timestamp started_at{};                  ///< of the process: make_replica notes it in a backup as the time of its restore
@@ -99,28 +99,28 @@ struct replica_parts {
 /// Initializes a replica. The directory is empty, or holds a replica that is waiting to join, or the cleanly closed data of a standalone
 /// node. `who`: empty for a joining replica; otherwise the same on all initial members. `first_changes`: the state's initial write set.
 /// Throws storage_error.
-void make_replica(const replica_parts& parts, const members& who, std::string_view first_changes = {});
+void make_replica(const replica_dependencies& parts, const members& who, std::string_view first_changes = {});
 
 /// Recovers from the permanent loss of a majority: makes this replica, with its whole log, the only member of a new cluster. Changes
 /// acknowledged without it are lost, and the other replicas cannot rejoin. `first` writes the new cluster's first commit. Throws
 /// storage_error.
-void make_only_member(replica_parts parts, const std::function<void(storage::transaction&)>& first);
+void make_only_member(replica_dependencies parts, const std::function<void(storage::transaction&)>& first);
 
 /// Opens a stopped replica read-only, with its whole log, whose last entries may be uncommitted. Returns nullptr if the directory has no
 /// replica. Throws storage_error as the replica would.
-std::unique_ptr<storage::store> read_replica(const replica_parts& parts);
+std::unique_ptr<storage::store> read_replica(const replica_dependencies& parts);
 
 class replica {
  public:
   /// Throws storage_error: format (there is no replica), corrupt, full, io.
-  explicit replica(replica_parts parts);
+  explicit replica(replica_dependencies parts);
   ~replica();
   replica(const replica&) = delete;
   replica& operator=(const replica&) = delete;
 
   /// A replica that cannot write does not lead, if others can.
   void tick() {
-    consensus_->give_way(!store_->has_room());
+    consensus_->defer_elections(!store_->has_capacity());
     consensus_->tick();
   }
   /// `state`: the directory with the durable copy that the message offers; `snapshot`: its index from the message. If another copy has
@@ -159,7 +159,7 @@ class replica {
 
   /// A snapshot in progress for a follower.
   struct state_copy {
-    std::optional<state_mark> made;
+    std::optional<snapshot_metadata> made;
     std::atomic<bool> over{false};
     std::jthread thread;
   };
@@ -172,14 +172,14 @@ class replica {
   void fetch(std::uint64_t from);
   void copy_state(std::uint64_t least);
   bool offer_copy();
-  bool log_goes_on_from(std::uint64_t index) const;
+  bool log_continues_from(std::uint64_t index) const;
   std::filesystem::path offered_state() const { return parts_.directory / "offered"; }
   bool is_copy_of(const std::filesystem::path& state, std::uint64_t index) const;
   void end_proposals();
 
-  const replica_parts parts_;
+  const replica_dependencies parts_;
   std::shared_ptr<storage::write_ahead_log> log_;
-  storage::state_place place_;
+  storage::state_position place_;
   std::unique_ptr<storage::replica_store> store_;
   replica_row row_;
   replica_identity identity_;
@@ -189,8 +189,8 @@ class replica {
   std::vector<waiting> waiting_;                 // for the next sync
   std::filesystem::path received_;               // the copy that came with the last message that offered one
   std::unique_ptr<state_copy> copy_;
-  std::optional<state_mark> offered_;   // what is in offered_state()
-  std::optional<consensus> consensus_;  // from the end of the constructor on
+  std::optional<snapshot_metadata> offered_;  // what is in offered_state()
+  std::optional<consensus> consensus_;        // from the end of the constructor on
 };
 
 }  // namespace crema::cluster

@@ -9,7 +9,7 @@
 
 namespace crema::cluster {
 
-struct link_settings {
+struct transport_settings {
   std::string listen = "127.0.0.1:7000";  ///< a numeric address and a port; port 0: any that is free
   std::string advertise;                  ///< where other nodes reach this one, by name or number; empty: at `listen`
   bool tls = true;                        ///< false: in plain text, to and from anything that reaches the port
@@ -27,7 +27,7 @@ struct node_settings {
   std::vector<std::string> join;                     ///< peer addresses of other nodes
   std::chrono::milliseconds remove_after{0};         ///< a node that is not in `join` and is silent for so long; 0: never
   std::chrono::milliseconds query_time_limit{3000};  ///< of a question to a node that has a shard: for a fail-over, and the answer
-  link_settings links;
+  transport_settings peer_connections;
 };
 
 }  // namespace crema::cluster

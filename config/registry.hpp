@@ -99,7 +99,7 @@ class registry {
 registry runtime_settings();
 /// Adds the system's own settings and those of its contexts (bulkhead, delay). The system prefix, such as "hotel.", is prepended to
 /// context names if several systems share a registry.
-void add_system(registry& to, const system_declaration& system, const std::string& scope = {});
+void add_system(registry& to, const system_declaration& system, const std::string& system_prefix = {});
 
 /// "payment.bulkhead.callTimeoutMs" → "CREMA_PAYMENT__BULKHEAD__CALL_TIMEOUT_MS".
 std::string environment_name(std::string_view setting_name);

@@ -364,19 +364,20 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.query_time_limit, "cluster.queryTimeoutMs", integer(1000, minute_ms, "ms"),
        "Timeout for each response from a shard without a local replica (see cluster.replicas). After this time, the query returns 503. It "
        "should cover a failover and the longest sort.");
-  bind(s.links.listen, "cluster.listen", text("HOST:PORT", is_host_and_port),
+  bind(s.peer_connections.listen, "cluster.listen", text("HOST:PORT", is_host_and_port),
        "Address on which the node accepts connections from other nodes.");
-  bind(s.links.advertise, "cluster.advertise", text(), "Address advertised to other nodes. If empty, cluster.listen is used.");
+  bind(s.peer_connections.advertise, "cluster.advertise", text(), "Address advertised to other nodes. If empty, cluster.listen is used.");
   bind(
-      s.links.tls, "cluster.tls", boolean(),
+      s.peer_connections.tls, "cluster.tls", boolean(),
       "Enables mutual TLS between nodes. If false, traffic is unencrypted and any program that can connect to cluster.listen is accepted.");
-  bind(s.links.certificate_file, "cluster.certificateFile", text(), "PEM file with this node's certificate for peer connections.");
-  bind(s.links.key_file, "cluster.keyFile", text(), "PEM file with the private key for cluster.certificateFile.");
-  bind(s.links.authority_file, "cluster.authorityFile", text(),
+  bind(s.peer_connections.certificate_file, "cluster.certificateFile", text(),
+       "PEM file with this node's certificate for peer connections.");
+  bind(s.peer_connections.key_file, "cluster.keyFile", text(), "PEM file with the private key for cluster.certificateFile.");
+  bind(s.peer_connections.authority_file, "cluster.authorityFile", text(),
        "PEM file with the certificate of the CA that signs the node certificates. This CA must sign no other certificates.");
-  bind(s.links.silence_max, "cluster.peerTimeoutMs", integer(100, minute_ms, "ms"),
+  bind(s.peer_connections.silence_max, "cluster.peerTimeoutMs", integer(100, minute_ms, "ms"),
        "Time without a response after which a peer is considered unreachable.");
-  bind(s.links.file_bytes_per_s, "cluster.copyBytesPerSecond", integer(mib, 64 * gib, "bytes"),
+  bind(s.peer_connections.file_bytes_per_s, "cluster.copyBytesPerSecond", integer(mib, 64 * gib, "bytes"),
        "Maximum transfer rate of a snapshot to a new or lagging node.");
 }
 
@@ -442,8 +443,8 @@ void bind_calls(const binder& bind, const std::string& name, actors::service_set
   bind.require_ordered(at + "retryMinMs", at + "retryMaxMs");
 }
 
-void bind_service(const binder& bind, const context_declaration& c, const std::string& scope, node_settings& n) {
-  const auto section = scope + c.name;
+void bind_service(const binder& bind, const context_declaration& c, const std::string& system_prefix, node_settings& n) {
+  const auto section = system_prefix + c.name;
   const actors::context_settings defaults{actors::service_bulkhead, {.rate_per_second = c.service->rate_per_second}};
   auto& own = n.runtime.contexts.try_emplace(c.name, defaults).first->second;
   bind_endpoint(bind, *c.service, n.endpoints.try_emplace(c.name, outbound::endpoint_settings{section, c.service->url}).first->second);
@@ -461,8 +462,8 @@ bool receives_asks(const system_declaration& system, const context_declaration& 
 }
 
 // The full name of a system's setting: "autoShip" becomes "breakfast.autoShip"; "alarm.prefix" already has a section.
-std::string name_of(const system_declaration& system, const setting_declaration& s, const std::string& scope) {
-  return (s.name.find('.') != std::string::npos ? scope : system.name + ".") + s.name;
+std::string name_of(const system_declaration& system, const setting_declaration& s, const std::string& system_prefix) {
+  return (s.name.find('.') != std::string::npos ? system_prefix : system.name + ".") + s.name;
 }
 
 void bind_own(const binder& bind, const std::string& name, const setting_declaration& declared, setting_value& value) {
@@ -584,31 +585,31 @@ void bind_settings(const binder& bind, node_settings& n) {
   bind_kafka(bind, n.kafka);
 }
 
-void bind_system(const binder& bind, const system_declaration& system, const std::string& scope, node_settings& n) {
+void bind_system(const binder& bind, const system_declaration& system, const std::string& system_prefix, node_settings& n) {
   auto& s = n.runtime;
   std::map<std::string, const actors::bulkhead_settings*> bulkheads;
   for (const auto& c : system.contexts) {
     if (c.service) {
-      bind_service(bind, c, scope, n);
+      bind_service(bind, c, system_prefix, n);
       continue;
     }
     auto& own = s.contexts[c.name];
     if (receives_asks(system, c)) {
       const auto [shared, is_first] = bulkheads.emplace(c.bulkhead, &own.bulkhead);
       if (is_first)
-        bind_bulkhead(bind, scope + c.bulkhead, own.bulkhead);
+        bind_bulkhead(bind, system_prefix + c.bulkhead, own.bulkhead);
       else
         own.bulkhead = *shared->second;
     }
-    bind_slowness(bind, scope + c.name, own);
+    bind_slowness(bind, system_prefix + c.name, own);
   }
   if (n.http.devices) s.system.emplace("security.devices", true);  // read by used_when of the device context
   for (const auto& declared : system.settings) {
     auto& value = s.system.emplace(declared.name, declared.default_value).first->second;
     if (auto form = schedule_form(system, declared.name))
-      bind(std::get<std::string>(value), name_of(system, declared, scope), std::move(*form), declared.meaning);
+      bind(std::get<std::string>(value), name_of(system, declared, system_prefix), std::move(*form), declared.meaning);
     else
-      bind_own(bind, name_of(system, declared, scope), declared, value);
+      bind_own(bind, name_of(system, declared, system_prefix), declared, value);
   }
 }
 
@@ -619,16 +620,16 @@ node_settings settings_of(const values& v) {
   return n;
 }
 
-node_settings settings_of(const values& v, const system_declaration& system, const std::string& scope) {
+node_settings settings_of(const values& v, const system_declaration& system, const std::string& system_prefix) {
   auto n = settings_of(v);
-  bind_system(binder(v), system, scope, n);
+  bind_system(binder(v), system, system_prefix, n);
   if (const auto* const named = system.find_context(n.notify_by); named != nullptr && takes_notifications(*named)) {
     n.runtime.notification_service = named->name;
     n.runtime.system["notify.adapter"] = named->name;
   }
   for (const auto& c : system.contexts) {
     if (!c.service || !c.service->check_settings || !c.is_used(n.runtime.system)) continue;
-    if (const auto wrong = c.service->check_settings(n.runtime.system); !wrong.empty()) throw config_error(scope + wrong);
+    if (const auto wrong = c.service->check_settings(n.runtime.system); !wrong.empty()) throw config_error(system_prefix + wrong);
   }
   return n;
 }
@@ -643,9 +644,9 @@ registry runtime_settings() {
   return r;
 }
 
-void add_system(registry& to, const system_declaration& system, const std::string& scope) {
+void add_system(registry& to, const system_declaration& system, const std::string& system_prefix) {
   node_settings defaults;
-  bind_system(binder(to), system, scope, defaults);
+  bind_system(binder(to), system, system_prefix, defaults);
   for (const auto& c : system.contexts)
     if (takes_notifications(c)) to.add_choice("notify.adapter", c.name);
 }

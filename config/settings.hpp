@@ -141,10 +141,10 @@ struct node_settings {
 node_settings settings_of(const values& v);
 /// Also fills `runtime.contexts`, `runtime.system` and `endpoints` for one system, given its system prefix.
 /// Throws config_error if an enabled service rejects the settings.
-node_settings settings_of(const values& v, const system_declaration& system, const std::string& scope = {});
+node_settings settings_of(const values& v, const system_declaration& system, const std::string& system_prefix = {});
 
 /// The bindings of the shared settings and of one system's settings, used both to declare and to fill them.
 void bind_settings(const binder& bind, node_settings& n);
-void bind_system(const binder& bind, const system_declaration& system, const std::string& scope, node_settings& n);
+void bind_system(const binder& bind, const system_declaration& system, const std::string& system_prefix, node_settings& n);
 
 }  // namespace crema::config

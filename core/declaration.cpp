@@ -116,7 +116,7 @@ void check_create(const resource_declaration& r, const verb_declaration& v) {
     if (other->on == verb::create && (other->member == v.member || other->command->find(v.member) != nullptr))
       mistake(form + "cannot be distinguished from '" + std::string(other->command->name) + "'; name a member that only its command has");
   if (const auto* const f = v.command->find(v.member); f == nullptr || f->hidden || !f->required)
-    mistake(form + "names '" + v.member + "', which its command does not require; name a field that has .must()");
+    mistake(form + "names '" + v.member + "', which its command does not require; name a field that has .mandatory()");
 }
 
 void check_resource(const resource_declaration& r, std::set<std::string>& collections) {
@@ -134,9 +134,9 @@ void check_resource(const resource_declaration& r, std::set<std::string>& collec
       if (at >= r.row->fields.size()) mistake(names + "a member that is not in the field list");
     for (const auto literal : f.among)
       if (literal >= std::ssize(r.row->fields[f.fields.front()].literals)) mistake(names + "a literal that its field does not have");
-    if (f.looks_inside(*r.row)) check_inside(r, f);
+    if (f.has_nested_path(*r.row)) check_inside(r, f);
   }
-  if (const auto wrong = mistake_in_grants(r); !wrong.empty()) mistake(wrong);
+  if (const auto wrong = validate_grants(r); !wrong.empty()) mistake(wrong);
 }
 
 // Two values that differ, of whatever kind the field is.
@@ -284,7 +284,7 @@ void check_schedules(const system_declaration& system) {
     const auto* const receiver = system.receiver_of(*s.command);
     if (receiver == nullptr) mistake("no context handles '" + std::string(s.command->name) + "', which " + it + "sends");
     if (receiver->key_of && s.to != 0) mistake("'" + receiver->name + "' is found by a key, so " + it + "cannot have .at()");
-    if (!receiver->key_of && receiver->home_of && s.to == 0)
+    if (!receiver->key_of && receiver->placement_hash && s.to == 0)
       mistake(it + "cannot make a '" + receiver->name + "', which is placed with others; name its receiver with .at()");
   }
 }
@@ -311,7 +311,7 @@ void check_books(const system_declaration& system) {
 
 }  // namespace
 
-std::optional<std::string> text_formats::respelled(const field_spec& f, const scalar& s) const {
+std::optional<std::string> text_formats::canonicalized(const field_spec& f, const scalar& s) const {
   const auto* const text = std::get_if<std::string_view>(&s);
   if (!parse || f.format == text_format::any || text == nullptr) return std::nullopt;
   auto parsed = parse(f.format, *text);
@@ -320,7 +320,7 @@ std::optional<std::string> text_formats::respelled(const field_spec& f, const sc
 
 bool text_formats::same(const field_spec& f, const scalar& a, const scalar& b) const {
   if (a == b) return true;
-  const auto x = respelled(f, a), y = respelled(f, b);
+  const auto x = canonicalized(f, a), y = canonicalized(f, b);
   return (x ? scalar(*x) : a) == (y ? scalar(*y) : b);
 }
 
@@ -358,7 +358,7 @@ std::string finder_declaration::stored_path(const record_type& row, std::size_t 
   return path_of(*this, row, i, [](const field_spec& f) { return f.stored_key(); });
 }
 
-bool finder_declaration::looks_inside(const record_type& row) const noexcept {
+bool finder_declaration::has_nested_path(const record_type& row) const noexcept {
   return !row.is_flat && std::ranges::any_of(fields, [&](std::size_t at) { return row.fields[at].has_parts(); });
 }
 
@@ -388,7 +388,7 @@ std::string_view name_of(const verb_declaration& v) noexcept {
   return v.status.empty() ? "change" : std::string_view(v.status);
 }
 
-std::vector<told_command> policy_declaration::commands_for(const void* recorded, const event_meta& meta) const {
+std::vector<policy_command> policy_declaration::commands_for(const void* recorded, const event_meta& meta) const {
   auto all = make(recorded, meta);
   if (to)
     for (auto& told : all) told.to = to(recorded, told.command.data());
@@ -416,9 +416,9 @@ const ask_declaration* context_declaration::ask_of(const record_type& command) c
 
 std::optional<shard_id> context_declaration::shard_for(std::uint64_t id, const value& command, shard_id shards) const {
   if (id != 0 && !key_of) return shard_of(id, shards);
-  const auto home = home_of ? home_of(command) : std::nullopt;
+  const auto home = placement_hash ? placement_hash(command) : std::nullopt;
   if (home) return shard_of(*home, shards);
-  return key_of ? std::optional(shard_of(crema::home_of(key_of(command)), shards)) : std::nullopt;
+  return key_of ? std::optional(shard_of(crema::placement_hash(key_of(command)), shards)) : std::nullopt;
 }
 
 const event_handler* context_declaration::evolver_of(const record_type& event) const noexcept {
@@ -553,11 +553,11 @@ void system_declaration::check() const {
   for (const auto& s : sweeps)
     if (s.command != s.event) check_sweep(*this, s);
   check_schedules(*this);
-  if (const auto wrong = mistake_in_stored_names(*this); !wrong.empty()) mistake(wrong);
+  if (const auto wrong = validate_stored_names(*this); !wrong.empty()) mistake(wrong);
 }
 
 // A receiver addressed by the sender's own number is in the sender's shard.
-bool system_declaration::may_be_told_from_afar(const context_declaration& receiver) const noexcept {
+bool system_declaration::receives_cross_shard(const context_declaration& receiver) const noexcept {
   const auto is_keyed = receiver.key_of != nullptr;
   return std::ranges::any_of(policies, [&](const auto& p) { return p.receiver == receiver.index && (p.to != nullptr || is_keyed); }) ||
          std::ranges::any_of(schedules, [&](const auto& s) { return receiver.handler_of(*s.command) && (s.to != 0 || is_keyed); }) ||
@@ -570,11 +570,11 @@ const sweep_declaration* system_declaration::sweep_of(const context_declaration&
 }
 
 // Assumes that a partner asked by number has the number of the asker, or of its lives_with() aggregate. Each system's tests check this.
-std::string system_declaration::why_not_in_shards() const {
+std::string system_declaration::sharding_error() const {
   for (const auto& c : contexts)
     for (const auto& a : c.asks) {
       const auto& asked = *receiver_of(*a.command);
-      if (a.only_reads || !asked.key_of || asked.home_of) continue;
+      if (a.only_reads || !asked.key_of || asked.placement_hash) continue;
       return "'" + c.name + "' asks '" + asked.name +
              "', which is found by a key and may live in another shard; say which part of the key both have in common: .placed_by<" +
              std::string(a.command->name) + ">(…) in the declaration of '" + asked.name + "'";
@@ -586,8 +586,8 @@ std::size_t detail::position_at(const record_type& row, std::size_t offset) {
   return static_cast<std::size_t>(std::ranges::find(row.fields, offset, &field_spec::offset) - row.fields.begin());
 }
 
-finder_declaration detail::looking_inside(finder_declaration finder, const record_type& row,
-                                          const std::vector<std::vector<std::size_t>>& offsets) {
+finder_declaration detail::with_nested_path(finder_declaration finder, const record_type& row,
+                                            const std::vector<std::vector<std::size_t>>& offsets) {
   for (std::size_t i = 0; i < offsets.size() && finder.fields[i] < row.fields.size(); ++i) {  // check() reports a missing field
     const auto* f = &row.fields[finder.fields[i]];
     auto& positions = finder.inner.emplace_back();

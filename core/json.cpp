@@ -39,7 +39,7 @@ broken_down break_down(timestamp t) {
   return out;
 }
 
-void put_iso(text_appender& out, timestamp t, time_form form) {
+void put_iso(text_appender& out, timestamp t, time_format form) {
   const auto b = break_down(t);
   put_digits(out, b.year, 4).push_back('-');
   put_digits(out, b.month, 2).push_back('-');
@@ -47,7 +47,7 @@ void put_iso(text_appender& out, timestamp t, time_form form) {
   put_digits(out, b.hour, 2).push_back(':');
   put_digits(out, b.minute, 2).push_back(':');
   put_digits(out, b.second, 2).push_back('.');
-  put_digits(out, b.ms, 3).append(form == time_form::rfc3339 ? "Z" : "+0000");
+  put_digits(out, b.ms, 3).append(form == time_format::rfc3339 ? "Z" : "+0000");
 }
 
 void put_date(text_appender& out, std::int64_t yyyymmdd) {
@@ -93,9 +93,9 @@ void put_text(text_appender& out, std::string_view text) {
   out.push_back('"');
 }
 
-[[gnu::noinline]] void put_parts(text_appender& out, const nested& value, time_form times, bool with_hidden);
+[[gnu::noinline]] void put_parts(text_appender& out, const nested& value, time_format times, bool with_hidden);
 
-void put_scalar(text_appender& out, const field_spec& f, const scalar& s, time_form times) {
+void put_scalar(text_appender& out, const field_spec& f, const scalar& s, time_format times) {
   if (const auto* i = std::get_if<std::int64_t>(&s)) {
     if (f.kind == field_kind::integer) return (void)out.append_number(*i);
     if (f.kind == field_kind::date) return put_date(out, *i);
@@ -121,7 +121,7 @@ void put_scalar(text_appender& out, const field_spec& f, const scalar& s, time_f
   }
 }
 
-void put_parts(text_appender& out, const nested& value, time_form times, bool with_hidden) {
+void put_parts(text_appender& out, const nested& value, time_format times, bool with_hidden) {
   const bool is_list = value.field->kind == field_kind::list;
   out.push_back(is_list ? '[' : '{');
   bool is_first = true;
@@ -163,7 +163,7 @@ bool has_iso_layout(std::string_view text) {
 
 }  // namespace
 
-std::string to_text(const field_spec& f, const void* object, time_form times) {
+std::string to_text(const field_spec& f, const void* object, time_format times) {
   const auto s = f.get(object);
   if (const auto* text = std::get_if<std::string_view>(&s)) return std::string(*text);
   const auto json = to_json_text(f, s, times);
@@ -171,15 +171,15 @@ std::string to_text(const field_spec& f, const void* object, time_form times) {
   return json.front() == '"' ? json.substr(1, json.size() - 2) : json;
 }
 
-std::string to_json_text(const field_spec& f, const scalar& s, time_form times) {
+std::string to_json_text(const field_spec& f, const scalar& s, time_format times) {
   return text_by([&](text_appender& out) { put_scalar(out, f, s, times); });
 }
 
 std::string to_stored_json(const nested& value) {
-  return text_by([&](text_appender& out) { put_parts(out, value, time_form::rfc3339, true); });
+  return text_by([&](text_appender& out) { put_parts(out, value, time_format::rfc3339, true); });
 }
 
-std::string to_iso_text(timestamp t, time_form form) {
+std::string to_iso_text(timestamp t, time_format form) {
   return text_by([&](text_appender& out) { put_iso(out, t, form); });
 }
 
@@ -215,7 +215,8 @@ void append_json_text(std::string& out, std::string_view text) {
   pieces.flush();
 }
 
-[[gnu::flatten]] void append_json_fields(text_appender& out, const record_type& type, const void* object, time_form times, bool is_first) {
+[[gnu::flatten]] void append_json_fields(text_appender& out, const record_type& type, const void* object, time_format times,
+                                         bool is_first) {
   for (const auto& f : type.fields) {
     if (f.hidden) continue;
     const auto s = f.get(object);
@@ -227,7 +228,7 @@ void append_json_text(std::string& out, std::string_view text) {
   }
 }
 
-void append_json_fields(std::string& out, const record_type& type, const void* object, time_form times) {
+void append_json_fields(std::string& out, const record_type& type, const void* object, time_format times) {
   text_appender pieces(out);
   append_json_fields(pieces, type, object, times, true);
   pieces.flush();

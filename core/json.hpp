@@ -39,10 +39,10 @@ std::string dump_ascii_json(const nlohmann::json& document);
 inline constexpr std::int64_t first_timestamp_ms = -62167219200000, last_timestamp_ms = 253402300799999;
 
 /// The UTC suffix of a formatted time: "+0000", or "Z" as in RFC 3339. Input may use either.
-enum class time_form : std::uint8_t { basic, rfc3339 };
+enum class time_format : std::uint8_t { basic, rfc3339 };
 
 /// "2021-02-25T04:28:24.716+0000" (UTC, milliseconds).
-std::string to_iso_text(timestamp t, time_form form = time_form::basic);
+std::string to_iso_text(timestamp t, time_format form = time_format::basic);
 /// "20210119130159" (UTC): how the event feed writes times.
 std::string to_compact_text(timestamp t);
 /// Reads what to_iso_text writes, also with "Z", a ±hh:mm offset, or no milliseconds. False if it is not such a text.
@@ -52,19 +52,19 @@ bool parse_iso_text(std::string_view text, timestamp& out);
 void append_json_text(std::string& out, std::string_view text);
 
 /// A field's value as plain text: "Made", "2021-05-05", "2.5"; JSON for a record or a list; empty where it is null.
-std::string to_text(const field_spec& f, const void* object, time_form times = time_form::basic);
+std::string to_text(const field_spec& f, const void* object, time_format times = time_format::basic);
 
 /// A value of the field `f` as JSON text.
-std::string to_json_text(const field_spec& f, const scalar& s, time_form times = time_form::basic);
+std::string to_json_text(const field_spec& f, const scalar& s, time_format times = time_format::basic);
 /// A record or a list with its hidden parts, for a copy that the node reads back.
 std::string to_stored_json(const nested& value);
 /// Reads such a text into the field `f` of `object`, and checks no limits. Throws std::invalid_argument if it is of another type.
 void set_from_stored_json(const field_spec& f, void* object, std::string_view text);
 
 /// Appends `"orderId":1,"status":"Made"` — the visible fields in order, without braces; nothing for a type without fields.
-void append_json_fields(std::string& out, const record_type& type, const void* object, time_form times = time_form::basic);
+void append_json_fields(std::string& out, const record_type& type, const void* object, time_format times = time_format::basic);
 /// If `is_first` is false, the fields follow other members.
-void append_json_fields(text_appender& out, const record_type& type, const void* object, time_form times, bool is_first);
+void append_json_fields(text_appender& out, const record_type& type, const void* object, time_format times, bool is_first);
 
 /// Reads and validates a record from a JSON object. Wrong types are rejected as malformed. Unknown fields (with a suggestion), violated
 /// limits and missing required fields are rejected as invalid. A number may be sent as a string. A rejection names a nested field by its

@@ -282,7 +282,7 @@ std::optional<rejection> set_scalar(const field_spec& f, void* object, const jso
   std::optional<std::string> kept;
   if (f.keep != nullptr) {
     kept = f.keep(std::get<std::string_view>(*form));
-    if (!kept) return unacceptable(f, std::string(f.keep_rule));
+    if (!kept) return unacceptable(f, std::string(f.sanitize_rule));
     *form = scalar(std::string_view(*kept));
   }
   if (auto why = from == origin::request ? beyond_limits(f, *form) : std::nullopt) return why;

@@ -38,13 +38,14 @@ field_list money::fields() {
     return codes;
   }();
   const auto known = [](std::string_view code) { return is_currency_code(code) ? std::optional(std::string(code)) : std::nullopt; };
-  return {field<&money::amount>("amount").must().means("In minor units of the currency: 1250 is 12.50 EUR.").such_as("1250"),
-          field<&money::currency>("currency")
-              .must()
-              .length(3, 3)
-              .is_a(text_format::currency)
-              .kept_as(known, "be a current code of ISO 4217 in capitals, such as \"EUR\"", pattern)
-              .such_as("\"EUR\"")};
+  return {
+      field<&money::amount>("amount").mandatory().described_as("In minor units of the currency: 1250 is 12.50 EUR.").with_example("1250"),
+      field<&money::currency>("currency")
+          .mandatory()
+          .length(3, 3)
+          .with_format(text_format::currency)
+          .sanitized_by(known, "be a current code of ISO 4217 in capitals, such as \"EUR\"", pattern)
+          .with_example("\"EUR\"")};
 }
 
 bool is_currency_code(std::string_view code) noexcept { return has_code(code, currency_codes); }

@@ -77,7 +77,7 @@ bool replace_values(value& v, const std::function<std::optional<replacement>(con
   return true;
 }
 
-std::optional<rejection> outgrows_bounds(const value& before, const value& after) {
+std::optional<rejection> exceeds_bounds(const value& before, const value& after) {
   const auto now = excess_of(after);
   if (now.items == 0 || now.items <= excess_of(before).items) return std::nullopt;
   return rejection{rejection_kind::conflict,

@@ -60,6 +60,6 @@ bool replace_values(value& v, const std::function<std::optional<replacement>(con
 
 /// A conflict that names the list, if `after` has more items beyond the bounds of its lists than `before`. So data that were stored
 /// under a higher bound can still shrink. Both are of one type.
-std::optional<rejection> outgrows_bounds(const value& before, const value& after);
+std::optional<rejection> exceeds_bounds(const value& before, const value& after);
 
 }  // namespace crema

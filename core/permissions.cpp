@@ -27,7 +27,7 @@ std::vector<grant_declaration> read_grants(const nlohmann::json& from, const res
       if (name != "role" && name != "own" && name != "may") throw wrong("a grant has no '" + name + "'; it has role, own and may");
     grant_declaration grant{g["role"], {}, {}};
     if (!g.contains("may") || !g["may"].is_array()) throw wrong("'may' of the role '" + grant.role + "' is not a list");
-    for (const auto& what : g["may"]) grant.may.push_back(what.is_string() ? what.get<std::string>() : dump_json(what));
+    for (const auto& what : g["may"]) grant.allowed_operations.push_back(what.is_string() ? what.get<std::string>() : dump_json(what));
     if (const auto own = g.find("own"); own != g.end()) {
       const auto* const field = own->is_string() ? r.row->find(own->get<std::string>()) : nullptr;
       if (field == nullptr) throw wrong("there is no field " + dump_json(*own));
@@ -40,7 +40,7 @@ std::vector<grant_declaration> read_grants(const nlohmann::json& from, const res
 
 }  // namespace
 
-std::string mistake_in_grants(const resource_declaration& r) {
+std::string validate_grants(const resource_declaration& r) {
   const auto is_done_here = [&](std::string_view what) {
     return what == "read" || std::ranges::any_of(r.verbs, [&](const auto& v) { return name_of(v) == what; });
   };
@@ -49,7 +49,7 @@ std::string mistake_in_grants(const resource_declaration& r) {
     if (g.own && r.row->fields[*g.own].has_parts())
       return "a grant of '" + r.collection + "' is by '" + std::string(r.row->fields[*g.own].name) +
              "', which is a record or a list; name a plain field";
-    for (const auto& what : g.may)
+    for (const auto& what : g.allowed_operations)
       if (!is_done_here(what)) return "'" + g.role + "' may '" + what + "' in '" + r.collection + "', but there is no such operation";
   }
   return {};
@@ -61,7 +61,7 @@ nlohmann::json permissions_of(const system_declaration& system) {
   for_each_resource(system, [&](const resource_declaration& r) {
     auto& grants = all[r.collection] = json::array();
     for (const auto& g : r.grants) {
-      json grant{{"role", g.role}, {"may", g.may}};
+      json grant{{"role", g.role}, {"may", g.allowed_operations}};
       if (g.own) grant["own"] = r.row->fields[*g.own].name;
       grants.push_back(std::move(grant));
     }
@@ -76,7 +76,7 @@ void set_permissions(system_declaration& system, const std::string& text) {
     const auto found = wanted.find(r.collection);
     if (found == wanted.end()) return;
     r.grants = read_grants(*found, r);
-    if (const auto wrong = mistake_in_grants(r); !wrong.empty()) throw std::invalid_argument(wrong);
+    if (const auto wrong = validate_grants(r); !wrong.empty()) throw std::invalid_argument(wrong);
     wanted.erase(found);
   });
   if (!wanted.empty()) throw std::invalid_argument("there is no collection '" + wanted.begin().key() + "' in " + system.name);

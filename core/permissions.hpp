@@ -8,7 +8,7 @@
 namespace crema {
 
 /// Returns "" if every grant names an operation that the collection has.
-std::string mistake_in_grants(const resource_declaration& r);
+std::string validate_grants(const resource_declaration& r);
 
 /// Each collection with its grants: {"orders": [{"role": "customer", "own": "phoneNumber", "may": ["read", "create"]}]}.
 nlohmann::json permissions_of(const system_declaration& system);

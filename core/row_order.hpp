@@ -44,7 +44,7 @@ row_order order_in_shard(const page_request& request);
 page cut_page(std::vector<stored_row> rows, const page_request& request);
 rejection foreign_cursor();
 
-// The encoding for cursors and peer messages: docs/formats/links.md. Reading throws decode_error.
+// The encoding for cursors and peer messages: docs/formats/peer-protocol.md. Reading throws decode_error.
 void put_scalar(std::string& out, const scalar& s);
 scalar read_scalar(wire::reader& in);
 void put_positions(std::string& out, const std::vector<page_position>& positions);

@@ -412,7 +412,7 @@ std::string schema_of(const system_declaration& system) {
       j = {{"state", describe_record(*c.state)},
            {"stateName", c.state->stored_name},
            {"keyed", c.key_of != nullptr},
-           {"placed", c.home_of != nullptr},
+           {"placed", c.placement_hash != nullptr},
            {"archives", c.archived != nullptr}};
     for (const auto& h : c.events) types[std::string(h.type->stored_name)]["recordedBy"] = c.stored_name;
   }
@@ -423,12 +423,12 @@ std::vector<std::string> incompatibilities(std::string_view stored_schema, const
   return schema_comparison(system).with(schema_json::parse(stored_schema));
 } catch (const schema_json::exception& e) { throw decode_error(std::string("the stored schema cannot be read: ") + e.what()); }
 
-std::vector<std::string> contexts_placed_otherwise(std::string_view stored_schema, const system_declaration& system) {
+std::vector<std::string> contexts_with_changed_placement(std::string_view stored_schema, const system_declaration& system) {
   const auto stored = schema_json::parse(stored_schema).at("contexts");
   std::vector<std::string> names;
   for (const auto& c : system.contexts)
     if (const auto old = stored.find(c.stored_name); c.state != nullptr && old != stored.end() && old->contains("placed"))
-      if (old->at("placed") != static_cast<bool>(c.home_of)) names.push_back(c.name);
+      if (old->at("placed") != static_cast<bool>(c.placement_hash)) names.push_back(c.name);
   return names;
 }
 
@@ -438,7 +438,7 @@ std::string conversions_of(const record_type& type) {
   return listed(all, ", ", std::identity());
 }
 
-std::string mistake_in_stored_names(const system_declaration& system) {
+std::string validate_stored_names(const system_declaration& system) {
   std::string mistake;
   id_scope contexts("the contexts", mistake);
   for (const auto& c : system.contexts) contexts.add(c.stored_name);

@@ -20,14 +20,14 @@ std::string schema_of(const system_declaration& system);
 std::vector<std::string> incompatibilities(std::string_view stored_schema, const system_declaration& system);
 
 /// The contexts that have gained or lost placed_by or lives_with. In several shards, their aggregates would be looked for elsewhere.
-std::vector<std::string> contexts_placed_otherwise(std::string_view stored_schema, const system_declaration& system);
+std::vector<std::string> contexts_with_changed_placement(std::string_view stored_schema, const system_declaration& system);
 
 /// The declared changes by which stored records of the type read differently than before: its version, upcasters, removed fields and
 /// replaced literals. What was derived from such records has to be derived again. A new or renamed field is not among them.
 std::string conversions_of(const record_type& type);
 
 /// Describes two names with the same stored id, and the line that fixes it. Empty if there is no collision.
-std::string mistake_in_stored_names(const system_declaration& system);
+std::string validate_stored_names(const system_declaration& system);
 
 /// A field's stored key and type, with its parts. Equal for two fields that store and read values alike.
 std::string schema_of(const field_spec& f);

@@ -100,7 +100,7 @@ struct stored_event {
 };
 
 /// An opaque position in one aggregate's events. It belongs to one reader.
-class history_trail;
+class aggregate_cursor;
 
 struct event_query {
   std::uint64_t from = 0;            ///< first offset wanted
@@ -109,15 +109,15 @@ struct event_query {
   std::string type;                  ///< "" any
   std::optional<std::uint16_t> context;
   std::optional<std::uint64_t> id;
-  std::shared_ptr<history_trail> trail;  ///< from the previous page, to avoid rescanning
+  std::shared_ptr<aggregate_cursor> trail;  ///< from the previous page, to avoid rescanning
 };
 
 struct event_page {
   std::vector<stored_event> events;
-  std::uint64_t next = 0;                ///< the offset at which to continue
-  bool at_end = false;                   ///< nothing durable is left beyond `next`
-  bool waits = false;                    ///< more events are durable but wait for other shards; subscribers are woken then
-  std::shared_ptr<history_trail> trail;  ///< for the query of the next page; there may be none
+  std::uint64_t next = 0;                   ///< the offset at which to continue
+  bool at_end = false;                      ///< nothing durable is left beyond `next`
+  bool waits = false;                       ///< more events are durable but wait for other shards; subscribers are woken then
+  std::shared_ptr<aggregate_cursor> trail;  ///< for the query of the next page; there may be none
 };
 
 struct finder_declaration;

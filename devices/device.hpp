@@ -25,8 +25,12 @@ constexpr auto texts(device_status) { return one_of("Invited", "Active", "Revoke
 struct name_and_role {
   std::string name{}, role{};
   static field_list fields() {
-    return {field<&name_and_role::name>("name").must().length(1, 60).such_as(R"("Tablet")"),
-            field<&name_and_role::role>("role").must().length(1, 60).means("One of the setting devices.roles.").such_as(R"("manager")")};
+    return {field<&name_and_role::name>("name").mandatory().length(1, 60).with_example(R"("Tablet")"),
+            field<&name_and_role::role>("role")
+                .mandatory()
+                .length(1, 60)
+                .described_as("One of the setting devices.roles.")
+                .with_example(R"("manager")")};
   }
 };
 
@@ -42,10 +46,10 @@ struct link_key {
   std::string link_digest{};
   static field_list fields() {
     return {field<&link_key::link_digest>("key")
-                .must()
-                .kept_as(digest_of_key, "be 32 to 64 random hexadecimal digits", "^[0-9a-fA-F]{32,64}$")
-                .means("A random secret. The link is /ui/join#ID.KEY. Only its digest is stored.")
-                .such_as(R"("5f0c1d7e9a3b48c6b2e4d8f17a690c35")")};
+                .mandatory()
+                .sanitized_by(digest_of_key, "be 32 to 64 random hexadecimal digits", "^[0-9a-fA-F]{32,64}$")
+                .described_as("A random secret. The link is /ui/join#ID.KEY. Only its digest is stored.")
+                .with_example(R"("5f0c1d7e9a3b48c6b2e4d8f17a690c35")")};
   }
 };
 

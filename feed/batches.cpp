@@ -45,11 +45,11 @@ result<consumer_group*> open_for_http(event_feed& f, const std::string& name) {
 // Picks an unclaimed partition that has events, round-robin.
 std::optional<std::uint32_t> free_partition(event_feed& f, consumer_group& g, const topic& t) {
   for (std::uint32_t i = 0, first = g.turns[t.key]; i < t.partitions(); ++i)
-    if (const auto p = (first + i) % t.partitions(); g.next_of(t, p) < f.end_of(t, p) && !g.leases.contains({t.key, p})) return p;
+    if (const auto p = (first + i) % t.partitions(); g.next_of(t, p) < f.end_of(t, p) && !g.partition_claims.contains({t.key, p})) return p;
   return std::nullopt;
 }
 
-result<batch> lease_batch(event_feed& f, const batch_request& wanted) {
+result<batch> claim_batch(event_feed& f, const batch_request& wanted) {
   const auto opened = open_for_http(f, wanted.group_name);
   if (!opened) return opened.why();
   auto& g = **opened;
@@ -72,8 +72,8 @@ result<batch> lease_batch(event_feed& f, const batch_request& wanted) {
   if (read.next == first) return made;
   f.count_sent(read.next - first);
   const auto number = process::random_number();
-  g.leases[{t.key, *partition}] = {number, f.now_ms() + f.settings().acknowledge_ms, wanted.reader};
-  made.receipt_text = to_text({std::string(f.systems()[t.system].door->history()), &t, *partition, first, read.next, number});
+  g.partition_claims[{t.key, *partition}] = {number, f.now_ms() + f.settings().acknowledge_ms, wanted.reader};
+  made.receipt_text = to_text({std::string(f.systems()[t.system].facade->history()), &t, *partition, first, read.next, number});
   return made;
 }
 
@@ -81,7 +81,7 @@ json report_partition(event_feed& f, const consumer_group& g, const topic& t, st
   const auto end = f.end_of(t, p);
   json one{{"topic", t.name}, {"partition", p}, {"end", end}, {"lag", end - std::min(end, g.next_of(t, p))}};
   if (const auto* const at = g.committed(t, p)) one["committed"] = at->offset;
-  if (const auto l = g.leases.find({t.key, p}); l != g.leases.end()) one["member"] = l->second.reader;
+  if (const auto l = g.partition_claims.find({t.key, p}); l != g.partition_claims.end()) one["member"] = l->second.reader;
   for (const auto* const m : g.members.members())
     for (const auto& [name, partition] : m->assigned.partitions)
       if (partition == p && name == t.name) one["member"] = m->id;
@@ -93,7 +93,7 @@ json report_members(const consumer_group& g) {
   for (const auto* const m : g.members.members())
     all.push_back({{"id", m->id}, {"protocol", "kafka"}, {"client", m->client}, {"host", m->host}});
   std::set<std::string> readers;
-  for (const auto& [key, l] : g.leases)
+  for (const auto& [key, l] : g.partition_claims)
     if (readers.insert(l.reader).second) all.push_back({{"id", l.reader}, {"protocol", "http"}});
   return all;
 }
@@ -112,7 +112,7 @@ json report_all(event_feed& f, std::size_t system) {
       for (std::uint32_t p = 0; p < t.partitions(); ++p) partitions.push_back(report_partition(f, g, t, p));
     }
     if (g.is_unused() || (partitions.empty() && reads_others)) continue;
-    const auto state = g.leases.empty() ? g.members.state() : group_state::stable;
+    const auto state = g.partition_claims.empty() ? g.members.state() : group_state::stable;
     all.push_back({{"name", name},
                    {"state", name_of(state)},
                    {"generation", g.members.generation()},
@@ -127,7 +127,7 @@ json report_all(event_feed& f, std::size_t system) {
 
 std::string to_text(const receipt& r) {
   auto text = r.history + ":" + r.of->name;
-  for (const auto n : {std::uint64_t{r.partition}, r.first, r.next, r.lease_number}) text.append(":").append(std::to_string(n));
+  for (const auto n : {std::uint64_t{r.partition}, r.first, r.next, r.claim_number}) text.append(":").append(std::to_string(n));
   return text;
 }
 
@@ -144,7 +144,7 @@ std::optional<receipt> parse_receipt(std::string_view text, const topic_list& to
   };
   receipt r{std::string(next_part()), topics.find(next_part())};
   read(r.partition);
-  for (auto* number : {&r.first, &r.next, &r.lease_number}) read(*number);
+  for (auto* number : {&r.first, &r.next, &r.claim_number}) read(*number);
   if (r.of == nullptr || !r.of->has(r.partition) || r.first > r.next || to_text(r) != text) return std::nullopt;
   return r;
 }
@@ -156,7 +156,7 @@ void take_batch(event_feed& from, const batch_request& wanted, const std::functi
       const auto g = open_for_http(from, wanted.group_name);
       return !g || free_partition(from, **g, *wanted.of);
     };
-    from.await(wanted.wait_ms, has_answer, [&from, wanted, done](bool) { done(lease_batch(from, wanted)); });
+    from.await(wanted.wait_ms, has_answer, [&from, wanted, done](bool) { done(claim_batch(from, wanted)); });
   });
 }
 
@@ -170,8 +170,9 @@ void acknowledge(event_feed& at, const std::string& group_name, const receipt& r
     if (r.first > committed || r.next > at.end_of(*r.of, r.partition))
       return done(rejection::conflict("This receipt does not match the group's next events; fetch a new batch."));
     // A late receipt counts, too. A reader that has the partition by now keeps it.
-    if (const auto l = g.leases.find({r.of->key, r.partition}); l != g.leases.end() && l->second.number == r.lease_number)
-      g.leases.erase(l);
+    if (const auto l = g.partition_claims.find({r.of->key, r.partition});
+        l != g.partition_claims.end() && l->second.number == r.claim_number)
+      g.partition_claims.erase(l);
     if (r.next <= committed) return at.groups().confirm(report_to(done));
     at.groups().commit(group_name, {{r.of, r.partition, committed_offset{r.next, {}}}}, report_to(done));
   };

@@ -15,7 +15,7 @@ struct receipt {
   std::string history;
   const topic* of = nullptr;
   std::uint32_t partition = 0;
-  std::uint64_t first = 0, next = 0, lease_number = 0;
+  std::uint64_t first = 0, next = 0, claim_number = 0;
 };
 std::string to_text(const receipt& r);
 /// Returns nullopt for an invalid receipt. Thread-safe.

@@ -16,7 +16,7 @@ constexpr std::int64_t counting_wait_ms = 5000;  // shorter than clients wait fo
 std::vector<topic_list::of_system> declarations_of(const std::vector<system_source>& systems) {
   std::vector<topic_list::of_system> all;
   all.reserve(systems.size());
-  for (const auto& s : systems) all.push_back({&s.door->system(), static_cast<std::uint32_t>(s.shards.size())});
+  for (const auto& s : systems) all.push_back({&s.facade->system(), static_cast<std::uint32_t>(s.shards.size())});
   return all;
 }
 
@@ -48,7 +48,7 @@ event_feed::event_feed(feed_settings settings, std::vector<system_source> system
   for (const auto& s : systems_) {
     auto& of_system = indexes_.emplace_back();
     const auto shards = static_cast<std::uint32_t>(s.shards.size());
-    for (std::uint32_t i = 0; i < shards; ++i) of_system.emplace_back(*s.shards[i], s.door->system().catalog().contexts, i, shards);
+    for (std::uint32_t i = 0; i < shards; ++i) of_system.emplace_back(*s.shards[i], s.facade->system().catalog().contexts, i, shards);
   }
 }
 
@@ -57,7 +57,7 @@ void event_feed::mailbox::add(task work) {
   changed.notify_one();
 }
 
-void event_feed::mailbox::tell_of_events() {
+void event_feed::mailbox::notify_of_events() {
   if (const std::lock_guard lock(mutex); std::exchange(has_events, true)) return;
   changed.notify_one();
 }
@@ -99,7 +99,7 @@ void event_feed::stop() {
 
 void event_feed::run() {
   std::vector<std::unique_ptr<subscription>> subscriptions;
-  for (const auto& s : systems_) subscriptions.push_back(s.door->subscribe([to = mailbox_] { to->tell_of_events(); }));
+  for (const auto& s : systems_) subscriptions.push_back(s.facade->subscribe([to = mailbox_] { to->notify_of_events(); }));
   while (auto next = await_turn()) {
     // As of before the tasks: a heartbeat that waits behind them must not be late because of them.
     const auto began_ms = now_ms();
@@ -130,16 +130,16 @@ void event_feed::count() {
   bool is_whole = true;
   for (std::size_t s = 0; s < systems_.size(); ++s)
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard) {
-      const auto& door = systems_[s].door->shard(shard);
+      const auto& facade = systems_[s].facade->shard(shard);
       auto& index = indexes_[s][shard];
-      if (door.history().empty()) continue;  // this node has no copy yet
+      if (facade.history().empty()) continue;  // this node has no copy yet
       // Ask another node only for events that its leader has announced. A shard without a leader would block all consumers.
-      if (door.queries_wait({}) && (!door.others()->has_leader() || door.next_offset() <= index.counted())) continue;
+      if (facade.queries_wait({}) && (!facade.others()->has_leader() || facade.next_offset() <= index.counted())) continue;
       guarded([&] { is_whole = index.count() && is_whole; });
     }
   if (is_whole) return;
   count_at_ms_ = 0;
-  mailbox_->tell_of_events();
+  mailbox_->notify_of_events();
 }
 
 void event_feed::tick(std::int64_t at_ms) {
@@ -182,9 +182,9 @@ void event_feed::wake_waiters(bool all) {
 
 // A cluster serves one system.
 void event_feed::await_linearizable(std::function<void(bool)> done) {
-  auto& door = *systems_.front().door;
-  if (!door.may_lag()) return await_counted(std::move(done));
-  door.await_linearizable([this, to = mailbox_, done = std::move(done)](const std::optional<rejection>& why) {
+  auto& facade = *systems_.front().facade;
+  if (!facade.may_lag()) return await_counted(std::move(done));
+  facade.await_linearizable([this, to = mailbox_, done = std::move(done)](const std::optional<rejection>& why) {
     to->add([this, done, failed = why.has_value()] { failed ? done(false) : await_counted(done); });
   });
 }
@@ -193,7 +193,7 @@ void event_feed::await_counted(std::function<void(bool)> done) {
   std::vector<std::pair<const shard_index*, std::uint64_t>> goals;
   for (std::size_t s = 0; s < systems_.size(); ++s)
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
-      goals.emplace_back(&indexes_[s][shard], systems_[s].door->shard(shard).next_offset());
+      goals.emplace_back(&indexes_[s][shard], systems_[s].facade->shard(shard).next_offset());
   const auto is_reached = [this, goals] {
     const bool all = std::all_of(goals.begin(), goals.end(), [](const auto& g) { return g.first->counted() >= g.second; });
     is_indexed_ = is_indexed_ || all;
@@ -201,7 +201,7 @@ void event_feed::await_counted(std::function<void(bool)> done) {
   };
   if (!is_reached()) {
     count_at_ms_ = std::min(count_at_ms_, counted_ms_ + pace_.pause_ms(true));
-    mailbox_->tell_of_events();  // also after a count that failed
+    mailbox_->notify_of_events();  // also after a count that failed
   }
   await(counting_wait_ms, is_reached, std::move(done));
 }

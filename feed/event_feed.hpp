@@ -17,7 +17,7 @@
 
 #include "base/process/process.hpp"
 #include "base/telemetry/metrics.hpp"
-#include "core/ports/front_door.hpp"
+#include "core/ports/system_facade.hpp"
 #include "feed/group.hpp"
 #include "feed/settings.hpp"
 #include "feed/topics.hpp"
@@ -51,7 +51,7 @@ class pace {
 
 /// All of it outlives event_feed::stop().
 struct system_source {
-  front_door* door = nullptr;
+  system_facade* facade = nullptr;
   std::vector<feed_source*> shards;
 
   /// The shards that this node currently leads. Thread-safe.
@@ -107,7 +107,7 @@ class event_feed {
     std::string kafka_address;
 
     void add(task work);
-    void tell_of_events();
+    void notify_of_events();
   };
   struct waiter {
     std::int64_t until_ms;

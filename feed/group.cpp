@@ -71,7 +71,7 @@ const std::string* member::metadata(std::string_view protocol) const noexcept {
   return nullptr;
 }
 
-void group::session::refuse_waiting(group_error why) {
+void group::session::reject_waiting(group_error why) {
   if (joining) std::exchange(joining, nullptr)({why, is.id});
   if (syncing) std::exchange(syncing, nullptr)(why, {});
 }
@@ -94,13 +94,13 @@ group::session* group::find(std::string member::*by, const std::string& wanted) 
   return nullptr;
 }
 
-group_error group::identify(const member_claim& who) {
+group_error group::identify(const member_identity& who) {
   if (const auto* const m = find(&member::instance, who.instance); m != nullptr && m->is.id != who.id)
     return group_error::fenced_instance_id;
   return find(&member::id, who.id) == nullptr ? group_error::unknown_member_id : group_error::none;
 }
 
-group_error group::hear(const member_claim& who, std::int64_t now_ms) {
+group_error group::hear(const member_identity& who, std::int64_t now_ms) {
   if (const auto why = identify(who); why != group_error::none) return why;
   if (who.generation != generation_) return group_error::illegal_generation;
   find(&member::id, who.id)->heard_ms = now_ms;
@@ -141,7 +141,7 @@ void group::join(member who, const std::string& new_id, bool confirms_id, std::i
   if (at != nullptr) who.assigned = at->is.assigned;  // keeps the room for its next one
   if (!memory_.replace(at != nullptr ? bytes_of(at->is) : 0, bytes_of(who))) return reply({group_error::policy_violation, {}});
   if (at == nullptr) at = &members_.emplace_back();
-  at->refuse_waiting(at->is.id == who.id ? group_error::rebalance_in_progress : group_error::fenced_instance_id);
+  at->reject_waiting(at->is.id == who.id ? group_error::rebalance_in_progress : group_error::fenced_instance_id);
   *at = {std::move(who), now_ms, std::move(reply)};
   begin_rebalance(now_ms);
   complete_join(now_ms);
@@ -161,7 +161,7 @@ void group::begin_rebalance(std::int64_t now_ms) {
   for (auto& m : members_)
     if (m.syncing) {
       m.heard_ms = now_ms;
-      m.refuse_waiting(group_error::rebalance_in_progress);
+      m.reject_waiting(group_error::rebalance_in_progress);
     }
 }
 
@@ -185,7 +185,7 @@ void group::complete_join(std::int64_t now_ms) {
   protocol_ = elect_protocol();
   enter(members_.empty() ? group_state::empty : group_state::completing_rebalance, now_ms);
   for (auto& m : members_) {
-    join_answer answer{group_error::none, m.is.id, generation_, protocol_, members_.front().is.id};
+    join_response answer{group_error::none, m.is.id, generation_, protocol_, members_.front().is.id};
     if (m.is.id == answer.leader)
       for (const auto& each : members_) answer.members.push_back(each.is);
     m.heard_ms = now_ms;
@@ -193,7 +193,7 @@ void group::complete_join(std::int64_t now_ms) {
   }
 }
 
-void group::sync(const member_claim& who, std::map<std::string, assignment> shares, std::int64_t now_ms, sync_reply reply) {
+void group::sync(const member_identity& who, std::map<std::string, assignment> shares, std::int64_t now_ms, sync_reply reply) {
   if (const auto why = heartbeat(who, now_ms); why != group_error::none) return reply(why, {});
   auto& own = *find(&member::id, who.id);
   if (state_ == group_state::stable) return reply(group_error::none, own.is.assigned.bytes);
@@ -206,7 +206,7 @@ void group::sync(const member_claim& who, std::map<std::string, assignment> shar
     new_bytes += bytes_of(shares[m.is.id]);
   }
   if (leads && !memory_.replace(old_bytes, new_bytes)) return reply(group_error::policy_violation, {});
-  own.refuse_waiting(group_error::rebalance_in_progress);
+  own.reject_waiting(group_error::rebalance_in_progress);
   own.syncing = std::move(reply);
   if (!leads) return;
   state_ = group_state::stable;
@@ -218,19 +218,19 @@ void group::sync(const member_claim& who, std::map<std::string, assignment> shar
   }
 }
 
-group_error group::heartbeat(const member_claim& who, std::int64_t now_ms) {
+group_error group::heartbeat(const member_identity& who, std::int64_t now_ms) {
   const auto why = hear(who, now_ms);
   return why == group_error::none && state_ == group_state::preparing_rebalance ? group_error::rebalance_in_progress : why;
 }
 
 // While a rebalance is prepared, members still have their partitions, and commit what they have read before they give them up.
-group_error group::admit_commit(const member_claim& who, std::int64_t now_ms) {
+group_error group::admit_commit(const member_identity& who, std::int64_t now_ms) {
   if (who.generation < 0 && members_.empty()) return group_error::none;
   const auto why = hear(who, now_ms);
   return why == group_error::none && state_ == group_state::completing_rebalance ? group_error::rebalance_in_progress : why;
 }
 
-group_error group::leave(const member_claim& who, std::int64_t now_ms) {
+group_error group::leave(const member_identity& who, std::int64_t now_ms) {
   if (promised_.erase(who.id) > 0) return group_error::none;
   const auto* const named = who.id.empty() ? find(&member::instance, who.instance) : nullptr;
   const auto id = named != nullptr ? named->is.id : who.id;
@@ -241,7 +241,7 @@ group_error group::leave(const member_claim& who, std::int64_t now_ms) {
 
 void group::remove_if(const std::function<bool(const session&)>& goes, std::int64_t now_ms) {
   for (auto& m : members_)
-    if (goes(m)) m.refuse_waiting(group_error::unknown_member_id);
+    if (goes(m)) m.reject_waiting(group_error::unknown_member_id);
   if (std::erase_if(members_, goes) > 0) begin_rebalance(now_ms);
   complete_join(now_ms);
 }
@@ -254,7 +254,7 @@ void group::tick(std::int64_t now_ms) {
 }
 
 void group::resign() {
-  for (auto& m : members_) m.refuse_waiting(group_error::not_coordinator);
+  for (auto& m : members_) m.reject_waiting(group_error::not_coordinator);
 }
 
 // FROZEN: docs/formats/tables.md.
@@ -310,11 +310,11 @@ bool consumer_group::has_committed(const topic& t) const { return has_topic(offs
 
 bool consumer_group::is_reading(const topic& t) const {
   const auto subscribes = [&](const member* m) { return std::ranges::count(m->topics, t.name) > 0; };
-  return std::ranges::any_of(members.members(), subscribes) || has_topic(leases, t);
+  return std::ranges::any_of(members.members(), subscribes) || has_topic(partition_claims, t);
 }
 
 bool consumer_group::is_unused() const {
-  return members.is_unused() && leases.empty() && stored_generation == members.generation() &&
+  return members.is_unused() && partition_claims.empty() && stored_generation == members.generation() &&
          std::all_of(offsets.begin(), offsets.end(), [](const offset_map& o) { return o.empty(); });
 }
 
@@ -399,7 +399,7 @@ void coordinator::confirm(outcome done) {
 void coordinator::remove(const std::string& name, std::optional<std::size_t> system, outcome done) {
   auto* const g = find(name);
   if (g == nullptr) return done(group_error::group_id_not_found);
-  if (!g->members.is_unused() || !g->leases.empty()) return done(group_error::non_empty_group);
+  if (!g->members.is_unused() || !g->partition_claims.empty()) return done(group_error::non_empty_group);
   store_members(name);
   std::map<std::size_t, offset_map> emptied;
   for (std::size_t s = 0; s < stores_.size(); ++s)
@@ -422,7 +422,7 @@ void coordinator::tick(std::int64_t now_ms) {
   for (auto& [name, g] : groups_) {
     g.members.tick(now_ms);
     store_members(name);
-    std::erase_if(g.leases, [&](const auto& l) { return now_ms >= l.second.until_ms; });
+    std::erase_if(g.partition_claims, [&](const auto& l) { return now_ms >= l.second.until_ms; });
   }
   std::erase_if(groups_, [](const auto& g) { return g.second.is_unused(); });
   measure();

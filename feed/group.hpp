@@ -61,12 +61,12 @@ struct member {
 };
 
 /// The identity that a member states in a request.
-struct member_claim {
+struct member_identity {
   std::string id, instance;
   std::int32_t generation = -1;
 };
 
-struct join_answer {
+struct join_response {
   group_error error = group_error::none;
   std::string member_id;
   std::int32_t generation = -1;
@@ -90,7 +90,7 @@ struct group_memory {
 /// call, and must not call the group.
 class group {
  public:
-  using join_reply = std::function<void(const join_answer&)>;
+  using join_reply = std::function<void(const join_response&)>;
   using sync_reply = std::function<void(group_error, const std::string& assigned)>;
 
   /// Both arguments must outlive the group.
@@ -100,12 +100,12 @@ class group {
   /// abandoned attempt leaves no member behind.
   void join(member who, const std::string& new_id, bool confirms_id, std::int64_t now_ms, join_reply reply);
   /// `shares`: by member id, from the leader.
-  void sync(const member_claim& who, std::map<std::string, assignment> shares, std::int64_t now_ms, sync_reply reply);
-  group_error heartbeat(const member_claim& who, std::int64_t now_ms);
+  void sync(const member_identity& who, std::map<std::string, assignment> shares, std::int64_t now_ms, sync_reply reply);
+  group_error heartbeat(const member_identity& who, std::int64_t now_ms);
   /// By its id, or by its instance alone.
-  group_error leave(const member_claim& who, std::int64_t now_ms);
+  group_error leave(const member_identity& who, std::int64_t now_ms);
   /// A client that is no member, and says so with generation -1, may commit while the group is empty.
-  group_error admit_commit(const member_claim& who, std::int64_t now_ms);
+  group_error admit_commit(const member_identity& who, std::int64_t now_ms);
   /// Removes the members that have timed out.
   void tick(std::int64_t now_ms);
   /// Tells all waiting members that another node is now the coordinator.
@@ -133,11 +133,11 @@ class group {
     join_reply joining = {};
     sync_reply syncing = {};
 
-    void refuse_waiting(group_error why);
+    void reject_waiting(group_error why);
   };
   session* find(std::string member::*by, const std::string& wanted);
-  group_error identify(const member_claim& who);
-  group_error hear(const member_claim& who, std::int64_t now_ms);
+  group_error identify(const member_identity& who);
+  group_error hear(const member_identity& who, std::int64_t now_ms);
   group_error check(const member& who) const;
   void remove_if(const std::function<bool(const session&)>& goes, std::int64_t now_ms);
   void begin_rebalance(std::int64_t now_ms);
@@ -156,7 +156,7 @@ class group {
 };
 
 /// An HTTP consumer's claim on a partition, for one batch.
-struct lease {
+struct partition_claim {
   std::uint64_t number = 0;
   std::int64_t until_ms = 0;
   std::string reader;
@@ -165,7 +165,7 @@ struct lease {
 struct consumer_group {
   group members;
   std::vector<offset_map> offsets;  ///< by system
-  std::map<partition_key, lease> leases = {};
+  std::map<partition_key, partition_claim> partition_claims = {};
   std::map<std::string, std::uint32_t> turns = {};  ///< by topic: the partition that is claimed next
   std::int32_t stored_generation = 0;
 

@@ -210,13 +210,13 @@ bool shard_index::read_from(checkpoint at, std::span<partition_read> reads) {
     if (const follower f{r, at.offset_of(r.of), end_of(r.of)}; f.offset <= r.next && r.next < f.end) along.push_back(f);
   auto open = along.size();
   auto left = strides_at_once * stride_;
-  bool has_room = true;
+  bool has_capacity = true;
   scan_events(at.sequence, [&](const record_head& r) {
     const auto bucket = bucket_of(r.id, shards_);
     for (auto& f : along) {
       if (r.events == 0 || !f.read.of.has(r.context, bucket)) continue;
-      if (f.offset + r.events > f.read.next) has_room = deliver(r, f.offset, f.read);
-      if (!has_room) return false;  // before the record: some of its events may be left
+      if (f.offset + r.events > f.read.next) has_capacity = deliver(r, f.offset, f.read);
+      if (!has_capacity) return false;  // before the record: some of its events may be left
       f.offset += r.events;
       if (f.offset == f.end) --open;
     }
@@ -224,7 +224,7 @@ bool shard_index::read_from(checkpoint at, std::span<partition_read> reads) {
     return open > 0 && --left > 0;
   });
   remember(at);
-  return has_room;
+  return has_capacity;
 }
 
 bool shard_index::deliver(const record_head& r, std::uint64_t offset, partition_read& to) const {

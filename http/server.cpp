@@ -16,7 +16,7 @@
 #include "base/process/process.hpp"
 #include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
-#include "http/access/doorkeeper.hpp"
+#include "http/access/authenticator.hpp"
 #include "http/access/limits.hpp"
 #include "http/connection/request_telemetry.hpp"
 #include "http/connection/session.hpp"
@@ -102,9 +102,9 @@ void io_loop::run_inbox() {
     } catch (const std::exception& e) { log_failed_handler(e); }
 }
 
-engine::engine(server_settings s, const std::vector<mounted>& served, telemetry::metrics& m, issuer_link link)
+engine::engine(server_settings s, const std::vector<mounted>& served, telemetry::metrics& m, issuer_transport to_issuer)
     : settings((check(s), std::move(s))),
-      systems(settings, served, std::move(link)),
+      systems(settings, served, std::move(to_issuer)),
       trusted(settings.trusted_proxies),
       cross_origin(settings),
       limiter(settings.rate_requests_per_s, settings.rate_burst),
@@ -124,7 +124,7 @@ std::shared_ptr<net::ssl::context> engine::tls() const {
 void engine::reload_files() {
   std::exception_ptr failure;
   try {
-    systems.people.reload();
+    systems.auth.reload();
   } catch (const std::invalid_argument&) { failure = std::current_exception(); }
   {
     auto fresh = make_tls(settings);
@@ -166,7 +166,7 @@ void engine::start(std::optional<int> inherited_socket) {
   accept_pause_.emplace(acceptor_->get_executor());
   drain_timer_.emplace(acceptor_->get_executor());
   net::post(acceptor_->get_executor(), [self = shared_from_this()] { self->accept(); });
-  systems.answer_other_nodes([this](std::function<void()> work) { net::post(*slow, std::move(work)); });
+  systems.handle_other_nodes([this](std::function<void()> work) { net::post(*slow, std::move(work)); });
   for (auto& l : loops_) l.start();
 }
 
@@ -304,8 +304,8 @@ void engine::drain(std::function<void()> done) {
   });
 }
 
-net::thread_pool& engine::pool_for(const query_port& door) {
-  if (!door.queries_wait({})) return *slow;
+net::thread_pool& engine::pool_for(const query_port& facade) {
+  if (!facade.queries_wait({})) return *slow;
   std::call_once(began_to_wait_, [this] { waiting_.emplace(settings.remote_query_threads); });
   return waiting_ ? *waiting_ : *slow;
 }
@@ -321,7 +321,7 @@ void engine::finish_drain() {
 
 void engine::stop() {
   if (std::exchange(stopped_, true) || loops_.empty() || !loops_.front().runs()) return;
-  systems.answer_other_nodes({});
+  systems.handle_other_nodes({});
   pending.stop();
   slow->join();
   std::call_once(began_to_wait_, [] {});
@@ -341,14 +341,14 @@ void engine::stop() {
   slow.reset();                                                   // tasks posted after join() hold their sessions, and so this engine
 }
 
-server::server(server_settings settings, const std::vector<mounted>& systems, telemetry::metrics& metrics, issuer_link link)
-    : engine_(std::make_shared<engine>(std::move(settings), systems, metrics, std::move(link))) {}
+server::server(server_settings settings, const std::vector<mounted>& systems, telemetry::metrics& metrics, issuer_transport to_issuer)
+    : engine_(std::make_shared<engine>(std::move(settings), systems, metrics, std::move(to_issuer))) {}
 server::~server() { stop(); }
 void server::start(std::optional<int> inherited_socket) { engine_->start(inherited_socket); }
 std::uint16_t server::port() const noexcept { return engine_->port(); }
 void server::announce_end() { engine_->announce_end(); }
-void server::set_management_token(const std::string& token) { engine_->systems.people.management.set_token(token); }
-void server::reload_keys() { engine_->systems.people.reload(); }
+void server::set_management_token(const std::string& token) { engine_->systems.auth.management.set_token(token); }
+void server::reload_keys() { engine_->systems.auth.reload(); }
 void server::reload_files() { engine_->reload_files(); }
 void server::drain(std::function<void()> done) { engine_->drain(std::move(done)); }
 void server::stop() { engine_->stop(); }

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "base/telemetry/metrics.hpp"
-#include "core/ports/front_door.hpp"
+#include "core/ports/system_facade.hpp"
 #include "http/access/issuer.hpp"
 #include "http/handlers/router.hpp"
 #include "http/settings.hpp"
@@ -25,8 +25,8 @@ namespace crema::http {
 class server {
  public:
   /// Throws std::invalid_argument for an invalid setting or prefix, or an unreadable certificate.
-  /// `link`: the connection to the issuer, which must outlive the server. Without it, there is no sign-in at the issuer.
-  server(server_settings settings, const std::vector<mounted>& systems, telemetry::metrics& metrics, issuer_link link = {});
+  /// `to_issuer`: the connection to the issuer, which must outlive the server. Without it, there is no sign-in at the issuer.
+  server(server_settings settings, const std::vector<mounted>& systems, telemetry::metrics& metrics, issuer_transport to_issuer = {});
   ~server();  ///< stops
   server(const server&) = delete;
   server& operator=(const server&) = delete;

@@ -50,12 +50,12 @@ inline constexpr std::size_t page_size = 100;  ///< the most that Stripe allows
 
 struct run {
   std::int64_t run = 0;
-  static field_list fields() { return {field<&run::run>("run").means("Counts the reconciliations.")}; }
+  static field_list fields() { return {field<&run::run>("run").described_as("Counts the reconciliations.")}; }
 };
 struct period {
   timestamp since{}, began_at{};
   static field_list fields() {
-    return {field<&period::since>("since").means("Payments from this time on are listed."), field<&period::began_at>("beganAt")};
+    return {field<&period::since>("since").described_as("Payments from this time on are listed."), field<&period::began_at>("beganAt")};
   }
 };
 /// Only the provider's functions read it. Empty: in a call, the first page; in a result, there is no further page.

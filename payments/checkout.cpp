@@ -53,7 +53,7 @@ void refund_up_to(checkout_step& d, std::int64_t due, refund_cause cause) {
 }
 
 void audit(checkout_step& d) {
-  if (d.s.booked_payment != amounts{d.s.price.amount, d.s.price.amount}) d.call<fetch_session>(by::audit);
+  if (d.s.accounted_payment != amounts{d.s.price.amount, d.s.price.amount}) d.call<fetch_session>(by::audit);
   if (!d.s.refunds.empty()) d.call<fetch_refunds>(by::audit);
 }
 
@@ -137,7 +137,8 @@ void note_refunds(checkout_step& d, const provider_statement& told) {
 
   // A refund may have been refused because the provider has one that the checkout does not know of.
   const bool was_refused = told.source == by::refund && !changes.empty() && changes.front().status == refund_status::failed;
-  const bool may_end_difference = d.s.booked_refunds.ours != d.s.booked_refunds.theirs && !changes.empty() && told.source != by::audit;
+  const bool may_end_difference =
+      d.s.accounted_refunds.ours != d.s.accounted_refunds.theirs && !changes.empty() && told.source != by::audit;
   const bool is_unlisted = told.coverage == refund_coverage::unlisted;
   if (may_end_difference || (told.source == by::list && (is_unlisted || !changes.empty())))
     d.call<fetch_refunds>(by::audit);
@@ -149,12 +150,12 @@ void compare(checkout_step& d, const provider_statement& told) {
   // A list also has the sessions that were declined before this payment.
   if (told.state == session_state::paid || (told.source == by::audit && told.state != session_state::unstated)) {
     const bool is_there = told.state == session_state::paid && told.price.currency == d.s.price.currency;
-    enter_in_book<payment_compared>(d, d.s.booked_payment, {d.s.price.amount, is_there ? told.price.amount : 0});
+    enter_in_book<payment_compared>(d, d.s.accounted_payment, {d.s.price.amount, is_there ? told.price.amount : 0});
   }
   if (told.coverage == refund_coverage::all) {
     const auto under_way = d.s.sum_of(refund_status::requested);
     const auto theirs = refund_ledger{told.refunds}.at_provider();
-    enter_in_book<refunds_compared>(d, d.s.booked_refunds, {d.s.refund_due - d.s.waived - under_way, theirs});
+    enter_in_book<refunds_compared>(d, d.s.accounted_refunds, {d.s.refund_due - d.s.waived - under_way, theirs});
   }
 }
 

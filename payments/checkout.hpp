@@ -49,19 +49,19 @@ struct checkout_progress {
   std::int64_t refunded = 0, waived = 0;
   refund_summary refund_state = refund_summary::none;
   comparison_status comparison = comparison_status::none;
-  amounts booked_payment{}, booked_refunds{};
+  amounts accounted_payment{}, accounted_refunds{};
   std::int64_t sessions = 0, hints = 0;
   bool is_revoked = false;
   bool has_live_session = false;  ///< money may still come through session_id
 
   static field_list fields() {
     using p = checkout_progress;
-    return {field<&p::refunded>("refunded").means("The sum of the refunds that have succeeded."),
-            field<&p::waived>("waived").means("The amount of failed refunds that the shop has returned in another way."),
-            field<&p::refund_state>("refundStatus").means("Failed: a manager has to retry or waive what is due."),
-            field<&p::comparison>("comparison").means("With the provider's records."),
-            field<&p::booked_payment>("bookedPayment").hide(),
-            field<&p::booked_refunds>("bookedRefunds").hide(),
+    return {field<&p::refunded>("refunded").described_as("The sum of the refunds that have succeeded."),
+            field<&p::waived>("waived").described_as("The amount of failed refunds that the shop has returned in another way."),
+            field<&p::refund_state>("refundStatus").described_as("Failed: a manager has to retry or waive what is due."),
+            field<&p::comparison>("comparison").described_as("With the provider's records."),
+            field<&p::accounted_payment>("bookedPayment").hide(),
+            field<&p::accounted_refunds>("bookedRefunds").hide(),
             field<&p::sessions>("sessions").hide(),
             field<&p::hints>("hints").hide(),
             field<&p::is_revoked>("isRevoked").hide(),

@@ -15,9 +15,9 @@ refund_summary summary_of(const checkout& s) {
 }
 
 void derive_comparison(checkout& s) {
-  if (s.booked_payment.ours != s.booked_payment.theirs || s.booked_refunds.ours != s.booked_refunds.theirs)
+  if (s.accounted_payment.ours != s.accounted_payment.theirs || s.accounted_refunds.ours != s.accounted_refunds.theirs)
     s.comparison = comparison_status::different;
-  else if (s.booked_payment.ours != s.price.amount || s.booked_refunds.ours != s.refund_due - s.waived || outstanding(s) > 0)
+  else if (s.accounted_payment.ours != s.price.amount || s.accounted_refunds.ours != s.refund_due - s.waived || outstanding(s) > 0)
     s.comparison = comparison_status::due;
   else
     s.comparison = comparison_status::equal;
@@ -108,12 +108,12 @@ void evolve(checkout& s, const refund_waived&) {
 }
 
 void evolve(checkout& s, const payment_compared& e) {
-  s.booked_payment = {s.booked_payment.ours + e.ours, s.booked_payment.theirs + e.theirs};
+  s.accounted_payment = {s.accounted_payment.ours + e.ours, s.accounted_payment.theirs + e.theirs};
   derive_comparison(s);
 }
 
 void evolve(checkout& s, const refunds_compared& e) {
-  s.booked_refunds = {s.booked_refunds.ours + e.ours, s.booked_refunds.theirs + e.theirs};
+  s.accounted_refunds = {s.accounted_refunds.ours + e.ours, s.accounted_refunds.theirs + e.theirs};
   derive_comparison(s);
 }
 

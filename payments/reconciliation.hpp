@@ -28,8 +28,8 @@ struct reconciliation_failed : event<"ReconciliationFailed", reason> {};
 struct reconciliation_progress {
   std::int64_t listed = 0;
   static field_list fields() {
-    return {
-        field<&reconciliation_progress::listed>("listed").means("Payments and refunds of this run that have a reference of Crema's form.")};
+    return {field<&reconciliation_progress::listed>("listed").described_as(
+        "Payments and refunds of this run that have a reference of Crema's form.")};
   }
 };
 struct reconciliation : state<"reconciliation", status<reconciliation_status>, run, provider, period, reconciliation_progress, reason> {};
@@ -42,7 +42,7 @@ void evolve(reconciliation&, const reconciliation_failed&);
 struct earliest {
   std::optional<timestamp> since;
   static field_list fields() {
-    return {field<&earliest::since>("since").means("Lists payments from this time on, if that is earlier than usual.")};
+    return {field<&earliest::since>("since").described_as("Lists payments from this time on, if that is earlier than usual.")};
   }
 };
 struct reconcile : command<"reconcile_payments", earliest> {};

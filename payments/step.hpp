@@ -13,7 +13,7 @@ namespace crema::payments {
 
 template <class State>
 struct step {
-  step(const State& before, const given& circumstances) : s(before), g(circumstances) {}
+  step(const State& before, const given& decision_inputs) : s(before), g(decision_inputs) {}
 
   template <class Event, class... From>
   void record(const From&... from) {

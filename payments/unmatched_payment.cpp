@@ -33,7 +33,7 @@ void evolve(unmatched_payment& s, const unmatched_refund_changed& e) {
 }
 
 std::uint64_t unmatched_number(const provider_statement& told) {
-  return std::max<std::uint64_t>(1, home_of(told.provider + ":" + told.payment_id) & ((std::uint64_t{1} << 48U) - 1));
+  return std::max<std::uint64_t>(1, placement_hash(told.provider + ":" + told.payment_id) & ((std::uint64_t{1} << 48U) - 1));
 }
 
 result<outcome> decide(const unmatched_payment& s, const note_unmatched& c, const given& g) {

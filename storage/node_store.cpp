@@ -13,7 +13,7 @@ logged_options log_options_of(const node_store_options& options) {
   o.log.read_only = options.state.read_only;
   o.log.reserve_bytes = options.state.reserve_bytes;
   // Enough that retained segments never take space that a flush or work in progress needs.
-  o.log.kept_leave_bytes = options.state.reserve_bytes + options.state.preallocate_bytes + 3 * o.memory_bytes_max;
+  o.log.retention_free_bytes_min = options.state.reserve_bytes + options.state.preallocate_bytes + 3 * o.memory_bytes_max;
   o.open_copy = [of = options.state](const std::filesystem::path& copy) mutable {
     of.preallocate_bytes = 0;
     of.must_exist = true;
@@ -26,7 +26,7 @@ std::unique_ptr<store> compose_node_store(std::shared_ptr<store> state, const st
                                           node_store_options options) {
   auto logged = make_logged_store(make_packed_store(std::move(state)), log_directory_of(directory), log_options_of(options));
   if (options.filter_bytes == 0) return logged;
-  return make_filtered_store(std::move(logged), options.filter_bytes, learning::beside, options.filter_learnt);
+  return make_filtered_store(std::move(logged), options.filter_bytes, learning::in_background, options.filter_learnt);
 }
 
 std::unique_ptr<store> open_state_store(const std::filesystem::path& directory, const node_store_options& options) {
@@ -34,15 +34,16 @@ std::unique_ptr<store> open_state_store(const std::filesystem::path& directory, 
 }
 
 void accept_copy(store& copy, const std::filesystem::path& directory) {
-  const auto doubt = copy.doubt();
-  if (doubt.empty()) return;
-  require_sound_pages(directory, doubt);
+  const auto integrity_warning = copy.integrity_warning();
+  if (integrity_warning.empty()) return;
+  require_intact_pages(directory, integrity_warning);
   copy.accept();
 }
 
 std::unique_ptr<store> open_node_store(const std::filesystem::path& directory, node_store_options options) {
   auto state = open_lmdb(directory, options.state);
-  if (const auto doubt = state->doubt(); !doubt.empty()) require_sound_pages(directory, doubt);  // before anything reads them
+  if (const auto integrity_warning = state->integrity_warning(); !integrity_warning.empty())
+    require_intact_pages(directory, integrity_warning);  // before anything reads them
   return compose_node_store(std::move(state), directory, std::move(options));
 }
 

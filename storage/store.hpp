@@ -55,11 +55,11 @@ class superseded final : public storage_error {
 };
 
 /// For data that this program must not work on: `text` says why, and what to do.
-[[noreturn]] inline void refuse_format(const std::string& text) { throw storage_error(storage_errc::format, text); }
+[[noreturn]] inline void throw_format_error(const std::string& text) { throw storage_error(storage_errc::format, text); }
 
 inline constexpr std::size_t max_key_bytes = 500;  // LMDB's limit is 511
 inline bool is_valid_key(std::string_view key) noexcept { return !key.empty() && key.size() <= max_key_bytes; }
-[[noreturn]] inline void refuse_key(std::string_view key) {
+[[noreturn]] inline void throw_invalid_key(std::string_view key) {
   throw storage_error(storage_errc::unsupported, "A key of " + std::to_string(key.size()) + " bytes cannot be stored; keys have 1 to " +
                                                      std::to_string(max_key_bytes) + " bytes.");
 }
@@ -137,7 +137,7 @@ class store {
   virtual std::unique_ptr<snapshot> read() const = 0;
   virtual std::unique_ptr<transaction> write() = 0;
   /// A cheap test without a snapshot. False guarantees that no committed key begins with `prefix`. Thread-safe.
-  virtual bool may_have(table /*t*/, std::string_view /*prefix*/) const noexcept { return true; }
+  virtual bool may_contain(table /*t*/, std::string_view /*prefix*/) const noexcept { return true; }
   /// A hot, consistent copy of everything committed. `directory` is new or empty. Blocks; ends soon after `stop` is asked for.
   /// Throws storage_error: full (the copy would take room that the store wants free), stopped, unsupported, io.
   virtual void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const = 0;
@@ -152,13 +152,13 @@ class store {
   virtual std::vector<std::string> read_commits(std::uint64_t /*from*/, std::uint64_t /*bytes_max*/) const { return {}; }
   virtual store_usage usage() const = 0;
   /// The resource that suffices only for work in progress, if any. No new work should start then. Thread-safe; costs an atomic load.
-  virtual shortage short_of() const noexcept = 0;
-  bool has_room() const noexcept { return short_of() == shortage::none; }
+  virtual shortage current_shortage() const noexcept = 0;
+  bool has_capacity() const noexcept { return current_shortage() == shortage::none; }
   /// Rechecks free space, as each commit does. Call it periodically, since there are no commits while new work is refused.
-  virtual void make_room() noexcept = 0;
+  virtual void reclaim_space() noexcept = 0;
   /// Why the data may be inconsistent (a copy of a file in use, or a truncated file); empty if there is no such sign. Writes are then
-  /// refused until accept(), which follows a full verification (storage/maintenance: check_whole).
-  virtual std::string doubt() const { return {}; }
+  /// refused until accept(), which follows a full verification (storage/maintenance: check_integrity).
+  virtual std::string integrity_warning() const { return {}; }
   virtual void accept() {}
   /// Verifies about `bytes` of stored data and advances the position. Reports and skips corrupt data. Thread-safe; fast apart from disk
   /// I/O. The default is for stores without a disk.
@@ -174,15 +174,15 @@ class wrapping_store : public store {
 
   std::unique_ptr<snapshot> read() const override { return below_->read(); }
   std::unique_ptr<transaction> write() override { return below_->write(); }
-  bool may_have(table t, std::string_view prefix) const noexcept override { return below_->may_have(t, prefix); }
+  bool may_contain(table t, std::string_view prefix) const noexcept override { return below_->may_contain(t, prefix); }
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override { below_->copy_to(directory, stop); }
   void update_copy(const std::filesystem::path& directory, const std::stop_token& stop) const override {
     below_->update_copy(directory, stop);
   }
   store_usage usage() const override { return below_->usage(); }
-  shortage short_of() const noexcept override { return below_->short_of(); }
-  void make_room() noexcept override { below_->make_room(); }
-  std::string doubt() const override { return below_->doubt(); }
+  shortage current_shortage() const noexcept override { return below_->current_shortage(); }
+  void reclaim_space() noexcept override { below_->reclaim_space(); }
+  std::string integrity_warning() const override { return below_->integrity_warning(); }
   void accept() override { below_->accept(); }
   scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override { return below_->scrub(from, bytes); }
   void trim() noexcept override { below_->trim(); }

@@ -23,13 +23,14 @@ http_request authorized(http_request request, const context_declaration& service
 exchange_report report_of(http_response response) {
   exchange_report report;
   std::uint32_t seconds = 0;
-  if (const auto wish = response.header("Retry-After"); wish && std::from_chars(wish->begin(), wish->end(), seconds).ec == std::errc{})
+  if (const auto client_operation = response.header("Retry-After");
+      client_operation && std::from_chars(client_operation->begin(), client_operation->end(), seconds).ec == std::errc{})
     report.retry_after = std::chrono::seconds(seconds);
   report.response = std::move(response);
   return report;
 }
 
-http::webhook_parts webhook_parts_of(const system_settings& settings, std::map<std::string, service_secrets> secrets) {
+http::webhook_dependencies webhook_dependencies_of(const system_settings& settings, std::map<std::string, service_secrets> secrets) {
   return {&settings, [secrets = std::move(secrets)](const context_declaration& service) {
             const auto found = secrets.find(service.name);
             return std::make_shared<const service_secrets>(found == secrets.end() ? service_secrets() : found->second);

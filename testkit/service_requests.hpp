@@ -20,7 +20,7 @@ http_request authorized(http_request request, const context_declaration& service
 exchange_report report_of(http_response response);
 
 /// What a router needs for webhooks. `settings` outlive it; `secrets` are by service.
-http::webhook_parts webhook_parts_of(const system_settings& settings, std::map<std::string, service_secrets> secrets);
+http::webhook_dependencies webhook_dependencies_of(const system_settings& settings, std::map<std::string, service_secrets> secrets);
 /// A request to a node, in HTTP/1.1. Adds Host and Content-Length.
 std::string bytes_of(const http_request& request);
 /// A node's response, as its client sees it.

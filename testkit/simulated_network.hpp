@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cluster/consensus.hpp"
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 
 namespace crema::testing {
 
@@ -24,7 +24,7 @@ class simulated_network {
     std::uint32_t channel = 0;  ///< opaque to the network
   };
 
-  explicit simulated_network(chance& random) : random_(random) {}
+  explicit simulated_network(rng& random) : random_(random) {}
 
   void send(delivery d, std::uint64_t now) {
     if (is_cut(d.from, d.to) || (loses_one_in_ > 0 && random_.one_in(loses_one_in_))) return;
@@ -42,10 +42,10 @@ class simulated_network {
   /// Drops all messages from `from` to `to`.
   void cut(cluster::replica_id from, cluster::replica_id to) { cuts_.insert({from, to}); }
   bool is_cut(cluster::replica_id from, cluster::replica_id to) const { return cuts_.contains({from, to}); }
-  void mend_cuts() { cuts_.clear(); }
+  void heal_partitions() { cuts_.clear(); }
   /// From now on nothing is lost or late.
-  void mend() {
-    mend_cuts();
+  void heal() {
+    heal_partitions();
     loses_one_in_ = 0;
   }
 
@@ -53,7 +53,7 @@ class simulated_network {
   // Usually the next tick; occasionally so late that the receiver is in another term.
   std::uint64_t delay() { return 1 + (loses_one_in_ == 0 ? 0 : random_.one_in(40) ? random_.below(60) : random_.below(3)); }
 
-  chance& random_;
+  rng& random_;
   std::uint64_t loses_one_in_ = 20;
   std::multimap<std::uint64_t, delivery> under_way_;  // by when they arrive
   std::set<std::pair<cluster::replica_id, cluster::replica_id>> cuts_;

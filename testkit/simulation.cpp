@@ -17,7 +17,7 @@
 #include "testkit/replay.hpp"
 #include "testkit/seeds.hpp"
 #include "testkit/sim/data_at_end.hpp"
-#include "testkit/sim/generated_wishes.hpp"
+#include "testkit/sim/operation_generator.hpp"
 #include "testkit/sim/shrink.hpp"
 #include "testkit/sim/simulation.hpp"
 
@@ -38,7 +38,7 @@ struct simulation_options {
   std::chrono::milliseconds timers_run_for = std::chrono::days(400);
   std::vector<std::pair<std::string, std::function<void(const system_data&)>>> invariants;
   std::set<std::string, std::less<>> exempt;
-  sim::fake_makers services;
+  sim::fake_factories services;
 };
 
 // Faults make thousands of warnings.
@@ -102,7 +102,8 @@ class generated_campaign {
 
   simulation_report go() && {
     if (report_.commands.empty()) {
-      report_.findings.emplace_back("no command has an HTTP verb or an action, so there is nothing to send; declare one, as by on_create");
+      report_.violations.emplace_back(
+          "no command has an HTTP verb or an action, so there is nothing to send; declare one, as by on_create");
       return std::move(report_);
     }
     const char* const asked = std::getenv("CREMA_REPLAY");  // NOLINT(concurrency-mt-unsafe): one thread
@@ -134,12 +135,12 @@ class generated_campaign {
       const auto result = run_and_count(r);
       if (!result.found.none()) {
         describe(smallest(r));
-        if (report_.passed()) report_.findings = result.found.all();  // it did not fail again
+        if (report_.passed()) report_.violations = result.found.all();  // it did not fail again
         return;
       }
       if ((seed - first) % twice_one_in == 0 && run(r).hash != result.hash) {
         report_.seed = seed;
-        report_.findings.emplace_back(
+        report_.violations.emplace_back(
             "the same run gave other events or answers the second time: a rule reads a clock, a random number or a variable that outlives "
             "it");
         return;
@@ -154,26 +155,27 @@ class generated_campaign {
   void require_accepted_commands() {
     for (const auto& [name, count] : report_.commands)
       if (count.accepted == 0 && !options_.exempt.contains(name))
-        report_.findings.push_back(name +
-                                   " was never accepted, so its rule is untested. Give its fields examples (such_as), choose them by "
-                                   "values(), run more seeds, or exempt it by may_never_accept().");
+        report_.violations.push_back(
+            name +
+            " was never accepted, so its rule is untested. Give its fields examples (with_example), choose them by "
+            "values(), run more seeds, or exempt it by may_never_accept().");
     if (report_.passed() && std::ranges::none_of(report_.commands, [](const auto& c) { return c.second.accepted > 0; }))
-      report_.findings.emplace_back("no command was accepted, so nothing was tested");
+      report_.violations.emplace_back("no command was accepted, so nothing was tested");
   }
 
-  sim::story story_for(const sim::replay& r) const {
-    sim::story s;
+  sim::workload workload_for(const sim::replay& r) const {
+    sim::workload s;
     s.system = system_.name;
     s.declare = [this] {
       auto system = options_.declare();
       system.formats = config::formats_of(system, "");
       return system;
     };
-    s.furnish = [this](system_settings& settings, chance& random) {
+    s.configure_system = [this](system_settings& settings, rng& random) {
       for (const auto& [name, one_of] : options_.settings) settings[name] = one_of[random.below(one_of.size())];
     };
-    s.next = sim::generated_wishes(system_, options_.values, options_.currency, r.seed, r.commands);
-    s.check = [this](const sim::final_state& end, sim::findings& found) {
+    s.next = sim::operation_generator(system_, options_.values, options_.currency, r.seed, r.commands);
+    s.check = [this](const sim::final_state& end, sim::violations& found) {
       for (const auto& [name, check] : options_.invariants) {
         try {
           check(sim::data_at_end(end));
@@ -190,7 +192,7 @@ class generated_campaign {
   sim::run_result run(const sim::replay& r, std::function<void(const sim::final_state&)> show = {}) const {
     sim::run_plan plan{r.seed, r.faults, {}, sim::place_of_seed(r.seed, r.nodes) == sim::place::on_files, r.nodes};
     plan.show = std::move(show);
-    return sim::run(story_for(r), plan);
+    return sim::run(workload_for(r), plan);
   }
 
   sim::run_result run_and_count(const sim::replay& r) {
@@ -201,7 +203,7 @@ class generated_campaign {
         for (const auto& e : record.events) recorded_.insert(&e.type());
     });
     ++report_.runs;
-    report_.faults += result.struck.size();
+    report_.faults += result.fired_faults.size();
     for (const auto& [what, times] : result.cases) report_.cases[what] += times;
     return result;
   }
@@ -214,10 +216,11 @@ class generated_campaign {
     if (a.granted || a.last_status / 100 != 4) return;
     ++c.rejected;
     const bool is_routine = a.last_status == 404 || a.last_status == 412;  // any other says more about the rule
-    if (is_routine && !c.usual_rejection.empty()) return;
+    if (is_routine && !c.most_common_rejection.empty()) return;
     auto& times = rejections_[name];
-    if (const auto often = times[a.last_problem] += is_routine ? 0 : 1; c.usual_rejection.empty() || often > times[c.usual_rejection])
-      c.usual_rejection = a.last_problem;
+    if (const auto often = times[a.last_problem] += is_routine ? 0 : 1;
+        c.most_common_rejection.empty() || often > times[c.most_common_rejection])
+      c.most_common_rejection = a.last_problem;
   }
 
   // Faults first: many bugs need none, and then the commands shrink without them.
@@ -255,7 +258,7 @@ class generated_campaign {
                                     : record.compensating ? " (undo)"
                                                           : ""));
     };
-    report_.findings = run(r, show).found.all();
+    report_.violations = run(r, show).found.all();
   }
 
   const simulation_options& options_;
@@ -278,7 +281,7 @@ std::string to_string(const simulation_report& report) {
   std::string out = report.seed != 0 ? "Seed " + std::to_string(report.seed) + " fails.\n"
                                      : std::string("The simulation ") + (report.passed() ? "passed: " : "failed: ") +
                                            std::to_string(report.runs) + " runs, " + std::to_string(report.faults) + " faults.\n";
-  append_section(out, "Findings", report.findings);
+  append_section(out, "Findings", report.violations);
   append_section(out, "Requests", report.requests);
   append_section(out, "Events", report.events);
   append_section(out, "External services", report.services);
@@ -287,7 +290,7 @@ std::string to_string(const simulation_report& report) {
   out += "Commands:\n";
   for (const auto& [name, c] : report.commands)
     out += "  " + name + ": " + std::to_string(c.sent) + " sent, " + std::to_string(c.accepted) + " accepted, " +
-           std::to_string(c.rejected) + " rejected" + (c.rejected > 0 ? ", most often: " + c.usual_rejection : "") + "\n";
+           std::to_string(c.rejected) + " rejected" + (c.rejected > 0 ? ", most often: " + c.most_common_rejection : "") + "\n";
   if (!report.cases.empty()) out += "External services:\n";
   for (const auto& [what, times] : report.cases) out += "  " + what + ": " + std::to_string(times) + "\n";
   append_section(out, "Events that no run recorded", report.events_never_recorded);
@@ -346,12 +349,12 @@ simulation& simulation::runs_timers_for(std::chrono::milliseconds limit) {
   return *this;
 }
 
-simulation& simulation::service(std::string name, std::function<std::unique_ptr<fake_service>(outside_world&)> make) {
+simulation& simulation::service(std::string name, std::function<std::unique_ptr<fake_service>(service_environment&)> make) {
   plan_->services[std::move(name)] = std::move(make);
   return *this;
 }
 
-simulation& simulation::payments(sim::standing_orders standing) {
+simulation& simulation::payments(sim::active_orders standing) {
   plan_->services.merge(sim::fake_providers(standing));
   plan_->settings.merge(sim::payment_settings());
   if (plan_->currency.empty()) plan_->currency = "KRW";

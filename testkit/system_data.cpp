@@ -48,17 +48,17 @@ std::vector<reference_row> numbered_rows(const result<page>& found, call_site wh
 
 }  // namespace
 
-const front_door& system_data::door() const { return source().node(); }
+const system_facade& system_data::facade() const { return source().node(); }
 
 std::vector<reference_row> system_data::list(const record_type& row, std::string_view collection, call_site where) const {
-  return numbered_rows(door().list(collection_with(source().system(), row, collection, where).ref, every_row()), where);
+  return numbered_rows(facade().list(collection_with(source().system(), row, collection, where).ref, every_row()), where);
 }
 
 value system_data::get(const record_type& row, std::string_view collection, std::uint64_t id, call_site where) const {
   const auto from = collection_with(source().system(), row, collection, where);
   try {
-    if (const auto found = door().get(from.ref, id)) return found->row;
-  } catch (const query_refused& e) { throw failure("the query was rejected as " + to_string(e.why()), where); }
+    if (const auto found = facade().get(from.ref, id)) return found->row;
+  } catch (const query_rejected& e) { throw failure("the query was rejected as " + to_string(e.why()), where); }
   throw failure("there is no " + from.resource->singular + " " + std::to_string(id), where);
 }
 
@@ -80,7 +80,7 @@ std::vector<reference_row> system_data::search(const record_type& row, std::stri
     if (!one) throw failure(finder->name + ": " + one.why().detail, where);
     parsed.push_back(*one);
   }
-  auto found = door().find(ref, finder->sum_of ? resource->finders[*finder->sum_of] : *finder, parsed, every_row());
+  auto found = facade().find(ref, finder->sum_of ? resource->finders[*finder->sum_of] : *finder, parsed, every_row());
   if (!found || !finder->sum_of) return numbered_rows(found, where);
   auto sums = sums_of(found->rows, *finder);
   if (!sums) return numbered_rows(sums.why(), where);
@@ -91,7 +91,7 @@ std::vector<reference_row> system_data::search(const record_type& row, std::stri
 std::vector<recorded_event<value>> system_data::events() const {
   std::vector<recorded_event<value>> all;
   for (event_query query;;) {
-    const auto found = door().events(query);
+    const auto found = facade().events(query);
     for (const auto& e : found.events) all.push_back({e.id, e.at, e.event});
     if (found.at_end || found.next == query.from) return all;
     query.from = found.next;

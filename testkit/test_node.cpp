@@ -7,11 +7,11 @@
 #include "config/text_formats.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "testkit/checked_settings.hpp"
-#include "testkit/played_services.hpp"
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/transport.hpp"
+#include "testkit/simulated_services.hpp"
 #include "testkit/virtual_node.hpp"
 
 namespace crema::testing {
@@ -81,8 +81,8 @@ class test_node::running : public virtual_node {
     request.context = receiver->index;
     request.id = id;
     request.command = command;
-    const auto answer = std::make_shared<std::optional<command_answer>>();
-    node().ask(std::move(request), [answer](command_answer a) { *answer = std::move(a); });
+    const auto answer = std::make_shared<std::optional<command_response>>();
+    node().ask(std::move(request), [answer](command_response a) { *answer = std::move(a); });
     if (!run_until([&] { return answer->has_value(); })) throw failure(to_string(command) + " got no answer", where);
     if ((*answer)->refused) return *(*answer)->refused;
     return (*answer)->resource.id;
@@ -97,7 +97,7 @@ class test_node::running : public virtual_node {
 
   std::uint64_t requests = 0;
   const std::map<std::string, service_secrets> secrets;
-  std::shared_ptr<played_services> services = std::make_shared<played_services>();
+  std::shared_ptr<simulated_services> services = std::make_shared<simulated_services>();
 };
 
 test_node::test_node(system_declaration system, const node_options& options)
@@ -134,7 +134,7 @@ http_response test_node::request(std::string_view method, std::string_view targe
 
 http_response test_node::request(const http_request& whole, call_site where) {
   sim::transport through(running_->node(), running_->clock(), ++running_->requests,
-                         webhook_parts_of(running_->shared().settings.system, running_->secrets));
+                         webhook_dependencies_of(running_->shared().settings.system, running_->secrets));
   const auto x = through.send(bytes_of(whole));
   if (!running_->run_until([&] { return x->answer.has_value(); }))
     throw failure(whole.method + " " + whole.target + " got no answer", where);
@@ -194,7 +194,7 @@ void test_node::verify(call_site where) const {
   const std::vector<sim::asked> no_requests;
   const sim::final_state end{n.system(),  no_settings,      n.node(), *n.disk(), sim::read_journal(*n.disk(), n.system()),
                              no_requests, n.sink->delivered};
-  sim::findings found;
+  sim::violations found;
   for (const auto check : {sim::check_no_dead_letters, sim::check_books, sim::check_verify}) check(end, found);
   std::string all;
   for (const auto& sentence : found.all()) all.append("\n  ").append(sentence);

@@ -26,7 +26,7 @@ class virtual_clock final : public actors::clock {
   void jump(std::chrono::milliseconds d) { wall_jump_ms_ += d.count(); }
   /// The sum of all jumps.
   std::chrono::milliseconds error() const noexcept { return std::chrono::milliseconds(wall_jump_ms_); }
-  void set_right() { wall_jump_ms_ = 0; }
+  void reset_wall_clock() { wall_jump_ms_ = 0; }
 
  private:
   std::int64_t now_us_ = 1614225600000000;  // 2021-02-25T04:00:00Z
@@ -84,9 +84,9 @@ class virtual_node {
     parts.traces = traces_.get();
     parts.sink = sink;
     parts.transport = transport;
-    parts.confirm_lead = confirm_lead;
+    parts.confirm_leadership = confirm_leadership;
     parts.send_to_shard = send_to_shard;
-    parts.homes = homes;
+    parts.shard_map = shard_map;
     parts.read = read;
     parts.on_failure = [this](const std::string& why) { failed_with = why; };
     start_with(std::move(parts));
@@ -116,7 +116,7 @@ class virtual_node {
     disk_.reset();
   }
   /// Crashes, and continues with another store object for the same disk.
-  void crash_onto(std::shared_ptr<storage::store> disk) {
+  void crash_and_replace_store(std::shared_ptr<storage::store> disk) {
     stop();
     disk_ = std::move(disk);
     start();
@@ -164,27 +164,27 @@ class virtual_node {
 
   std::shared_ptr<recording_sink> sink = std::make_shared<recording_sink>();
   std::string failed_with;                                          ///< why this run of the node failed; empty if it has not
-  std::function<void()> confirm_lead;                               ///< see node_dependencies; applies from the next start
+  std::function<void()> confirm_leadership;                         ///< see node_dependencies; applies from the next start
   std::function<void(const actors::message_batch&)> send_to_shard;  ///< likewise, as does the next member
   std::shared_ptr<service_transport> transport;
-  actors::read_elsewhere read;
-  const storage::homes* homes = nullptr;
+  actors::remote_reader read;
+  const storage::shard_map* shard_map = nullptr;
   int killed = 0;                                          ///< how often a fault meant to kill the process
   telemetry::trace_settings trace_settings{16000, {}, 0};  ///< from the next start on
 
  private:
   void start_with(actors::node_dependencies parts) {
-    parts.by_hand = [](caf::actor_system& all) { dynamic_cast<caf::scheduler::test_coordinator&>(all.scheduler()).run(); };
-    if (settings_.faults_enabled) put_faults_before_the_disk(parts);
+    parts.manual_scheduler = [](caf::actor_system& all) { dynamic_cast<caf::scheduler::test_coordinator&>(all.scheduler()).run(); };
+    if (settings_.faults_enabled) wrap_store_with_faults(parts);
     node_ = std::make_unique<actors::node>(parts, settings_);
     node_->start();
   }
   // Repeated at each start of the node, as in a real process.
-  void put_faults_before_the_disk(actors::node_dependencies& parts) {
+  void wrap_store_with_faults(actors::node_dependencies& parts) {
     const auto plan = std::make_shared<storage::fault_plan>(1, [this](std::chrono::milliseconds d) { clock_.advance(d); });
     faulty_disk_ = storage::make_faulty_store(disk_, plan);
     parts.store = faulty_disk_.get();
-    parts.advise_store = [plan](storage::commit_adviser ask) { plan->advise(std::move(ask)); };
+    parts.install_commit_hook = [plan](storage::commit_fault_hook ask) { plan->advise(std::move(ask)); };
     parts.kill_process = [this] { ++killed; };
   }
 

@@ -55,9 +55,9 @@ class builder : public base_actor {
   }
 
   void step() {
-    for (auto untried = jobs_.size(); untried > 0 && shared_.store.has_room(); --untried) {
+    for (auto untried = jobs_.size(); untried > 0 && shared_.store.has_capacity(); --untried) {
       if (auto item = try_step(jobs_.front())) {
-        shared_.journal.append_and_tell({.derived = std::move(*item), .deferrable = true}, this, step_written{});
+        shared_.journal.append_and_notify({.derived = std::move(*item), .deferrable = true}, this, step_written{});
         return;
       }
       rotate();

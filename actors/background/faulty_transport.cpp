@@ -4,7 +4,7 @@
 #include <atomic>
 #include <utility>
 
-#include "actors/background/fault_keeper.hpp"
+#include "actors/background/fault_injector.hpp"
 
 namespace crema::actors {
 
@@ -24,7 +24,7 @@ struct open_exchange {
     auto http = std::make_shared<http_exchange>();
     http->method = request.method;
     http->error = "timeout";
-    report({.trouble = "no response within the time limit (an injected fault)", .http = std::move(http)});
+    report({.failure_reason = "no response within the time limit (an injected fault)", .http = std::move(http)});
   }
   ~open_exchange() {
     if (done) time_out();
@@ -57,7 +57,7 @@ class faulty_transport final : public service_transport {
     if (time_left.count() <= 0) return e->time_out();
     const auto receive = [this, e, copies, open = std::make_shared<std::atomic<int>>(copies)](exchange_report r) {
       if (--*open > 0) return;
-      r.may_have_left = r.may_have_left || copies > 1;
+      r.may_have_been_sent = r.may_have_been_sent || copies > 1;
       on_response(e, std::move(r));
     };
     for (int i = 0; i < copies; ++i)
@@ -71,10 +71,10 @@ class faulty_transport final : public service_transport {
     hold(e, *hit, [e, response = std::move(r)] { e->report(response); });
   }
 
-  void hold(const exchange_ptr& e, const strike& hit, std::function<void()> go_on) {
+  void hold(const exchange_ptr& e, const fired_fault& hit, std::function<void()> go_on) {
     const auto due_ms = shared_.time.steady_ms() + hit.delay_ms;
     const bool is_lost = hit.kind == fault_kind::drop || due_ms >= e->deadline_ms;
-    send_to(shared_.directory.fault_keeper.get(),
+    send_to(shared_.directory.fault_injector.get(),
             is_lost ? deferred{e->deadline_ms, [e] { e->time_out(); }} : deferred{due_ms, std::move(go_on)});
   }
 

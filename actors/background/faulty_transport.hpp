@@ -11,17 +11,17 @@
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/span_recorder.hpp"
-#include "base/process/gate.hpp"
+#include "base/process/lifetime_guard.hpp"
 #include "core/ports/service_transport.hpp"
 
 namespace crema::actors {
 
 struct faulty_transport_dependencies {
   const clock& time;
-  fault_board& faults;
+  fault_registry& faults;
   span_recorder& spans;
   actors::directory& directory;
-  const process::gate& alive;  ///< closed before the other members are destroyed; later responses are dropped
+  const process::lifetime_guard& alive;  ///< closed before the other members are destroyed; later responses are dropped
 };
 
 std::shared_ptr<service_transport> with_faults(std::shared_ptr<service_transport> real, const faulty_transport_dependencies& shared);

@@ -41,7 +41,7 @@ class housekeeper : public base_actor {
     return handle(
         [this](look_after) {
           if (!forgetting_) forget_keys();
-          look_for_room();
+          poll_free_space();
           trim_when_idle();
           send_after(this, look_every, look_after{});
         },
@@ -76,7 +76,7 @@ class housekeeper : public base_actor {
     const keys_forgotten some{!forgotten.empty() && forgotten.size() * in_a_hurry >= looked_at};
     for (const auto& [key, sequence] : forgotten) forgotten_up_to_ = std::max(forgotten_up_to_, sequence);
     if (!forgotten.empty()) request.derived.meta.emplace_back(storage::forgotten_key(), storage::number_key(forgotten_up_to_));
-    forgetting_ = shared_.journal.append_and_tell(std::move(request), this, some) != nullptr;
+    forgetting_ = shared_.journal.append_and_notify(std::move(request), this, some) != nullptr;
   }
 
   // Returns the sequence of the entry's record if the key has expired. An unreadable entry is kept and skipped.
@@ -91,11 +91,11 @@ class housekeeper : public base_actor {
     }
   }
 
-  void look_for_room() {
-    shared_.store.make_room();
-    const auto now = shared_.store.short_of();
-    if (now == short_of_) return;
-    short_of_ = now;
+  void poll_free_space() {
+    shared_.store.reclaim_space();
+    const auto now = shared_.store.current_shortage();
+    if (now == current_shortage_) return;
+    current_shortage_ = now;
     switch (now) {
       case storage::shortage::none: return telemetry::log(telemetry::level::info, "space is available again; accepting requests");
       case storage::shortage::disk:
@@ -139,7 +139,7 @@ class housekeeper : public base_actor {
   std::uint64_t forgotten_up_to_;  // the newest record whose key was forgotten
   bool forgetting_ = false;        // a commit that removes keys is in progress
   bool trimmed_ = false;
-  storage::shortage short_of_ = storage::shortage::none;
+  storage::shortage current_shortage_ = storage::shortage::none;
   storage::scrub_position scrubbed_to_;
   std::uint64_t damaged_ = 0;  // found by the present round of the scrub
 };
@@ -148,8 +148,9 @@ class housekeeper : public base_actor {
 
 // It blocks on the disk, so it has its own thread, except in virtual time.
 caf::actor spawn_housekeeper(base_actor& parent, const housekeeper_dependencies& shared) {
-  const bool by_hand = caf::get_or(parent.config(), "scheduler.policy", caf::atom("")) == caf::atom("testing");
-  return by_hand ? parent.spawn<housekeeper, caf::monitored>(shared) : parent.spawn<housekeeper, caf::monitored + caf::detached>(shared);
+  const bool manual_scheduler = caf::get_or(parent.config(), "scheduler.policy", caf::atom("")) == caf::atom("testing");
+  return manual_scheduler ? parent.spawn<housekeeper, caf::monitored>(shared)
+                          : parent.spawn<housekeeper, caf::monitored + caf::detached>(shared);
 }
 
 }  // namespace crema::actors

@@ -27,7 +27,7 @@ constexpr std::uint64_t events_worth_a_write = 256;  // more would leave the pro
 
 struct written {};
 struct round_passed {};
-struct read_on {};
+struct resume_reading {};
 struct look_whether_over {};
 struct look_for_built_views {};
 
@@ -57,13 +57,13 @@ class projector : public base_actor {
     const auto self = caf::actor_cast<caf::actor_addr>(this);
     listener_ = shared_.journal.add_listener([self](const committed_batch_ptr& b) { send_to(caf::actor_cast<caf::actor>(self), b); });
     // The checkpoint is valid only after this barrier, when the predecessor's last appends are durable.
-    shared_.journal.after_durable(this, read_on{}, guard_);
+    shared_.journal.after_durable(this, resume_reading{}, guard_);
     return handle([this](committed_batch_ptr& b) { receive(std::move(b)); },
                   [this](written) {
                     rounds_left_ = behind_ ? 0 : rounds_between_writes;
                     rest();
                   },
-                  [this](round_passed) { rest(); }, [this](read_on) { work(); },
+                  [this](round_passed) { rest(); }, [this](resume_reading) { work(); },
                   [this](look_for_built_views) {
                     will_look_ = false;
                     work();
@@ -92,7 +92,7 @@ class projector : public base_actor {
     awaited_ = storage::views_of(shared_.system, context_.index);
     for (const auto& [sequence, times] : *failures_)
       if (times >= shared_.settings.poison_attempts) views_->skip(sequence);
-    views_->on_shown([this](const storage::journal_record& r) {
+    views_->on_visible([this](const storage::journal_record& r) {
       if (!reading_ && r.trace.sampled) record_shown(r, false);  // no spans for old records while catching up
     });
   }
@@ -133,11 +133,11 @@ class projector : public base_actor {
       if (!awaited_.empty()) add_built_views();
       behind_ = reading_ ? apply_from_journal() : apply_live();
       write();
-      if (behind_ && !writing_) send_to(this, read_on{});
+      if (behind_ && !writing_) send_to(this, resume_reading{});
     } catch (const storage::projection::finder_unfinished& e) {
       waiting_for_finders_.push_back(e.view);
       views_.reset();  // the others go on from their checkpoints
-      send_to(this, read_on{});
+      send_to(this, resume_reading{});
     } catch (const std::exception& e) {
       // The supervisor starts a new one from the last checkpoint; a record that fails too often is left out of the views.
       telemetry::log(telemetry::level::warn, "a view could not apply an event", {{"context", context_.name}, {"error", e.what()}});
@@ -211,7 +211,7 @@ class projector : public base_actor {
     auto item = views_->take();
     if (!item) return;
     writing_ = true;
-    if (!shared_.journal.append_and_tell({.guard = guard_, .derived = std::move(*item), .deferrable = true}, this, written{})) quit();
+    if (!shared_.journal.append_and_notify({.guard = guard_, .derived = std::move(*item), .deferrable = true}, this, written{})) quit();
   }
 
   // Under load one write covers the events of several commits: rows that change together are written together. There is no delay if the
@@ -220,7 +220,7 @@ class projector : public base_actor {
     const bool has_enough = !pending_.empty() && pending_.back()->next - pending_.front()->previous >= events_worth_a_write;
     if (rounds_left_ > 0 && !has_enough && shared_.journal.depth() > 0) {
       --rounds_left_;
-      if (!shared_.journal.append_and_tell({.deferrable = true}, this, round_passed{})) quit();
+      if (!shared_.journal.append_and_notify({.deferrable = true}, this, round_passed{})) quit();
       return;
     }
     writing_ = false;

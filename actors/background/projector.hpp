@@ -29,7 +29,7 @@ struct projector_dependencies {
   const clock& time;
   storage::store& store;
   actors::journal& journal;
-  fault_board& faults;
+  fault_registry& faults;
   span_recorder& spans;
 };
 

@@ -20,7 +20,7 @@ namespace crema::actors {
 
 namespace {
 
-constexpr milliseconds look_for_room_every{10};
+constexpr milliseconds free_space_poll_interval{10};
 
 struct sweeps_on_disk {};
 
@@ -44,7 +44,7 @@ class sweeper : public base_actor {
     shared_.directory.sweeper(context_.index).set(caf::actor_cast<caf::actor>(this));
     append({});
     return handle(
-        [this](more_sweeps) {
+        [this](sweeper_wakeup) {
           has_more_ = is_waiting_;
           if (!is_waiting_) append({});
         },
@@ -63,7 +63,7 @@ class sweeper : public base_actor {
     request.guard = guard_;
     request.deferrable = true;
     is_waiting_ = true;
-    const auto written = shared_.journal.append_and_tell(std::move(request), this, sweeps_on_disk{});
+    const auto written = shared_.journal.append_and_notify(std::move(request), this, sweeps_on_disk{});
     if (!written) return quit();
     for (const auto& m : written->messages) {
       if (!m.sweep_cursor) under_way_.push_back(m.ref);
@@ -82,9 +82,9 @@ class sweeper : public base_actor {
     request.record->consumed = {storage::parse_outbox_key(at->key(), shared_.types)};
     if (context_.service) {
       resume_on(sweep.payload, request);
-    } else if (!has_room(*now) || !add_page(*now, sweep, *request.record)) {
+    } else if (!has_capacity(*now) || !add_page(*now, sweep, *request.record)) {
       is_waiting_ = true;
-      return send_after(this, look_for_room_every, sweeps_on_disk{});
+      return send_after(this, free_space_poll_interval, sweeps_on_disk{});
     }
     append(std::move(request));
   }
@@ -96,7 +96,7 @@ class sweeper : public base_actor {
       resume_with(request, context_, status, shared_.directory, "a comparison");
   }
 
-  bool has_room(const storage::snapshot& now) {
+  bool has_capacity(const storage::snapshot& now) {
     std::erase_if(under_way_, [&](const auto& ref) { return !now.get(storage::table::outbox, storage::outbox_key(ref, shared_.types)); });
     return under_way_.size() <= shared_.settings.sweep_page_size / 2;
   }

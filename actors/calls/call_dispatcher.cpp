@@ -186,7 +186,7 @@ class call_dispatcher : public base_actor {
       inbox_.open_again();
       pass_barrier();
     }
-    switch (inbox_.judge(m->ref)) {
+    switch (inbox_.classify(m->ref)) {
       case inbox::verdict::now: waiting_.push_back(m); break;
       case inbox::verdict::never: return;
       case inbox::verdict::later:
@@ -202,12 +202,12 @@ class call_dispatcher : public base_actor {
 
   // Each call that is sent or backs off makes room to read another.
   void go_on() {
-    read_on();
+    resume_reading();
     send_ready();
     if (inbox_.state() == inbox::phase::reading && waiting_.empty()) send_to(this, read_further{});
   }
 
-  void read_on() {
+  void resume_reading() {
     while (inbox_.state() == inbox::phase::reading && waiting_.size() < calls_chunk) {
       auto messages = inbox_.read(*shared_.store.read(), shared_.types, calls_chunk);
       for (auto& m : messages)
@@ -264,7 +264,7 @@ class call_dispatcher : public base_actor {
     const auto next = released_.front();
     released_.pop_front();
     if (auto message = read_again(next.ref))
-      take_unless_resting({next, std::move(message)});
+      take_unless_backing_off({next, std::move(message)});
     else
       release_next(next);
     return true;
@@ -279,13 +279,13 @@ class call_dispatcher : public base_actor {
       return false;
     }
     const waiting_call next{m->ref, message_groups::name_of(*m)};
-    if (in_hand_.insert(next.ref).second && groups_.enter(next.group, next.ref)) take_unless_resting({next, m});
+    if (in_hand_.insert(next.ref).second && groups_.enter(next.group, next.ref)) take_unless_backing_off({next, m});
     waiting_.pop_front();
     return true;
   }
 
-  void take_unless_resting(active_call c) {
-    if (const auto to = c.receiver(); failing_.rests(to))
+  void take_unless_backing_off(active_call c) {
+    if (const auto to = c.receiver(); failing_.is_backing_off(to))
       failing_.add(to, c.what);
     else
       ready_.push_back(std::move(c));
@@ -318,7 +318,7 @@ class call_dispatcher : public base_actor {
   // Only durable calls are sent. A customer may be waiting for a call, but not for a notification.
   void wait_for_disk() {
     if (waits_for_disk_) return;
-    waits_for_disk_ = shared_.journal.append_and_tell({.guard = guard_, .deferrable = !context_.service}, this, on_disk_now{}) != nullptr;
+    waits_for_disk_ = shared_.journal.append_and_notify({.guard = guard_, .deferrable = !context_.service}, this, on_disk_now{}) != nullptr;
   }
 
   void wake_at(std::int64_t due_ms) {
@@ -374,7 +374,7 @@ class call_dispatcher : public base_actor {
   void notify(active_call c) {
     const auto [number, sent] = take_off(std::move(c));
     const auto& m = *sent->message;
-    const auto& id = m.known_as();
+    const auto& id = m.external_id();
     outgoing_notification out{*m.payload.as<notification>(), {}, sent->span};
     text_appender name(out.id);
     name.append(shared_.system.name).append("-");
@@ -426,7 +426,7 @@ class call_dispatcher : public base_actor {
     // past.
     const bool is_current_notification = c.is_notification() && age_of(c) < shared_.settings.notify_age_max;
     const bool may_leave_once = call.repeatable_for.count() == 0 || !call.make_lookup || is_current_notification;
-    return may_leave_once && is_untried(c) && !c.what.has_left ? milliseconds::max() : left;
+    return may_leave_once && is_untried(c) && !c.what.may_have_executed ? milliseconds::max() : left;
   }
 
   // Returns false, leaving `c` unchanged, if the circuit or the rate limit blocks the call.
@@ -498,7 +498,8 @@ class call_dispatcher : public base_actor {
   }
 
   call_verdict verdict_of(const active_call& c, const exchange_report& report) const {
-    if (!report.response) return report.is_misconfigured ? call_verdict::unauthorized(report.trouble) : call_verdict::retry(report.trouble);
+    if (!report.response)
+      return report.is_misconfigured ? call_verdict::unauthorized(report.failure_reason) : call_verdict::retry(report.failure_reason);
     const auto& read = c.lookup ? declared(c).read_lookup : declared(c).read_response;
     return verdict_or_retry([&] { return read(c.message->payload.data(), *report.response, context_of(c)); });
   }
@@ -526,7 +527,7 @@ class call_dispatcher : public base_actor {
     const bool has_answered = v.is == verdict_kind::succeeded || v.is == verdict_kind::failed || v.is == verdict_kind::follow;
     record_span(c, c.lookup ? "lookup" : "call", !has_answered, v.reason, report.http);
     report_health(c, report, v);
-    if (!c.lookup && report.may_have_left && v.is != verdict_kind::unauthorized) c.what.has_left = true;
+    if (!c.lookup && report.may_have_been_sent && v.is != verdict_kind::unauthorized) c.what.may_have_executed = true;
     if (v.is == verdict_kind::look_up && !c.lookup && call.make_lookup) v = first_lookup(c);
     if (v.is == verdict_kind::follow && call.read_lookup && ++c.lookup_requests <= settings_.lookup_requests_max) {
       c.lookup = std::move(v.next);
@@ -543,14 +544,14 @@ class call_dispatcher : public base_actor {
     retry(c, v.reason, report.retry_after, settings_.unknown_after);
   }
 
-  milliseconds pause_after_failure(const std::string& receiver, std::optional<milliseconds> wished) {
+  milliseconds pause_after_failure(const std::string& receiver, std::optional<milliseconds> requested_delay) {
     const auto pause = backoff(failing_.count_failure(receiver), settings_.retry_min, settings_.retry_max, shared_.random.next());
-    return std::max(pause, wished.value_or(pause));
+    return std::max(pause, requested_delay.value_or(pause));
   }
 
   // `at_most` caps the delay that the receiver requested.
-  void retry(const active_call& c, const std::string& reason, std::optional<milliseconds> wished, milliseconds at_most) {
-    postpone(c, reason, std::min(pause_after_failure(c.receiver(), wished), at_most));
+  void retry(const active_call& c, const std::string& reason, std::optional<milliseconds> requested_delay, milliseconds at_most) {
+    postpone(c, reason, std::min(pause_after_failure(c.receiver(), requested_delay), at_most));
   }
 
   void postpone(const active_call& c, const std::string& reason, milliseconds pause) {
@@ -561,9 +562,9 @@ class call_dispatcher : public base_actor {
   }
 
   // The receiver stays in backoff, so that its queued notifications are not all attempted at once.
-  void give_up(const active_call& c, const std::string& reason, std::optional<milliseconds> wished) {
+  void give_up(const active_call& c, const std::string& reason, std::optional<milliseconds> requested_delay) {
     const auto to = c.receiver();
-    const auto pause = pause_after_failure(to, wished);
+    const auto pause = pause_after_failure(to, requested_delay);
     record_result(c, call_verdict::unknown(reason), [home = home_, ref = c.what.ref] { home->tell(result_on_disk{{ref}}); });
     if (const auto next = groups_.advance(c.what.group)) failing_.add(to, {*next, c.what.group});
     failing_.rest(to, std::nullopt, shared_.time.steady_ms() + pause.count());
@@ -647,8 +648,8 @@ class call_dispatcher : public base_actor {
     const auto r = shared_.records.new_record({context_.index, 0, {}});
     r->consumed = delivered_;
     consuming_ = true;
-    if (!shared_.journal.append_and_tell({.guard = guard_, .record = r, .deferrable = true}, this,
-                                         notifications_consumed{std::exchange(delivered_, {})}))
+    if (!shared_.journal.append_and_notify({.guard = guard_, .record = r, .deferrable = true}, this,
+                                           notifications_consumed{std::exchange(delivered_, {})}))
       quit();
   }
 
@@ -672,7 +673,7 @@ class call_dispatcher : public base_actor {
     const bool all_probes_taken =
         breaker_.state() == circuit_state::half_open && !ready_.empty() && !(ready_.front().again && waiting_.empty());
     const auto open_for = breaker_.open_for_ms(now_ms);
-    status_.service.refuses_until_ms = all_probes_taken ? std::numeric_limits<std::int64_t>::max() : open_for > 0 ? now_ms + open_for : 0;
+    status_.service.rejects_until_ms = all_probes_taken ? std::numeric_limits<std::int64_t>::max() : open_for > 0 ? now_ms + open_for : 0;
   }
 
   const call_dispatcher_dependencies shared_;

@@ -18,7 +18,7 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
-#include "actors/runtime/failed_tries.hpp"
+#include "actors/runtime/failed_attempts.hpp"
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/locator.hpp"
@@ -46,7 +46,7 @@ struct call_dispatcher_dependencies {
   record_clock& records;
   std::uint64_t first_sequence;
   std::vector<context_status>& contexts;
-  failed_tries& failed;
+  failed_attempts& failed;
   actors::directory& directory;
   const locator& locations;
   message_dispatcher& dispatcher;

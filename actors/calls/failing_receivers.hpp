@@ -19,7 +19,7 @@ namespace crema::actors {
 
 class failing_receivers {
  public:
-  bool rests(const std::string& to) const { return all_.contains(to); }
+  bool is_backing_off(const std::string& to) const { return all_.contains(to); }
   /// Queues a call for `to`, which must be in backoff.
   void add(const std::string& to, waiting_call l) {
     all_.at(to).waiting.push_back(l);

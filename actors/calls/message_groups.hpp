@@ -23,8 +23,8 @@ class message_groups {
 
   /// Calls, and notifications without a subject, are grouped by the sending aggregate.
   static name name_of(const storage::stored_message& m) {
-    static const notification to_nobody;
-    const auto& n = m.payload.as<notification>() != nullptr ? *m.payload.as<notification>() : to_nobody;
+    static const notification no_recipient;
+    const auto& n = m.payload.as<notification>() != nullptr ? *m.payload.as<notification>() : no_recipient;
     const std::hash<std::string> hash;
     const auto kind = n.about.empty() ? m.from.context : hash(n.about);
     const auto number = n.about.empty() ? m.from.id : static_cast<std::uint64_t>(n.number);

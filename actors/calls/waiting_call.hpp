@@ -13,7 +13,7 @@ struct waiting_call {
   storage::outbox_ref ref;
   std::size_t group = 0;  ///< message_groups::name
   std::uint32_t tries = 0;
-  bool has_left = false;                         ///< an attempt by this actor may have been executed
+  bool may_have_executed = false;                ///< an attempt by this actor may have been executed
   std::optional<std::int64_t> recorded_ms = {};  ///< steady clock; nullopt until computed
 };
 

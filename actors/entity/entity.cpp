@@ -38,11 +38,11 @@ caf::behavior entity::make_behavior() {
         on_reply(*r);
         show_progress();
       },
-      [this](const seen_elsewhere& seen) {
-        on_seen(seen);
+      [this](const remote_state& seen) {
+        on_remote_state(seen);
         show_progress();
       },
-      [this](go_on) { go_on_with_slowed(); }, [this](const reference_data::sync_result& r) { on_synced(r); },
+      [this](go_on) { resume_delayed(); }, [this](const reference_data::sync_result& r) { on_synced(r); },
       [this](retire) {
         ending_ = true;
         quit();
@@ -54,11 +54,11 @@ void entity::on_exit() {
   if (const auto cause = chain_ ? chain_->cause.get() : nullptr) {
     const auto why =
         "The '" + declaration().name + "' that handled the request was restarted; the request's steps in other contexts are being undone.";
-    if (!must_arrive(*cause)) shared_.dispatcher.refuse(*cause, rejection::failed(why));
+    if (!is_guaranteed(*cause)) shared_.dispatcher.refuse(*cause, rejection::failed(why));
     record_handled(*cause, true, "restarted");
   }
   chain_.reset();
-  obstacle_.reset();
+  blocked_state_.reset();
   if (!ending_) send_to(supervisor_, entity_ended{who_.id, who_.incarnation});
 }
 
@@ -68,8 +68,8 @@ void entity::receive(delivery_ptr d) {
   if (!busy_) {
     begin(std::move(d));
     handle_backlog();
-  } else if (backlog() < shared_.settings.mailbox_max || must_arrive(*d)) {
-    make_obstacle().backlog.push_back(std::move(d));
+  } else if (backlog() < shared_.settings.mailbox_max || is_guaranteed(*d)) {
+    make_blocked_state().backlog.push_back(std::move(d));
   } else {
     shared_.dispatcher.refuse(*d, rejection::overloaded("Too many requests wait for " + declaration().name + " " + std::to_string(who_.id) +
                                                         " (runtime.mailboxMax)."));
@@ -78,9 +78,9 @@ void entity::receive(delivery_ptr d) {
 
 void entity::handle_backlog() {
   while (!busy_ && !ending_ && backlog() > 0) {
-    auto next = std::move(obstacle_->backlog.front());
-    obstacle_->backlog.pop_front();
-    if (backlog() == 0) obstacle_.reset();
+    auto next = std::move(blocked_state_->backlog.front());
+    blocked_state_->backlog.pop_front();
+    if (backlog() == 0) blocked_state_.reset();
     begin(std::move(next));
   }
 }
@@ -91,7 +91,7 @@ void entity::show_progress() {
 
 void entity::load() {
   state_.fields = value::defaults_of(*declaration().state);
-  if (!shared_.contexts[declaration().index].recorded.may_have(who_.id)) return;  // new: there is nothing to read
+  if (!shared_.contexts[declaration().index].recorded.may_contain(who_.id)) return;  // new: there is nothing to read
   const auto now = shared_.store.read();
   const auto read = [&](collection_id from) {
     const auto bytes = now->get(storage::table::state, storage::row_key(from, who_.id));
@@ -101,7 +101,7 @@ void entity::load() {
     state_.version = row.version;
     state_.created = row.created;
     state_.last_sequence = storage::decode_row_header(*bytes).sequence;
-    state_.has_returned = true;
+    state_.was_reactivated = true;
     return true;
   };
   if (read(declaration().resource->id)) return;
@@ -109,7 +109,7 @@ void entity::load() {
 }
 
 void entity::begin(delivery_ptr d) {
-  if (d->is_named_timer) switch (shared_.dispatcher.timer_names().judge(d->ref)) {
+  if (d->is_named_timer) switch (shared_.dispatcher.timer_names().classify(d->ref)) {
       case named_timers::verdict::handle: break;
       case named_timers::verdict::wait: return shared_.dispatcher.park(std::move(d));
       case named_timers::verdict::drop: return shared_.dispatcher.acknowledge(*d);
@@ -126,20 +126,20 @@ void entity::begin(delivery_ptr d) {
       return report_failure(std::move(d), std::string("its state cannot be read: ") + e.what());
     }
   }
-  if (shared_.faults.watching() && struck(d)) return;
+  if (shared_.faults.watching() && intercept_by_fault(d)) return;
   const auto& s = shared_.contexts[declaration().index].settings;
-  if (must_arrive(*d) || s.slow_max.count() <= 0) return decide_and_act(std::move(d), nullptr);
-  hold_back(std::move(d));
+  if (is_guaranteed(*d) || s.slow_max.count() <= 0) return decide_and_act(std::move(d), nullptr);
+  stash_delivery(std::move(d));
   send_after(this, milliseconds(shared_.random.between(s.slow_min.count(), s.slow_max.count())), go_on{});
 }
 
-void entity::hold_back(delivery_ptr d) {
+void entity::stash_delivery(delivery_ptr d) {
   busy_ = true;
-  make_obstacle().slowed = std::move(d);
+  make_blocked_state().slowed = std::move(d);
 }
 
-void entity::go_on_with_slowed() {
-  auto& h = make_obstacle();
+void entity::resume_delayed() {
+  auto& h = make_blocked_state();
   if (h.hung_by != 0 && shared_.faults.lasts(h.hung_by, shared_.time.steady_ms()))
     return send_after(this, look_whether_over_every, go_on{});
   h.hung_by = 0;
@@ -151,21 +151,21 @@ void entity::go_on_with_slowed() {
 void entity::await_sync(reference_data::sync_goal goal, delivery_ptr d, std::unique_ptr<chain> so_far) {
   busy_ = true;
   chain_ = std::move(so_far);
-  (chain_ ? chain_->cause : make_obstacle().slowed) = std::move(d);
+  (chain_ ? chain_->cause : make_blocked_state().slowed) = std::move(d);
   shared_.references->sync(goal, [self = caf::actor_cast<caf::actor_addr>(this)](const reference_data::sync_result& r) {
     send_to(caf::actor_cast<caf::actor>(self), r);
   });
 }
 
 void entity::on_synced(const reference_data::sync_result& synced) {
-  auto d = std::exchange(chain_ ? chain_->cause : obstacle_->slowed, nullptr);
+  auto d = std::exchange(chain_ ? chain_->cause : blocked_state_->slowed, nullptr);
   decide_and_act(std::move(d), std::move(chain_), &synced);
   handle_backlog();
   show_progress();
 }
 
 // Returns true if an injected fault took over the delivery.
-bool entity::struck(delivery_ptr& d) {
+bool entity::intercept_by_fault(delivery_ptr& d) {
   const auto hit = shared_.faults.at_handler(declaration().index, who_.id, shared_.time.steady_ms());
   if (!hit) return false;
   shared_.spans.mark_fault(command_name(d->payload), d->to, own_span_, hit->fault);
@@ -184,9 +184,9 @@ bool entity::struck(delivery_ptr& d) {
       d.reset();
       break;
     default:
-      hold_back(std::move(d));
-      obstacle_->hung_by = hit->kind == fault_kind::hang ? hit->fault : 0;
-      send_after(this, obstacle_->hung_by != 0 ? look_whether_over_every : milliseconds(hit->delay_ms), go_on{});
+      stash_delivery(std::move(d));
+      blocked_state_->hung_by = hit->kind == fault_kind::hang ? hit->fault : 0;
+      send_after(this, blocked_state_->hung_by != 0 ? look_whether_over_every : milliseconds(hit->delay_ms), go_on{});
   }
   return true;
 }
@@ -213,7 +213,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
   busy_ = false;
   if (!so_far) {
     if (auto why = precondition(*d)) {
-      record_handled(*d, is_trouble(why->kind), name_of(why->kind));
+      record_handled(*d, is_operational_error(why->kind), name_of(why->kind));
       return refuse(d, std::move(*why));
     }
     if (d->kind == delivery_kind::undo && !d->payload) {  // there is only its hold to consume
@@ -225,7 +225,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
     const auto* handler = declaration().handler_of(d->payload.type());
     if (handler == nullptr) throw std::logic_error("no context handles " + std::string(d->payload.type().name));
     reference_data::reading references(*shared_.references, synced);
-    const auto g = circumstances(who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
+    const auto g = decision_inputs(who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
     auto decided = handler->decide(state_.fields.data(), d->payload.data(), g);
     if (decided && !so_far && d->kind == delivery_kind::request && !d->creates)
       if (const auto* action = declaration().impossible_action(d->payload.type(), state_.fields.data()))
@@ -235,14 +235,14 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
       await_sync(*goal, d, std::move(so_far));
     } else if (const auto& failure = references.failure()) {
       record_handled(*d, true, name_of(failure->kind));
-      must_arrive(*d) ? report_failure(std::move(d), failure->detail, false) : refuse(d, *failure);
+      is_guaranteed(*d) ? report_failure(std::move(d), failure->detail, false) : refuse(d, *failure);
     } else if (!decided) {
       record_handled(*d, false, name_of(decided.why().kind));
       refuse(d, std::move(decided.why()));
     } else if (!decided->asks.empty()) {
       send_asks(d, std::move(*decided), so_far ? std::move(so_far) : std::make_unique<chain>());
-    } else if (auto why = d->compensating ? std::nullopt : too_long_a_list(*decided)) {  // an undo must never fail
-      if (must_arrive(*d)) throw std::length_error(why->detail);  // it has no caller to refuse, so it becomes a dead letter
+    } else if (auto why = d->compensating ? std::nullopt : check_list_limits(*decided)) {  // an undo must never fail
+      if (is_guaranteed(*d)) throw std::length_error(why->detail);  // it has no caller to refuse, so it becomes a dead letter
       record_handled(*d, false, name_of(why->kind));
       refuse(d, std::move(*why));
     } else {
@@ -252,12 +252,12 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
   } catch (const std::exception& e) {
     record_handled(*d, true, "the handler threw an exception");
     // A caller's chain is not retried. The partners' steps are undone automatically, and a retry could overtake those undos.
-    if (so_far && !must_arrive(*d)) d->attempts = shared_.settings.poison_attempts;
+    if (so_far && !is_guaranteed(*d)) d->attempts = shared_.settings.poison_attempts;
     report_failure(std::move(d), e.what());
   }
 }
 
-given entity::circumstances(std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const {
+given entity::decision_inputs(std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const {
   const auto now = shared_.records.now();
   const auto& s = shared_.settings;
   return {now, s.local_time(now), id, is_there, &s.system, replies, &look_up, s.currency};
@@ -305,21 +305,21 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     a->chain = std::bit_cast<std::uint64_t>(own_span_.span_id);
     c.questions.push_back({a->ask, a->trace.span_id, command, receiver->index, a->to.id, now_us});
     const bool may_be_elsewhere = shared_.settings.place.shards > 1 && (request.to || receiver->key_of);
-    if (may_be_elsewhere && ask_elsewhere(*a, *declared))
+    if (may_be_elsewhere && ask_remote_shard(*a, *declared))
       a->acknowledged = true;  // it is not delivered
     else if (const auto bulkhead = shared_.directory.bulkhead(receiver->index).get())
       send_to(bulkhead, std::move(a));
     else
       shared_.dispatcher.deliver(std::move(a));
   }
-  c.if_refused = std::move(o.if_refused);
+  c.if_rejected = std::move(o.if_rejected);
   c.cause = std::move(d);
   chain_ = std::move(under_way);
   busy_ = true;
 }
 
 // False: the partner lives in this shard.
-bool entity::ask_elsewhere(const delivery& asked, const ask_declaration& declared) {
+bool entity::ask_remote_shard(const delivery& asked, const ask_declaration& declared) {
   const auto& receiver = shared_.system.contexts[asked.to.context];
   if (shared_.locations.shard_of(asked.to, asked.payload) == shared_.settings.place.shard) return false;
   if (!declared.only_reads || receiver.key_of)
@@ -328,13 +328,13 @@ bool entity::ask_elsewhere(const delivery& asked, const ask_declaration& declare
   const auto self = caf::actor_cast<caf::actor_addr>(this);  // a weak handle: the pending read must not keep this actor alive
   shared_.read({false, receiver.index}, asked.to.id,
                [self, ask = asked.ask, to = asked.to, command = asked.payload](result<std::optional<stored_row>> row) {
-                 send_to(caf::actor_cast<caf::actor>(self), seen_elsewhere{ask, to, command, std::move(row)});
+                 send_to(caf::actor_cast<caf::actor>(self), remote_state{ask, to, command, std::move(row)});
                });
   return true;
 }
 
 // Runs the partner's decider locally, which is safe because it records nothing.
-void entity::on_seen(const seen_elsewhere& seen) {
+void entity::on_remote_state(const remote_state& seen) {
   ask_reply r{.ask = seen.ask};
   const auto& context = shared_.system.contexts[seen.partner.context];
   if (!seen.row) {
@@ -343,7 +343,7 @@ void entity::on_seen(const seen_elsewhere& seen) {
     const auto& row = *seen.row;
     const auto empty = row ? std::shared_ptr<void>() : context.state->make();
     reference_data::reading references(*shared_.references, seen.synced ? &*seen.synced : nullptr);
-    const auto g = circumstances(seen.partner.id, row.has_value(), {}, references);
+    const auto g = decision_inputs(seen.partner.id, row.has_value(), {}, references);
     auto decided = context.handler_of(seen.command.type())->decide(row ? row->row.data() : empty.get(), seen.command.data(), g);
     if (const auto goal = references.needs())
       return shared_.references->sync(*goal, [self = caf::actor_cast<caf::actor_addr>(this), again = seen](const auto& synced) mutable {
@@ -365,7 +365,8 @@ void entity::on_reply(ask_reply& r) {
   if (!chain_) return;  // a late success: its ticket undoes it
   const auto at = std::find_if(chain_->questions.begin(), chain_->questions.end(), [&](const question& q) { return q.ask == r.ask; });
   if (at == chain_->questions.end()) return;
-  record_answered(*chain_->cause, *at, r.refused && is_trouble(r.refused->kind), r.refused ? name_of(r.refused->kind) : std::string_view{});
+  record_answered(*chain_->cause, *at, r.refused && is_operational_error(r.refused->kind),
+                  r.refused ? name_of(r.refused->kind) : std::string_view{});
   at->ask = 0;
   chain_->cause->depends_on = std::max(chain_->cause->depends_on, r.depends_on);
   if (!chain_->refused) chain_->refused = std::move(r.refused);
@@ -386,16 +387,16 @@ void entity::on_reply(ask_reply& r) {
 
 void entity::fail_chain(chain& c, const rejection& why) {
   c.held.clear();  // undoes the successful steps
-  record_handled(*c.cause, is_trouble(why.kind), name_of(why.kind));
+  record_handled(*c.cause, is_operational_error(why.kind), name_of(why.kind));
   // A partner's failure does not consume a durable message. It is redelivered, and eventually dead-lettered. A stopped or overloaded
   // partner does not count as a failed attempt.
   const bool out_of_reach = why.kind == rejection_kind::stopped || why.kind == rejection_kind::overloaded;
-  if (must_arrive(*c.cause) && is_trouble(why.kind)) return report_failure(std::move(c.cause), why.detail, !out_of_reach);
-  if (c.if_refused.empty()) return refuse(c.cause, why);
+  if (is_guaranteed(*c.cause) && is_operational_error(why.kind)) return report_failure(std::move(c.cause), why.detail, !out_of_reach);
+  if (c.if_rejected.empty()) return refuse(c.cause, why);
   try {
-    record_refused_chain(c.cause, std::move(c.if_refused), why);
+    record_rejected_chain(c.cause, std::move(c.if_rejected), why);
   } catch (const std::exception& e) {
-    if (!must_arrive(*c.cause)) c.cause->attempts = shared_.settings.poison_attempts;
+    if (!is_guaranteed(*c.cause)) c.cause->attempts = shared_.settings.poison_attempts;
     report_failure(std::move(c.cause), e.what());
   }
 }
@@ -411,7 +412,7 @@ std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, 
   r.correlation = d.correlation;
   r.trace = own_span_;
   r.compensating = d.compensating;
-  if (must_arrive(d)) r.consumed.push_back(d.ref);
+  if (is_guaranteed(d)) r.consumed.push_back(d.ref);
   if (d.replays != 0) r.dead_letters_removed.push_back(d.replays);
   return record;
 }
@@ -520,7 +521,8 @@ std::shared_ptr<const storage::journal_record> entity::append(append_request&& r
   request.deferrable = d.kind != delivery_kind::request && (!may_be_awaited || passes_wait_on(*request.record));
   const bool consumes = request.record && !request.record->consumed.empty();
   shared_.contexts[declaration().index].recorded.add(who_.id);  // first: its next activation looks for its row
-  const bool has_names = request.record && (d.is_named_timer || d.kind == delivery_kind::undo || named_timers::are_in(*request.record));
+  const bool has_names =
+      request.record && (d.is_named_timer || d.kind == delivery_kind::undo || named_timers::affected_by(*request.record));
   auto written = has_names ? shared_.dispatcher.timer_names().append(std::move(request)) : shared_.journal.append(std::move(request));
   if (!written) {
     ending_ = true;
@@ -540,17 +542,17 @@ value entity::folded(const outcome& o) const {
   return {*declaration().state, std::move(next)};
 }
 
-std::optional<rejection> entity::too_long_a_list(const outcome& o) const {
-  return declaration().state->is_flat || o.events.empty() ? std::nullopt : outgrows_bounds(state_.fields, folded(o));
+std::optional<rejection> entity::check_list_limits(const outcome& o) const {
+  return declaration().state->is_flat || o.events.empty() ? std::nullopt : exceeds_bounds(state_.fields, folded(o));
 }
 
 // Backpressure applies only to requests and asks. Durable messages are always accepted.
-std::optional<rejection> entity::no_room(const delivery& d, const std::vector<storage::stored_message>& messages) const {
-  if (d.acknowledged || must_arrive(d) || d.compensating) return std::nullopt;
+std::optional<rejection> entity::no_capacity(const delivery& d, const std::vector<storage::stored_message>& messages) const {
+  if (d.acknowledged || is_guaranteed(d) || d.compensating) return std::nullopt;
   for (const auto& m : messages) {
-    if (const auto* full = m.payload ? shared_.dispatcher.without_room(m) : nullptr)
+    if (const auto* full = m.payload ? shared_.dispatcher.without_capacity(m) : nullptr)
       return rejection::overloaded("Too many messages wait for '" + full->name + "' (runtime.outboxMax).");
-    if (auto why = m.call ? shared_.dispatcher.refusal_of_call(m) : std::nullopt) return why;
+    if (auto why = m.call ? shared_.dispatcher.rejection_of_call(m) : std::nullopt) return why;
   }
   return std::nullopt;
 }
@@ -570,7 +572,7 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
     r.confirmed.push_back(t->ref());
     r.messages.insert(r.messages.end(), t->messages().begin(), t->messages().end());
   }
-  if (auto why = no_room(*d, r.messages)) {
+  if (auto why = no_capacity(*d, r.messages)) {
     refuse(d, std::move(*why));
     return false;
   }
@@ -581,9 +583,9 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
   }
   r.idempotency = d->idempotency;
   if (state_.version == 0 && shared_.keeps_creation_times) state_.created = r.at;
-  storage::derive_rows(request.derived, as_it_is(), next, r.version);
+  storage::derive_rows(request.derived, current_aggregate(), next, r.version);
 
-  const bool was_pending = must_arrive(*d) && declaration().is_pending && declaration().is_pending(state_.fields.data());
+  const bool was_pending = is_guaranteed(*d) && declaration().is_pending && declaration().is_pending(state_.fields.data());
   state_.fields = std::move(next);
   state_.version = r.version;
   if (declaration().is_reference_data) request.on_durable.push_back([all = shared_.references] { all->note_change(); });
@@ -612,11 +614,11 @@ void entity::conclude(delivery& d, const std::shared_ptr<const storage::journal_
       if ((m.ref.where.partition == storage::call_partition) == notifications) shared_.dispatcher.dispatch(m);
 }
 
-// Records the `if_refused` events of a failed chain. The caller still gets the rejection.
-void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> events, rejection why) {
+// Records the `if_rejected` events of a failed chain. The caller still gets the rejection.
+void entity::record_rejected_chain(const delivery_ptr& d, std::vector<value> events, rejection why) {
   outcome o;
   o.events = std::move(events);
-  if (must_arrive(*d)) {
+  if (is_guaranteed(*d)) {
     record(d, o, {}, shared_.records.now());
     return;
   }
@@ -632,7 +634,7 @@ void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> even
 // Succeeds without events: a duplicate command, or one that only sets timers or makes calls. A message is still consumed, and an
 // idempotency key is stored with the response.
 bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
-  if (!must_arrive(*d) && shared_.holds.any(self(), d->chain)) {
+  if (!is_guaranteed(*d) && shared_.holds.any(self(), d->chain)) {
     refuse(d, rejection::overloaded("The last step of " + declaration().name + " " + std::to_string(who_.id) +
                                     " may still be undone; try again."));
     return false;
@@ -649,7 +651,7 @@ bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
     request.record = make_record(*d, shared_.records.now());
     auto& r = *request.record;
     add_messages(r.messages, *d, o, r.at);
-    if (auto why = no_room(*d, r.messages)) {
+    if (auto why = no_capacity(*d, r.messages)) {
       refuse(d, std::move(*why));
       return false;
     }
@@ -659,7 +661,7 @@ bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
   if (keep_answer) {
     request.record->idempotency = d->idempotency;
     request.record->previous = state_.last_sequence;
-    storage::derive_same_row(request.derived, as_it_is());
+    storage::derive_same_row(request.derived, current_aggregate());
   }
   release_answer(request, d);
   const auto written = append(std::move(request), *d);
@@ -670,7 +672,7 @@ bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
 }
 
 // An external fact must not be lost just because the decider rejects it.
-void entity::keep_as_dead_letter(delivery& d, const rejection& why) {
+void entity::store_dead_letter(delivery& d, const rejection& why) {
   const auto r = make_record(d, shared_.records.now());
   storage::dead_letter letter{{}, why.detail, 1, r->at};
   copy_message(letter.message, d);
@@ -688,8 +690,8 @@ void entity::keep_as_dead_letter(delivery& d, const rejection& why) {
 }
 
 void entity::refuse(const delivery_ptr& d, rejection why) {
-  if (d->is_external_fact) return keep_as_dead_letter(*d, why);
-  if (must_arrive(*d)) {
+  if (d->is_external_fact) return store_dead_letter(*d, why);
+  if (is_guaranteed(*d)) {
     shared_.rejected_messages.add();
     telemetry::log(telemetry::level::warn, "a message was refused by its receiver's rules and is consumed",
                    {{"receiver", declaration().name + "/" + std::to_string(who_.id)},

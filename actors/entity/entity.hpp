@@ -42,7 +42,7 @@ struct aggregate_state {
   std::uint64_t last_sequence = 0;  ///< of its last record with events
   timestamp created;                ///< see stored_row::created
   bool archived = false;
-  bool has_returned = false;  ///< it had a row when it was activated
+  bool was_reactivated = false;  ///< it had a row when it was activated
 };
 
 /// Progress that an entity publishes to its supervisor. An entity that has finished all its deliveries can be passivated without a message.
@@ -78,12 +78,12 @@ struct entity_dependencies {
   const clock& time;
   storage::store& store;
   actors::journal& journal;
-  fault_board& faults;
+  fault_registry& faults;
   random_source& random;
   span_recorder& spans;
   record_clock& records;
   const locator& locations;
-  const read_elsewhere& read;
+  const remote_reader& read;
   const std::shared_ptr<reference_data>& references;
   bool keeps_creation_times;
   std::vector<context_status>& contexts;
@@ -123,7 +123,7 @@ class entity : public base_actor {
   // A decision that waits for its partners.
   struct chain {
     delivery_ptr cause;
-    std::vector<value> if_refused;
+    std::vector<value> if_rejected;
     std::vector<value> replies;       // of all rounds
     tickets held;                     // the partners' steps so far
     std::vector<question> questions;  // of this round, whose replies are the last ones
@@ -132,14 +132,14 @@ class entity : public base_actor {
   };
 
   // Allocated only while the entity is blocked.
-  struct obstacle {
+  struct blocked_state {
     delivery_ptr slowed;
     std::uint64_t hung_by = 0;        // the fault that blocks the slowed delivery
     std::list<delivery_ptr> backlog;  // deliveries queued during a fault or a chain, in order
   };
 
   // The state of an aggregate in another shard, for a read-only ask.
-  struct seen_elsewhere {
+  struct remote_state {
     std::uint64_t ask = 0;
     storage::address partner;
     value command;
@@ -153,14 +153,14 @@ class entity : public base_actor {
   void receive(delivery_ptr d);
   void handle_backlog();
   void begin(delivery_ptr d);
-  bool struck(delivery_ptr& d);
-  void hold_back(delivery_ptr d);
-  void go_on_with_slowed();
+  bool intercept_by_fault(delivery_ptr& d);
+  void stash_delivery(delivery_ptr d);
+  void resume_delayed();
   std::optional<rejection> precondition(const delivery& d) const;
   void decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const reference_data::sync_result* synced = nullptr);
   std::shared_ptr<const storage::stored_call> stored_call_of(const service_declaration& service, const value& call, timestamp at) const;
-  void keep_as_dead_letter(delivery& d, const rejection& why);
-  given circumstances(std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const;
+  void store_dead_letter(delivery& d, const rejection& why);
+  given decision_inputs(std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const;
   void await_sync(reference_data::sync_goal goal, delivery_ptr d, std::unique_ptr<chain> so_far);
   void on_synced(const reference_data::sync_result& synced);
   void report_failure(delivery_ptr d, const std::string& error, bool counts = true);
@@ -170,15 +170,15 @@ class entity : public base_actor {
 
   // Asking partners
   void send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under_way);
-  bool ask_elsewhere(const delivery& asked, const ask_declaration& declared);
-  void on_seen(const seen_elsewhere& seen);
+  bool ask_remote_shard(const delivery& asked, const ask_declaration& declared);
+  void on_remote_state(const remote_state& seen);
   void on_reply(ask_reply& r);
   void fail_chain(chain& c, const rejection& why);
 
   // Recording, and what follows from it
   bool record(const delivery_ptr& d, outcome& o, const tickets& held, timestamp at);  // false: refused, an outbox is full
-  std::optional<rejection> no_room(const delivery& d, const std::vector<storage::stored_message>& messages) const;
-  void record_refused_chain(const delivery_ptr& d, std::vector<value> events, rejection why);
+  std::optional<rejection> no_capacity(const delivery& d, const std::vector<storage::stored_message>& messages) const;
+  void record_rejected_chain(const delivery_ptr& d, std::vector<value> events, rejection why);
   bool answer_unchanged(const delivery_ptr& d, const outcome& o);  // false: refused
   void conclude(delivery& d, const std::shared_ptr<const storage::journal_record>& written, const value& answer);
   void refuse(const delivery_ptr& d, rejection why);
@@ -189,17 +189,17 @@ class entity : public base_actor {
   void add_messages(std::vector<storage::stored_message>& all, const delivery& d, const outcome& o, timestamp at) const;
   void release_answer(append_request& request, const delivery_ptr& d);
   value folded(const outcome& o) const;
-  std::optional<rejection> too_long_a_list(const outcome& o) const;
+  std::optional<rejection> check_list_limits(const outcome& o) const;
 
   const context_declaration& declaration() const noexcept { return shared_.system.contexts[who_.guard.where.context]; }
-  obstacle& make_obstacle() {
-    if (!obstacle_) obstacle_ = std::make_unique<obstacle>();
-    return *obstacle_;
+  blocked_state& make_blocked_state() {
+    if (!blocked_state_) blocked_state_ = std::make_unique<blocked_state>();
+    return *blocked_state_;
   }
-  std::size_t backlog() const noexcept { return obstacle_ ? obstacle_->backlog.size() : 0; }
+  std::size_t backlog() const noexcept { return blocked_state_ ? blocked_state_->backlog.size() : 0; }
   std::uint64_t last_appended() const noexcept { return who_.gauge->last_appended.load(std::memory_order_relaxed); }
   bool exists() const noexcept { return state_.version > 0 && !state_.archived; }
-  storage::aggregate_before as_it_is() const {
+  storage::aggregate_before current_aggregate() const {
     return {declaration(), who_.id, who_.key, state_.fields, state_.version, state_.archived, state_.created};
   }
   storage::address self() const { return {who_.guard.where.context, who_.id, who_.key}; }
@@ -213,7 +213,7 @@ class entity : public base_actor {
   std::uint64_t asks_ = 0;                       // likewise
   random_source random_{shared_.random.next()};  // for span ids; a shared source would bounce between cores
   std::unique_ptr<chain> chain_;
-  std::unique_ptr<obstacle> obstacle_;
+  std::unique_ptr<blocked_state> blocked_state_;
   std::int64_t began_us_ = 0;  // when the current step began
   trace_context own_span_;     // the current step's span
   bool busy_ = false;          // a chain or a slowed delivery is under way

@@ -44,9 +44,9 @@ storage::dead_letter dead_letter_of(const delivery& d, const std::string& error,
   storage::dead_letter letter{{}, error, d.attempts, at};
   copy_message(letter.message, d);
   letter.message.ref.where = where;
-  if (d.kind == delivery_kind::ask) letter.was = storage::letter_kind::ask;
+  if (d.kind == delivery_kind::ask) letter.was = storage::dead_letter_kind::ask;
   if (d.kind == delivery_kind::request) {
-    letter.was = storage::letter_kind::request;
+    letter.was = storage::dead_letter_kind::request;
     letter.creates = d.creates;
     letter.expected_version = d.expected_version;
     letter.idempotency = d.idempotency;
@@ -88,7 +88,7 @@ class active_entities {
       if (const auto known = ids->find(to.key); known != ids->end()) return known->second;
     const auto key = storage::unique_key(context_.id, to.key);
     std::optional<std::uint64_t> stored;
-    if (shared_.store.may_have(storage::table::index, key))
+    if (shared_.store.may_contain(storage::table::index, key))
       stored = storage::read_number(*shared_.store.read(), storage::table::index, key);
     if (!stored) return ids_by_key_[to.key] = shared_.contexts[context_.index].allocate_id(shared_.settings.place);
     if (make_room_in(stored_ids_)) stored_ids_[to.key] = *stored;
@@ -274,7 +274,7 @@ class active_entities {
   void passivate_or_requeue(place p) {
     if (!is_idle(*p)) return touch(p);
     // Most aggregates are never needed again. One that has come back once will probably do so again.
-    if (auto state = std::exchange(p->by.gauge->state, {}); state.has_returned && make_room_in(cached_))
+    if (auto state = std::exchange(p->by.gauge->state, {}); state.was_reactivated && make_room_in(cached_))
       cached_.emplace(p->id, std::move(state));
     if (pooled_.size() < pooled_max)
       pooled_.push_back(std::move(p->by));
@@ -431,7 +431,7 @@ class partition_supervisor : public base_actor {
   }
 
   void receive(delivery_ptr d) {
-    if (d->may_come_twice && d->epoch == 0 && came_before(*d)) return shared_.dispatcher.acknowledge(*d);
+    if (d->may_be_duplicate && d->epoch == 0 && came_before(*d)) return shared_.dispatcher.acknowledge(*d);
     const bool returned_from_here = d->epoch == guard_.epoch;
     // Holds of an earlier run exist only on disk. A predecessor read this one from there, and so does this supervisor.
     if (d->kind == delivery_kind::undo && !returned_from_here && d->ref.id.sequence < shared_.first_sequence)
@@ -441,7 +441,7 @@ class partition_supervisor : public base_actor {
     } else if (d->kind != delivery_kind::message || returned_from_here) {
       forward(std::move(d));
     } else {
-      switch (inbox_.judge(d->ref)) {
+      switch (inbox_.classify(d->ref)) {
         case inbox::verdict::now: forward(std::move(d)); break;
         case inbox::verdict::never: shared_.dispatcher.acknowledge(*d); break;
         case inbox::verdict::later:
@@ -472,7 +472,7 @@ class partition_supervisor : public base_actor {
     d->to.id = id;
     d->epoch = guard_.epoch;
     // It has reached its lane. If it were parked because its receiver keeps dying, later messages would overtake it.
-    if (must_arrive(*d)) d->returns = std::min<std::uint8_t>(d->returns, 1);
+    if (is_guaranteed(*d)) d->returns = std::min<std::uint8_t>(d->returns, 1);
     entities_.deliver(std::move(d));
   }
 
@@ -488,7 +488,7 @@ class partition_supervisor : public base_actor {
     if (d.attempts < shared_.settings.poison_attempts) {
       if (d.compensating)
         shared_.undos.failed(d.ref, m.error);
-      else if (must_arrive(d))
+      else if (is_guaranteed(d))
         shared_.failed.add(d.ref, m.error);
       entities_.deliver_first_after_restart(m.id, std::move(m.with));
     } else {
@@ -498,7 +498,7 @@ class partition_supervisor : public base_actor {
   }
 
   void give_up(delivery_ptr d, const std::string& error) {
-    if (d->compensating && must_arrive(*d))
+    if (d->compensating && is_guaranteed(*d))
       undo_later(std::move(d), error);
     else
       dead_letter(*d, error);
@@ -532,7 +532,7 @@ class partition_supervisor : public base_actor {
   // Stores the message for operators, and answers any waiting caller.
   void dead_letter(delivery& d, const std::string& error) {
     auto& names = shared_.dispatcher.timer_names();
-    if (d.is_named_timer && names.judge(d.ref) == named_timers::verdict::drop) return shared_.dispatcher.acknowledge(d);
+    if (d.is_named_timer && names.classify(d.ref) == named_timers::verdict::drop) return shared_.dispatcher.acknowledge(d);
     ++shared_.contexts[context_.index].dead_letters;
     const auto r = shared_.records.new_record(d.to);
     r->partition = guard_.where.partition;

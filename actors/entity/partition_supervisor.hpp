@@ -15,7 +15,7 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
-#include "actors/runtime/failed_tries.hpp"
+#include "actors/runtime/failed_attempts.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/pending_undos.hpp"
@@ -36,7 +36,7 @@ struct partition_supervisor_dependencies {
   std::uint64_t first_sequence;
   std::vector<context_status>& contexts;
   pending_undos& undos;
-  failed_tries& failed;
+  failed_attempts& failed;
   std::atomic<std::int64_t>& active;
   message_dispatcher& dispatcher;
   actors::directory& directory;

@@ -23,8 +23,8 @@ class arrivals : public base_actor {
   caf::behavior make_behavior() override {
     shared_.journal.after_durable(this, predecessor_is_on_disk{});
     return handle([this](predecessor_is_on_disk) { is_ready_ = true; },
-                  [this](const arriving& a) {
-                    if (!is_ready_ || !shared_.dispatcher.has_room(index_of(a.what))) return;
+                  [this](const incoming_batch& a) {
+                    if (!is_ready_ || !shared_.dispatcher.has_capacity(index_of(a.what))) return;
                     try {
                       take(a);
                     } catch (const decode_error& e) {
@@ -45,7 +45,7 @@ class arrivals : public base_actor {
     return at->second;
   }
 
-  void take(const arriving& a) {
+  void take(const incoming_batch& a) {
     const auto& b = a.what;
     auto& last = last_from(b.from, b.context);
     append_request request;

@@ -15,7 +15,7 @@
 namespace crema::actors {
 
 /// `done` is called on any thread once the messages are durable here. If it is not called, they must be resent.
-struct arriving {
+struct incoming_batch {
   message_batch what;
   std::function<void(const batch_receipt&)> done;
 };

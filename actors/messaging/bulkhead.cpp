@@ -19,7 +19,7 @@ struct sweep_deadlines {};
 
 call_result result_of(rejection_kind refused) noexcept {
   if (refused == rejection_kind::failed || refused == rejection_kind::timed_out) return call_result::failure;
-  return is_trouble(refused) ? call_result::neutral : call_result::success;
+  return is_operational_error(refused) ? call_result::neutral : call_result::success;
 }
 
 class bulkhead : public base_actor {

@@ -45,8 +45,8 @@ class reference_copier : public base_actor {
   using versions = std::vector<part::version_type>;
   using goal = reference_data::sync_goal;
 
-  static constexpr milliseconds tick_every{50};                // also between questions while a request waits
-  static constexpr milliseconds ask_again_after{250};          // while none waits
+  static constexpr milliseconds tick_interval{50};             // also between questions while a request waits
+  static constexpr milliseconds resend_interval{250};          // while none waits
   static constexpr milliseconds majority_suffices_after{200};  // to catch up
 
   struct may_load {};
@@ -107,7 +107,7 @@ class reference_copier : public base_actor {
     append_request request;
     request.derived.meta.emplace_back(part::key(owner), p.encode());
     ++parts_unwritten_;
-    shared_.journal.append_and_tell(std::move(request), this, part_is_durable{});
+    shared_.journal.append_and_notify(std::move(request), this, part_is_durable{});
     if (owner != own_) shared_.references.set_copy(owner, p.rows);
     parts_[owner] = std::move(p);
   }
@@ -168,7 +168,7 @@ class reference_copier : public base_actor {
     std::erase_if(waiting_, [this](const waiter& w) { return try_complete(w); });
     if (parts_unwritten_ == 0) ask_peers();
     if (std::ranges::any_of(peers_, [this](const peer& p) { return is_behind(p); }) && !std::exchange(has_timer_, true))
-      send_after(this, tick_every, tick{});
+      send_after(this, tick_interval, tick{});
   }
 
   // Two majorities have a shard in common, and each shard passes on the parts of all.
@@ -197,11 +197,11 @@ class reference_copier : public base_actor {
 
   void ask_peers() {
     const auto now_ms = shared_.time.steady_ms();
-    const auto pause = waiting_.empty() && shared_.references.has_caught_up() ? ask_again_after : tick_every;
+    const auto pause = waiting_.empty() && shared_.references.has_caught_up() ? resend_interval : tick_interval;
     for (auto& p : peers_) {
       const bool gets_rows = p.was_heard && lacks_part(p);
-      const bool has_news = p.asked < round_ || (gets_rows && !p.got_rows);
-      if (!is_behind(p) || (!has_news && now_ms - p.asked_ms < pause.count())) continue;
+      const bool has_updates = p.asked < round_ || (gets_rows && !p.got_rows);
+      if (!is_behind(p) || (!has_updates && now_ms - p.asked_ms < pause.count())) continue;
       shared_.send_to_shard(batch_for(p, {false, session_, round_}));
       p.asked = round_;
       p.asked_ms = now_ms;

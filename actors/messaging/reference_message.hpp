@@ -1,5 +1,5 @@
 // The message that the reference copiers of two shards exchange. It travels in a message_batch, and gets no receipt. Format:
-// docs/formats/links.md. FROZEN.
+// docs/formats/peer-protocol.md. FROZEN.
 #pragma once
 
 #include <map>

@@ -27,19 +27,19 @@ struct look_for_receipt {
 class relay : public base_actor {
  public:
   relay(caf::actor_config& cfg, const relay_dependencies& shared, fence guard)
-      : base_actor(cfg), shared_(shared), guard_(guard), to_(*storage::leaves_for(guard.where)) {}
+      : base_actor(cfg), shared_(shared), guard_(guard), to_(*storage::destination_shard(guard.where)) {}
 
   caf::behavior make_behavior() override {
     // Register before the barrier, so that later messages have a receiver.
     shared_.directory.relay(guard_.where).set(caf::actor_cast<caf::actor>(this));
     wait_for_disk();
-    return handle([this](more_leaves) { wait_for_disk(); },
+    return handle([this](relay_wakeup) { wait_for_disk(); },
                   [this](lane_is_on_disk) {
                     waits_for_disk_ = false;
                     if (std::exchange(has_more_, false)) wait_for_disk();
                     send_next();
                   },
-                  [this](const batch_receipt& r) { take_receipt(r); },
+                  [this](const batch_receipt& r) { receive_receipt(r); },
                   [this](const look_for_receipt& m) {
                     if (under_way_ && under_way_->what.last == m.of) send_now();
                   });
@@ -57,7 +57,7 @@ class relay : public base_actor {
   void wait_for_disk() {
     has_more_ = waits_for_disk_;
     if (std::exchange(waits_for_disk_, true)) return;
-    if (!shared_.journal.append_and_tell({.guard = guard_, .deferrable = true}, this, lane_is_on_disk{})) quit();
+    if (!shared_.journal.append_and_notify({.guard = guard_, .deferrable = true}, this, lane_is_on_disk{})) quit();
   }
 
   void send_next() {
@@ -88,7 +88,7 @@ class relay : public base_actor {
     return next;
   }
 
-  void take_receipt(const batch_receipt& r) {
+  void receive_receipt(const batch_receipt& r) {
     if (!under_way_ || r.last != under_way_->what.last) return;  // a duplicate receipt for a resent batch
     const auto consumption = shared_.records.new_record({guard_.where.context, 0, {}});
     consumption->consumed = std::move(under_way_->refs);

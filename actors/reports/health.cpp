@@ -24,7 +24,7 @@ namespace {
 json outbox_health(const services& s) {
   json full = json::array();
   for (const auto& c : s.system.contexts)
-    if (!s.dispatcher.has_room(c.index)) full.push_back(c.name);
+    if (!s.dispatcher.has_capacity(c.index)) full.push_back(c.name);
   return {{"status", full.empty() ? "UP" : "DOWN"}, {"full", full}, {"limit", s.settings.outbox_max}};
 }
 
@@ -43,12 +43,12 @@ json clock_health(const services& s, const guarded_clock& clock) {
   const auto now = clock.look();
   json j{{"status", "UP"}, {"jumps", now.jumps}};
   if (now.jumps > 0) j["lastJump"] = {{"at", to_iso_text(now.last_jump_at)}, {"byMs", now.last_jump_ms}};
-  if (now.machine_off_ms != 0) j["machineOffMs"] = now.machine_off_ms;
+  if (now.system_clock_offset_ms != 0) j["machineOffMs"] = now.system_clock_offset_ms;
   if (const auto ahead = s.records.last().ms - clock.wall().ms; ahead > s.settings.clock_jump_min.count()) j["recordsAheadMs"] = ahead;
   return j;
 }
 
-json json_of(const std::string& name, const supervision_board::entry& e) {
+json json_of(const std::string& name, const supervision_registry::entry& e) {
   json j{{"name", name}, {"state", e.state}, {"restarts", e.restarts}, {"lifetime", "permanent"}};
   if (e.state == "restarting") j["backoffMs"] = e.waits_ms;
   if (!e.last_failure.empty()) j["lastFailure"] = e.last_failure;
@@ -69,12 +69,12 @@ json undo_of(const pending_undos::entry& e, const services& shared) {
          {"undo", e.command},
          {"tries", e.tries},
          {"lastError", e.last_error}};
-  if (e.next_try_ms > 0) j["nextTryInMs"] = std::max<std::int64_t>(0, e.next_try_ms - shared.time.steady_ms());
+  if (e.next_attempt_ms > 0) j["nextTryInMs"] = std::max<std::int64_t>(0, e.next_attempt_ms - shared.time.steady_ms());
   if (const auto step = storage::read_record(*shared.store.read(), e.ref.id.sequence, shared.types)) j["since"] = to_iso_text(step->at);
   return j;
 }
 
-json children_of(const std::string& path, const std::map<std::string, supervision_board::entry>& board, const context_status& s) {
+json children_of(const std::string& path, const std::map<std::string, supervision_registry::entry>& board, const context_status& s) {
   constexpr std::string_view partition = "partition-";
   json children = json::array();
   for (const auto& [below, child] : board) {
@@ -95,10 +95,10 @@ json json_of(const book_declaration& book, const book_sums::summary& s, const st
     differences.push_back({{"of", aggregate_name(context, d.number)},
                            {"left", d.left},
                            {"right", d.right},
-                           {"since", to_iso_text(d.since, time_form::rfc3339)},
+                           {"since", to_iso_text(d.since, time_format::rfc3339)},
                            {"status", status_of(false, d.since.ms < broken_before.ms)}});
   json j{{"name", book.name},
-         {"says", book.says},
+         {"says", book.invariant_text},
          {"status", status_of(s.balanced(), s.broken + s.groups_broken > 0)},
          {"left", {{"name", book.left}, {"sum", s.left}}},
          {"right", {{"name", book.right}, {"sum", s.right}}},
@@ -134,13 +134,13 @@ json health_report(const services& shared, const guarded_clock& time, bool recov
   json contexts = json::object();
   for (const auto& c : shared.system.contexts)
     if (is_shown(shared, c)) contexts[c.name] = shared.contexts[c.index].running ? "UP" : "STOPPED";
-  json room{{"status", shared.store.has_room() ? "UP" : "DOWN"},
+  json room{{"status", shared.store.has_capacity() ? "UP" : "DOWN"},
             {"bytesUsed", usage.bytes_used},
             {"bytesLimit", usage.bytes_limit},
             {"bytesInMemory", usage.memory_bytes},
             {"slowsCommits", usage.slows_commits},
             {"damagedValues", shared.scrub.damaged.load()}};  // intact data is still served
-  if (const auto missing = shared.store.short_of(); missing != storage::shortage::none)
+  if (const auto missing = shared.store.current_shortage(); missing != storage::shortage::none)
     room["shortOf"] = missing == storage::shortage::disk ? "disk" : "mapBytesMax";
   return {{"journal", {{"status", shared.journal.failed() ? "DOWN" : "UP"}, {"queue", shared.journal.depth()}}},
           {"storage", room},
@@ -247,7 +247,7 @@ json books_report(services& shared) {
   const auto position = shared.system.books.empty() ? std::max(committed, seen.position) : seen.position;  // nothing to count
   return {{"status", status_of(balanced, broken)},
           {"upTo", position - 1},
-          {"at", seen.at.ms == 0 ? json() : json(to_iso_text(seen.at, time_form::rfc3339))},
+          {"at", seen.at.ms == 0 ? json() : json(to_iso_text(seen.at, time_format::rfc3339))},
           {"behind", committed - std::min(committed, position)},
           {"pendingSeconds", shared.settings.books_pending.count()},
           {"books", std::move(books)}};

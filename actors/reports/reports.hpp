@@ -61,7 +61,7 @@ nlohmann::json outbox_report(const services& shared, const storage::snapshot& no
 nlohmann::json calls_report(const services& shared, const storage::snapshot& now, std::optional<std::uint16_t> service);
 nlohmann::json dead_letters_report(const services& shared, const storage::snapshot& now);
 /// Why a dead letter must not be replayed, or nullopt if it may be.
-std::optional<std::string> why_given_up(const services& shared, std::uint64_t id, const storage::dead_letter& letter);
+std::optional<std::string> why_not_replayable(const services& shared, std::uint64_t id, const storage::dead_letter& letter);
 inline constexpr const char* key_answered = "the caller has retried the request, and its Idempotency-Key already has a response.";
 
 /// For `trace_id`, see trace_ring::recent. Returns null for an unknown trace. In a cluster, `node` names the node that recorded the spans.

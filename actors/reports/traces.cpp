@@ -38,7 +38,7 @@ class span_lookup {
 // Wall clock, in µs; absent: not known.
 struct hop {
   std::optional<std::int64_t> queued, handled, committed;
-  std::size_t failed_tries = 0;
+  std::size_t failed_attempts = 0;
   std::vector<std::string> notes;
 };
 
@@ -57,7 +57,7 @@ void add_spans(hop& h, const telemetry::span& handled, const std::vector<telemet
     if (s.kind == "mark" && s.parent == handled.context.span_id) h.notes.push_back(s.note);
     if (s.parent != handled.parent || s.where != handled.where || s.what != handled.what) continue;
     if (s.kind == "wait" && s.start_us < *h.queued) h.queued = s.start_us;
-    if (s.kind == "handle" && s.failed && s.context.span_id != handled.context.span_id) ++h.failed_tries;
+    if (s.kind == "handle" && s.failed && s.context.span_id != handled.context.span_id) ++h.failed_attempts;
   }
   if (sent && *h.queued - *sent > same_moment_us) h.queued = sent;
 }
@@ -80,7 +80,7 @@ hop hop_of(const causal_step& step, span_lookup& spans) {
 struct period {
   std::int64_t first_us = std::numeric_limits<std::int64_t>::max(), last_us = 0;
 
-  void take_in(const std::vector<causal_step>& steps, span_lookup& spans) {
+  void receive_batch(const std::vector<causal_step>& steps, span_lookup& spans) {
     for (const auto& s : steps) {
       const auto h = hop_of(s, spans);
       for (const auto& at : {h.queued, h.handled, h.committed}) {
@@ -88,7 +88,7 @@ struct period {
         first_us = std::min(first_us, *at);
         last_us = std::max(last_us, *at);
       }
-      take_in(s.steps, spans);
+      receive_batch(s.steps, spans);
     }
   }
 };
@@ -157,7 +157,7 @@ class tree_writer {
     put("queuedMs", h.queued);
     put("handledMs", h.handled);
     put("committedMs", h.committed);
-    if (h.failed_tries > 0) j["failedTries"] = h.failed_tries;
+    if (h.failed_attempts > 0) j["failedTries"] = h.failed_attempts;
     if (!h.notes.empty()) j["notes"] = h.notes;
   }
 
@@ -200,14 +200,14 @@ std::optional<storage::causal_forest> read_causes(const services& shared, const 
   std::vector<std::unique_ptr<storage::snapshot>> others(count);
   std::vector<const storage::snapshot*> shards(count, &now);
   for (shard_id s = 0; s < count; ++s)
-    if (s != here) shards[s] = (others[s] = shared.locations.homes->state_of(s).read()).get();
+    if (s != here) shards[s] = (others[s] = shared.locations.shard_map->state_of(s).read()).get();
   return storage::read_causal_forest(shards, here, shared.settings.partitions, shared.types, context, id);
 }
 
 json causal_tree_report(const services& shared, const storage::causal_forest& forest, std::uint16_t context, std::uint64_t id) {
   span_lookup spans(shared.traces);
   period all;
-  all.take_in(forest.roots, spans);
+  all.receive_batch(forest.roots, spans);
   return {{"aggregate", shared.system.contexts[context].name + "/" + std::to_string(id)},
           {"startedAt", to_iso_text({all.first_us / 1000})},
           {"durationMs", static_cast<double>(all.last_us - all.first_us) / 1000},

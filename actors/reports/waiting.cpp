@@ -35,7 +35,7 @@ std::string_view name_of(reason r) noexcept {
 struct waiting {
   reason why = reason::on_its_way;
   storage::outbox_ref ref;
-  failed_tries::entry failed = {};
+  failed_attempts::entry failed = {};
   pending_holds::step step = {};         // of a hold
   stored_message_ptr message = nullptr;  // set unless it is a hold
 };
@@ -105,7 +105,7 @@ class lister {
   waiting look_at(const storage::outbox_ref& ref) const {
     waiting w{reason::on_its_way, ref};
     if (const auto undo = shared_.undos.find(ref))
-      w.failed = {undo->tries, undo->last_error, undo->next_try_ms};
+      w.failed = {undo->tries, undo->last_error, undo->next_attempt_ms};
     else if (const auto failed = shared_.failed.find(ref))
       w.failed = *failed;
     const auto& context = shared_.contexts[ref.where.context];
@@ -198,7 +198,7 @@ class lister {
     if (w.why != reason::failing) return j;
     j["tries"] = w.failed.tries;
     j["lastError"] = w.failed.last_error;
-    const auto next_try_in = w.failed.next_try_ms - shared_.time.steady_ms();
+    const auto next_try_in = w.failed.next_attempt_ms - shared_.time.steady_ms();
     if (next_try_in > 0) j["nextTryInMs"] = next_try_in;
     return j;
   }
@@ -224,7 +224,7 @@ std::string_view kind_of(const services& shared, const storage::dead_letter& d) 
 
 json json_of(const services& shared, std::uint64_t id, const storage::dead_letter& d) {
   const auto kind = kind_of(shared, d);
-  const auto given_up = why_given_up(shared, id, d);
+  const auto given_up = why_not_replayable(shared, id, d);
   json j{{"id", id},
          {"context", shared.system.contexts[d.message.to.context].name},
          {"aggregate", d.message.to.id},
@@ -297,16 +297,16 @@ namespace {
 // A restore that reshards may separate two requests with one key. The key goes with the later one.
 bool has_lost_its_key(const services& shared, const storage::dead_letter& letter) {
   const auto& context = shared.system.contexts[letter.message.to.context];
-  if (shared.settings.place.shards == 1 || !letter.creates || context.key_of || context.home_of) return false;
-  return shared.locations.homes->of_request(context.index, *letter.idempotency) != shared.settings.place.shard;
+  if (shared.settings.place.shards == 1 || !letter.creates || context.key_of || context.placement_hash) return false;
+  return shared.locations.shard_map->of_request(context.index, *letter.idempotency) != shared.settings.place.shard;
 }
 
 }  // namespace
 
 // Replaying a request or an ask may duplicate an effect, because its caller may have retried it since.
-std::optional<std::string> why_given_up(const services& shared, std::uint64_t id, const storage::dead_letter& letter) {
-  if (letter.was == storage::letter_kind::message) return std::nullopt;
-  if (letter.was == storage::letter_kind::ask) return "it is an ask; its caller already has a reply, and its chain was undone.";
+std::optional<std::string> why_not_replayable(const services& shared, std::uint64_t id, const storage::dead_letter& letter) {
+  if (letter.was == storage::dead_letter_kind::message) return std::nullopt;
+  if (letter.was == storage::dead_letter_kind::ask) return "it is an ask; its caller already has a reply, and its chain was undone.";
   if (!letter.idempotency) return "it is a request without an Idempotency-Key, so its caller may already have retried it.";
   const auto now = shared.store.read();
   if (shared.ages.has_expired(letter.at, id) || storage::key_may_be_forgotten(*now, id))

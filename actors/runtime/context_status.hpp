@@ -45,7 +45,7 @@ struct service_status {
   std::atomic<bool> paused{false};  ///< after a restore: only calls that read are sent
   timestamp restored_at;            ///< of the last restore; set before any actor runs
   /// Until this time on the steady clock, requests that would make a fails_fast() call are rejected.
-  std::atomic<std::int64_t> refuses_until_ms{0};
+  std::atomic<std::int64_t> rejects_until_ms{0};
   std::atomic<std::uint64_t> untried_from{0};  ///< no call with this sequence or a later one was sent in this run
   synchronized<std::string> unauthorized;      ///< why the service refused the credentials in its last answer; empty: it did not
 };
@@ -70,14 +70,14 @@ struct context_status {
   bulkhead_status bulkhead;
   service_status service;
 
-  std::uint64_t allocate_id(shard_place in) noexcept {
+  std::uint64_t allocate_id(shard_position in) noexcept {
     auto before = last_id.load();
     while (!last_id.compare_exchange_weak(before, next_number(before, in))) {}
     return next_number(before, in);
   }
   /// The message count of this lane, and of the lanes that share its limit.
   std::atomic<std::int64_t>& waiting_in(storage::lane where) noexcept {
-    const auto shard = storage::leaves_for(where);
+    const auto shard = storage::destination_shard(where);
     return shard ? leaving[*shard] : outbox;
   }
   std::int64_t all_waiting() const noexcept {

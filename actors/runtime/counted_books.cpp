@@ -54,7 +54,7 @@ bool counted_books::add(const committed_batch_ptr& batch) {
     waiting_.push_back(batch);
   }
   if (const std::unique_lock unused(mutex_, std::try_to_lock); unused) catch_up();
-  return !has_news_.exchange(true);
+  return !has_updates_.exchange(true);
 }
 
 void counted_books::stop() {
@@ -89,7 +89,7 @@ void counted_books::count_record(const storage::journal_record& r) {
 }
 
 std::uint64_t counted_books::position() {
-  has_news_ = false;
+  has_updates_ = false;
   const std::lock_guard lock(mutex_);
   catch_up();
   return position_;

@@ -59,7 +59,7 @@ class counted_books {
   std::uint64_t position_ = 1;
   timestamp at_, began_;  // 0: not yet
 
-  std::atomic<bool> has_news_{false};
+  std::atomic<bool> has_updates_{false};
   std::mutex waiting_mutex_;
   state state_ = state::stopped;
   std::vector<committed_batch_ptr> waiting_;

@@ -42,17 +42,17 @@ struct delivery {
   storage::address correlation;
   trace_context trace;
   bool compensating = false;
-  std::int64_t deadline_ms = 0;  ///< steady clock; 0: none
-  std::int64_t sent_us = 0;      ///< steady clock
-  std::uint64_t depends_on = 0;  ///< the response waits until this record is durable
-  bool may_come_twice = false;   ///< a fault may have duplicated it, so the receiver deduplicates
+  std::int64_t deadline_ms = 0;   ///< steady clock; 0: none
+  std::int64_t sent_us = 0;       ///< steady clock
+  std::uint64_t depends_on = 0;   ///< the response waits until this record is durable
+  bool may_be_duplicate = false;  ///< a fault may have duplicated it, so the receiver deduplicates
 
   // request
   bool creates = false;
   std::optional<std::uint64_t> expected_version;
   as_read read_only;
   std::optional<idempotency_key> idempotency;
-  answer_handler on_answer;
+  response_handler on_answer;
   std::uint64_t replays = 0;  ///< the dead letter that its record removes; 0: none
   // ask
   std::uint64_t ask = 0;
@@ -85,9 +85,9 @@ void copy_message(To& copy, const From& original) {
   copy_origin(copy, original);
 }
 /// Whether the delivery is durable, and so is redelivered until consumed. Any other delivery has a waiting caller.
-inline bool must_arrive(const delivery& d) noexcept { return d.kind == delivery_kind::message || d.kind == delivery_kind::undo; }
+inline bool is_guaranteed(const delivery& d) noexcept { return d.kind == delivery_kind::message || d.kind == delivery_kind::undo; }
 /// Distinguishes operational failures from business rejections.
-constexpr bool is_trouble(rejection_kind k) noexcept {
+constexpr bool is_operational_error(rejection_kind k) noexcept {
   return k == rejection_kind::failed || k == rejection_kind::timed_out || k == rejection_kind::stopped || k == rejection_kind::overloaded;
 }
 

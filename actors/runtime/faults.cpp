@@ -11,7 +11,7 @@ namespace crema::actors {
 
 namespace {
 
-using scope = fault_target::scope;
+using target_kind = fault_target::target_kind;
 
 constexpr std::int64_t day_ms = 24LL * 3600 * 1000;
 constexpr std::int64_t delay_ms_max = 10LL * 60 * 1000;
@@ -20,7 +20,7 @@ constexpr std::size_t over_max = 100;          // ended faults kept in the list
 constexpr std::int64_t line_every_ms = 1000;
 
 struct rule {
-  std::vector<scope> strikes;
+  std::vector<target_kind> strikes;
   std::string_view targets;  // of the sentence "target: ..."
 };
 
@@ -28,27 +28,28 @@ rule rule_of(fault_kind k) {
   switch (k) {
     case fault_kind::crash:
       return {
-          {scope::aggregate, scope::context, scope::child},
+          {target_kind::aggregate, target_kind::context, target_kind::child},
           "an aggregate (payment/17), a context (payment) or a supervised actor (payment/partition-3, payment/supervisor, timers, root)"};
     case fault_kind::throws:
-    case fault_kind::hang: return {{scope::aggregate, scope::context}, "an aggregate (payment/17) or a context (payment)"};
+    case fault_kind::hang: return {{target_kind::aggregate, target_kind::context}, "an aggregate (payment/17) or a context (payment)"};
     case fault_kind::slow:
     case fault_kind::full:
-      return {{scope::aggregate, scope::context, scope::journal}, "an aggregate (payment/17), a context (payment) or the journal"};
+      return {{target_kind::aggregate, target_kind::context, target_kind::journal},
+              "an aggregate (payment/17), a context (payment) or the journal"};
     case fault_kind::drop:
     case fault_kind::delay:
-      return {{scope::link, scope::requests, scope::responses},
+      return {{target_kind::message_route, target_kind::requests, target_kind::responses},
               "a route between two contexts (order->payment), or a service's requests or responses (stripe/requests, stripe/responses)"};
     case fault_kind::repeat:
-      return {{scope::link, scope::requests},
+      return {{target_kind::message_route, target_kind::requests},
               "a route (order->payment; stripe->checkout for the results of calls), or a service's requests (stripe/requests)"};
-    case fault_kind::reorder: return {{scope::link}, "a route between two contexts (order->payment)"};
-    case fault_kind::stall: return {{scope::child}, "a projector (customercenter/projector)"};
+    case fault_kind::reorder: return {{target_kind::message_route}, "a route between two contexts (order->payment)"};
+    case fault_kind::stall: return {{target_kind::child}, "a projector (customercenter/projector)"};
     case fault_kind::fail:
-    case fault_kind::torn: return {{scope::journal}, "the journal"};
+    case fault_kind::torn: return {{target_kind::journal}, "the journal"};
     case fault_kind::jump:
     case fault_kind::kill:
-    case fault_kind::zombie: return {{scope::node}, "the node"};
+    case fault_kind::zombie: return {{target_kind::node}, "the node"};
   }
   return {};
 }
@@ -77,8 +78,8 @@ rejection unknown_context(std::string_view name, const system_declaration& syste
 
 result<fault_target> parse_child(std::string_view text, const context_declaration& c, std::string_view name,
                                  const system_declaration& system, std::uint16_t partitions) {
-  if (c.service && name == "requests") return fault_target{scope::requests, c.index};
-  if (c.service && name == "responses") return fault_target{scope::responses, c.index};
+  if (c.service && name == "requests") return fault_target{target_kind::requests, c.index};
+  if (c.service && name == "responses") return fault_target{target_kind::responses, c.index};
   const auto owned = [&](const auto& d) { return d.context == c.index; };
   const bool views = std::any_of(system.views.begin(), system.views.end(), owned);
   const bool calls = c.service || std::any_of(system.notifications.begin(), system.notifications.end(), owned);
@@ -90,7 +91,7 @@ result<fault_target> parse_child(std::string_view text, const context_declaratio
     const auto n = name == "partition-0" ? 0 : number_of(name.substr(prefix.size()));
     there = n && *n < partitions;
   }
-  if (there) return fault_target{scope::child, c.index, 0, 0, std::string(text)};
+  if (there) return fault_target{target_kind::child, c.index, 0, 0, std::string(text)};
   std::string known = c.service ? "requests, responses, supervisor" : "supervisor, bulkhead";
   if (c.state != nullptr) known += ", partition-0 … partition-" + std::to_string(partitions - 1) + ", a number (" + c.name + "/17)";
   if (views) known += ", projector";
@@ -120,47 +121,47 @@ bool is_one_of(fault_kind k, std::initializer_list<fault_kind> some) { return st
 
 bool covers(const fault_target& t, std::uint16_t context, std::uint64_t id) {
   if (t.context != context) return false;
-  return t.is == scope::context || (t.is == scope::aggregate && t.id == id);
+  return t.is == target_kind::context || (t.is == target_kind::aggregate && t.id == id);
 }
 
 }  // namespace
 
 result<fault_target> parse_target(std::string_view text, const system_declaration& system, std::uint16_t partitions) {
-  if (text == "journal") return fault_target{scope::journal};
-  if (text == "node") return fault_target{scope::node};
+  if (text == "journal") return fault_target{target_kind::journal};
+  if (text == "node") return fault_target{target_kind::node};
   if (text == "root" || text == "timers" || text == "housekeeper" || text == "builder" || (text == "bookkeeper" && !system.books.empty()) ||
       (text == "schedules" && !system.schedules.empty()))
-    return fault_target{scope::child, 0, 0, 0, std::string(text)};
+    return fault_target{target_kind::child, 0, 0, 0, std::string(text)};
   if (const auto arrow = text.find("->"); arrow != std::string_view::npos) {
     const auto from = text.substr(0, arrow), to = text.substr(arrow + 2);
     const auto* sender = system.find_context(from);
     if (sender == nullptr) return unknown_context(from, system);
     const auto* receiver = system.find_context(to);
     if (receiver == nullptr) return unknown_context(to, system);
-    return fault_target{scope::link, receiver->index, sender->index};
+    return fault_target{target_kind::message_route, receiver->index, sender->index};
   }
   const auto slash = text.find('/');
   const auto* c = system.find_context(text.substr(0, slash));
   if (c == nullptr) return unknown_context(text.substr(0, slash), system);
-  if (slash == std::string_view::npos) return fault_target{scope::context, c->index};
+  if (slash == std::string_view::npos) return fault_target{target_kind::context, c->index};
   const auto part = text.substr(slash + 1);
-  if (const auto id = number_of(part); id && c->state != nullptr) return fault_target{scope::aggregate, c->index, 0, *id};
+  if (const auto id = number_of(part); id && c->state != nullptr) return fault_target{target_kind::aggregate, c->index, 0, *id};
   return parse_child(text, *c, part, system, partitions);
 }
 
 std::vector<field_spec> fault_request::fields() {
   using r = fault_request;
-  return {field<&r::target>("target").must().length(1, 100).means(
+  return {field<&r::target>("target").mandatory().length(1, 100).described_as(
               "payment, payment/17, payment/partition-3, order->payment, stripe/requests, journal, node"),
-          field<&r::kind>("kind").must(),
-          field<&r::rate>("rate").at_least(0).at_most(1).means("Probability that the fault fires; 1: always."),
-          field<&r::count>("count").at_least(0).means("Maximum number of times that the fault fires; 0: no limit."),
-          field<&r::duration_ms>("durationMs").at_least(0).at_most(day_ms).means("Duration of the fault; 0: until it is removed."),
+          field<&r::kind>("kind").mandatory(),
+          field<&r::rate>("rate").at_least(0).at_most(1).described_as("Probability that the fault fires; 1: always."),
+          field<&r::count>("count").at_least(0).described_as("Maximum number of times that the fault fires; 0: no limit."),
+          field<&r::duration_ms>("durationMs").at_least(0).at_most(day_ms).described_as("Duration of the fault; 0: until it is removed."),
           field<&r::delay_min_ms>("delayMinMs").at_least(0).at_most(delay_ms_max),
           field<&r::delay_max_ms>("delayMaxMs").at_least(0).at_most(delay_ms_max),
-          field<&r::by_ms>("byMs").at_least(-366 * day_ms).at_most(366 * day_ms).means("jump: the offset of the wall clock."),
-          field<&r::seed>("seed").at_least(0).means("Random seed, for repeatable faults; 0: any."),
-          field<&r::note>("note").length(0, 200).means("A note to show in the list of faults.")};
+          field<&r::by_ms>("byMs").at_least(-366 * day_ms).at_most(366 * day_ms).described_as("jump: the offset of the wall clock."),
+          field<&r::seed>("seed").at_least(0).described_as("Random seed, for repeatable faults; 0: any."),
+          field<&r::note>("note").length(0, 200).described_as("A note to show in the list of faults.")};
 }
 
 result<fault> fault_from_json(const nlohmann::json& fields, const system_declaration& system, std::uint16_t partitions,
@@ -176,13 +177,13 @@ result<fault> fault_from_json(const nlohmann::json& fields, const system_declara
   const bool fits = std::find(r.strikes.begin(), r.strikes.end(), target->is) != r.strikes.end();
   if (!fits || (asked.kind == fault_kind::stall && !target->child.ends_with("/projector")))
     return bad("target", "must be " + std::string(r.targets) + " where kind is " + std::string(name_of(asked.kind)) + ".");
-  if (target->is == scope::context && system.contexts[target->context].service)
+  if (target->is == target_kind::context && system.contexts[target->context].service)
     return bad("target", "names an external service, which has no aggregates; use " + asked.target + "/requests, " + asked.target +
                              "/responses or " + asked.target + "/calls.");
   if (auto why = misfit(asked)) return std::move(*why);
   if (asked.kind == fault_kind::reorder && asked.delay_max_ms == 0) asked.delay_min_ms = asked.delay_max_ms = reorder_wait_ms;
   // A supervised actor that crashes on every start stops the node, so that must be requested explicitly.
-  if (asked.kind == fault_kind::crash && target->is == scope::child && asked.count == 0) asked.count = 1;
+  if (asked.kind == fault_kind::crash && target->is == target_kind::child && asked.count == 0) asked.count = 1;
   if (asked.seed == 0) asked.seed = static_cast<std::int64_t>(random >> 40U) | 1;
   const auto id = fields.value("id", nlohmann::json());
   return fault{.id = id.is_number_unsigned() ? id.get<std::uint64_t>() : 0, .asked = std::move(asked), .target = std::move(*target)};
@@ -204,12 +205,12 @@ nlohmann::json to_json(const fault& f) {
   return j;
 }
 
-void fault_board::on_strike(observer tell) {
+void fault_registry::on_fired(observer tell) {
   const std::lock_guard lock(mutex_);
   tell_ = std::move(tell);
 }
 
-std::uint64_t fault_board::add(fault f, std::int64_t now_ms) {
+std::uint64_t fault_registry::add(fault f, std::int64_t now_ms) {
   std::unique_lock lock(mutex_);
   if (f.id == 0) f.id = ++last_id_;
   const auto id = f.id;
@@ -221,14 +222,14 @@ std::uint64_t fault_board::add(fault f, std::int64_t now_ms) {
   return id;
 }
 
-bool fault_board::remove(std::uint64_t id) {
+bool fault_registry::remove(std::uint64_t id) {
   const std::lock_guard lock(mutex_);
   const bool there = std::erase_if(entries_, [id](const auto& e) { return e->of.id == id; }) > 0;
   recount(0);
   return there;
 }
 
-std::size_t fault_board::clear() {
+std::size_t fault_registry::clear() {
   const std::lock_guard lock(mutex_);
   const auto n = entries_.size();
   entries_.clear();
@@ -236,7 +237,7 @@ std::size_t fault_board::clear() {
   return n;
 }
 
-std::vector<fault> fault_board::all(std::int64_t now_ms) {
+std::vector<fault> fault_registry::all(std::int64_t now_ms) {
   const std::lock_guard lock(mutex_);
   recount(now_ms);
   std::vector<fault> list;
@@ -244,7 +245,7 @@ std::vector<fault> fault_board::all(std::int64_t now_ms) {
   return list;
 }
 
-std::optional<std::int64_t> fault_board::next_end_ms() const {
+std::optional<std::int64_t> fault_registry::next_end_ms() const {
   const std::lock_guard lock(mutex_);
   std::optional<std::int64_t> next;
   for (const auto& e : entries_)
@@ -252,114 +253,115 @@ std::optional<std::int64_t> fault_board::next_end_ms() const {
   return next;
 }
 
-void fault_board::expire(std::int64_t now_ms) {
+void fault_registry::expire(std::int64_t now_ms) {
   const std::lock_guard lock(mutex_);
   recount(now_ms);
 }
 
-std::shared_ptr<void> fault_board::keep_watching_links() {
+std::shared_ptr<void> fault_registry::keep_watching_routes() {
   watch(1, 1);
-  return {this, [](fault_board* board) { board->watch(-1, -1); }};
+  return {this, [](fault_registry* board) { board->watch(-1, -1); }};
 }
 
-void fault_board::watch(std::int32_t all, std::int32_t links) noexcept {
+void fault_registry::watch(std::int32_t all, std::int32_t route_faults) noexcept {
   watched_.fetch_add(all, std::memory_order_acq_rel);
-  links_.fetch_add(links, std::memory_order_acq_rel);
+  route_faults_.fetch_add(route_faults, std::memory_order_acq_rel);
 }
 
 // Under the lock.
-void fault_board::recount(std::int64_t now_ms) {
-  std::int32_t living = 0, links = 0;
+void fault_registry::recount(std::int64_t now_ms) {
+  std::int32_t living = 0, route_faults = 0;
   std::size_t over = 0;
   for (const auto& e : entries_) {
     if (!e->of.lives(now_ms)) e->of.over = true;
     over += e->of.over ? 1 : 0;
     living += e->of.over ? 0 : 1;
-    links += !e->of.over && e->of.target.is == scope::link ? 1 : 0;
+    route_faults += !e->of.over && e->of.target.is == target_kind::message_route ? 1 : 0;
   }
   for (auto e = entries_.begin(); over > over_max;) {
     const bool goes = (*e)->of.over;
     e = goes ? entries_.erase(e) : e + 1;
     over -= goes ? 1 : 0;
   }
-  watch(living - living_, links - living_links_);
+  watch(living - living_, route_faults - active_route_faults_);
   living_ = living;
-  living_links_ = links;
+  active_route_faults_ = route_faults;
 }
 
 // Counts a firing, then unlocks and calls the observer. `e` may be invalid afterwards.
-void fault_board::fire(entry& e, std::int64_t now_ms, std::unique_lock<std::mutex>& lock) {
+void fault_registry::fire(entry& e, std::int64_t now_ms, std::unique_lock<std::mutex>& lock) {
   ++e.of.fired;
   if (e.of.asked.count > 0 && e.of.fired >= static_cast<std::uint64_t>(e.of.asked.count)) e.of.over = true;
   const bool worth_a_line = !e.logged_ms || now_ms - *e.logged_ms >= line_every_ms;
   if (worth_a_line) e.logged_ms = now_ms;
-  const auto struck = e.of;
+  const auto fired_faults = e.of;
   const auto tell = tell_;
-  if (struck.over) recount(now_ms);  // may destroy `e`
+  if (fired_faults.over) recount(now_ms);  // may destroy `e`
   lock.unlock();
-  if (tell) tell(struck, worth_a_line);
+  if (tell) tell(fired_faults, worth_a_line);
 }
 
 // Each matching fault has its own random source, so that faults do not affect when others fire.
-bool fault_board::hits(entry& e) {
+bool fault_registry::hits(entry& e) {
   constexpr double whole = 18446744073709551616.0;  // 2^64
-  return e.of.asked.rate >= decimal{1} || static_cast<double>(e.chance.next()) < to_double(e.of.asked.rate) * whole;
+  return e.of.asked.rate >= decimal{1} || static_cast<double>(e.rng.next()) < to_double(e.of.asked.rate) * whole;
 }
 
 template <class Match>
-std::optional<strike> fault_board::ask(std::int64_t now_ms, Match strikes_here) {
+std::optional<fired_fault> fault_registry::ask(std::int64_t now_ms, Match fires_here) {
   if (!watching()) return std::nullopt;
   std::unique_lock lock(mutex_);
   entry* chosen = nullptr;
   for (auto& e : entries_) {
-    if (!e->of.lives(now_ms) || !strikes_here(e->of) || !hits(*e)) continue;
+    if (!e->of.lives(now_ms) || !fires_here(e->of) || !hits(*e)) continue;
     if (chosen == nullptr || e->of.asked.rate < chosen->of.asked.rate) chosen = e.get();
   }
   if (chosen == nullptr) return std::nullopt;
   const auto& f = chosen->of;
-  const strike s{f.id, f.asked.kind, chosen->chance.between(f.asked.delay_min_ms, f.asked.delay_max_ms)};
+  const fired_fault s{f.id, f.asked.kind, chosen->rng.between(f.asked.delay_min_ms, f.asked.delay_max_ms)};
   fire(*chosen, now_ms, lock);
   return s;
 }
 
-std::optional<strike> fault_board::at_handler(std::uint16_t context, std::uint64_t id, std::int64_t now_ms) {
+std::optional<fired_fault> fault_registry::at_handler(std::uint16_t context, std::uint64_t id, std::int64_t now_ms) {
   return ask(now_ms, [&](const fault& f) {
     return covers(f.target, context, id) &&
            is_one_of(f.asked.kind, {fault_kind::crash, fault_kind::throws, fault_kind::slow, fault_kind::hang});
   });
 }
 
-std::optional<strike> fault_board::at_mailbox(std::uint16_t context, std::uint64_t id, std::int64_t now_ms) {
+std::optional<fired_fault> fault_registry::at_mailbox(std::uint16_t context, std::uint64_t id, std::int64_t now_ms) {
   return ask(now_ms, [&](const fault& f) { return f.asked.kind == fault_kind::full && covers(f.target, context, id); });
 }
 
-std::optional<strike> fault_board::at_link(std::uint16_t from, std::uint16_t to, std::int64_t now_ms) {
-  return ask(now_ms, [&](const fault& f) { return f.target.is == scope::link && f.target.from == from && f.target.context == to; });
+std::optional<fired_fault> fault_registry::at_route(std::uint16_t from, std::uint16_t to, std::int64_t now_ms) {
+  return ask(now_ms,
+             [&](const fault& f) { return f.target.is == target_kind::message_route && f.target.from == from && f.target.context == to; });
 }
 
-std::optional<strike> fault_board::at_request(std::uint16_t service, bool is_repeatable, std::int64_t now_ms) {
+std::optional<fired_fault> fault_registry::at_request(std::uint16_t service, bool is_repeatable, std::int64_t now_ms) {
   return ask(now_ms, [&](const fault& f) {
-    return f.target.is == scope::requests && f.target.context == service && (is_repeatable || f.asked.kind != fault_kind::repeat);
+    return f.target.is == target_kind::requests && f.target.context == service && (is_repeatable || f.asked.kind != fault_kind::repeat);
   });
 }
 
-std::optional<strike> fault_board::at_response(std::uint16_t service, std::int64_t now_ms) {
-  return ask(now_ms, [&](const fault& f) { return f.target.is == scope::responses && f.target.context == service; });
+std::optional<fired_fault> fault_registry::at_response(std::uint16_t service, std::int64_t now_ms) {
+  return ask(now_ms, [&](const fault& f) { return f.target.is == target_kind::responses && f.target.context == service; });
 }
 
-std::optional<strike> fault_board::at_child(std::string_view path, std::int64_t now_ms) {
+std::optional<fired_fault> fault_registry::at_child(std::string_view path, std::int64_t now_ms) {
   return ask(now_ms, [&](const fault& f) { return f.asked.kind == fault_kind::crash && f.target.child == path; });
 }
 
-std::optional<strike> fault_board::at_projector(std::uint16_t context, std::int64_t now_ms) {
+std::optional<fired_fault> fault_registry::at_projector(std::uint16_t context, std::int64_t now_ms) {
   return ask(now_ms, [&](const fault& f) { return f.asked.kind == fault_kind::stall && f.target.context == context; });
 }
 
-std::optional<strike> fault_board::at_commit(std::int64_t now_ms) {
-  return ask(now_ms, [](const fault& f) { return f.target.is == scope::journal; });
+std::optional<fired_fault> fault_registry::at_commit(std::int64_t now_ms) {
+  return ask(now_ms, [](const fault& f) { return f.target.is == target_kind::journal; });
 }
 
-bool fault_board::lasts(std::uint64_t id, std::int64_t now_ms) {
+bool fault_registry::lasts(std::uint64_t id, std::int64_t now_ms) {
   const std::lock_guard lock(mutex_);
   return std::any_of(entries_.begin(), entries_.end(), [&](const auto& e) {
     // A fault whose count is used up no longer fires, but its effects last until it expires or is removed.
@@ -367,7 +369,7 @@ bool fault_board::lasts(std::uint64_t id, std::int64_t now_ms) {
   });
 }
 
-std::int64_t fault_board::clock_is_off_by_ms(std::int64_t now_ms) {
+std::int64_t fault_registry::clock_offset_ms(std::int64_t now_ms) {
   const std::lock_guard lock(mutex_);
   std::int64_t off = 0;
   for (const auto& e : entries_)
@@ -375,7 +377,7 @@ std::int64_t fault_board::clock_is_off_by_ms(std::int64_t now_ms) {
   return off;
 }
 
-bool fault_board::zombie(std::int64_t now_ms) {
+bool fault_registry::zombie(std::int64_t now_ms) {
   if (!watching()) return false;
   const std::lock_guard lock(mutex_);
   return std::any_of(entries_.begin(), entries_.end(),

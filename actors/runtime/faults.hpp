@@ -45,8 +45,8 @@ inline std::string_view name_of(fault_kind k) noexcept { return literal_of(k); }
 constexpr bool is_state(fault_kind k) noexcept { return k == fault_kind::jump || k == fault_kind::kill || k == fault_kind::zombie; }
 
 struct fault_target {
-  enum class scope : std::uint8_t { aggregate, context, child, link, requests, responses, journal, node };
-  scope is = scope::node;
+  enum class target_kind : std::uint8_t { aggregate, context, child, message_route, requests, responses, journal, node };
+  target_kind is = target_kind::node;
   std::uint16_t context = 0;  ///< for a route: the receiver
   std::uint16_t from = 0;     ///< for a route: the sender
   std::uint64_t id = 0;       ///< aggregate
@@ -90,7 +90,7 @@ result<fault> fault_from_json(const nlohmann::json& fields, const system_declara
 nlohmann::json to_json(const fault& f);
 
 /// The effect of a fault that has fired.
-struct strike {
+struct fired_fault {
   std::uint64_t fault = 0;
   fault_kind kind = fault_kind::slow;
   std::int64_t delay_ms = 0;
@@ -98,11 +98,11 @@ struct strike {
 
 /// The registry of a node's faults, which the injection points query. Without faults, a query costs one atomic load. Time is passed in and
 /// each fault has its own seed, so runs in virtual time are reproducible. Thread-safe.
-class fault_board {
+class fault_registry {
  public:
   /// Called on the querying thread each time a fault fires. `worth_a_line` is true at most once per second and fault.
   using observer = std::function<void(const fault& f, bool worth_a_line)>;
-  void on_strike(observer tell);
+  void on_fired(observer tell);
 
   /// Returns the fault's id. Node states (jump, zombie, kill) fire immediately.
   std::uint64_t add(fault f, std::int64_t now_ms);
@@ -119,61 +119,61 @@ class fault_board {
   /// If false, no fault can fire.
   bool watching() const noexcept { return watched_.load(std::memory_order_relaxed) != 0; }
   /// Whether deliveries between contexts take the detour: a route has a fault, or something on the detour must not be overtaken.
-  bool watching_links() const noexcept { return links_.load(std::memory_order_acquire) != 0; }
+  bool watching_routes() const noexcept { return route_faults_.load(std::memory_order_acquire) != 0; }
   /// While it lives, deliveries take the detour.
-  std::shared_ptr<void> keep_watching_links();
+  std::shared_ptr<void> keep_watching_routes();
 
-  std::optional<strike> at_handler(std::uint16_t context, std::uint64_t id, std::int64_t now_ms);
-  std::optional<strike> at_mailbox(std::uint16_t context, std::uint64_t id, std::int64_t now_ms);
-  std::optional<strike> at_link(std::uint16_t from, std::uint16_t to, std::int64_t now_ms);
+  std::optional<fired_fault> at_handler(std::uint16_t context, std::uint64_t id, std::int64_t now_ms);
+  std::optional<fired_fault> at_mailbox(std::uint16_t context, std::uint64_t id, std::int64_t now_ms);
+  std::optional<fired_fault> at_route(std::uint16_t from, std::uint16_t to, std::int64_t now_ms);
   /// Of an external service. Only a request that `is_repeatable` is repeated.
-  std::optional<strike> at_request(std::uint16_t service, bool is_repeatable, std::int64_t now_ms);
-  std::optional<strike> at_response(std::uint16_t service, std::int64_t now_ms);
-  std::optional<strike> at_child(std::string_view path, std::int64_t now_ms);
-  std::optional<strike> at_projector(std::uint16_t context, std::int64_t now_ms);
-  std::optional<strike> at_commit(std::int64_t now_ms);
+  std::optional<fired_fault> at_request(std::uint16_t service, bool is_repeatable, std::int64_t now_ms);
+  std::optional<fired_fault> at_response(std::uint16_t service, std::int64_t now_ms);
+  std::optional<fired_fault> at_child(std::string_view path, std::int64_t now_ms);
+  std::optional<fired_fault> at_projector(std::uint16_t context, std::int64_t now_ms);
+  std::optional<fired_fault> at_commit(std::int64_t now_ms);
   /// Whether the fault's effect (a hung handler, a stalled projector) continues.
   bool lasts(std::uint64_t id, std::int64_t now_ms);
-  std::int64_t clock_is_off_by_ms(std::int64_t now_ms);
+  std::int64_t clock_offset_ms(std::int64_t now_ms);
   bool zombie(std::int64_t now_ms);
 
  private:
   struct entry {
     fault of;
-    random_source chance;
+    random_source rng;
     std::optional<std::int64_t> logged_ms = {};
   };
   using entries = std::vector<std::unique_ptr<entry>>;  // random_source is not movable
 
   template <class Match>
-  std::optional<strike> ask(std::int64_t now_ms, Match strikes_here);
+  std::optional<fired_fault> ask(std::int64_t now_ms, Match fires_here);
   static bool hits(entry& e);
   void fire(entry& e, std::int64_t now_ms, std::unique_lock<std::mutex>& lock);
   void recount(std::int64_t now_ms);
-  void watch(std::int32_t all, std::int32_t links) noexcept;
+  void watch(std::int32_t all, std::int32_t route_faults) noexcept;
 
   mutable std::mutex mutex_;
   entries entries_;
   std::uint64_t last_id_ = 0;
-  std::int32_t living_ = 0, living_links_ = 0;  // of entries_, as counted last
+  std::int32_t living_ = 0, active_route_faults_ = 0;  // of entries_, as counted last
   observer tell_;
-  std::atomic<std::int32_t> watched_{0}, links_{0};  // active faults, plus deliveries on the detour
+  std::atomic<std::int32_t> watched_{0}, route_faults_{0};  // active faults, plus deliveries on the detour
 };
 
 /// The node's clock if fault injection is enabled. `jump` faults shift the wall clock, never the steady clock.
 class jumping_clock final : public clock {
  public:
-  jumping_clock(const clock& real, fault_board& faults) : real_(real), faults_(faults) {}
+  jumping_clock(const clock& real, fault_registry& faults) : real_(real), faults_(faults) {}
   timestamp wall() const noexcept override {
     auto t = real_.wall();
-    if (faults_.watching()) t.ms += faults_.clock_is_off_by_ms(real_.steady_ms());
+    if (faults_.watching()) t.ms += faults_.clock_offset_ms(real_.steady_ms());
     return t;
   }
   std::int64_t steady_us() const noexcept override { return real_.steady_us(); }
 
  private:
   const clock& real_;
-  fault_board& faults_;
+  fault_registry& faults_;
 };
 
 }  // namespace crema::actors

@@ -23,8 +23,8 @@ class guarded_clock final : public clock {
   std::int64_t jumped_ms() const noexcept override { return jumped_ms_.load(std::memory_order_relaxed); }
 
   struct state {
-    std::int64_t machine_off_ms = 0;  ///< how far the machine's clock is ahead of this one: a jump that is not followed yet
-    std::int64_t jumps = 0;           ///< that were followed
+    std::int64_t system_clock_offset_ms = 0;  ///< how far the machine's clock is ahead of this one: a jump that is not followed yet
+    std::int64_t jumps = 0;                   ///< that were followed
     std::int64_t last_jump_ms = 0;
     timestamp last_jump_at;  ///< as it was after the jump
   };

@@ -45,7 +45,7 @@ class inbox {
   /// What to do with a message that arrived in memory: handle it, stash it until the read completes, or drop it because it is read from
   /// disk.
   enum class verdict : std::uint8_t { now, later, never };
-  verdict judge(const storage::outbox_ref& ref) const noexcept {
+  verdict classify(const storage::outbox_ref& ref) const noexcept {
     if (phase_ == phase::live) return ref.id.sequence > barrier_ ? verdict::now : verdict::never;
     if (phase_ == phase::closed || overflowed_) return verdict::never;
     return phase_ == phase::reading && ref.id.sequence <= barrier_ ? verdict::never : verdict::later;

@@ -66,15 +66,15 @@ class journal {
 
   /// Sends `message` to `receiver` once `request` and all earlier appends are durable. If refused, returns null and sends nothing.
   template <class Message>
-  std::shared_ptr<const storage::journal_record> append_and_tell(append_request request, caf::event_based_actor* receiver,
-                                                                 Message message) {
+  std::shared_ptr<const storage::journal_record> append_and_notify(append_request request, caf::event_based_actor* receiver,
+                                                                   Message message) {
     request.on_durable.push_back([to = caf::actor_cast<caf::actor>(receiver), m = std::move(message)] { send_to(to, m); });
     return append(std::move(request));
   }
-  /// A barrier: like append_and_tell() with an empty request. If `guard` is set, its lane must still accept the epoch.
+  /// A barrier: like append_and_notify() with an empty request. If `guard` is set, its lane must still accept the epoch.
   template <class Message>
   void after_durable(caf::event_based_actor* receiver, Message message, std::optional<fence> guard = {}) {
-    append_and_tell({.guard = guard}, receiver, std::move(message));
+    append_and_notify({.guard = guard}, receiver, std::move(message));
   }
 
   /// From now on `where` accepts this epoch only.

@@ -3,8 +3,8 @@
 #include <crema/declaration.hpp>
 #include "actors/settings.hpp"
 #include "storage/journal/record.hpp"
-#include "storage/tables/homes.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/shard_map.hpp"
 
 namespace crema::actors {
 
@@ -12,7 +12,7 @@ namespace crema::actors {
 struct locator {
   const system_declaration& system;
   const runtime_settings& settings;
-  const storage::homes* homes = nullptr;  ///< null where there is one shard
+  const storage::shard_map* shard_map = nullptr;  ///< null where there is one shard
 
   storage::lane lane_of(const storage::address& a) const noexcept {
     return {a.context, storage::partition_of(a, settings.partitions, settings.place.shards)};
@@ -20,7 +20,7 @@ struct locator {
   /// The shard of a receiver that is addressed by key, or by a number other than the sender's.
   shard_id shard_of(const storage::address& to, const value& command) const {
     const auto& receiver = system.contexts[to.context];
-    if (receiver.key_of == nullptr) return homes->of(to.context, to.id);
+    if (receiver.key_of == nullptr) return shard_map->of(to.context, to.id);
     return receiver.shard_for(to.id, command, settings.place.shards).value_or(settings.place.shard);
   }
 };

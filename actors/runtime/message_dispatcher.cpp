@@ -46,7 +46,7 @@ rejection not_running(const context_declaration& context, const context_status& 
 }  // namespace
 
 delivery::~delivery() {
-  if (!acknowledged) dispatcher->deliver_again(std::move(*this));
+  if (!acknowledged) dispatcher->redeliver(std::move(*this));
 }
 
 hold_ticket::~hold_ticket() {
@@ -67,7 +67,7 @@ message_dispatcher::message_dispatcher(const message_dispatcher_dependencies& sh
 // Durable messages in flight are on disk, so the next start delivers them.
 bool message_dispatcher::stopping() const noexcept { return shared_.closing || shared_.journal.failed(); }
 
-bool message_dispatcher::has_room(std::uint16_t context) const noexcept {
+bool message_dispatcher::has_capacity(std::uint16_t context) const noexcept {
   return shared_.contexts[context].outbox.load(std::memory_order_relaxed) < static_cast<std::int64_t>(shared_.settings.outbox_max);
 }
 
@@ -81,7 +81,7 @@ void message_dispatcher::count_stored() {
       const auto step = storage::decode_hold(in.rest(), shared_.types);
       shared_.holds.enter(step.subject, ref, {});
       count_compensation(ref, step.subject, step.undo);
-    } else if (const auto m = storage::decode_message(in, shared_.types); m.compensating && !storage::leaves_for(ref.where)) {
+    } else if (const auto m = storage::decode_message(in, shared_.types); m.compensating && !storage::destination_shard(ref.where)) {
       count_compensation(ref, m.to, m.payload);
     } else if (!m.timer_name.empty()) {
       timer_names_.add_stored(m);
@@ -100,16 +100,16 @@ void message_dispatcher::count_compensation(const storage::outbox_ref& ref, cons
   shared_.undos.enter({ref, to, std::string(command_name(command))});
 }
 
-const context_declaration* message_dispatcher::without_room(const storage::stored_message& m) const noexcept {
+const context_declaration* message_dispatcher::without_capacity(const storage::stored_message& m) const noexcept {
   const auto waiting = waiting_in(m.ref.where).load(std::memory_order_relaxed);
   if (waiting >= static_cast<std::int64_t>(shared_.settings.outbox_max)) return &shared_.system.contexts[m.to.context];
-  if (m.ref.where.partition >= storage::first_leaving_partition) return nullptr;  // a call, or a message to another shard
+  if (m.ref.where.partition >= storage::first_relay_partition) return nullptr;  // a call, or a message to another shard
   for (const auto context : fed_by_[m.to.context])
-    if (!has_room(context)) return &shared_.system.contexts[context];
+    if (!has_capacity(context)) return &shared_.system.contexts[context];
   return nullptr;
 }
 
-std::optional<rejection> message_dispatcher::refusal_of_call(const storage::stored_message& m) const {
+std::optional<rejection> message_dispatcher::rejection_of_call(const storage::stored_message& m) const {
   const auto& service = shared_.system.contexts[m.to.context];
   if (!service.service->call_of(m.payload.type())->fails_fast) return std::nullopt;
   auto& status = shared_.contexts[service.index];
@@ -120,7 +120,7 @@ std::optional<rejection> message_dispatcher::refusal_of_call(const storage::stor
   };
   if (status.stopped) return unavailable("is stopped", 1000);
   if (status.service.paused) return unavailable("is paused after a restore", 1000);
-  if (const auto until_ms = status.service.refuses_until_ms.load(), now_ms = shared_.time.steady_ms(); until_ms > now_ms)
+  if (const auto until_ms = status.service.rejects_until_ms.load(), now_ms = shared_.time.steady_ms(); until_ms > now_ms)
     return unavailable("is failing or slow, so its circuit is open", std::min(until_ms - now_ms, limits.open_time.count()));
   const auto queued = status.outbox - static_cast<std::int64_t>(status.waiting_for_receivers);
   if (queued >= std::int64_t{limits.concurrent_max} + limits.queued_max) return unavailable("has too many calls waiting", 1000);
@@ -132,14 +132,14 @@ void message_dispatcher::deliver(delivery_ptr d) {
     d->sent_us = shared_.time.steady_us();
     ++shared_.contexts[d->to.context].mailbox;
   }
-  if (shared_.faults.watching() && struck_on_its_way(d)) return;
+  if (shared_.faults.watching() && intercept_in_transit(d)) return;
   hand_over(std::move(d));
 }
 
 // Returns true if a fault rejected or detoured the delivery. Requests and undos travel on no route between contexts.
-bool message_dispatcher::struck_on_its_way(delivery_ptr& d) {
+bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
   if (d->epoch != 0) return false;  // a redelivery: it had already arrived
-  if (!must_arrive(*d)) {
+  if (!is_guaranteed(*d)) {
     if (const auto hit = shared_.faults.at_mailbox(d->to.context, d->to.id, shared_.time.steady_ms())) {
       shared_.spans.mark_fault(command_name(d->payload), d->to, d->trace, hit->fault);
       refuse(*d,
@@ -147,10 +147,10 @@ bool message_dispatcher::struck_on_its_way(delivery_ptr& d) {
       return true;
     }
   }
-  if (d->kind == delivery_kind::request || d->kind == delivery_kind::undo || !shared_.faults.watching_links()) return false;
-  const auto keeper = shared_.directory.fault_keeper.get();
+  if (d->kind == delivery_kind::request || d->kind == delivery_kind::undo || !shared_.faults.watching_routes()) return false;
+  const auto keeper = shared_.directory.fault_injector.get();
   if (!keeper) return false;
-  send_to(keeper, detoured{std::move(d), shared_.faults.keep_watching_links()});
+  send_to(keeper, intercepted_delivery{std::move(d), shared_.faults.keep_watching_routes()});
   return true;
 }
 
@@ -174,8 +174,8 @@ delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
 
 void message_dispatcher::dispatch(const storage::stored_message& m) {
   ++waiting_in(m.ref.where);
-  if (storage::leaves_for(m.ref.where)) return send_to(shared_.directory.relay(m.ref.where).get(), more_leaves{});
-  if (m.sweep_cursor) return send_to(shared_.directory.sweeper(m.to.context).get(), more_sweeps{});
+  if (storage::destination_shard(m.ref.where)) return send_to(shared_.directory.relay(m.ref.where).get(), relay_wakeup{});
+  if (m.sweep_cursor) return send_to(shared_.directory.sweeper(m.to.context).get(), sweeper_wakeup{});
   if (m.compensating && m.due_ms <= 0) count_compensation(m.ref, m.to, m.payload);  // a timer is under way once it is due
   if (m.due_ms <= 0 && m.ref.where.partition != storage::call_partition) return deliver(delivery_of(m));
   const auto& receiver = m.due_ms > 0 ? shared_.directory.timers : shared_.directory.calls(m.to.context);
@@ -217,7 +217,7 @@ void message_dispatcher::undo(const storage::outbox_ref& ref, const storage::hol
 void message_dispatcher::acknowledge(delivery& d) noexcept {
   if (d.acknowledged) return;
   d.acknowledged = true;
-  if (must_arrive(d)) shared_.failed.forget(d.ref);
+  if (is_guaranteed(d)) shared_.failed.forget(d.ref);
   if (d.sent_us != 0) --shared_.contexts[d.to.context].mailbox;
 }
 
@@ -225,12 +225,12 @@ void message_dispatcher::refuse(delivery& d, rejection why) {
   if (d.acknowledged) return;
   acknowledge(d);
   if (d.kind == delivery_kind::request && d.on_answer)
-    refuse_when_durable(d, std::move(why));
+    reject_when_durable(d, std::move(why));
   else if (d.kind == delivery_kind::ask)
     send_reply(d.reply_to, {.ask = d.ask, .refused = std::move(why), .depends_on = d.depends_on});
 }
 
-void message_dispatcher::refuse_when_durable(delivery& d, rejection why) {
+void message_dispatcher::reject_when_durable(delivery& d, rejection why) {
   const bool ends = stopping(), confirms = shared_.journal.confirms();
   if (d.progress != completion::not_done)
     why = rejection::outcome_unknown("The node could not confirm its commit");
@@ -255,7 +255,7 @@ void message_dispatcher::reply(delivery& d, value answer, std::shared_ptr<hold_t
   send_reply(d.reply_to, {.ask = d.ask, .answer = std::move(answer), .depends_on = d.depends_on, .ticket = std::move(ticket)});
 }
 
-void message_dispatcher::deliver_again(delivery&& d) {
+void message_dispatcher::redeliver(delivery&& d) {
   d.acknowledged = true;
   auto again = std::make_shared<delivery>(std::move(d));
   again->acknowledged = false;
@@ -266,7 +266,7 @@ void message_dispatcher::deliver_again(delivery&& d) {
     return;
   }
   if (++again->returns <= returns_max) return deliver(std::move(again));
-  if (!must_arrive(*again)) return refuse(*again, rejection::failed("The request could not be handled."));
+  if (!is_guaranteed(*again)) return refuse(*again, rejection::failed("The request could not be handled."));
   again->returns = 0;
   park(std::move(again));  // its lane retries it shortly
 }

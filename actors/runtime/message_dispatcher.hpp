@@ -16,7 +16,7 @@
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/delivery.hpp"
 #include "actors/runtime/directory.hpp"
-#include "actors/runtime/failed_tries.hpp"
+#include "actors/runtime/failed_attempts.hpp"
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/hold_ticket.hpp"
 #include "actors/runtime/journal.hpp"
@@ -43,12 +43,12 @@ using ask_reply_ptr = std::shared_ptr<ask_reply>;
 inline void send_reply(const caf::actor& to, ask_reply&& reply) { send_to(to, std::make_shared<ask_reply>(std::move(reply))); }
 
 /// To the relay of a lane that leaves for another shard: a message was recorded.
-struct more_leaves {};
+struct relay_wakeup {};
 /// To the sweeper of a context: a sweep was recorded.
-struct more_sweeps {};
+struct sweeper_wakeup {};
 
 /// For the fault keeper: a delivery on a route that has a fault. While `watch` lives, others take the detour as well.
-struct detoured {
+struct intercepted_delivery {
   delivery_ptr what;
   std::shared_ptr<void> watch;
 };
@@ -63,13 +63,13 @@ struct message_dispatcher_dependencies {
   storage::store& store;
   actors::journal& journal;
   telemetry::metrics& metrics;
-  fault_board& faults;
+  fault_registry& faults;
   span_recorder& spans;
   const locator& locations;
   std::vector<context_status>& contexts;
   pending_holds& holds;
   pending_undos& undos;
-  failed_tries& failed;
+  failed_attempts& failed;
   const std::atomic<bool>& closing;
   actors::directory& directory;
 };
@@ -97,7 +97,7 @@ class message_dispatcher {
   void reply(delivery& d, value answer, std::shared_ptr<hold_ticket> ticket = {});
   void acknowledge(delivery& d) noexcept;
   /// Redelivers or rejects an unhandled delivery. Called by its destructor.
-  void deliver_again(delivery&& d);
+  void redeliver(delivery&& d);
 
   /// Returns the deliveries parked because the lane was stopped or its receivers kept dying. Lanes call it at startup and periodically.
   std::vector<delivery_ptr> unpark(storage::lane where);
@@ -106,10 +106,10 @@ class message_dispatcher {
   named_timers& timer_names() noexcept { return timer_names_; }
 
   /// The first context with a full outbox (runtime.outboxMax) that `m` or its consequences would add to.
-  const context_declaration* without_room(const storage::stored_message& m) const noexcept;
+  const context_declaration* without_capacity(const storage::stored_message& m) const noexcept;
   /// Why a request may not make this call now, if the call fails fast.
-  std::optional<rejection> refusal_of_call(const storage::stored_message& m) const;
-  bool has_room(std::uint16_t context) const noexcept;
+  std::optional<rejection> rejection_of_call(const storage::stored_message& m) const;
+  bool has_capacity(std::uint16_t context) const noexcept;
   /// Once, at the start: counts what an earlier run has left in the outbox and the timers.
   void count_stored();
   /// Called by the journal after a commit. Subtracts the messages that the batch consumed.
@@ -120,8 +120,8 @@ class message_dispatcher {
   std::int64_t compensations() const noexcept { return compensations_.load(); }
 
  private:
-  bool struck_on_its_way(delivery_ptr& d);
-  void refuse_when_durable(delivery& d, rejection why);
+  bool intercept_in_transit(delivery_ptr& d);
+  void reject_when_durable(delivery& d, rejection why);
   std::atomic<std::int64_t>& waiting_in(storage::lane where) const noexcept { return shared_.contexts[where.context].waiting_in(where); }
   bool stopping() const noexcept;
   void count_compensation(const storage::outbox_ref& ref, const storage::address& to, const value& command);

@@ -24,7 +24,7 @@ named_timers::name named_timers::name_of(const storage::stored_message& m) {
   return {m.to.context, m.to.key.empty() ? m.to.id : 0, m.to.key, m.timer_name};
 }
 
-bool named_timers::are_in(const storage::journal_record& r) noexcept {
+bool named_timers::affected_by(const storage::journal_record& r) noexcept {
   return std::ranges::any_of(r.held ? r.held->messages : r.messages, has_timer_name);
 }
 
@@ -93,7 +93,7 @@ std::shared_ptr<const storage::journal_record> named_timers::fire(const storage:
   return written;
 }
 
-named_timers::verdict named_timers::judge(const storage::outbox_ref& ref) {
+named_timers::verdict named_timers::classify(const storage::outbox_ref& ref) {
   const std::lock_guard lock(mutex_);
   const auto at = fired_.find(ref);
   if (at == fired_.end()) return verdict::drop;

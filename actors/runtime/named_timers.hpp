@@ -36,7 +36,7 @@ class named_timers {
 
   /// Whether the record sets or cancels a named timer, or confirms a step that does. Such a record, and one that undoes such a step or
   /// consumes a named timer, has to be appended here.
-  static bool are_in(const storage::journal_record& r) noexcept;
+  static bool affected_by(const storage::journal_record& r) noexcept;
   /// As journal::append. The record loses its cancellations and the timers that later steps have replaced, and gets `cancelled`.
   std::shared_ptr<const storage::journal_record> append(append_request request);
   /// Appends the record that turns `timer` into a message. Null also if the timer was cancelled.
@@ -48,7 +48,7 @@ class named_timers {
     drop,  ///< it is cancelled, and has left the outbox
   };
   /// Decides how to handle a timer that has fired.
-  verdict judge(const storage::outbox_ref& ref);
+  verdict classify(const storage::outbox_ref& ref);
 
  private:
   using name = std::tuple<std::uint16_t, std::uint64_t, std::string, std::string>;  // the aggregate, by number or key, and the timer

@@ -28,7 +28,7 @@ class pending_undos {
     std::string command;
     std::uint32_t tries = 0;  ///< failed attempts in this run of the node
     std::string last_error = {};
-    std::int64_t next_try_ms = 0;  ///< steady clock; 0: in flight
+    std::int64_t next_attempt_ms = 0;  ///< steady clock; 0: in flight
   };
 
   void enter(entry e) {
@@ -44,11 +44,11 @@ class pending_undos {
     at->second.last_error = error;
   }
   /// An undo counts as stuck from its first backoff, including during retries.
-  void waits_until(const storage::outbox_ref& ref, std::int64_t next_try_ms) {
+  void waits_until(const storage::outbox_ref& ref, std::int64_t next_attempt_ms) {
     const std::lock_guard lock(mutex_);
     const auto at = entries_.find(ref);
     if (at == entries_.end()) return;
-    at->second.next_try_ms = next_try_ms;
+    at->second.next_attempt_ms = next_attempt_ms;
     stuck_.insert(ref);
     stuck_count_ = stuck_.size();
   }

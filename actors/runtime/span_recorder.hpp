@@ -36,7 +36,7 @@ inline std::array<std::uint8_t, 8> new_span_id(random_source& from) noexcept {
 class span_recorder {
  public:
   span_recorder(const system_declaration& system, const clock& time, telemetry::trace_ring& traces, random_source& random,
-                shard_place place)
+                shard_position place)
       : system_(system), time_(time), traces_(traces), random_(random), place_(place) {}
 
   /// Records the span if the ring retains such spans.
@@ -51,7 +51,7 @@ class span_recorder {
   const clock& time_;
   telemetry::trace_ring& traces_;
   random_source& random_;
-  const shard_place place_;
+  const shard_position place_;
 };
 
 }  // namespace crema::actors

@@ -89,7 +89,7 @@ class context_supervisor : public supervisor {
     if (std::ranges::count(shared_.system.sweeps, own, &sweep_declaration::receiver) > 0)
       add(role::sweeper, storage::sweep_partition, "sweeper", &slots.sweeper(own));
     const auto here = shared_.settings.place;
-    for (shard_id to = 0; to < here.shards && shared_.system.may_be_told_from_afar(context_); ++to)
+    for (shard_id to = 0; to < here.shards && shared_.system.receives_cross_shard(context_); ++to)
       if (const auto lane = storage::lane_to_shard(own, to); to != here.shard)
         add(role::relay, lane.partition, "relay-" + std::to_string(to), &slots.relay(lane));
     return all;

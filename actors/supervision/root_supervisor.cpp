@@ -8,7 +8,7 @@
 
 #include "actors/background/bookkeeper.hpp"
 #include "actors/background/builder.hpp"
-#include "actors/background/fault_keeper.hpp"
+#include "actors/background/fault_injector.hpp"
 #include "actors/background/housekeeper.hpp"
 #include "actors/background/scheduler.hpp"
 #include "actors/background/timers.hpp"
@@ -40,12 +40,12 @@ class root_supervisor : public supervisor {
     if (!shared_.system.books.empty()) all.push_back({"bookkeeper"});
     if (!shared_.system.schedules.empty() && shared_.settings.place.shard == 0) all.push_back({"schedules"});
     if (!storage::unfinished_builds(*shared_.store.read()).empty()) all.push_back({"builder"});
-    if (shared_.settings.faults_enabled) all.push_back({"faults", &shared_.directory.fault_keeper});
+    if (shared_.settings.faults_enabled) all.push_back({"faults", &shared_.directory.fault_injector});
     if (shared_.settings.place.shards > 1) all.push_back({"arrivals", &shared_.directory.arrivals});
     if (shared_.settings.place.shards > 1) all.push_back({"references", &shared_.directory.reference_copier});
     supervise(std::move(all));
     for (std::size_t i = 0; i < children().size(); ++i) start(i);
-    return supervising([this](context_switch& m) { switch_context(std::move(m)); }, [this](faults_changed) { tell_of_faults(); });
+    return supervising([this](context_switch& m) { switch_context(std::move(m)); }, [this](faults_changed) { notify_of_faults(); });
   }
 
   void on_exit() override {
@@ -71,7 +71,7 @@ class root_supervisor : public supervisor {
     if (which == "references")
       return spawn_reference_copier(
           *this, {s.system, s.settings, s.time, s.store, s.journal, *s.references, s.send_to_shard, s.directory.reference_copier});
-    if (which == "faults") return spawn_fault_keeper(*this, {s.system, s.time, s.faults, s.spans, s.contexts, s.dispatcher, s.directory});
+    if (which == "faults") return spawn_fault_injector(*this, {s.system, s.time, s.faults, s.spans, s.contexts, s.dispatcher, s.directory});
     return spawn_housekeeper(*this, {s.settings, s.store, s.journal, s.ages, s.scrub});
   }
 
@@ -90,10 +90,10 @@ class root_supervisor : public supervisor {
     m.done();
   }
 
-  void tell_of_faults() {
-    send_to(shared_.directory.fault_keeper.get(), faults_changed{});
+  void notify_of_faults() {
+    send_to(shared_.directory.fault_injector.get(), faults_changed{});
     for (std::size_t i = 0; i < children().size(); ++i) {
-      strike(i);
+      fire_fault(i);
       if (is_context(i) && children()[i].handle) send_to(children()[i].handle, faults_changed{});
     }
     if (shared_.faults.at_child("root", shared_.time.steady_ms())) quit(caf::exit_reason::kill);

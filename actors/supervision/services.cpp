@@ -21,7 +21,7 @@ timestamp last_record_time(const storage::snapshot& now, const type_catalog& typ
 }  // namespace
 
 services::services(const system_declaration& declared, const runtime_settings& s, const clock& t, storage::store& st, actors::journal& j,
-                   telemetry::metrics& m, telemetry::trace_ring& r, fault_board& f, const storage::homes* homes)
+                   telemetry::metrics& m, telemetry::trace_ring& r, fault_registry& f, const storage::shard_map* shard_map)
     : system(declared),
       types(declared.catalog()),
       settings(s),
@@ -37,7 +37,7 @@ services::services(const system_declaration& declared, const runtime_settings& s
       keeps_creation_times(storage::keeps_creation_times(*st.read())),
       ages(t, *st.read(), s.idempotency_ttl),
       records(t, s.clock_jump_min, last_record_time(*st.read(), types)),
-      locations{declared, s, homes},
+      locations{declared, s, shard_map},
       contexts(declared.contexts.size()),
       books(declared, s.books_open_max, st),
       rejected_messages(m.make_counter("crema_messages_rejected_total", "Durable messages that their receiver's rules refused")),

@@ -18,7 +18,7 @@
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/counted_books.hpp"
 #include "actors/runtime/directory.hpp"
-#include "actors/runtime/failed_tries.hpp"
+#include "actors/runtime/failed_attempts.hpp"
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/locator.hpp"
@@ -31,7 +31,7 @@
 #include "actors/runtime/reference_data.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/settings.hpp"
-#include "actors/supervision/supervision_board.hpp"
+#include "actors/supervision/supervision_registry.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "core/ports/notification_sink.hpp"
 #include "core/ports/service_transport.hpp"
@@ -41,7 +41,7 @@ namespace crema::actors {
 
 struct services {
   services(const system_declaration& declared, const runtime_settings& s, const clock& t, storage::store& st, actors::journal& j,
-           telemetry::metrics& m, telemetry::trace_ring& r, fault_board& f, const storage::homes* homes);
+           telemetry::metrics& m, telemetry::trace_ring& r, fault_registry& f, const storage::shard_map* shard_map);
 
   const system_declaration& system;
   const type_catalog types;
@@ -51,9 +51,9 @@ struct services {
   actors::journal& journal;
   telemetry::metrics& metrics;
   telemetry::trace_ring& traces;
-  fault_board& faults;
+  fault_registry& faults;
   alignas(64) random_source random;
-  read_elsewhere read;  ///< set before any actor runs, like the next four
+  remote_reader read;  ///< set before any actor runs, like the next four
   std::shared_ptr<notification_sink> sink;
   std::shared_ptr<service_transport> transport;
   std::function<void(const message_batch&)> send_to_shard;
@@ -67,10 +67,10 @@ struct services {
   const locator locations;
 
   std::vector<context_status> contexts;
-  supervision_board board;
+  supervision_registry board;
   pending_holds holds;
   pending_undos undos;
-  failed_tries failed;
+  failed_attempts failed;
   scrub_status scrub;
   counted_books books;
   std::atomic<bool> closing{false};

@@ -37,7 +37,7 @@ void supervisor::start(std::size_t i) {
   c.handle = spawn_child(i);
   if (c.slot != nullptr) c.slot->set(c.handle);
   show(c, "running");
-  strike(i);
+  fire_fault(i);
 }
 
 void supervisor::stop(std::size_t i) {
@@ -57,7 +57,7 @@ void supervisor::show(const child& c, const std::string& state, milliseconds wai
   shared_.board.show(path_ + c.name, {state, c.restarts, c.last_failure, waits.count()});
 }
 
-void supervisor::strike(std::size_t i) {
+void supervisor::fire_fault(std::size_t i) {
   if (!shared_.faults.watching() || !children_[i].handle) return;
   if (shared_.faults.at_child(fault_target(i), shared_.time.steady_ms())) anon_send_exit(children_[i].handle, caf::exit_reason::kill);
 }

@@ -41,7 +41,7 @@ class supervisor : public base_actor {
           if (!children_[m.which].handle && may_start(m.which)) start(m.which);
         },
         [this](faults_changed) {
-          for (std::size_t i = 0; i < children_.size(); ++i) strike(i);
+          for (std::size_t i = 0; i < children_.size(); ++i) fire_fault(i);
         });
   }
   /// Starts the child unless it is running.
@@ -53,7 +53,7 @@ class supervisor : public base_actor {
   bool is_stopping() const noexcept { return stopping_ > 0; }
   const std::vector<child>& children() const noexcept { return children_; }
   /// Applies an injected crash: kills the child now and after each restart, up to the fault's count.
-  void strike(std::size_t i);
+  void fire_fault(std::size_t i);
 
   virtual caf::actor spawn_child(std::size_t i) = 0;
   /// Called when a failed child's backoff ends.

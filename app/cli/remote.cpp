@@ -162,11 +162,11 @@ outbound::request remote::request(const char* method, const std::string& target,
   r.trusted = trusted_;
   r.time_limit = time_limit;
   r.body_bytes_max = std::numeric_limits<std::size_t>::max();
-  r.past_proxies = outbound::is_loopback(url_);  // no proxy reaches this machine's own node
+  r.bypasses_proxies = outbound::is_loopback(url_);  // no proxy reaches this machine's own node
   return r;
 }
 
-outbound::answer remote::send(outbound::request r, const std::function<void(std::string_view)>& on_piece) const {
+outbound::answer remote::send(outbound::request r, const std::function<void(std::string_view)>& on_chunk) const {
   std::string body;
   unsigned status_of_body = 0;  // a redirect may have a body too, which is no part of the answer
   const bool changes = r.method != "GET";
@@ -177,15 +177,15 @@ outbound::answer remote::send(outbound::request r, const std::function<void(std:
     };
   auto a = outbound::send_and_wait(std::move(r), [&](unsigned status, std::string_view piece) {
     if (std::exchange(status_of_body, status) != status) body.clear();
-    if (status < 300 && on_piece) return on_piece(piece);
+    if (status < 300 && on_chunk) return on_chunk(piece);
     if (status < 300 && body.size() + piece.size() > body_bytes_max) throw unreachable("The response from " + url_ + " is too long");
     body += piece.substr(0, body_bytes_max - body.size());
   });
   if (!a.connected && a.status == 0)
-    throw unreachable(with_program_name("No crema answers at ") + url_ + " (" + a.trouble +
+    throw unreachable(with_program_name("No crema answers at ") + url_ + " (" + a.failure_reason +
                       with_program_name("). Start one with: crema serve"));
-  if (!a.trouble.empty())
-    throw unreachable("The connection to " + url_ + " closed before the response was complete (" + a.trouble + ")" +
+  if (!a.failure_reason.empty())
+    throw unreachable("The connection to " + url_ + " closed before the response was complete (" + a.failure_reason + ")" +
                       (changes && a.sent ? ". The command may have been carried out: check that before you repeat it." : ""));
   if (a.status == status_of_body) a.body = std::move(body);
   return a;

@@ -43,8 +43,8 @@ class remote {
   /// `target`: "/actuator/contexts", already encoded. `time_limit`: for the whole exchange; 0: none once connected.
   outbound::request request(const char* method, const std::string& target, std::string body = {},
                             std::chrono::seconds time_limit = std::chrono::seconds(30)) const;
-  /// `on_piece` takes the body of a success piece by piece, as it comes; what it throws passes through.
-  outbound::answer send(outbound::request r, const std::function<void(std::string_view)>& on_piece = nullptr) const;
+  /// `on_chunk` takes the body of a success piece by piece, as it comes; what it throws passes through.
+  outbound::answer send(outbound::request r, const std::function<void(std::string_view)>& on_chunk = nullptr) const;
   /// Throws command_failed with the status and the node's reason.
   [[noreturn]] void fail(const outbound::answer& a) const;
   /// The JSON document at `target`.

@@ -72,7 +72,7 @@ std::string words_of_build(const json& build) {
   return words + std::to_string(100 * done / total) + " % (" + std::to_string(done) + " of " + std::to_string(total) + ")";
 }
 
-bool has_nothing_to_tell(const json& child) { return number_at(child, "restarts") == 0 && text_at(child, "lastFailure").empty(); }
+bool has_nothing_to_report(const json& child) { return number_at(child, "restarts") == 0 && text_at(child, "lastFailure").empty(); }
 
 std::string kind_of(const std::string& name) { return name.substr(0, name.find_last_not_of("0123456789") + 1); }
 
@@ -82,7 +82,7 @@ void print_children(std::ostream& out, const json& parent, const std::string& in
   for (auto at = children.begin(), end = at; at != children.end(); at = end) {
     const auto name = text_at(*at, "name"), state = text_at(*at, "state");
     const auto same = [&](const json& other) {
-      return has_nothing_to_tell(other) && text_at(other, "state") == state && kind_of(text_at(other, "name")) == kind_of(name);
+      return has_nothing_to_report(other) && text_at(other, "state") == state && kind_of(text_at(other, "name")) == kind_of(name);
     };
     end = !all && kind_of(name) != name && same(*at) ? std::find_if_not(at, children.end(), same) : std::next(at);
     const bool last = end == children.end();

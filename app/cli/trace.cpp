@@ -83,7 +83,7 @@ std::string describe(const json& step, bool utf8) {
 struct period {
   double first = HUGE_VAL, last = -HUGE_VAL;
 
-  void take_in(const json& step) {
+  void receive_batch(const json& step) {
     for (const auto* at : {"queuedMs", "handledMs", "committedMs"}) {
       first = std::min(first, number_in(step, at).value_or(first));
       last = std::max(last, number_in(step, at).value_or(last));
@@ -93,7 +93,7 @@ struct period {
       first = std::min(first, start);
       last = std::max(last, start + number_in(one, "durationMs").value_or(0));
     }
-    for (const auto& s : steps_of(step)) take_in(s);
+    for (const auto& s : steps_of(step)) receive_batch(s);
   }
   bool empty() const noexcept { return first > last; }
 };
@@ -159,7 +159,7 @@ std::string bar_of(const line& l, const period& all, std::size_t columns, bool u
 
 std::string drawn_conversation(const json& root, timestamp started, const terminal& t) {
   period all;
-  all.take_in(root);
+  all.receive_batch(root);
   if (all.empty()) all.first = all.last = 0;
   std::vector<line> lines;
   add_lines(lines, root, "", "", t.utf8);

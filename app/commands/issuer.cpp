@@ -25,8 +25,11 @@ std::shared_ptr<const outbound::trust> trust_for(const std::string& setting, con
 }
 
 outbound::request json_request(const std::string& url, const std::shared_ptr<const outbound::trust>& trusted) {
-  return {
-      .method = "GET", .url = url, .headers = {"Accept: application/json"}, .trusted = trusted, .past_proxies = outbound::is_loopback(url)};
+  return {.method = "GET",
+          .url = url,
+          .headers = {"Accept: application/json"},
+          .trusted = trusted,
+          .bypasses_proxies = outbound::is_loopback(url)};
 }
 
 }  // namespace
@@ -34,15 +37,15 @@ outbound::request json_request(const std::string& url, const std::shared_ptr<con
 issuer_connection::issuer_connection(const std::string& issuer)
     : trusted_(trust_for("security.issuer", issuer, ", because users sign in there and could otherwise be impersonated.")) {}
 
-http::issuer_link issuer_connection::link() {
-  return [this](http::issuer_request r, std::function<void(const http::issuer_answer&)> done) {
+http::issuer_transport issuer_connection::to_issuer() {
+  return [this](http::issuer_request r, std::function<void(const http::issuer_response&)> done) {
     if (!outbound::is_loopback(r.url) && !r.url.starts_with("https://")) return done({0, "it is not an https:// URL", {}});
     auto out = json_request(r.url, trusted_);
     if (!r.form.empty()) out.method = "POST";
     if (!r.authorization.empty()) out.secret_headers = {"Authorization: " + r.authorization};
     out.body = std::move(r.form);
     out.content_type = "application/x-www-form-urlencoded";
-    client_.send(std::move(out), [done = std::move(done)](const outbound::answer& a) { done({a.status, a.trouble, a.body}); });
+    client_.send(std::move(out), [done = std::move(done)](const outbound::answer& a) { done({a.status, a.failure_reason, a.body}); });
   };
 }
 
@@ -60,7 +63,7 @@ issuer_keys::issuer_keys(std::string url, std::filesystem::path file)
 
 std::string issuer_keys::fetch(bool& changed) const {
   const auto got = outbound::send_and_wait(json_request(url_, trusted_));
-  if (!got.trouble.empty()) return got.trouble;
+  if (!got.failure_reason.empty()) return got.failure_reason;
   if (got.status != 200) return "status " + std::to_string(got.status);
   if (!identity::has_keys(got.body)) return "the response has no public signing key";
   std::ifstream in(file_, std::ios::binary);
@@ -69,7 +72,7 @@ std::string issuer_keys::fetch(bool& changed) const {
   return {};
 }
 
-std::jthread issuer_keys::keep_fresh(std::chrono::seconds every, std::function<void()> on_change) const {
+std::jthread issuer_keys::refresh_periodically(std::chrono::seconds every, std::function<void()> on_change) const {
   return std::jthread([this, every, on_change = std::move(on_change)](const std::stop_token& stop) {
     std::mutex mutex;
     std::condition_variable_any ended;

@@ -20,7 +20,7 @@ class issuer_connection {
   explicit issuer_connection(const std::string& issuer);
 
   /// The result must not outlive this object.
-  http::issuer_link link();
+  http::issuer_transport to_issuer();
 
  private:
   std::shared_ptr<const outbound::trust> trusted_;  // null: only a server on this machine is trusted
@@ -36,7 +36,7 @@ class issuer_keys {
 
   const std::filesystem::path& file() const noexcept { return file_; }
   /// Refreshes the keys on the returned thread. Calls `on_change` when they have changed.
-  [[nodiscard]] std::jthread keep_fresh(std::chrono::seconds every, std::function<void()> on_change) const;
+  [[nodiscard]] std::jthread refresh_periodically(std::chrono::seconds every, std::function<void()> on_change) const;
 
  private:
   /// Returns an error message, or "" if the keys are in the file. Sets `changed` if they differ from before.

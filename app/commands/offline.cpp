@@ -10,8 +10,8 @@
 #include "app/commands/served_system.hpp"
 #include "base/process/process.hpp"
 #include "base/text/program_name.hpp"
-#include "cluster/links/development_certificates.hpp"
 #include "cluster/member/member.hpp"
+#include "cluster/transport/development_certificates.hpp"
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
 #include "http/identity/audit_log.hpp"
@@ -66,7 +66,7 @@ storage::node_store_options to_replay(const config::values& v, shard_id shards) 
 // Closing a store does not report that its last flush has failed.
 void require_restored(const std::filesystem::path& shard, const config::values& v) {
   if (storage::read_contents(shard).value().state != storage::directory_state::whole ||
-      storage::being_made(*storage::open_node_store(shard, to_read(v))->read()))
+      storage::being_created(*storage::open_node_store(shard, to_read(v))->read()))
     throw storage::storage_error(storage::storage_errc::io, "The restored data could not be written to " + shard.string() +
                                                                 "; check the disk and its free space, and restore into a new directory.");
 }
@@ -75,7 +75,7 @@ void require_restored(const std::filesystem::path& shard, const config::values& 
 system_declaration system_to_restore(const system_catalog& systems, const std::string& named, const storage::snapshot& from) {
   const auto written_by = from.get(storage::table::meta, "system");
   if (!written_by)
-    storage::refuse_format(with_program_name("there is no crema data to restore from; give the directory that 'crema backup' made"));
+    storage::throw_format_error(with_program_name("there is no crema data to restore from; give the directory that 'crema backup' made"));
   auto system = systems.find(named.empty() ? std::string(*written_by) : named);
   (void)storage::catalog_of_source(from, system);
   return system;
@@ -98,7 +98,7 @@ void check_place(const storage::shard_set& all, std::size_t shard, const storage
   const auto now = data.read();
   if (all.has_shard_directories())
     all.check(shard, *now);
-  else if (const auto in = storage::read_shard_place(*now); in.shards > 1)
+  else if (const auto in = storage::read_shard_position(*now); in.shards > 1)
     std::cerr << "This is only shard " << in.shard << " of " << in.shards << ". The others are not checked.\n";
 } catch (const storage::storage_error& e) {
   if (e.code() != storage::storage_errc::corrupt) throw;
@@ -107,8 +107,9 @@ void check_place(const storage::shard_set& all, std::size_t shard, const storage
 std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& directory) {
   auto all = storage::shard_set(directory).directories();
   if (const auto missing = std::find_if(all.begin(), all.end(), lacks_replica); missing != all.end())
-    storage::refuse_format(missing->string() + " has no data, as the replicas of that shard are on other nodes (cluster.replicas). Put " +
-                           missing->filename().string() + " of such a node in its place, while that node is stopped; or take a backup.");
+    storage::throw_format_error(
+        missing->string() + " has no data, as the replicas of that shard are on other nodes (cluster.replicas). Put " +
+        missing->filename().string() + " of such a node in its place, while that node is stopped; or take a backup.");
   return all;
 }
 
@@ -116,7 +117,7 @@ std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& di
 std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::path& directory, shard_id shards) {
   if (shards == 1) return {directory};
   if (std::filesystem::exists(directory / storage::data_file_name))
-    storage::refuse_format("the data directory to restore into is not empty; choose a new or empty one with --data");
+    storage::throw_format_error("the data directory to restore into is not empty; choose a new or empty one with --data");
   std::vector<std::filesystem::path> all;
   while (all.size() < shards) all.push_back(directory / storage::name_of_shard(all.size()));
   return all;
@@ -124,7 +125,7 @@ std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::p
 
 void begin_history_in(storage::store& data, const system_declaration& system) {
   if (!storage::find_history(data)) return;
-  storage::check_whole(data, system, on_all_cores());
+  storage::check_integrity(data, system, on_all_cores());
   const auto tx = data.write();
   storage::begin_history(*tx, process::random_number());
   tx->commit();
@@ -157,10 +158,10 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
     std::cout << (options.json ? storage::to_json(report) : storage::to_text(report)) << std::flush;
     return report.clean() ? cli::ok : cli::failed;
   };
-  if (const auto pages = storage::look_at_pages(directory); pages && !pages->sound()) return say(storage::report_of(*pages));
+  if (const auto pages = storage::inspect_pages(directory); pages && !pages->sound()) return say(storage::report_of(*pages));
   auto store_options = to_read(options.settings);
   store_options.state.must_exist = true;
-  if (const auto replica = cluster::read_replica(cluster::replica_parts_of(directory, store_options))) {
+  if (const auto replica = cluster::read_replica(cluster::replica_dependencies_of(directory, store_options))) {
     if (options.repair || options.rebuild_views)
       throw storage::storage_error(storage::storage_errc::unsupported,
                                    "This data belongs to a cluster node and cannot be repaired locally: remove the directory, and start "
@@ -206,15 +207,15 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
   const storage::restore_target target{options.to_sequence, options.to_time};
   std::vector<std::unique_ptr<storage::store>> from, to;
   const storage::shard_set all(options.backup);
-  bool is_fit_to_copy = true;
+  bool is_safe_to_copy = true;
   for (const auto& shard : all_shards_in(options.backup)) {
-    if (!storage::require_readable(shard, target)) is_fit_to_copy = false;
+    if (!storage::require_readable(shard, target)) is_safe_to_copy = false;
     from.push_back(all.open_source(from.size(), to_read(options.settings)));
   }
   auto system = system_to_restore(systems, options.system, *from.front()->read());
   system.formats = formats_to_restore(system, options.settings, *from.front());
   const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
-  if (const auto why = then > 1 ? system.why_not_in_shards() : ""; !why.empty()) storage::refuse_format("--shards: " + why);
+  if (const auto why = then > 1 ? system.sharding_error() : ""; !why.empty()) storage::throw_format_error("--shards: " + why);
   const storage::data_source source(from);
   const auto upto = storage::resolve_target(source, system, target, actors::system_clock().wall());
   storage::eraser forgets(system, options.forget, process::random_number(), {before, then});
@@ -223,7 +224,7 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
   const auto now = actors::system_clock().wall();
   const auto report = [&] {
     if (!options.replay && !upto.sequence && erases == nullptr && then == before) try {
-        if (!is_fit_to_copy) throw storage::needs_replay("a data file is damaged, or was not closed");
+        if (!is_safe_to_copy) throw storage::needs_replay("a data file is damaged, or was not closed");
         return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings), system, process::random_number(),
                                         on_all_cores(), now);
       } catch (const storage::needs_replay& why) { std::cerr << "The journal is replayed, because " << why.what() << ".\n"; }
@@ -234,8 +235,8 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
   to.clear();
   for (const auto& shard : targets) require_restored(shard, options.settings);
   std::cout << (options.dry_run ? "would restore " : "restored into " + directory.string() + ": ") << storage::to_text(report);
-  if (report.respelled > 0)
-    std::cout << "rewritten: " << report.respelled << " spellings of phone numbers (shop.country " << system.formats.country << ")\n";
+  if (report.canonicalized > 0)
+    std::cout << "rewritten: " << report.canonicalized << " spellings of phone numbers (shop.country " << system.formats.country << ")\n";
   if (forgets.has_work()) std::cout << "forgotten: personal data in " << forgets.aggregates() << " aggregates\n";
   if (targets.size() > 1)
     std::cout << with_program_name("To start a cluster from it: crema serve --node n1 --cluster-listen HOST:PORT --data ")
@@ -253,7 +254,8 @@ int recover(const system_catalog& systems, const config::values& settings, bool 
   }
   const storage::shard_set all(directory);
   for (std::size_t s = 0; const auto& shard : all_shards_in(directory)) {
-    if (const auto replica = cluster::read_replica(cluster::replica_parts_of(shard, to_read(settings)))) all.check(s, *replica->read());
+    if (const auto replica = cluster::read_replica(cluster::replica_dependencies_of(shard, to_read(settings))))
+      all.check(s, *replica->read());
     ++s;
   }
   auto store = store_options_of(settings);

@@ -15,64 +15,66 @@ namespace {
 
 constexpr std::chrono::milliseconds owner_link_pause{100};
 
-// What `start` passes to its callback. Throws query_refused if the node stops first.
+// What `start` passes to its callback. Throws query_rejected if the node stops first.
 template <class T, class Start>
 T await_callback(const std::stop_token& stop, Start start) {
   const auto promise = std::make_shared<std::promise<T>>();
   auto future = promise->get_future();
   start([promise](T answer) { promise->set_value(std::move(answer)); });
   while (future.wait_for(owner_link_pause) != std::future_status::ready)
-    if (stop.stop_requested()) throw query_refused(rejection::stopped("The node stops."));
+    if (stop.stop_requested()) throw query_rejected(rejection::stopped("The node stops."));
   return future.get();
 }
 
-bool has_manager_device(front_door& door, collection_ref rows, const std::stop_token& stop) {
-  if (const auto why = await_callback<std::optional<rejection>>(stop, [&](auto done) { door.await_linearizable(done); }))
-    throw query_refused(*why);
+bool has_manager_device(system_facade& facade, collection_ref rows, const std::stop_token& stop) {
+  if (const auto why = await_callback<std::optional<rejection>>(stop, [&](auto done) { facade.await_linearizable(done); }))
+    throw query_rejected(*why);
   for (page_request wanted{.sort = {{{}, false}}};;) {
-    const auto found = door.list(rows, wanted);
-    if (!found) throw query_refused(found.why());
+    const auto found = facade.list(rows, wanted);
+    if (!found) throw query_rejected(found.why());
     if (found->rows.empty()) return false;
     for (const auto& row : found->rows) {
       const auto& d = *row.row.as<devices::device>();
-      if (d.status == devices::device_status::active && d.role == identity::manager && d.history == door.history()) return true;
+      if (d.status == devices::device_status::active && d.role == identity::manager && d.history == facade.history()) return true;
     }
     wanted.after = found->end;
   }
 }
 
 // Returns "ID.KEY".
-std::string invite_owner(front_door& door, collection_ref rows, const std::stop_token& stop) {
+std::string invite_owner(system_facade& facade, collection_ref rows, const std::stop_token& stop) {
   const auto key = process::random_token();
   command_request request;
   request.context = rows.index;
   request.command = value::of(compose<devices::invite_device>(
       devices::name_and_role{"Owner", std::string(identity::manager)}, devices::link_key{devices::digest_of_key(key).value()},
-      devices::data_history{std::string(door.history())}, devices::is_owner_link{true}));
-  const auto answer = await_callback<command_answer>(stop, [&](auto done) { door.ask(std::move(request), done); });
-  if (answer.refused) throw query_refused(*answer.refused);
+      devices::data_history{std::string(facade.history())}, devices::is_owner_link{true}));
+  const auto answer = await_callback<command_response>(stop, [&](auto done) { facade.ask(std::move(request), done); });
+  if (answer.refused) throw query_rejected(*answer.refused);
   return std::to_string(answer.resource.id) + "." + key;
 }
 
 }  // namespace
 
-std::jthread start_printing_owner_link(front_door& door, std::string base_url, bool always) {
-  return std::jthread([&door, rows = http::device_list(door).rows(), base_url = std::move(base_url), always](const std::stop_token& stop) {
-    for (bool has_warned = false; !stop.stop_requested(); std::this_thread::sleep_for(owner_link_pause)) {
-      try {
-        if (!door.ready() || door.history().empty()) continue;
-        if (!always && has_manager_device(door, rows, stop)) return;
-        const auto link = base_url + "/ui/join#" + invite_owner(door, rows, stop);
-        std::cout << "To sign in as the owner, open this link. It works once: " + link + "\n" << std::flush;
-        if (always) telemetry::log(telemetry::level::warn, "each start prints a link for a manager; remove security.ownerLink after use");
-        return;
-      } catch (const std::exception& e) {
-        if (!std::exchange(has_warned, true))
-          telemetry::log(telemetry::level::info, "the owner's link waits until the devices can be read and changed",
-                         {{"reason", e.what()}});
-      }
-    }
-  });
+std::jthread start_printing_owner_link(system_facade& facade, std::string base_url, bool always) {
+  return std::jthread(
+      [&facade, rows = http::device_list(facade).rows(), base_url = std::move(base_url), always](const std::stop_token& stop) {
+        for (bool has_warned = false; !stop.stop_requested(); std::this_thread::sleep_for(owner_link_pause)) {
+          try {
+            if (!facade.ready() || facade.history().empty()) continue;
+            if (!always && has_manager_device(facade, rows, stop)) return;
+            const auto link = base_url + "/ui/join#" + invite_owner(facade, rows, stop);
+            std::cout << "To sign in as the owner, open this link. It works once: " + link + "\n" << std::flush;
+            if (always)
+              telemetry::log(telemetry::level::warn, "each start prints a link for a manager; remove security.ownerLink after use");
+            return;
+          } catch (const std::exception& e) {
+            if (!std::exchange(has_warned, true))
+              telemetry::log(telemetry::level::info, "the owner's link waits until the devices can be read and changed",
+                             {{"reason", e.what()}});
+          }
+        }
+      });
 }
 
 }  // namespace crema::commands

@@ -4,12 +4,12 @@
 #include <string>
 #include <thread>
 
-#include "core/ports/front_door.hpp"
+#include "core/ports/system_facade.hpp"
 
 namespace crema::commands {
 
 /// Waits until all shards answer. Then it prints a link that begins with `base_url`, if `always` is set or no manager has a device. The
-/// link goes to standard output only, never to a log file. `door` must outlive the thread.
-std::jthread start_printing_owner_link(front_door& door, std::string base_url, bool always);
+/// link goes to standard output only, never to a log file. `facade` must outlive the thread.
+std::jthread start_printing_owner_link(system_facade& facade, std::string base_url, bool always);
 
 }  // namespace crema::commands

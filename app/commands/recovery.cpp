@@ -46,8 +46,8 @@ shard_ends read_ends(const system_catalog& systems, const std::vector<std::files
   store_list stores;
   std::string name;  // stays empty if no leader has begun any shard
   for (const auto& shard : shards) {
-    stores.push_back(cluster::read_replica(cluster::replica_parts_of(shard, options)));
-    if (!stores.back()) storage::refuse_format("There is no replica of a cluster in " + shard.string() + ".");
+    stores.push_back(cluster::read_replica(cluster::replica_dependencies_of(shard, options)));
+    if (!stores.back()) storage::throw_format_error("There is no replica of a cluster in " + shard.string() + ".");
     const auto now = stores.back()->read();
     ends.next_sequences.push_back(storage::next_sequence(*now));
     if (const auto found = now->get(storage::table::meta, "system")) name = *found;
@@ -66,7 +66,7 @@ void recover_shards(const system_catalog& systems, const std::vector<std::filesy
   const auto ends = shards.size() > 1 ? read_ends(systems, shards, options) : shard_ends{};
   const auto now = actors::system_clock().wall();
   for (const auto& shard : shards)
-    cluster::make_only_member(cluster::replica_parts_of(shard, options), [&](storage::transaction& tx) {
+    cluster::make_only_member(cluster::replica_dependencies_of(shard, options), [&](storage::transaction& tx) {
       storage::begin_history(tx, process::random_number(), now);
       storage::rewind_arrivals(tx, ends.next_sequences, ends.contexts);
       if (ends.offsets && shard == shards.front()) ends.offsets->write(tx);

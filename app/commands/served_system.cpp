@@ -70,7 +70,7 @@ storage::node_store_options store_options_of(const config::node_settings& s, con
                      "cannot load all index keys into the Bloom filter; lookups of new keys use the index, which is slower",
                      {{"reason", why}});
   };
-  o.log.on_no_room = [](const std::string& why) {
+  o.log.on_disk_full = [](const std::string& why) {
     telemetry::log(telemetry::level::error, "no space to flush to the data file; the changes remain in the log", {{"reason", why}});
   };
   o.log.on_failure = [system](const std::string& why) {
@@ -83,7 +83,9 @@ storage::node_store_options store_options_of(const config::node_settings& s, con
 // A node that joins no others would recreate a lost shard as empty. All shard directories are created before any data, so one that is
 // missing next to existing data was lost.
 void require_all_shards(const std::filesystem::path& directory, const cluster::node_settings& c) {
-  const auto is_own = [&c](const std::string& address) { return address == c.links.listen || address == c.links.advertise; };
+  const auto is_own = [&c](const std::string& address) {
+    return address == c.peer_connections.listen || address == c.peer_connections.advertise;
+  };
   std::string missing;
   bool has_data = false;
   for (shard_id shard = 0; shard < c.shards; ++shard) {
@@ -100,8 +102,8 @@ void require_all_shards(const std::filesystem::path& directory, const cluster::n
 }
 
 // Data in one shard and data in several lie in different places. Without this check, those that are there would look lost.
-std::filesystem::path directory_of(const config::node_settings& s, const std::string& scope) {
-  auto directory = std::filesystem::path(s.data_directory) / scope;
+std::filesystem::path directory_of(const config::node_settings& s, const std::string& system_prefix) {
+  auto directory = std::filesystem::path(s.data_directory) / system_prefix;
   const auto shards = s.cluster.node.empty() ? 1 : s.cluster.shards;
   // Its shards were copied one after the other. Each would drop the next messages of one that was copied before it, as duplicates.
   if (std::filesystem::exists(directory / storage::manifest_file_name))
@@ -116,9 +118,9 @@ std::filesystem::path directory_of(const config::node_settings& s, const std::st
   return directory;
 }
 
-std::unique_ptr<storage::store> open_store(const config::node_settings& s, const std::string& system, const std::string& scope,
+std::unique_ptr<storage::store> open_store(const config::node_settings& s, const std::string& system, const std::string& system_prefix,
                                            bool must_exist, const std::shared_ptr<storage::fault_plan>& faults) {
-  auto store = storage::open_node_store(directory_of(s, scope), store_options_of(s, system, must_exist));
+  auto store = storage::open_node_store(directory_of(s, system_prefix), store_options_of(s, system, must_exist));
   return faults ? storage::make_faulty_store(std::move(store), faults) : std::move(store);
 }
 
@@ -130,7 +132,7 @@ telemetry::trace_settings trace_settings_of(const config::node_settings& s) {
   return t;
 }
 
-std::shared_ptr<notification_sink> sink_of(const config::node_settings& s, const shared_parts& shared) {
+std::shared_ptr<notification_sink> sink_of(const config::node_settings& s, const shared_dependencies& shared) {
   if (s.notify_by == "webhook") return std::make_shared<outbound::webhook_sink>(shared.client, s.webhook);
   const auto log = std::make_shared<actors::log_sink>();
   if (s.sends_mail()) return std::make_shared<outbound::smtp_sink>(shared.client, s.smtp, log);
@@ -150,11 +152,12 @@ actors::runtime_settings runtime_settings_of(const config::node_settings& s) {
 }
 
 // Replaces the declared permissions by the operator's, if any.
-system_declaration system_of(const config::values& v, system_declaration system, const std::string& scope) {
+system_declaration system_of(const config::values& v, system_declaration system, const std::string& system_prefix) {
   system.formats = config::formats_of(system, v.get_text("shop.country"));
   const auto& file = v.get_text("security.permissionsFile");
   if (file.empty()) return system;
-  if (!scope.empty()) throw config::config_error("security.permissionsFile is set, but applies to one system: name it instead of --all");
+  if (!system_prefix.empty())
+    throw config::config_error("security.permissionsFile is set, but applies to one system: name it instead of --all");
   std::ifstream in(file, std::ios::binary);
   if (!in) throw config::config_error("security.permissionsFile: " + file + " cannot be read");
   try {
@@ -168,7 +171,7 @@ class single_node final : public deployment {
   single_node(const actors::node_dependencies& parts, const actors::runtime_settings& settings)
       : node_(parts, settings), feed_(*parts.system, *parts.store, [this] { return leader(); }) {}
 
-  front_door& door() noexcept override { return node_; }
+  system_facade& facade() noexcept override { return node_; }
   std::vector<feed_source*> feeds() override { return {&feed_}; }
   void start() override { node_.start(); }
   void stop() override { node_.stop(); }
@@ -182,10 +185,10 @@ class single_node final : public deployment {
   actors::stored_feed feed_;
 };
 
-std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, bool must_exist, const shared_parts& shared) {
+std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_prefix, bool must_exist, const shared_dependencies& shared) {
   const auto& settings = s.settings;
-  const auto make_copy = [&s](shard_place in) { return outbound::make_postgresql_copy(s.system, s.settings.postgresql, in); };
-  const auto directory = directory_of(settings, scope);
+  const auto make_copy = [&s](shard_position in) { return outbound::make_postgresql_copy(s.system, s.settings.postgresql, in); };
+  const auto directory = directory_of(settings, system_prefix);
   const auto runtime = runtime_settings_of(settings);
   actors::node_dependencies node;
   node.system = &s.system;
@@ -196,7 +199,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, b
   node.sink = sink_of(settings, shared);
   node.transport = s.services;
   node.copy = make_copy({});
-  if (s.disk_faults) node.advise_store = [plan = s.disk_faults](storage::commit_adviser ask) { plan->advise(std::move(ask)); };
+  if (s.disk_faults) node.install_commit_hook = [plan = s.disk_faults](storage::commit_fault_hook ask) { plan->advise(std::move(ask)); };
   node.kill_process = kill_this_process;
   node.on_failure = [name = s.system.name](const std::string& why) { end_process(name, why); };
   if (s.store) return std::make_unique<single_node>(node, runtime);
@@ -204,7 +207,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, b
   const auto start_actors = [&settings](std::shared_ptr<storage::store> state, actors::node_dependencies parts, const auto& of_shard) {
     if (const auto plan = disk_faults_of(settings)) {
       state = storage::make_faulty_store(std::move(state), plan);
-      parts.advise_store = [plan](storage::commit_adviser ask) { plan->advise(std::move(ask)); };
+      parts.install_commit_hook = [plan](storage::commit_fault_hook ask) { plan->advise(std::move(ask)); };
     }
     return cluster::start_actor_threads(std::move(state), std::move(parts), of_shard);
   };
@@ -215,34 +218,35 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, b
 // Verifies suspect data before they are served.
 void check_before_serving(served_system& s, const process::signals& signals) {
   if (!s.store) return;
-  if (const auto doubt = s.store->doubt(); !doubt.empty())
-    std::cerr << program_name() << ": " << doubt << "; all data is verified before '" << s.system.name << "' is served" << std::endl;
+  if (const auto integrity_warning = s.store->integrity_warning(); !integrity_warning.empty())
+    std::cerr << program_name() << ": " << integrity_warning << "; all data is verified before '" << s.system.name << "' is served"
+              << std::endl;
   const auto progress = [&](const std::string& what, std::uint64_t per_mille) {
     if (signals.wait_for(std::chrono::milliseconds(0)) == process::request::end)
       throw storage::storage_error(storage::storage_errc::stopped, "stopped before verification finished; start the node again");
     storage::progress_to_stderr(what, per_mille);
   };
-  storage::check_whole(*s.store, s.system, {progress, process::available_cores()});
+  storage::check_integrity(*s.store, s.system, {progress, process::available_cores()});
 }
 
 }  // namespace
 
-served_system::served_system(const config::values& v, system_declaration declared, const std::string& scope, bool must_exist,
-                             const shared_parts& shared)
-    : system(system_of(v, std::move(declared), scope)),
-      prefix(scope.empty() ? "" : "/" + scope),
-      settings(config::settings_of(v, system, scope.empty() ? "" : scope + ".")),
+served_system::served_system(const config::values& v, system_declaration declared, const std::string& system_prefix, bool must_exist,
+                             const shared_dependencies& shared)
+    : system(system_of(v, std::move(declared), system_prefix)),
+      prefix(system_prefix.empty() ? "" : "/" + system_prefix),
+      settings(config::settings_of(v, system, system_prefix.empty() ? "" : system_prefix + ".")),
       services(std::make_shared<outbound::service_client>(system, settings.endpoints)),
       disk_faults(settings.cluster.node.empty() ? disk_faults_of(settings) : nullptr),
-      store(settings.cluster.node.empty() ? open_store(settings, system.name, scope, must_exist, disk_faults) : nullptr),
-      metrics(shared.metrics, scope.empty() ? telemetry::labels{} : telemetry::labels{{"system", scope}}),
+      store(settings.cluster.node.empty() ? open_store(settings, system.name, system_prefix, must_exist, disk_faults) : nullptr),
+      metrics(shared.metrics, system_prefix.empty() ? telemetry::labels{} : telemetry::labels{{"system", system_prefix}}),
       traces(trace_settings_of(settings)),
-      history(scope) {
-  runs = deploy(*this, scope, must_exist, shared);
+      recent_metrics(system_prefix) {
+  runs = deploy(*this, system_prefix, must_exist, shared);
 }
 
 served_systems::served_systems(const system_catalog& catalog, const std::string& system, const config::values& v,
-                               const shared_parts& shared, const process::signals& signals) {
+                               const shared_dependencies& shared, const process::signals& signals) {
   if (system.empty() && !v.get_text("cluster.node").empty())
     throw config::config_error("cluster.node is set, and a cluster serves one system: name it instead of --all");
   if (system.empty() && v.get_bool("security.devices"))
@@ -263,7 +267,7 @@ void served_systems::start() {
     s.runs->start();
     names.push_back(s.system.name);
   }
-  if (directory) directory->note_made(names);
+  if (directory) directory->mark_created(names);
 }
 
 }  // namespace crema::commands

@@ -17,8 +17,8 @@
 #include "app/outbound/client.hpp"
 #include "app/outbound/service_client.hpp"
 #include "base/process/process.hpp"
-#include "base/telemetry/history.hpp"
 #include "base/telemetry/metrics.hpp"
+#include "base/telemetry/time_series.hpp"
 #include "base/telemetry/trace.hpp"
 #include "config/settings.hpp"
 #include "core/ports/deployment.hpp"
@@ -28,7 +28,7 @@
 namespace crema::commands {
 
 /// What all systems of a process share; it outlives them.
-struct shared_parts {
+struct shared_dependencies {
   const actors::clock& time;
   telemetry::metrics& metrics;
   std::shared_ptr<outbound::client> client;  ///< for outbound requests; null if none are configured
@@ -36,8 +36,8 @@ struct shared_parts {
 
 struct served_system {
   /// Opens the store; with `must_exist`, only one that is there. Throws storage::storage_error.
-  served_system(const config::values& v, system_declaration declared, const std::string& scope, bool must_exist,
-                const shared_parts& shared);
+  served_system(const config::values& v, system_declaration declared, const std::string& system_prefix, bool must_exist,
+                const shared_dependencies& shared);
 
   const system_declaration system;
   const std::string prefix;
@@ -47,26 +47,26 @@ struct served_system {
   const std::unique_ptr<storage::store> store;             ///< absent in a cluster: there the replica has it
   telemetry::metrics metrics;
   telemetry::trace_ring traces;
-  telemetry::history history;
+  telemetry::time_series recent_metrics;
   std::unique_ptr<deployment> runs;  ///< last: it uses the members above, and ends before them
 };
 
 struct served_systems {
   /// `system`: empty for all. Locks their directories and verifies suspect data, which may take long; a signal aborts it. Throws
   /// storage::storage_error.
-  served_systems(const system_catalog& catalog, const std::string& system, const config::values& v, const shared_parts& shared,
+  served_systems(const system_catalog& catalog, const std::string& system, const config::values& v, const shared_dependencies& shared,
                  const process::signals& signals);
 
   void start();
   bool ready() const {
-    return std::ranges::all_of(all, [](const auto& s) { return s.runs->door().ready(); });
+    return std::ranges::all_of(all, [](const auto& s) { return s.runs->facade().ready(); });
   }
   /// If false, the process must be restarted.
   bool live() const {
-    return std::ranges::all_of(all, [](const auto& s) { return s.runs->door().live(); });
+    return std::ranges::all_of(all, [](const auto& s) { return s.runs->facade().live(); });
   }
 
-  std::optional<storage::directory_of_several> directory;  ///< of all together; nothing where one is served
+  std::optional<storage::multi_system_directory> directory;  ///< of all together; nothing where one is served
   std::deque<served_system> all;
 };
 

@@ -78,7 +78,7 @@ deployment::response deployment::send_to(const node& n, const std::string& metho
   if (!body.is_null()) r.body = body.dump();
   r.time_limit = wait_max;
   r.body_bytes_max = response_bytes_max;
-  r.past_proxies = true;
+  r.bypasses_proxies = true;
   r.is_repeatable = false;
   const auto received = outbound::send_and_wait(std::move(r));
   auto parsed = json::parse(received.body, nullptr, false);

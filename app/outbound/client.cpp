@@ -118,12 +118,12 @@ bool is_safe_to_repeat(const request& r) {
 // A request as libcurl carries it out. It belongs to one thread at a time.
 class transfer {
  public:
-  explicit transfer(request r, piece_taker on_piece = nullptr) : request_(std::move(r)), on_piece_(std::move(on_piece)) {
+  explicit transfer(request r, chunk_handler on_chunk = nullptr) : request_(std::move(r)), on_chunk_(std::move(on_chunk)) {
     curl_easy_setopt(easy_, CURLOPT_URL, request_.url.c_str());
     curl_easy_setopt(easy_, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy_, CURLOPT_USERAGENT, "crema/" CREMA_VERSION);
     curl_easy_setopt(easy_, CURLOPT_ERRORBUFFER, error_);
-    if (request_.past_proxies) curl_easy_setopt(easy_, CURLOPT_PROXY, "");
+    if (request_.bypasses_proxies) curl_easy_setopt(easy_, CURLOPT_PROXY, "");
     curl_easy_setopt(easy_, CURLOPT_WRITEFUNCTION, &transfer::on_body);
     curl_easy_setopt(easy_, CURLOPT_WRITEDATA, this);
     curl_easy_setopt(easy_, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
@@ -175,9 +175,10 @@ class transfer {
     a.sent = sent_;
     a.connected = sent_ || tls_begun_ || happened(CURLINFO_CONNECT_TIME_T) || happened(CURLINFO_PRETRANSFER_TIME_T);
     if (result != CURLE_OK) {
-      a.trouble = trouble_of(result);
+      a.failure_reason = trouble_of(result);
       a.error = error_word(result);
-      if (sent_ && is_failure_to_connect(result)) a.trouble = "the request got no response, and a second connection failed: " + a.trouble;
+      if (sent_ && is_failure_to_connect(result))
+        a.failure_reason = "the request got no response, and a second connection failed: " + a.failure_reason;
     }
     if (const auto wait_s = info<curl_off_t>(CURLINFO_RETRY_AFTER); wait_s > 0) a.retry_after = std::chrono::seconds(wait_s);
     a.body = std::move(body_);
@@ -339,11 +340,11 @@ class transfer {
     const std::string_view piece(bytes, size * n);
     t.body_bytes_ += piece.size();
     t.too_long_ = t.body_bytes_ > t.request_.body_bytes_max;
-    return !t.too_long_ && t.guarded([&] { t.take_piece(piece); }) ? piece.size() : 0;
+    return !t.too_long_ && t.guarded([&] { t.take_chunk(piece); }) ? piece.size() : 0;
   }
 
-  void take_piece(std::string_view piece) {
-    if (on_piece_) return on_piece_(status(), piece);
+  void take_chunk(std::string_view piece) {
+    if (on_chunk_) return on_chunk_(status(), piece);
     body_ += piece;
   }
 
@@ -356,7 +357,7 @@ class transfer {
   }
 
   request request_;
-  const piece_taker on_piece_;
+  const chunk_handler on_chunk_;
   CURL* const easy_ = make_handle();
   curl_slist* headers_ = nullptr;  // of an e-mail: its recipient
   int redirects_ = 0;
@@ -369,15 +370,15 @@ class transfer {
 };
 
 struct exchange {
-  exchange(request r, client::answer_taker d) : what(std::move(r)), done(std::move(d)) {}
+  exchange(request r, client::response_callback d) : what(std::move(r)), done(std::move(d)) {}
   transfer what;
-  client::answer_taker done;
+  client::response_callback done;
 };
 
 }  // namespace
 
-answer send_and_wait(request r, piece_taker on_piece) {
-  transfer t(std::move(r), std::move(on_piece));
+answer send_and_wait(request r, chunk_handler on_chunk) {
+  transfer t(std::move(r), std::move(on_chunk));
   CURLcode result = CURLE_OK;
   do result = curl_easy_perform(t.handle());
   while (t.is_redirected(result));
@@ -418,7 +419,7 @@ class client::loop {
   loop(const loop&) = delete;
   loop& operator=(const loop&) = delete;
 
-  void send(request r, answer_taker done) {
+  void send(request r, response_callback done) {
     if (r.is_counted) {
       if (exchanges_.fetch_add(1) >= exchanges_max) {
         --exchanges_;
@@ -454,7 +455,7 @@ class client::loop {
   }
 
   void begin_handed_over() {
-    std::vector<std::pair<request, answer_taker>> taken;
+    std::vector<std::pair<request, response_callback>> taken;
     {
       const std::lock_guard lock(mutex_);
       taken.swap(handed_over_);
@@ -499,7 +500,7 @@ class client::loop {
   transfer_set transfers_;
   std::unordered_map<CURL*, std::unique_ptr<exchange>> under_way_;
   std::mutex mutex_;  // guards the two below
-  std::vector<std::pair<request, answer_taker>> handed_over_;
+  std::vector<std::pair<request, response_callback>> handed_over_;
   std::multimap<steady::time_point, std::function<void()>> timers_;
   std::atomic<std::size_t> exchanges_{0};
   std::atomic<bool> stopping_{false};
@@ -512,7 +513,7 @@ client::client() {
 }
 client::~client() = default;
 
-void client::send(request r, answer_taker done) { loop_->send(std::move(r), std::move(done)); }
+void client::send(request r, response_callback done) { loop_->send(std::move(r), std::move(done)); }
 void client::call_after(milliseconds delay, std::function<void()> what) { loop_->call_after(delay, std::move(what)); }
 
 std::shared_ptr<const reloadable_trust> client::trust_of(const std::string& setting, const std::string& ca_file) {

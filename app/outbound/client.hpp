@@ -70,7 +70,7 @@ struct request {
   milliseconds connect_limit{5000};
   milliseconds time_limit{5000};            ///< for the whole exchange, from looking up the name; 0: none once it is connected
   std::size_t body_bytes_max = 64U << 10U;  ///< of the answer; beyond it the exchange ends
-  bool past_proxies = false;                ///< goes straight to its server, whatever the environment says
+  bool bypasses_proxies = false;            ///< goes straight to its server, whatever the environment says
   std::function<void(std::string_view name, std::string_view value)> on_header{};  ///< called for each response header
   std::optional<smtp_envelope> mail{};  ///< set: the body is an e-mail, and the answer's status the last reply of SMTP
   bool is_counted = true;               ///< against client::exchanges_max; false where the sender has a limit of its own
@@ -81,9 +81,9 @@ struct request {
 };
 
 struct answer {
-  unsigned status = 0;       ///< 0: there was none
-  std::string trouble{};     ///< why the response is missing or incomplete
-  std::string_view error{};  ///< the same as a short code: "timeout"; empty: no error
+  unsigned status = 0;           ///< 0: there was none
+  std::string failure_reason{};  ///< why the response is missing or incomplete
+  std::string_view error{};      ///< the same as a short code: "timeout"; empty: no error
   bool connected = false;
   bool sent = false;                          ///< the server may have got the request, and carried it out
   std::optional<milliseconds> retry_after{};  ///< as the server wishes, in seconds or as a date
@@ -92,9 +92,9 @@ struct answer {
 };
 
 /// Takes a piece of the body of an answer with that status; also of a redirect that is then followed.
-using piece_taker = std::function<void(unsigned status, std::string_view piece)>;
-/// `on_piece`: else the body is kept in the answer. Throws what `on_piece` and request::on_header throw.
-answer send_and_wait(request r, piece_taker on_piece = nullptr);
+using chunk_handler = std::function<void(unsigned status, std::string_view piece)>;
+/// `on_chunk`: else the body is kept in the answer. Throws what `on_chunk` and request::on_header throw.
+answer send_and_wait(request r, chunk_handler on_chunk = nullptr);
 
 /// Throws std::invalid_argument with one sentence, which begins with the setting's name, where nothing can be sent to the URL.
 void check_url(const std::string& setting, const std::string& url, const std::string& scheme = "http");
@@ -105,7 +105,7 @@ bool is_loopback(const std::string& url);
 class client {
  public:
   static constexpr std::size_t exchanges_max = 4096;  ///< concurrent; further ones fail at once
-  using answer_taker = std::function<void(answer)>;
+  using response_callback = std::function<void(answer)>;
 
   client();
   /// Fails the requests in flight, and cancels delayed calls. Must not run on the client's thread.
@@ -114,7 +114,7 @@ class client {
   client& operator=(const client&) = delete;
 
   /// Any thread. `done` is called once, by the client's thread, its destructor, or (beyond the limit) here. It must not throw or block.
-  void send(request r, answer_taker done);
+  void send(request r, response_callback done);
   /// Runs `what` on the client's thread after `delay`, unless the client is destroyed first. Thread-safe.
   void call_after(milliseconds delay, std::function<void()> what);
 

@@ -85,7 +85,7 @@ delivery_report report_of_post(const std::string& url, const answer& a) {
   if (a.status / 100 == 2) return r;
   const bool for_good = a.status >= 400 && a.status < 500 && a.status != 408 && a.status != 425 && a.status != 429;
   r.is = for_good ? verdict::refused : verdict::try_again;
-  r.reason = a.status != 0 ? "it answered " + std::to_string(a.status) : a.trouble;
+  r.reason = a.status != 0 ? "it answered " + std::to_string(a.status) : a.failure_reason;
   return r;
 }
 
@@ -130,13 +130,13 @@ std::string mail_of(const outgoing_notification& n, const std::string& from) {
 }
 
 delivery_report report_of_mail(const answer& a) {
-  if (a.trouble.empty() && a.status / 100 == 2) return {verdict::delivered};
+  if (a.failure_reason.empty() && a.status / 100 == 2) return {verdict::delivered};
   return {a.status >= 550 && a.status <= 554 ? verdict::refused : verdict::try_again,
-          a.status >= 400 ? "it answered " + std::to_string(a.status) : a.trouble};
+          a.status >= 400 ? "it answered " + std::to_string(a.status) : a.failure_reason};
 }
 
 // Turns the answer into a report by `report_of`, and hands that to `done`. `refused`: the line for the log.
-client::answer_taker report_to(std::function<void(delivery_report)> done, std::string id, const char* refused, auto report_of) {
+client::response_callback report_to(std::function<void(delivery_report)> done, std::string id, const char* refused, auto report_of) {
   return [done = std::move(done), id = std::move(id), refused, report_of](const answer& a) {
     auto report = report_of(a);
     if (!report.reason.empty()) telemetry::log(telemetry::level::warn, refused, {{"id", id}, {"reason", report.reason}});
@@ -191,7 +191,7 @@ void smtp_sink::deliver(outgoing_notification n, std::function<void(delivery_rep
   if (!is_email_address(n.email)) return without_address_->deliver(std::move(n), std::move(done));
   const auto& s = settings_;
   request r{.url = s.url, .body = mail_of(n, s.from), .trusted = trust_->present(), .connect_limit = s.timeout, .time_limit = s.timeout};
-  r.past_proxies = true;
+  r.bypasses_proxies = true;
   r.mail = {s.from, n.email, s.user, s.password, !is_loopback(s.url) || !s.ca_file.empty()};
   client_->send(std::move(r), report_to(std::move(done), std::move(n.id), "the mail server did not accept a notification", report_of_mail));
 }

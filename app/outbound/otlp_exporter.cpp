@@ -318,7 +318,7 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
     telemetry::log(telemetry::level::warn, "a batch of spans was dropped; see trace.otlp.url",
                    {{"spans", std::to_string(batch_.size())},
                     {"tries", std::to_string(tries_)},
-                    {"reason", a.status != 0 ? "the collector answered " + std::to_string(a.status) : a.trouble}});
+                    {"reason", a.status != 0 ? "the collector answered " + std::to_string(a.status) : a.failure_reason}});
   }
 
   void begin_to_stop() {

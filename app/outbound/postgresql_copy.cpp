@@ -318,7 +318,7 @@ std::vector<std::string> keys_of(const finder_declaration& finder, const value& 
 // What a jsonb column contains (@>) if the argument finds its row: [{"productName":"tea"}].
 std::string containing(const field_spec& f, std::span<const std::size_t> inner, const scalar& argument) {
   if (f.kind == field_kind::list) return "[" + containing(f.parts.front(), inner, argument) + "]";
-  if (f.kind != field_kind::record) return to_json_text(f, argument, time_form::rfc3339);
+  if (f.kind != field_kind::record) return to_json_text(f, argument, time_format::rfc3339);
   const auto& part = f.parts[inner.front()];
   return "{\"" + std::string(part.name) + "\":" + containing(part, inner.subspan(1), argument) + "}";
 }
@@ -349,7 +349,7 @@ std::string table_definition(const view_declaration& view, const std::string& sc
 class view_table final : public row_store {
  public:
   // `schema`: quoted. `last_number`: the highest that next_id() ever gave. `remembered_max`: rows between two calls of write().
-  view_table(connection& server, const view_declaration& view, const std::string& schema, shard_place in, std::uint64_t last_number,
+  view_table(connection& server, const view_declaration& view, const std::string& schema, shard_position in, std::uint64_t last_number,
              std::size_t remembered_max)
       : server_(server),
         view_(view),
@@ -458,7 +458,7 @@ class view_table final : public row_store {
   const view_declaration& view_;
   const std::string table_;
   const std::size_t remembered_max_;  // of rows, and of what last() found
-  const shard_place in_;
+  const shard_position in_;
   std::uint64_t last_number_;
   // Most rows are new ones at the end, and need not be looked for.
   std::uint64_t highest_ = 0, highest_stored_ = 0;
@@ -479,7 +479,7 @@ constexpr auto events_columns =
 constexpr auto mark = "made by crema, and replaced by it";
 
 // Of names that each shard has for itself; empty where there is one.
-std::string of_shard(shard_place in) { return in.shards == 1 ? "" : "shard_" + std::to_string(in.shard) + "_"; }
+std::string of_shard(shard_position in) { return in.shards == 1 ? "" : "shard_" + std::to_string(in.shard) + "_"; }
 
 // bytea, as PostgreSQL writes and reads it.
 std::string bytea_text(std::string_view bytes) { return "\\x" + to_hex(bytes); }
@@ -492,7 +492,7 @@ std::string bytea_bytes(const std::string& hex) {
 
 class postgresql_copy final : public view_copy {
  public:
-  postgresql_copy(const system_declaration& system, postgresql_settings settings, shard_place in)
+  postgresql_copy(const system_declaration& system, postgresql_settings settings, shard_position in)
       : system_(system), settings_(std::move(settings)), in_(in) {}
 
   std::string open(std::string_view history, const std::stop_token& stop) override {
@@ -642,7 +642,7 @@ class postgresql_copy final : public view_copy {
 
   const system_declaration& system_;
   const postgresql_settings settings_;
-  const shard_place in_;
+  const shard_position in_;
   const std::string copies_ = sql_name(system_.name) + ".copies";  // the table that lists them
   connection server_;
 
@@ -656,7 +656,7 @@ class postgresql_copy final : public view_copy {
 
 }  // namespace
 
-std::shared_ptr<view_copy> make_postgresql_copy(const system_declaration& system, const postgresql_settings& settings, shard_place in) {
+std::shared_ptr<view_copy> make_postgresql_copy(const system_declaration& system, const postgresql_settings& settings, shard_position in) {
   return settings.url.empty() ? nullptr : std::make_shared<postgresql_copy>(system, settings, in);
 }
 

@@ -13,6 +13,6 @@
 namespace crema::outbound {
 
 /// Null where the settings name no database. `system` outlives it.
-std::shared_ptr<view_copy> make_postgresql_copy(const system_declaration& system, const postgresql_settings& settings, shard_place in);
+std::shared_ptr<view_copy> make_postgresql_copy(const system_declaration& system, const postgresql_settings& settings, shard_position in);
 
 }  // namespace crema::outbound

@@ -80,11 +80,12 @@ exchange_report report_of(answer a, std::string method, std::string url) {
   http->status = a.status;
   http->error = a.error;
   http->url = std::move(url);
-  exchange_report report{.trouble = std::move(a.trouble), .may_have_left = a.sent, .retry_after = a.retry_after, .http = http};
-  if (a.status != 0 && report.trouble.empty())
+  exchange_report report{
+      .failure_reason = std::move(a.failure_reason), .may_have_been_sent = a.sent, .retry_after = a.retry_after, .http = http};
+  if (a.status != 0 && report.failure_reason.empty())
     report.response = http_response{a.status, std::move(a.headers), std::move(a.body)};
-  else if (report.trouble.empty())
-    report.trouble = "there was no response";
+  else if (report.failure_reason.empty())
+    report.failure_reason = "there was no response";
   return report;
 }
 
@@ -182,8 +183,11 @@ void service_client::send(const context_declaration& service, const http_request
                           std::chrono::milliseconds time_limit, std::function<void(exchange_report)> done) {
   auto& e = endpoints_[service.index];
   auto with = credentials_of(e);
-  if (!with->missing_for_calls.empty()) return done({.trouble = with->missing_for_calls, .may_have_left = false, .is_misconfigured = true});
-  const auto refuse = [&](const std::string& why) { done({.trouble = "the request was not sent: " + why, .may_have_left = false}); };
+  if (!with->missing_for_calls.empty())
+    return done({.failure_reason = with->missing_for_calls, .may_have_been_sent = false, .is_misconfigured = true});
+  const auto refuse = [&](const std::string& why) {
+    done({.failure_reason = "the request was not sent: " + why, .may_have_been_sent = false});
+  };
   if (time_limit.count() <= 0) return refuse("its deadline has passed");
   if (!is_token(wanted.method) || !is_target(wanted.target)) return refuse("its method or its target is not valid");
 
@@ -201,7 +205,7 @@ void service_client::send(const context_declaration& service, const http_request
   r.connect_limit = std::min(time_limit, connect_limit_max);
   r.time_limit = time_limit;
   r.body_bytes_max = e.settings.response_bytes_max;
-  r.past_proxies = e.is_local;
+  r.bypasses_proxies = e.is_local;
   r.is_counted = r.follows_redirects = false;
   r.is_repeatable = is_repeatable;
   r.keeps_headers = true;

@@ -74,7 +74,7 @@ std::string name_and_version(const program& p) {
   return p.name + (p.version.empty() ? "" : " " + p.version) + " (Crema " CREMA_VERSION ")";
 }
 
-http::server_settings door_settings_of(const config::values& v, const config::node_settings& s, const commands::issuer_keys* keys) {
+http::server_settings facade_settings_of(const config::values& v, const config::node_settings& s, const commands::issuer_keys* keys) {
   auto settings = s.http;
   settings.audit_file = std::filesystem::path(s.data_directory) / "logs" / "audit.log";
   if (keys != nullptr) settings.tokens.keys_file = keys->file();
@@ -84,7 +84,7 @@ http::server_settings door_settings_of(const config::values& v, const config::no
 }
 
 std::unique_ptr<outbound::otlp_exporter> exporter_of(outbound::otlp_settings settings, const std::string& node,
-                                                     const commands::shared_parts& shared, served_systems& systems) {
+                                                     const commands::shared_dependencies& shared, served_systems& systems) {
   if (settings.url.empty()) return nullptr;
   settings.seed = process::random_number();
   auto& attributes = settings.resource_attributes;  // a later one wins, so the operator's do
@@ -125,7 +125,7 @@ void log_missing_settings(const served_systems& systems) {
     }
 }
 
-http::webhook_parts webhook_parts_of(commands::served_system& s) {
+http::webhook_dependencies webhook_dependencies_of(commands::served_system& s) {
   return {&s.settings.runtime.system, [&s](const context_declaration& service) { return s.services->secrets_of(service); }, &s.metrics};
 }
 
@@ -142,27 +142,27 @@ std::string what_is_served(const config::node_settings& s, const std::string& sy
 }
 
 // Adds a point to each system's time series.
-void sample_metrics(served_systems& systems, const commands::shared_parts& shared) try {
+void sample_metrics(served_systems& systems, const commands::shared_dependencies& shared) try {
   double pages = 0, resident = 0;
   std::ifstream("/proc/self/statm") >> pages >> resident;
-  const telemetry::process_figures process{resident * static_cast<double>(::sysconf(_SC_PAGESIZE)),
-                                           static_cast<double>(std::clock()) / CLOCKS_PER_SEC};
-  const telemetry::history::moment now{shared.time.wall().ms, shared.time.steady_ms()};
+  const telemetry::process_usage process{resident * static_cast<double>(::sysconf(_SC_PAGESIZE)),
+                                         static_cast<double>(std::clock()) / CLOCKS_PER_SEC};
+  const telemetry::time_series::moment now{shared.time.wall().ms, shared.time.steady_ms()};
   const auto readings = shared.metrics.read();
-  for (auto& s : systems.all) s.history.add(readings, s.runs->door().next_offset(), process, now);
+  for (auto& s : systems.all) s.recent_metrics.add(readings, s.runs->facade().next_offset(), process, now);
 } catch (const std::exception& e) {  // then nothing is known of this moment
   telemetry::log(level::warn, "cannot sample the metrics", {{"reason", e.what()}});
 }
 
 // Takes a first point at once. The thread ends with what is returned, which the systems outlive.
-std::jthread start_metrics_sampler(served_systems& systems, const commands::shared_parts& shared) {
+std::jthread start_metrics_sampler(served_systems& systems, const commands::shared_dependencies& shared) {
   sample_metrics(systems, shared);
   return std::jthread([&systems, &shared](const std::stop_token& stop) {
     std::mutex mutex;
     std::condition_variable_any ended;
     std::unique_lock lock(mutex);
     auto next = steady_clock::now();
-    while (!ended.wait_until(lock, stop, next += telemetry::history::step, [&] { return stop.stop_requested(); }))
+    while (!ended.wait_until(lock, stop, next += telemetry::time_series::step, [&] { return stop.stop_requested(); }))
       sample_metrics(systems, shared);
   });
 }
@@ -223,7 +223,7 @@ process::request await_request(const process::signals& signals, const served_sys
   const auto limit = process::watchdog_limit();
   if (!limit) return signals.wait();
   for (;;) {
-    if (systems.live()) process::tell_alive();
+    if (systems.live()) process::notify_watchdog();
     if (const auto request = signals.wait_for(*limit / 3)) return *request;
   }
 }
@@ -253,7 +253,7 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   const actors::system_clock time;
   telemetry::metrics metrics;
   const bool posts = settings.posts_notifications() || !settings.otlp.url.empty();  // else no client, nor its thread
-  const commands::shared_parts shared{time, metrics, posts ? std::make_shared<outbound::client>() : nullptr};
+  const commands::shared_dependencies shared{time, metrics, posts ? std::make_shared<outbound::client>() : nullptr};
 
   served_systems systems(catalog, options.system, options.settings, shared, signals);
   settings.log.directory = directory / "logs";
@@ -269,13 +269,14 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   const auto issuer = settings.http.sign_in.client_id.empty() ? nullptr : std::make_unique<commands::issuer_connection>(tokens.issuer);
 
   std::vector<feed::system_source> feed_sources;
-  for (auto& s : systems.all) feed_sources.push_back({&s.runs->door(), s.runs->feeds()});
+  for (auto& s : systems.all) feed_sources.push_back({&s.runs->facade(), s.runs->feeds()});
   feed::event_feed topics(settings.feed, feed_sources, metrics, [&time] { return time.steady_ms(); });
   std::vector<http::mounted> mounts;
-  for (auto& s : systems.all) mounts.push_back({s.prefix, &s.runs->door(), &s.traces, &s.history, &topics, webhook_parts_of(s)});
-  http::server server(door_settings_of(options.settings, settings, keys.get()), mounts, metrics,
-                      issuer ? issuer->link() : http::issuer_link());
-  const auto refreshes = keys ? keys->keep_fresh(tokens.keys_every, [&server] { server.reload_keys(); }) : std::jthread();
+  for (auto& s : systems.all)
+    mounts.push_back({s.prefix, &s.runs->facade(), &s.traces, &s.recent_metrics, &topics, webhook_dependencies_of(s)});
+  http::server server(facade_settings_of(options.settings, settings, keys.get()), mounts, metrics,
+                      issuer ? issuer->to_issuer() : http::issuer_transport());
+  const auto refreshes = keys ? keys->refresh_periodically(tokens.keys_every, [&server] { server.reload_keys(); }) : std::jthread();
   const auto exporter = exporter_of(settings.otlp, settings.cluster.node, shared, systems);  // after the server: spans name its routes
   const auto for_kafka =
       settings.kafka.listen.empty() ? nullptr : std::make_unique<kafka::listener>(settings.kafka, topics, server, metrics);
@@ -290,14 +291,14 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
     if (for_kafka) std::cout << "Kafka clients read its events at " << topics.kafka_address() << std::endl;
     std::jthread owner_link;
     if (const auto& s = settings.http; s.devices)
-      owner_link = commands::start_printing_owner_link(*mounts.front().door, url_for_browsers(s, server.port()), s.owner_link);
-    process::tell_service_manager(process::phase::ready, status);
+      owner_link = commands::start_printing_owner_link(*mounts.front().facade, url_for_browsers(s, server.port()), s.owner_link);
+    process::notify_service_manager(process::phase::ready, status);
     while (await_request(signals, systems) == process::request::reload) {
-      process::tell_service_manager(process::phase::reloading, status);
+      process::notify_service_manager(process::phase::reloading, status);
       reload(options, server, systems, shared.client.get());
-      process::tell_service_manager(process::phase::ready, status);
+      process::notify_service_manager(process::phase::ready, status);
     }
-    process::tell_service_manager(process::phase::stopping, "requests in flight finish");
+    process::notify_service_manager(process::phase::stopping, "requests in flight finish");
     telemetry::log(level::info, "shutdown requested: no longer ready");
     let_probes_notice(std::chrono::milliseconds(settings.http.drain_delay_ms), signals, server);
   }

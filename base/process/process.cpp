@@ -116,7 +116,7 @@ std::string inherited_address() {
   return name + ":" + port;
 }
 
-void tell_service_manager(phase now, const std::string& status) {
+void notify_service_manager(phase now, const std::string& status) {
   ::sd_notify(keep_environment, (std::string(state_of(now)) + "\nSTATUS=" + status).c_str());
 }
 
@@ -126,7 +126,7 @@ std::optional<std::chrono::milliseconds> watchdog_limit() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::microseconds(us));
 }
 
-void tell_alive() { ::sd_notify(keep_environment, "WATCHDOG=1"); }
+void notify_watchdog() { ::sd_notify(keep_environment, "WATCHDOG=1"); }
 
 signals::signals() {
   sigemptyset(&set_);

@@ -44,11 +44,11 @@ std::string inherited_address();
 enum class phase { ready, reloading, stopping };
 
 /// `status`: a line for people, which `systemctl status` shows.
-void tell_service_manager(phase now, const std::string& status);
+void notify_service_manager(phase now, const std::string& status);
 
 /// The watchdog timeout (WatchdogSec), after which the service manager restarts a silent process; nullopt if there is none.
 std::optional<std::chrono::milliseconds> watchdog_limit();
-void tell_alive();
+void notify_watchdog();
 
 /// What a signal asks for.
 enum class request {

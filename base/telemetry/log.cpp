@@ -89,8 +89,8 @@ void append_escaped(std::string& out, std::string_view s) {
       out += "\\ufffd";
     else if (c == '"' || c == '\\')
       (out += '\\') += static_cast<char>(c);
-    else if (is_acting(c))
-      append_written_out(out, c);
+    else if (is_control_character(c))
+      append_unicode_escape(out, c);
     else
       out += s.substr(0, length);
     s.remove_prefix(length);
@@ -262,7 +262,7 @@ void reopen_log_files() {
   if (on == nullptr || !on->file) return;
   const auto line = line_of(on->console_json, "reopened the log files", log_fields{});
   // On the writing thread, behind what came before.
-  on->queue->add_lasting(on->console, nullptr, message_of(level::info, line), [on](bool) {
+  on->queue->add_durable(on->console, nullptr, message_of(level::info, line), [on](bool) {
     for (auto* file : {on->file.get(), on->access_file.get()})
       if (file != nullptr && !file->reopen()) std::fprintf(stderr, "a log file could not be reopened\n");
   });
@@ -303,9 +303,9 @@ void log_notification(std::string_view id, std::string_view to, std::string_view
   const viewed_field fields[] = {{"notificationId", id}};
   // Written whatever the threshold is: this line is the delivery, not a remark about it.
   const auto for_console = line_of(on->console_json, message, fields);
-  if (!on->file) return on->queue->add_lasting(on->console, nullptr, message_of(level::info, for_console), std::move(done));
+  if (!on->file) return on->queue->add_durable(on->console, nullptr, message_of(level::info, for_console), std::move(done));
   write(*on, on->console, level::info, for_console);
-  on->queue->add_lasting(on->file->sink(), on->file.get(),
+  on->queue->add_durable(on->file->sink(), on->file.get(),
                          message_of(level::info, on->console_json ? for_console : json_members(message, fields)), std::move(done));
 }
 

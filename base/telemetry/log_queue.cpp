@@ -57,7 +57,7 @@ log_file::log_file(const std::filesystem::path& path, std::uint64_t bytes_max, s
     if (!sync_directory_of(name)) s->failed = true;
   };
   on.before_close = [s = open_](const std::string&, std::FILE*) {
-    if (s->owes) s->write_out();
+    if (s->require_sync) s->write_out();
     s->stream = nullptr;
   };
   sink_ = std::make_shared<spdlog::sinks::rotating_file_sink_mt>(path_, bytes_max, files_max, false, on);
@@ -66,7 +66,7 @@ log_file::log_file(const std::filesystem::path& path, std::uint64_t bytes_max, s
 
 bool log_file::reopen() noexcept {
   if (open_->stream == nullptr) return false;
-  if (open_->owes) open_->write_out();
+  if (open_->require_sync) open_->write_out();
   // In its place: spdlog goes on with the stream that it has.
   if (std::freopen(path_.c_str(), "ab", open_->stream) != nullptr) return sync_directory_of(path_);
   open_->stream = nullptr;
@@ -84,7 +84,7 @@ bool log_file::sync() noexcept {
     std::clearerr(open_->stream);
     (void)std::fputc('\n', open_->stream);
   }
-  open_->owes = open_->failed = false;
+  open_->require_sync = open_->failed = false;
   return done;
 }
 
@@ -104,7 +104,7 @@ void log_queue::add(const spdlog::sink_ptr& to, const spdlog::details::log_msg& 
   if (!put(to.get(), line, nullptr)) dropped_.fetch_add(1, std::memory_order_relaxed);
 }
 
-void log_queue::add_lasting(const spdlog::sink_ptr& to, log_file* file, const spdlog::details::log_msg& line,
+void log_queue::add_durable(const spdlog::sink_ptr& to, log_file* file, const spdlog::details::log_msg& line,
                             std::function<void(bool)> done) {
   if (lasting awaited{to.get(), file, std::move(done)}; !put(to.get(), line, &awaited)) awaited.done(false);
 }

@@ -32,7 +32,7 @@ class log_file {
 
   const spdlog::sink_ptr& sink() const noexcept { return sink_; }
   /// Call before writing a durable line: rotation then syncs the file that it closes.
-  void begin() noexcept { open_->owes = true; }
+  void begin() noexcept { open_->require_sync = true; }
   /// Reopens the file after external rotation. Returns false if that fails; lines are then lost.
   bool reopen() noexcept;
   /// Returns false if some lines may not be durable. They are not retried, and the next entry starts on a new line.
@@ -43,7 +43,7 @@ class log_file {
  private:
   struct state {
     std::FILE* stream = nullptr;  // spdlog's
-    bool owes = false, failed = false;
+    bool require_sync = false, failed = false;
     void write_out() noexcept;
   };
   const std::string path_;
@@ -64,7 +64,7 @@ class log_queue {
 
   /// `done(true)` when the line is in `file` on disk, `done(false)` where that failed or the queue is full. Called once, here or by the
   /// writing thread. The file outlives the queue; null: `to` is not a file, and a written line counts as durable.
-  void add_lasting(const spdlog::sink_ptr& to, log_file* file, const spdlog::details::log_msg& line, std::function<void(bool)> done);
+  void add_durable(const spdlog::sink_ptr& to, log_file* file, const spdlog::details::log_msg& line, std::function<void(bool)> done);
 
   /// Writes what is queued, and ends the thread. Lines that come later are dropped.
   void stop();

@@ -52,7 +52,7 @@ struct reading {
   std::uint64_t count = 0;  ///< for a histogram, the number of observations
   struct bucket {
     double bound;  ///< the last one's is infinite
-    std::uint64_t not_above;
+    std::uint64_t cumulative_samples;
   };
   std::vector<bucket> buckets = {};
 };

@@ -24,12 +24,12 @@ char32_t take_character(std::string_view text, std::size_t& at) noexcept {
 }
 
 // Cc, Bidi_Control and the separators of lines and paragraphs, in the Unicode Character Database's words.
-bool is_acting(char32_t c) noexcept {
+bool is_control_character(char32_t c) noexcept {
   return c < 0x20 || (c >= 0x7F && c <= 0x9F) || c == 0x061C || c == 0x200E || c == 0x200F || (c >= 0x2028 && c <= 0x202E) ||
          (c >= 0x2066 && c <= 0x2069);
 }
 
-void append_written_out(std::string& out, char32_t acting) {
+void append_unicode_escape(std::string& out, char32_t acting) {
   const char high_and_low[] = {static_cast<char>(acting >> 8U), static_cast<char>(acting)};
   append_hex(out.append("\\u"), {high_and_low, sizeof high_and_low});
 }
@@ -80,7 +80,7 @@ std::size_t character_count(std::string_view text) noexcept {
 
 bool is_visible(std::string_view text, std::string_view kept) noexcept {
   for (std::size_t at = 0; at < text.size();)
-    if (const auto c = take_character(text, at); c == no_character || (is_acting(c) && !is_kept(c, kept))) return false;
+    if (const auto c = take_character(text, at); c == no_character || (is_control_character(c) && !is_kept(c, kept))) return false;
   return true;
 }
 
@@ -92,8 +92,8 @@ std::string visible(std::string_view text, std::string_view kept) {
     const auto c = take_character(text, at);
     if (c == no_character) {
       append_hex(out.append("\\x"), text.substr(begin, 1));
-    } else if (is_acting(c) && !is_kept(c, kept)) {
-      append_written_out(out, c);
+    } else if (is_control_character(c) && !is_kept(c, kept)) {
+      append_unicode_escape(out, c);
     } else {
       out.append(text, begin, at - begin);
     }

@@ -20,9 +20,9 @@ inline constexpr char32_t no_character = 0xFFFFFFFF;
 char32_t take_character(std::string_view text, std::size_t& at) noexcept;
 
 /// Whether visible() escapes this character.
-bool is_acting(char32_t c) noexcept;
+bool is_control_character(char32_t c) noexcept;
 /// "\u202e".
-void append_written_out(std::string& out, char32_t acting);
+void append_unicode_escape(std::string& out, char32_t acting);
 
 /// Removes `c` from the beginning of `text`, if it is there.
 inline bool take(std::string_view& text, char c) noexcept {

@@ -10,7 +10,7 @@
 #include <memory>
 #include <stdexcept>
 
-#include "base/process/freed.hpp"
+#include "base/process/c_deleter.hpp"
 
 namespace crema::tls {
 
@@ -60,7 +60,7 @@ std::string read_staple(const named_file& file) {
   std::ifstream in(file.path, std::ios::binary);
   std::string bytes{std::istreambuf_iterator<char>(in), {}};
   const auto* at = reinterpret_cast<const unsigned char*>(bytes.data());
-  const std::unique_ptr<OCSP_RESPONSE, process::freed<OCSP_RESPONSE_free>> read(
+  const std::unique_ptr<OCSP_RESPONSE, process::c_deleter<OCSP_RESPONSE_free>> read(
       d2i_OCSP_RESPONSE(nullptr, &at, static_cast<long>(bytes.size())));
   if (!read || OCSP_response_status(read.get()) != OCSP_RESPONSE_STATUS_SUCCESSFUL)
     throw std::invalid_argument(file.setting + " names " + file.path.string() +

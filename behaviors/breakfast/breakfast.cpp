@@ -15,7 +15,7 @@ namespace crema::breakfast {
 system_declaration breakfast() {
   system_builder s("breakfast");
   s.setting({"autoShip", true, "Whether deliveries start automatically."});
-  s.every_event_says("me", true);
+  s.add_event_attribute("me", true);
 
   s.context<customer>("customer", "customer", "customers")
       .handles<join, replace_customer, change_customer, leave, check_customer>()
@@ -24,8 +24,8 @@ system_declaration breakfast() {
       .on_replace<replace_customer>()
       .on_patch<change_customer>()
       .on_remove<leave>()
-      .lets("customer", {"create"})
-      .lets_own("customer", &customer::own_number, {"read", "replace", "change", "remove"});
+      .permits("customer", {"create"})
+      .permits_own("customer", &customer::own_number, {"read", "replace", "change", "remove"});
 
   s.context<catalog>("foodCatalog", "foodCatalog", "foodCatalogs")
       .handles<register_catalog, replace_catalog, change_catalog, remove_catalog, take_stock, give_back_stock>()
@@ -34,7 +34,7 @@ system_declaration breakfast() {
       .on_replace<replace_catalog>()
       .on_patch<change_catalog>()
       .on_remove<remove_catalog>()
-      .lets("customer", {"read"});
+      .permits("customer", {"read"});
 
   s.context<order>("order", "order", "orders")
       .handles<place_order, cancel_order, note_delivery>()
@@ -45,7 +45,7 @@ system_declaration breakfast() {
       .only_reads<check_customer>()
       .on_remove<cancel_order>()
       .finder("findByCustomerid", &order::customer_id)
-      .lets_own("customer", &order::customer_id, {"read", "create", "remove"});
+      .permits_own("customer", &order::customer_id, {"read", "create", "remove"});
 
   s.context<pay>("pay", "pay", "pays")
       .handles<approve_pay, void_pay, cancel_pay>()
@@ -61,7 +61,7 @@ system_declaration breakfast() {
       .on_status<put_back_delivery>("Ordered")
       .finder("findByOrderId", &delivery::order_id)
       .finder_among("findByStatus", &delivery::status, {"Ordered", "Delivery Start"})
-      .lets("rider", {"read", "Delivery Start", "Delivery Completed", "Ordered"});
+      .permits("rider", {"read", "Delivery Start", "Delivery Completed", "Ordered"});
 
   // Policies.
   s.whenever<ordered>().tell<prepare_delivery>();
@@ -78,28 +78,28 @@ system_declaration breakfast() {
   // Consistency checks, per order.
   s.book("payments", "Every ordered item is paid for.")
       .sums(&qty::qty)
-      .left("ordered", adds<ordered>, takes<order_canceled>)
-      .right("paid", adds<paid>(&paid_order::qty), takes<canceled>(&paid_order::qty));
+      .left("ordered", adds<ordered>, subtracts<order_canceled>)
+      .right("paid", adds<paid>(&paid_order::qty), subtracts<canceled>(&paid_order::qty));
 
   s.book("stock", "Every ordered item is deducted from the stock.")
       .sums(&qty::qty)
-      .left("ordered", adds<ordered>, takes<order_canceled>)
-      .right("taken", numbered_by(&for_order::for_order), takes<stock_changed>(&stock_change::stock_change));
+      .left("ordered", adds<ordered>, subtracts<order_canceled>)
+      .right("taken", numbered_by(&for_order::for_order), subtracts<stock_changed>(&stock_change::stock_change));
 
   s.book("deliveries", "Each valid order has a delivery.")
-      .left("orders", adds<ordered>, takes<order_canceled>)
-      .right("deliveries", adds<delivery_ordered, delivery_resumed>, takes<delivery_canceled>);
+      .left("orders", adds<ordered>, subtracts<order_canceled>)
+      .right("deliveries", adds<delivery_ordered, delivery_resumed>, subtracts<delivery_canceled>);
 
   // Views.
   s.view<my_order>("customer", "myOrder", "myOrders")
-      .takes<ordered, delivery_ordered, shipped, delivered, delivery_canceled, delivery_put_back>()
+      .projects<ordered, delivery_ordered, shipped, delivered, delivery_canceled, delivery_put_back>()
       .finder("findByCustomerid", &my_order::customer_id)
-      .lets_own("customer", &my_order::customer_id, {"read"});
+      .permits_own("customer", &my_order::customer_id, {"read"});
 
   s.view<catalog_view>("foodCatalog", "foodCatalogView", "foodCatalogViews")
-      .takes<catalog_registered, catalog_changed, catalog_removed, stock_changed>()
+      .projects<catalog_registered, catalog_changed, catalog_removed, stock_changed>()
       .finder("findByName", &catalog_view::name)
-      .lets("customer", {"read"});
+      .permits("customer", {"read"});
 
   return std::move(s).build();
 }

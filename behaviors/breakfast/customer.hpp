@@ -57,10 +57,10 @@ struct new_contact {
   std::optional<std::int64_t> age{};
 
   static field_list fields() {
-    return {field<&new_contact::name>("name").length(1, 100).is_personal().may_be_left_out(),
-            field<&new_contact::phone>("phone").length(0, 32).is_personal().may_be_left_out(),
-            field<&new_contact::address>("address").length(0, 255).is_personal().may_be_left_out(),
-            field<&new_contact::age>("age").at_least(0).at_most(age_max).is_personal().may_be_left_out()};
+    return {field<&new_contact::name>("name").length(1, 100).is_personal().allow_omitted(),
+            field<&new_contact::phone>("phone").length(0, 32).is_personal().allow_omitted(),
+            field<&new_contact::address>("address").length(0, 255).is_personal().allow_omitted(),
+            field<&new_contact::age>("age").at_least(0).at_most(age_max).is_personal().allow_omitted()};
   }
 };
 struct change_customer : command<"change_customer", new_contact> {};

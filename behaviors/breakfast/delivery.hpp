@@ -13,7 +13,9 @@ constexpr auto texts(delivery_status) { return one_of("Ordered", "Delivery Start
 
 struct order_id {
   std::int64_t order_id = 0;
-  static field_list fields() { return {field<&order_id::order_id>("orderId").must().at_least(1).means("The number of the order.")}; }
+  static field_list fields() {
+    return {field<&order_id::order_id>("orderId").mandatory().at_least(1).described_as("The number of the order.")};
+  }
 };
 
 /// False: the cancel came before the order's own message.

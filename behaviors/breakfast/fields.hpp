@@ -16,18 +16,20 @@ inline constexpr std::int64_t price_max = 1'000'000'000;
 
 struct qty {
   std::int64_t qty = 0;
-  static field_list fields() { return {field<&qty::qty>("qty").must().at_least(1).at_most(qty_max).means("The quantity.").such_as("2")}; }
+  static field_list fields() {
+    return {field<&qty::qty>("qty").mandatory().at_least(1).at_most(qty_max).described_as("The quantity.").with_example("2")};
+  }
 };
 
 struct catalog_id {
   std::int64_t catalog_id = 0;
   static field_list fields() {
     return {field<&catalog_id::catalog_id>("foodcaltalogid")
-                .must()
+                .mandatory()
                 .at_least(1)
                 .alias("foodCatalogId")
-                .means("The food's number in /foodCatalogs.")
-                .such_as("1")};
+                .described_as("The food's number in /foodCatalogs.")
+                .with_example("1")};
   }
 };
 
@@ -35,11 +37,11 @@ struct customer_id {
   std::int64_t customer_id = 0;
   static field_list fields() {
     return {field<&customer_id::customer_id>("customerid")
-                .must()
+                .mandatory()
                 .at_least(1)
                 .alias("customerId")
-                .means("The customer's number in /customers.")
-                .such_as("1")};
+                .described_as("The customer's number in /customers.")
+                .with_example("1")};
   }
 };
 
@@ -52,7 +54,12 @@ struct for_order {
 struct stock {
   std::int64_t stock = 0;
   static field_list fields() {
-    return {field<&stock::stock>("stock").must().at_least(0).at_most(stock_max).means("The quantity in stock.").such_as("100")};
+    return {field<&stock::stock>("stock")
+                .mandatory()
+                .at_least(0)
+                .at_most(stock_max)
+                .described_as("The quantity in stock.")
+                .with_example("100")};
   }
 };
 
@@ -60,17 +67,17 @@ struct price {
   decimal price{};
   static field_list fields() {
     return {field<&price::price>("price")
-                .must()
+                .mandatory()
                 .at_least(0)
                 .at_most(price_max)
-                .means("The unit price, with up to six decimal places.")
-                .such_as("1000")};
+                .described_as("The unit price, with up to six decimal places.")
+                .with_example("1000")};
   }
 };
 
 struct name {
   std::string name{};
-  static field_list fields() { return {field<&name::name>("name").must().length(1, 100).is_personal().such_as("\"egg\"")}; }
+  static field_list fields() { return {field<&name::name>("name").mandatory().length(1, 100).is_personal().with_example("\"egg\"")}; }
 };
 
 }  // namespace crema::breakfast

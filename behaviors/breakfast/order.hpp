@@ -13,7 +13,7 @@ namespace crema::breakfast {
 
 struct reported_status {
   std::optional<delivery_status> status{};  ///< none until the delivery reports
-  static field_list fields() { return {field<&reported_status::status>("status").means("The latest delivery status.")}; }
+  static field_list fields() { return {field<&reported_status::status>("status").described_as("The latest delivery status.")}; }
 };
 
 using order_facts = facts<qty, catalog_id, customer_id, reported_status>;

@@ -15,14 +15,14 @@ struct paid_order {
   std::int64_t order_id = 0;
   std::int64_t qty = 0;
   static field_list fields() {
-    return {field<&paid_order::order_id>("orderid").means("The number of the order."),
-            field<&paid_order::qty>("amout").means("The quantity paid for.")};
+    return {field<&paid_order::order_id>("orderid").described_as("The number of the order."),
+            field<&paid_order::qty>("amout").described_as("The quantity paid for.")};
   }
 };
 
 struct amount {
   decimal amount{};
-  static field_list fields() { return {field<&amount::amount>("amount").means("Quantity times price.")}; }
+  static field_list fields() { return {field<&amount::amount>("amount").described_as("Quantity times price.")}; }
 };
 
 using pay_facts = facts<paid_order, amount, status<pay_status>, hidden<catalog_id>, voided>;

@@ -12,19 +12,19 @@ struct basket_item {
   std::vector<std::string> options{};
   std::optional<std::int64_t> unit_price{};
   static field_list fields() {
-    return {field<&basket_item::product_id>("productId").must().at_least(1).such_as("1"),
-            field<&basket_item::qty>("qty").must().at_least(1).at_most(999).such_as("2"),
-            field<&basket_item::options>("options").items(0, options_max).length(1, 30).means("The names of the options."),
+    return {field<&basket_item::product_id>("productId").mandatory().at_least(1).with_example("1"),
+            field<&basket_item::qty>("qty").mandatory().at_least(1).at_most(999).with_example("2"),
+            field<&basket_item::options>("options").items(0, options_max).length(1, 30).described_as("The names of the options."),
             amount<&basket_item::unit_price>("unitPrice")
                 .at_least(0)
                 .at_most(amt_max)
-                .means("The unit price shown to the customer, including options.")};
+                .described_as("The unit price shown to the customer, including options.")};
   }
 };
 
 struct basket_items {
   std::vector<basket_item> items{};
-  static field_list fields() { return {field<&basket_items::items>("lines").must().items(1, lines_max)}; }
+  static field_list fields() { return {field<&basket_items::items>("lines").mandatory().items(1, lines_max)}; }
 };
 
 using basket = facts<basket_items, amt, note>;

@@ -32,7 +32,7 @@ constexpr auto the_till = [](const auto&) { return till_number; };
 
 // Customers without a phone number live with the till, so that their orders need one shard only.
 struct home_of_customer {
-  std::uint64_t operator()(const phone_number& c) const { return c.phone_number.empty() ? till_number : home_of(c.phone_number); }
+  std::uint64_t operator()(const phone_number& c) const { return c.phone_number.empty() ? till_number : placement_hash(c.phone_number); }
   std::uint64_t operator()(const place_basket& c) const { return (*this)(phone_number{c.phone.value_or("")}); }
 };
 
@@ -79,16 +79,16 @@ system_declaration cafeteria() {
       .index(&order::create_time)
       .index(&order::amt)
       .index(&order::product_name, &order::amt)
-      .lets_own("customer", &order::phone_number, {"read", "create", "OrderCanceled"})
-      .lets_own(anonymous_role, &order::guest_digest, {"read", "create", "OrderCanceled"})
-      .lets("barista", {"read", "create", "pay", "amend", "void"});
+      .permits_own("customer", &order::phone_number, {"read", "create", "OrderCanceled"})
+      .permits_own(anonymous_role, &order::guest_digest, {"read", "create", "OrderCanceled"})
+      .permits("barista", {"read", "create", "pay", "amend", "void"});
 
   s.context<payment>("payment", "payment", "payments")
       .handles<approve_payment, void_payment, cancel_payment, adjust_payment>()
       .records<payment_approved, payment_canceled, payment_adjusted>()
       .asks<count_sale>()
       .finder("findByOrderId", &payment::order_id)
-      .lets_own("customer", &payment::phone_number, {"read"});
+      .permits_own("customer", &payment::phone_number, {"read"});
 
   s.context<drink>("drink", "drink", "drinks")
       .handles<make_drink, receipt_drink, finish_drink, cancel_drink, put_back_drink, hand_over_drink>()
@@ -101,8 +101,8 @@ system_declaration cafeteria() {
       .on_status<hand_over_drink>("HandedOver")
       .finder("findByOrderId", &drink::order_id)
       .finder_among("findByStatus", &drink::status, {"PaymentApproved", "Receipted", "Made"})
-      .lets_own("customer", &drink::phone_number, {"read"})
-      .lets("barista", {"read", "Receipted", "Made", "PaymentApproved", "HandedOver"});
+      .permits_own("customer", &drink::phone_number, {"read"})
+      .permits("barista", {"read", "Receipted", "Made", "PaymentApproved", "HandedOver"});
 
   s.context<sale>("sale", "sale", "sales")
       .handles<count_sale, uncount_sale>()
@@ -110,7 +110,7 @@ system_declaration cafeteria() {
       .keyed_by<count_sale, uncount_sale>([](const auto& c) { return sale_key(c.phone_number, c.yyyymm); })
       .lives_with<count_sale, uncount_sale>(home_of_customer{})
       .finder("findByPhoneNumberAndYyyymm", &sale::phone_number, &sale::yyyymm)
-      .lets_own("customer", &sale::phone_number, {"read"});
+      .permits_own("customer", &sale::phone_number, {"read"});
 
   s.context("customercenter");
 
@@ -122,9 +122,9 @@ system_declaration cafeteria() {
       .on_remove<remove_product>()
       .on_action<set_availability>("availability")
       .is_reference_data()
-      .lets("customer", {"read"})
-      .lets(anonymous_role, {"read"})
-      .lets("barista", {"read", "availability"});
+      .permits("customer", {"read"})
+      .permits(anonymous_role, {"read"})
+      .permits("barista", {"read", "availability"});
 
   s.context<shop>("shop", "shop", "shops")
       .handles<set_up_shop>()
@@ -133,10 +133,10 @@ system_declaration cafeteria() {
       .on_create<set_up_shop>()
       .is_reference_data()
       .sets_locale(&shop::currency, &shop::time_zone)
-      .lets("customer", {"read"})
-      .lets(anonymous_role, {"read"})
-      .lets("barista", {"read"})
-      .lets("display", {"read"});
+      .permits("customer", {"read"})
+      .permits(anonymous_role, {"read"})
+      .permits("barista", {"read"})
+      .permits("display", {"read"});
 
   s.context("report");
 
@@ -145,9 +145,9 @@ system_declaration cafeteria() {
       .records<picture_added, picture_removed>()
       .on_create<add_picture>()
       .on_remove<remove_picture>()
-      .lets("customer", {"read"})
-      .lets(anonymous_role, {"read"})
-      .lets("barista", {"read"});
+      .permits("customer", {"read"})
+      .permits(anonymous_role, {"read"})
+      .permits("barista", {"read"});
 
   s.context<till>("till", "till", "tills")
       .handles<prepare_till, issue_receipt, list_unpaid_order, unlist_open_order, close_day>()
@@ -217,81 +217,81 @@ system_declaration cafeteria() {
 
   // Consistency checks, per order.
   s.book("payments", "Each valid order has a payment.")
-      .left("orders", adds<ordered, order_cancel_reverted>, takes<order_canceled>)
-      .right("payments", adds<payment_approved>, takes<payment_canceled>);
+      .left("orders", adds<ordered, order_cancel_reverted>, subtracts<order_canceled>)
+      .right("payments", adds<payment_approved>, subtracts<payment_canceled>);
 
   s.book("amounts", "The amount paid equals the order total.")
       .sums(&amt::amt)
-      .left("ordered", adds<ordered, order_cancel_reverted>, takes<order_canceled>,
+      .left("ordered", adds<ordered, order_cancel_reverted>, subtracts<order_canceled>,
             adds<order_amended, order_refunded>(&difference::difference))
-      .right("paid", adds<payment_approved>, takes<payment_canceled>, adds<payment_adjusted>(&difference::difference));
+      .right("paid", adds<payment_approved>, subtracts<payment_canceled>, adds<payment_adjusted>(&difference::difference));
 
   s.book("sales", "Every payment is counted as a sale.")
       .sums(&amt::amt)
-      .left("paid", adds<payment_approved>, takes<payment_canceled>, adds<payment_adjusted>(&difference::difference))
-      .right("sales", numbered_by(&order_id::order_id), adds<sale_counted>, takes<sale_uncounted>);
+      .left("paid", adds<payment_approved>, subtracts<payment_canceled>, adds<payment_adjusted>(&difference::difference))
+      .right("sales", numbered_by(&order_id::order_id), adds<sale_counted>, subtracts<sale_uncounted>);
 
   s.book("drinks", "Each valid order has a drink.")
-      .left("orders", adds<ordered, order_cancel_reverted>, takes<order_canceled>)
-      .right("drinks", adds<drink_ordered>, takes<drink_canceled>(&was_known::was_known));
+      .left("orders", adds<ordered, order_cancel_reverted>, subtracts<order_canceled>)
+      .right("drinks", adds<drink_ordered>, subtracts<drink_canceled>(&was_known::was_known));
 
   const auto at_provider = [](const auto& e) { return e.has_checkout ? e.amt - e.adjustment.value_or(0) : 0; };
   const auto charged = [](const auto& e) { return e.price.amount; };
   s.book("money", "Every amount that the provider collected belongs to a valid order, or is due for a refund.")
-      .left("paid", adds<payment_approved>(at_provider), takes<payment_canceled>(at_provider))
-      .right("kept", adds<payments::checkout_paid>(charged), takes<payments::payment_revoked>(charged));
+      .left("paid", adds<payment_approved>(at_provider), subtracts<payment_canceled>(at_provider))
+      .right("kept", adds<payments::checkout_paid>(charged), subtracts<payments::payment_revoked>(charged));
 
   const auto at_till = [](const auto& e) { return e.has_receipt ? e.amt : 0; };
   s.book("receipts", "The payments and refunds of an order with lines match its receipts.")
-      .left("paid", adds<payment_approved>(at_till), takes<payment_canceled>(at_till), adds<payment_adjusted>(&difference::difference))
+      .left("paid", adds<payment_approved>(at_till), subtracts<payment_canceled>(at_till), adds<payment_adjusted>(&difference::difference))
       .right("receipts", adds<receipt_attached>([](const auto& e) { return e.issued.amt; }));
 
   declare_messages(s);
 
   // Views.
   s.view<mypage>("customercenter", "mypage", "mypages")
-      .takes<ordered, order_canceled, order_cancel_reverted, receipted, made, put_back, handed_over>()
-      .takes<payment_requested, payment_page_ready, order_closed, refund_changed>()
-      .takes<receipt_attached, unpaid_order_amended, order_amended, order_refunded, cancel_completed>()
+      .projects<ordered, order_canceled, order_cancel_reverted, receipted, made, put_back, handed_over>()
+      .projects<payment_requested, payment_page_ready, order_closed, refund_changed>()
+      .projects<receipt_attached, unpaid_order_amended, order_amended, order_refunded, cancel_completed>()
       .plain_finder("findByPhoneNumber", &mypage::phone_number)
-      .lets_own("customer", &mypage::phone_number, {"read"})
-      .lets_own(anonymous_role, &mypage::guest_digest, {"read"});
+      .permits_own("customer", &mypage::phone_number, {"read"})
+      .permits_own(anonymous_role, &mypage::guest_digest, {"read"});
 
   s.view<orderinfo>("customercenter", "orderinfo", "orderinfos")
       .selects_from("drink")
-      .takes<drink_ordered, receipted, made, drink_canceled, put_back, handed_over, drink_amended>()
+      .projects<drink_ordered, receipted, made, drink_canceled, put_back, handed_over, drink_amended>()
       .finder("findByOrderId", &orderinfo::order_id)
-      .lets_own("customer", &orderinfo::phone_number, {"read"})
-      .lets("barista", {"read"});
+      .permits_own("customer", &orderinfo::phone_number, {"read"})
+      .permits("barista", {"read"});
 
   s.view<sale_page>("customercenter", "salePage", "salePages")
-      .takes<sale_counted, sale_uncounted>()
+      .projects<sale_counted, sale_uncounted>()
       .finder("findByPhoneNumber", &sale_page::phone_number)
       .finder(std::string(ledger_finder), &sale_page::phone_number, &sale_page::yyyymm)
-      .lets_own("customer", &sale_page::phone_number, {"read"});
+      .permits_own("customer", &sale_page::phone_number, {"read"});
 
   s.view<pickup_row>("customercenter", "pickup", "pickups")
-      .takes<drink_ordered, receipted, made, drink_canceled, put_back, handed_over>()
-      .lets("barista", {"read"})
-      .lets("display", {"read"});
+      .projects<drink_ordered, receipted, made, drink_canceled, put_back, handed_over>()
+      .permits("barista", {"read"})
+      .permits("display", {"read"});
 
   s.view<receipt_row>("report", "receipt", "receipts")
-      .takes<receipt_issued>()
+      .projects<receipt_issued>()
       .finder("findByYyyymm", &receipt::yyyymm)
       .finder("findByDay", &receipt::day)
       .finder("findByDayAndPickupNumber", &receipt::day, &receipt::pickup_number)
       .finder("findByOrderId", &receipt::order_id)
       .index(&receipt::day)
       .index(&receipt::amt)
-      .lets("barista", {"read"});
+      .permits("barista", {"read"});
 
   s.view<closed_day>("report", "closedDay", "closedDays")
-      .takes<day_closed>()
+      .projects<day_closed>()
       .finder("findByYyyymm", &closed_day::yyyymm)
       .finder("findByDay", &closed_day::day);
 
   s.view<daily_sale>("report", "dailySale", "dailySales")
-      .takes<payment_approved, payment_canceled, receipt_issued>()
+      .projects<payment_approved, payment_canceled, receipt_issued>()
       .finder("findByYyyymm", &daily_sale::yyyymm)
       .finder("findByDay", &daily_sale::day)
       .finder(std::string(daily_sale_finder), &daily_sale::day, &daily_sale::product_name)

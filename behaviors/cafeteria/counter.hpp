@@ -11,8 +11,12 @@ namespace crema::cafeteria {
 struct refund_item {
   std::int64_t position = 0, qty = 0;
   static field_list fields() {
-    return {field<&refund_item::position>("line").must().at_least(0).means("The position in the order's lines, from 0.").such_as("0"),
-            field<&refund_item::qty>("qty").must().at_least(1).such_as("1")};
+    return {field<&refund_item::position>("line")
+                .mandatory()
+                .at_least(0)
+                .described_as("The position in the order's lines, from 0.")
+                .with_example("0"),
+            field<&refund_item::qty>("qty").mandatory().at_least(1).with_example("1")};
   }
 };
 
@@ -21,11 +25,15 @@ struct refund_request {
   std::optional<std::vector<refund_item>> items{};
   std::int64_t already_refunded = 0;
   static field_list fields() {
-    return {field<&refund_request::reason>("reason").must().length(1, 200).means("It is printed on the receipt.").such_as("\"Spilled\""),
-            field<&refund_request::items>("lines").items(1, lines_max).means("Default: everything not yet refunded."),
+    return {field<&refund_request::reason>("reason")
+                .mandatory()
+                .length(1, 200)
+                .described_as("It is printed on the receipt.")
+                .with_example("\"Spilled\""),
+            field<&refund_request::items>("lines").items(1, lines_max).described_as("Default: everything not yet refunded."),
             amount<&refund_request::already_refunded>("alreadyRefunded")
                 .at_least(0)
-                .means("The order's 'refunded' as last read by the client. Of two concurrent refunds, only one succeeds.")};
+                .described_as("The order's 'refunded' as last read by the client. Of two concurrent refunds, only one succeeds.")};
   }
 };
 

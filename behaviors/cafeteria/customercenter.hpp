@@ -73,18 +73,18 @@ struct entered_amt {
   std::int64_t amt = 0;
   static field_list fields() {
     return {amount<&entered_amt::amt>("amt")
-                .must()
+                .mandatory()
                 .at_least(-amt_max)
                 .at_most(amt_max)
-                .means("Negative if a sale was reversed.")
-                .such_as("1000")};
+                .described_as("Negative if a sale was reversed.")
+                .with_example("1000")};
   }
 };
 
 struct running_sum {
   std::int64_t sum_amt = 0;
   static field_list fields() {
-    return {amount<&running_sum::sum_amt>("sumAmt").means("The running total for this phone number and month.")};
+    return {amount<&running_sum::sum_amt>("sumAmt").described_as("The running total for this phone number and month.")};
   }
 };
 

@@ -22,13 +22,13 @@ struct day_totals {
   std::vector<tax_total> taxes{};
   static field_list fields() {
     return {field<&day_totals::day>("day"),
-            field<&day_totals::yyyymm>("yyyymm").length(6, 6).such_as("\"202102\""),
+            field<&day_totals::yyyymm>("yyyymm").length(6, 6).with_example("\"202102\""),
             amount<&day_totals::sales>("sales"),
-            amount<&day_totals::refunds>("refunds").means("Refunded on this day, regardless of the day of sale."),
-            amount<&day_totals::tax>("tax").means("Of sales less refunds."),
+            amount<&day_totals::refunds>("refunds").described_as("Refunded on this day, regardless of the day of sale."),
+            amount<&day_totals::tax>("tax").described_as("Of sales less refunds."),
             amount<&day_totals::cash_float>("cashFloat"),
-            amount<&day_totals::cash_expected>("cashExpected").means("The float, plus cash sales, less cash refunds."),
-            field<&day_totals::first_receipt>("firstReceipt").means("0: the day has none."),
+            amount<&day_totals::cash_expected>("cashExpected").described_as("The float, plus cash sales, less cash refunds."),
+            field<&day_totals::first_receipt>("firstReceipt").described_as("0: the day has none."),
             field<&day_totals::last_receipt>("lastReceipt"),
             field<&day_totals::by_method>("byMethod").items(0, texts(payment_method{}).size()),
             field<&day_totals::taxes>("taxes").items(0, tax_rates_max)};
@@ -46,7 +46,7 @@ struct open_orders {
   static field_list fields() {
     return {field<&open_orders::unpaid>("unpaid").items(0, open_orders_max),
             field<&open_orders::unmade>("unmade").items(0, open_orders_max),
-            field<&open_orders::unlisted>("unlisted").means("Older open orders that did not fit in the lists.")};
+            field<&open_orders::unlisted>("unlisted").described_as("Older open orders that did not fit in the lists.")};
   }
 };
 
@@ -58,8 +58,8 @@ struct closing {
   std::string note{};
   static field_list fields() {
     return {field<&closing::closed_at>("closedAt"),
-            amount<&closing::cash_counted>("cashCounted").means("Null if the cash was not counted."),
-            amount<&closing::cash_difference>("cashDifference").means("Negative: cash is missing."), field<&closing::note>("note")};
+            amount<&closing::cash_counted>("cashCounted").described_as("Null if the cash was not counted."),
+            amount<&closing::cash_difference>("cashDifference").described_as("Negative: cash is missing."), field<&closing::note>("note")};
   }
 };
 

@@ -26,7 +26,7 @@ struct locks {
 struct amendments {
   std::optional<std::int64_t> amendments{};
   static field_list fields() {
-    return {field<&amendments::amendments>("amendments").omitted_if_null().means("The number of changes by staff.")};
+    return {field<&amendments::amendments>("amendments").omitted_if_null().described_as("The number of changes by staff.")};
   }
 };
 

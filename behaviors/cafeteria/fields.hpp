@@ -22,60 +22,65 @@ field_spec amount(std::string_view name) {
 
 template <auto Member>
 field_spec tax_rate_field() {
-  return field<Member>("taxRate").at_least(0).at_most(100).omitted_if_null().such_as("10");
+  return field<Member>("taxRate").at_least(0).at_most(100).omitted_if_null().with_example("10");
 }
 
 template <auto Member>
 field_spec phone_field() {
   return field<Member>("phoneNumber")
       .length(1, 32)
-      .is_a(text_format::phone_number)
+      .with_format(text_format::phone_number)
       .is_personal()
-      .means("The customer's phone number, also used for notifications. Any common format is accepted.")
-      .such_as("\"01012345678\"");
+      .described_as("The customer's phone number, also used for notifications. Any common format is accepted.")
+      .with_example("\"01012345678\"");
 }
 
 struct order_id {
   std::int64_t order_id = 0;
   static field_list fields() {
-    return {field<&order_id::order_id>("orderId").must().at_least(1).means("The number of the order.").such_as("1")};
+    return {field<&order_id::order_id>("orderId").mandatory().at_least(1).described_as("The number of the order.").with_example("1")};
   }
 };
 
 /// Empty in the order of a guest, or of a customer at the counter.
 struct phone_number {
   std::string phone_number{};
-  static field_list fields() { return {phone_field<&phone_number::phone_number>().must()}; }
+  static field_list fields() { return {phone_field<&phone_number::phone_number>().mandatory()}; }
 };
 
 struct product_name {
   std::string product_name{};
   static field_list fields() {
     return {field<&product_name::product_name>("productName")
-                .must()
+                .mandatory()
                 .length(1, name_length_max)
-                .means("The name of the product.")
-                .such_as("\"coffee\"")};
+                .described_as("The name of the product.")
+                .with_example("\"coffee\"")};
   }
 };
 
 struct qty {
   std::int64_t qty = 0;
-  static field_list fields() { return {field<&qty::qty>("qty").must().at_least(1).at_most(qty_max).means("The quantity.").such_as("2")}; }
+  static field_list fields() {
+    return {field<&qty::qty>("qty").mandatory().at_least(1).at_most(qty_max).described_as("The quantity.").with_example("2")};
+  }
 };
 
 struct amt {
   std::int64_t amt = 0;
   static field_list fields() {
-    return {amount<&amt::amt>("amt").must().at_least(0).at_most(amt_max).means("The order total.").such_as("1000")};
+    return {amount<&amt::amt>("amt").mandatory().at_least(0).at_most(amt_max).described_as("The order total.").with_example("1000")};
   }
 };
 
 struct yyyymm {
   std::string yyyymm{};
   static field_list fields() {
-    return {
-        field<&yyyymm::yyyymm>("yyyymm").must().length(6, 6).means("The month of payment, in the shop's time zone.").such_as("\"202102\"")};
+    return {field<&yyyymm::yyyymm>("yyyymm")
+                .mandatory()
+                .length(6, 6)
+                .described_as("The month of payment, in the shop's time zone.")
+                .with_example("\"202102\"")};
   }
 };
 
@@ -91,7 +96,7 @@ constexpr auto texts(spoken) { return one_of("en", "ko"); }
 struct language {
   spoken language{};
   static field_list fields() {
-    return {field<&language::language>("language").means("The language of rejection messages. Default: English.")};
+    return {field<&language::language>("language").described_as("The language of rejection messages. Default: English.")};
   }
 };
 
@@ -101,19 +106,19 @@ struct contact {
   std::string email{};
   static field_list fields() {
     const auto address = [](std::string_view sent) { return is_email_address(sent) ? std::optional<std::string>(sent) : std::nullopt; };
-    return {field<&contact::language>("language").means("The language of notifications. Default: English."),
+    return {field<&contact::language>("language").described_as("The language of notifications. Default: English."),
             field<&contact::email>("email")
                 .length(0, 254)
                 .is_personal()
-                .kept_as(address, "be an address such as \"kim@example.com\"",
-                         R"(^[A-Za-z0-9_+'=-]+(\.[A-Za-z0-9_+'=-]+)*@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*$)")
-                .means("The address for notifications, if the shop sends e-mails. Never included in responses.")};
+                .sanitized_by(address, "be an address such as \"kim@example.com\"",
+                              R"(^[A-Za-z0-9_+'=-]+(\.[A-Za-z0-9_+'=-]+)*@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*$)")
+                .described_as("The address for notifications, if the shop sends e-mails. Never included in responses.")};
   }
 };
 
 struct create_time {
   timestamp create_time{};
-  static field_list fields() { return {field<&create_time::create_time>("createTime").means("The creation time.")}; }
+  static field_list fields() { return {field<&create_time::create_time>("createTime").described_as("The creation time.")}; }
 };
 
 /// Counts an order's cancel attempts, to distinguish a late reply to an earlier attempt from the current one.
@@ -131,13 +136,13 @@ struct is_void {
 struct note {
   std::optional<std::string> note{};
   static field_list fields() {
-    return {field<&note::note>("note").length(0, 200).is_personal().omitted_if_null().means("For the barista.")};
+    return {field<&note::note>("note").length(0, 200).is_personal().omitted_if_null().described_as("For the barista.")};
   }
 };
 
 struct reason {
   std::string reason{};
-  static field_list fields() { return {field<&reason::reason>("reason").length(0, 200).means("It is printed on the receipt.")}; }
+  static field_list fields() { return {field<&reason::reason>("reason").length(0, 200).described_as("It is printed on the receipt.")}; }
 };
 
 /// Counter: to be paid at the counter. Terminal: by card, on the shop's own terminal. Other: an order of the original form without a
@@ -150,9 +155,11 @@ struct tender {
   std::optional<payment_method> method{};
   std::optional<std::int64_t> cash_received{};
   static field_list fields() {
-    return {
-        field<&tender::method>("paymentMethod").omitted_if_null(),
-        amount<&tender::cash_received>("cashReceived").at_least(0).at_most(amt_max).omitted_if_null().means("Before change was given.")};
+    return {field<&tender::method>("paymentMethod").omitted_if_null(), amount<&tender::cash_received>("cashReceived")
+                                                                           .at_least(0)
+                                                                           .at_most(amt_max)
+                                                                           .omitted_if_null()
+                                                                           .described_as("Before change was given.")};
   }
 
   bool is_taken_by_staff() const { return method == payment_method::cash || method == payment_method::terminal; }
@@ -163,8 +170,8 @@ struct pickup {
   std::optional<std::int64_t> pickup_number{};
   std::optional<calendar_date> day{};
   static field_list fields() {
-    return {field<&pickup::pickup_number>("pickupNumber").omitted_if_null().means("It begins at 1 on each business day."),
-            field<&pickup::day>("day").omitted_if_null().means("The business day of the sale.")};
+    return {field<&pickup::pickup_number>("pickupNumber").omitted_if_null().described_as("It begins at 1 on each business day."),
+            field<&pickup::day>("day").omitted_if_null().described_as("The business day of the sale.")};
   }
 };
 
@@ -179,7 +186,8 @@ struct shop_label {
 struct difference {
   std::int64_t difference = 0;
   static field_list fields() {
-    return {amount<&difference::difference>("difference").means("The additional amount that the customer pays. Negative for a refund.")};
+    return {
+        amount<&difference::difference>("difference").described_as("The additional amount that the customer pays. Negative for a refund.")};
   }
 };
 

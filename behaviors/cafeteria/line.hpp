@@ -18,9 +18,9 @@ struct option {
   std::int64_t price = 0;
   std::optional<std::string> group{};
   static field_list fields() {
-    return {field<&option::name>("name").must().length(1, 30).such_as("\"iced\""),
-            amount<&option::price>("price").at_least(0).at_most(amt_max).means("The surcharge per unit."),
-            field<&option::group>("group").length(1, 30).omitted_if_null().means("Options of one group exclude each other.")};
+    return {field<&option::name>("name").mandatory().length(1, 30).with_example("\"iced\""),
+            amount<&option::price>("price").at_least(0).at_most(amt_max).described_as("The surcharge per unit."),
+            field<&option::group>("group").length(1, 30).omitted_if_null().described_as("Options of one group exclude each other.")};
   }
   friend bool operator==(const option&, const option&) = default;
 };
@@ -34,14 +34,14 @@ struct line {
   decimal tax_rate{};
   std::int64_t tax = 0, refunded_qty = 0;
   static field_list fields() {
-    return {field<&line::product_id>("productId").means("0: it was sold without a menu."),
+    return {field<&line::product_id>("productId").described_as("0: it was sold without a menu."),
             field<&line::product_name>("productName"),
             field<&line::options>("options").items(0, options_max),
             field<&line::qty>("qty"),
-            amount<&line::unit_price>("unitPrice").means("Including options."),
+            amount<&line::unit_price>("unitPrice").described_as("Including options."),
             amount<&line::amt>("amt"),
-            field<&line::tax_rate>("taxRate").means("In percent."),
-            amount<&line::tax>("tax").means("Included in amt."),
+            field<&line::tax_rate>("taxRate").described_as("In percent."),
+            amount<&line::tax>("tax").described_as("Included in amt."),
             field<&line::refunded_qty>("refundedQty")};
   }
 };

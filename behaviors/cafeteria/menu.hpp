@@ -11,18 +11,18 @@ struct price {
   std::int64_t price = 0;
   static field_list fields() {
     return {amount<&price::price>("price")
-                .must()
+                .mandatory()
                 .at_least(0)
                 .at_most(amt_max)
-                .means("The unit price, in the currency's minor unit: won, cents.")
-                .such_as("500")};
+                .described_as("The unit price, in the currency's minor unit: won, cents.")
+                .with_example("500")};
   }
 };
 
 struct sold_out {
   bool sold_out = false;
   static field_list fields() {
-    return {field<&sold_out::sold_out>("soldOut").means("A sold-out product is shown, but cannot be ordered.")};
+    return {field<&sold_out::sold_out>("soldOut").described_as("A sold-out product is shown, but cannot be ordered.")};
   }
 };
 
@@ -38,14 +38,14 @@ struct product_details {
   std::optional<std::vector<option>> options{};
   static field_list fields() {
     using d = product_details;
-    return {field<&d::category>("category").length(0, 50).omitted_if_null().means("Empty: none."),
+    return {field<&d::category>("category").length(0, 50).omitted_if_null().described_as("Empty: none."),
             field<&d::position>("position")
                 .at_least(-1'000'000)
                 .at_most(1'000'000)
                 .omitted_if_null()
-                .means("The sort position in the menu, lowest first."),
-            field<&d::picture_id>("pictureId").at_least(0).omitted_if_null().means("In /pictures. 0: none."),
-            tax_rate_field<&d::tax_rate>().means("In percent, included in the price. The default is the shop's."),
+                .described_as("The sort position in the menu, lowest first."),
+            field<&d::picture_id>("pictureId").at_least(0).omitted_if_null().described_as("In /pictures. 0: none."),
+            tax_rate_field<&d::tax_rate>().described_as("In percent, included in the price. The default is the shop's."),
             field<&d::options>("options").items(0, options_max).omitted_if_null()};
   }
   friend bool operator==(const product_details&, const product_details&) = default;
@@ -81,7 +81,7 @@ struct change_product : command<"change_product", product_changes, product_detai
   }
 };
 struct set_availability : command<"set_availability", sold_out> {
-  static field_list fields() { return {std::move(parts::fields().front()).must().such_as("true")}; }
+  static field_list fields() { return {std::move(parts::fields().front()).mandatory().with_example("true")}; }
 };
 struct remove_product : command<"remove_product"> {};
 

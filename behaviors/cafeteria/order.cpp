@@ -58,7 +58,7 @@ result<outcome> decide(const order& s, const show_payment_page& c, const given&)
 result<outcome> decide(const order& s, const confirm_order&, const given& g) {
   if (s.status != order_status::awaiting_payment) return nothing();
   if (g.reply<payment_approved>()) return record_event<ordered>(s, status{order_status::ordered}, was_unpaid{s.lines.has_value()});
-  return ask_payment(s, g, true).recording_if_refused<order_closed>(s, status{order_status::order_canceled});
+  return ask_payment(s, g, true).recording_if_rejected<order_closed>(s, status{order_status::order_canceled});
 }
 
 result<outcome> decide(const order& s, const close_order& c, const given&) {
@@ -122,7 +122,7 @@ std::optional<rejection> check_cash(const tender& t, std::int64_t due, const wor
   return say.invalid("cashReceived", say(due - *t.cash_received) + " is still missing.", "부족한 금액: " + say(due - *t.cash_received));
 }
 
-asking<true, false> ask_payment(const order& s, const given& g, bool is_at_provider) {
+ask_builder<true, false> ask_payment(const order& s, const given& g, bool is_at_provider) {
   const order_id number{g.number()};
   return ask<approve_payment>(number, s, has_checkout{is_at_provider}, has_receipt{s.lines.has_value()}).undone_by<void_payment>(number);
 }

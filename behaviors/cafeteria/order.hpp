@@ -23,7 +23,7 @@ struct payment_url {
     return {field<&payment_url::payment_url>("paymentUrl")
                 .length(0, 4096)
                 .omitted_if_null()
-                .means("The provider's page, while the order waits for its payment.")};
+                .described_as("The provider's page, while the order waits for its payment.")};
   }
 };
 
@@ -33,20 +33,21 @@ constexpr auto texts(refund_state) { return one_of("Pending", "Refunded", "Faile
 struct refund {
   std::optional<refund_state> refund{};
   static field_list fields() {
-    return {field<&refund::refund>("refund").omitted_if_null().means("The status of refunds due from the provider.")};
+    return {field<&refund::refund>("refund").omitted_if_null().described_as("The status of refunds due from the provider.")};
   }
 };
 
 struct refunded {
   std::optional<std::int64_t> refunded{};
   static field_list fields() {
-    return {amount<&refunded::refunded>("refunded").omitted_if_null().means("The part of amt returned by refunds or a cancellation.")};
+    return {
+        amount<&refunded::refunded>("refunded").omitted_if_null().described_as("The part of amt returned by refunds or a cancellation.")};
   }
 };
 
 struct returned {
   line_list returned{};
-  static field_list fields() { return {field<&returned::returned>("returned").items(0, lines_max).means("As negative lines.")}; }
+  static field_list fields() { return {field<&returned::returned>("returned").items(0, lines_max).described_as("As negative lines.")}; }
 };
 
 struct was_unpaid {
@@ -140,6 +141,6 @@ return_facts return_of(const order& after, const line_list& taken_back);
 return_facts return_of_rest(order);
 std::optional<rejection> check_cash(const tender&, std::int64_t due, const wording&);
 /// Asks approve_payment, with its undo.
-asking<true, false> ask_payment(const order&, const given&, bool is_at_provider = false);
+ask_builder<true, false> ask_payment(const order&, const given&, bool is_at_provider = false);
 
 }  // namespace crema::cafeteria

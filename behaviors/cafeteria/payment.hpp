@@ -26,7 +26,8 @@ struct has_receipt {
 struct adjustment {
   std::optional<std::int64_t> adjustment{};
   static field_list fields() {
-    return {amount<&adjustment::adjustment>("adjustment").omitted_if_null().means("The net change of amt from refunds and amendments.")};
+    return {
+        amount<&adjustment::adjustment>("adjustment").omitted_if_null().described_as("The net change of amt from refunds and amendments.")};
   }
 };
 

@@ -11,12 +11,12 @@ std::optional<std::string> as_image_url(std::string_view sent);
 struct data_url {
   std::string data_url{};
   static field_list fields() {
-    return {
-        field<&data_url::data_url>("dataUrl")
-            .must()
-            .length(1, 60'000)
-            .kept_as(as_image_url, "be a data URL of a JPEG, PNG or WebP in Base64", "^data:image/(jpeg|png|webp);base64,[A-Za-z0-9+/=]+$")
-            .such_as("\"data:image/png;base64,iVBORw0KGgo=\"")};
+    return {field<&data_url::data_url>("dataUrl")
+                .mandatory()
+                .length(1, 60'000)
+                .sanitized_by(as_image_url, "be a data URL of a JPEG, PNG or WebP in Base64",
+                              "^data:image/(jpeg|png|webp);base64,[A-Za-z0-9+/=]+$")
+                .with_example("\"data:image/png;base64,iVBORw0KGgo=\"")};
   }
 };
 

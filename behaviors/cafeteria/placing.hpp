@@ -17,7 +17,8 @@ struct optional_phone_number {
 struct ignores_opening_hours {
   bool ignores_opening_hours = false;
   static field_list fields() {
-    return {field<&ignores_opening_hours::ignores_opening_hours>("ignoreOpeningHours").means("Staff may sell while the shop is closed.")};
+    return {field<&ignores_opening_hours::ignores_opening_hours>("ignoreOpeningHours")
+                .described_as("Staff may sell while the shop is closed.")};
   }
 };
 

@@ -30,20 +30,20 @@ struct receipt {
   std::vector<tax_total> taxes{};
 
   static field_list fields() {
-    return {field<&receipt::number>("receiptNumber").means("1, 2, 3 and so on, without gaps."),
+    return {field<&receipt::number>("receiptNumber").described_as("1, 2, 3 and so on, without gaps."),
             field<&receipt::kind>("kind"),
             field<&receipt::order_id>("orderId"),
-            field<&receipt::day>("day").means("The business day on which it counts."),
-            field<&receipt::yyyymm>("yyyymm").length(6, 6).such_as("\"202102\""),
+            field<&receipt::day>("day").described_as("The business day on which it counts."),
+            field<&receipt::yyyymm>("yyyymm").length(6, 6).with_example("\"202102\""),
             field<&receipt::pickup_number>("pickupNumber"),
             field<&receipt::issued_at>("issuedAt"),
             field<&receipt::local_time>("localTime").hide(),
             field<&receipt::sold_by>("seller"),
             field<&receipt::method>("paymentMethod"),
-            amount<&receipt::amt>("amt").means("Negative in a refund."),
-            amount<&receipt::tax>("tax").means("Included in amt."),
+            amount<&receipt::amt>("amt").described_as("Negative in a refund."),
+            amount<&receipt::tax>("tax").described_as("Included in amt."),
             amount<&receipt::cash_received>("cashReceived").omitted_if_null(),
-            field<&receipt::reason>("reason").means("The reason for a refund."),
+            field<&receipt::reason>("reason").described_as("The reason for a refund."),
             field<&receipt::lines>("lines").items(0, lines_max),
             field<&receipt::taxes>("taxes").items(0, lines_max)};
   }

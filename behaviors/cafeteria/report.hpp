@@ -20,16 +20,16 @@ struct takings {
   std::int64_t orders = 0, qty = 0, sum_amt = 0, cancels = 0, refunds = 0, tax = 0;
 
   static field_list fields() {
-    return {
-        field<&takings::yyyymm>("yyyymm").length(6, 6).such_as("\"202102\""),
-        field<&takings::day>("day").means("In the shop's time zone."),
-        field<&takings::product_name>("productName").length(1, 100),
-        field<&takings::orders>("orders").means("Paid orders, less cancellations. An order counts under the first product of its receipt."),
-        field<&takings::qty>("qty").means("Drinks of these orders."),
-        amount<&takings::sum_amt>("sumAmt").means("Sales less refunds."),
-        field<&takings::cancels>("cancels").means("Refunded orders."),
-        amount<&takings::refunds>("refunds").means("The refunded amount."),
-        amount<&takings::tax>("tax").means("Included in sumAmt.")};
+    return {field<&takings::yyyymm>("yyyymm").length(6, 6).with_example("\"202102\""),
+            field<&takings::day>("day").described_as("In the shop's time zone."),
+            field<&takings::product_name>("productName").length(1, 100),
+            field<&takings::orders>("orders").described_as(
+                "Paid orders, less cancellations. An order counts under the first product of its receipt."),
+            field<&takings::qty>("qty").described_as("Drinks of these orders."),
+            amount<&takings::sum_amt>("sumAmt").described_as("Sales less refunds."),
+            field<&takings::cancels>("cancels").described_as("Refunded orders."),
+            amount<&takings::refunds>("refunds").described_as("The refunded amount."),
+            amount<&takings::tax>("tax").described_as("Included in sumAmt.")};
   }
 };
 

@@ -13,7 +13,9 @@ std::optional<std::string> as_time_of_day(std::string_view sent);
 
 template <auto Member>
 field_spec time_of_day_field(std::string_view name) {
-  return field<Member>(name).kept_as(as_time_of_day, "be a time such as \"08:30\"", "^([01][0-9]|2[0-3]):[0-5][0-9]$").such_as("\"08:30\"");
+  return field<Member>(name)
+      .sanitized_by(as_time_of_day, "be a time such as \"08:30\"", "^([01][0-9]|2[0-3]):[0-5][0-9]$")
+      .with_example("\"08:30\"");
 }
 
 enum class day_of_week : std::uint8_t { monday, tuesday, wednesday, thursday, friday, saturday, sunday };
@@ -23,8 +25,9 @@ struct opening_period {
   day_of_week weekday{};
   std::string opens{}, closes{};
   static field_list fields() {
-    return {field<&opening_period::weekday>("weekday").must(), time_of_day_field<&opening_period::opens>("opens").must(),
-            time_of_day_field<&opening_period::closes>("closes").must().means("If it is not after 'opens', it is on the next day.")};
+    return {field<&opening_period::weekday>("weekday").mandatory(), time_of_day_field<&opening_period::opens>("opens").mandatory(),
+            time_of_day_field<&opening_period::closes>("closes").mandatory().described_as(
+                "If it is not after 'opens', it is on the next day.")};
   }
 };
 
@@ -36,33 +39,34 @@ struct shop_facts {
   std::optional<std::int64_t> cash_float{};
   std::optional<std::vector<opening_period>> opening_hours{};
   static field_list fields() {
-    return {field<&shop_facts::time_zone>("timeZone")
-                .length(1, 64)
-                .is_a(text_format::time_zone)
-                .means("The IANA time zone that defines days and months.")
-                .such_as("\"Asia/Seoul\""),
-            field<&shop_facts::currency>("currency")
-                .length(3, 3)
-                .is_a(text_format::currency)
-                .means("The currency of all prices and amounts (ISO 4217). It cannot be changed after the first order.")
-                .such_as("\"KRW\""),
-            field<&shop_facts::asks_for_email>("asksForEmail").means("Whether the shop's page has a field for an e-mail address."),
-            field<&shop_facts::name>("name")
-                .length(1, name_length_max)
-                .omitted_if_null()
-                .means("With a name, the shop takes guests' orders, and gives every order a receipt."),
-            field<&shop_facts::address>("address").length(0, 200).omitted_if_null(),
-            field<&shop_facts::tax_id>("taxId").length(0, 40).omitted_if_null().means("The business registration number, for receipts."),
-            time_of_day_field<&shop_facts::day_ends_at>("dayEndsAt")
-                .omitted_if_null()
-                .means("Sales before this time count toward the previous day."),
-            tax_rate_field<&shop_facts::tax_rate>().means("In percent, included in prices. The default is 0."),
-            amount<&shop_facts::cash_float>("cashFloat")
-                .at_least(0)
-                .at_most(amt_max)
-                .omitted_if_null()
-                .means("The cash in the drawer at the start of a day."),
-            field<&shop_facts::opening_hours>("openingHours").items(0, 28).omitted_if_null().means("Default: always open.")};
+    return {
+        field<&shop_facts::time_zone>("timeZone")
+            .length(1, 64)
+            .with_format(text_format::time_zone)
+            .described_as("The IANA time zone that defines days and months.")
+            .with_example("\"Asia/Seoul\""),
+        field<&shop_facts::currency>("currency")
+            .length(3, 3)
+            .with_format(text_format::currency)
+            .described_as("The currency of all prices and amounts (ISO 4217). It cannot be changed after the first order.")
+            .with_example("\"KRW\""),
+        field<&shop_facts::asks_for_email>("asksForEmail").described_as("Whether the shop's page has a field for an e-mail address."),
+        field<&shop_facts::name>("name")
+            .length(1, name_length_max)
+            .omitted_if_null()
+            .described_as("With a name, the shop takes guests' orders, and gives every order a receipt."),
+        field<&shop_facts::address>("address").length(0, 200).omitted_if_null(),
+        field<&shop_facts::tax_id>("taxId").length(0, 40).omitted_if_null().described_as("The business registration number, for receipts."),
+        time_of_day_field<&shop_facts::day_ends_at>("dayEndsAt")
+            .omitted_if_null()
+            .described_as("Sales before this time count toward the previous day."),
+        tax_rate_field<&shop_facts::tax_rate>().described_as("In percent, included in prices. The default is 0."),
+        amount<&shop_facts::cash_float>("cashFloat")
+            .at_least(0)
+            .at_most(amt_max)
+            .omitted_if_null()
+            .described_as("The cash in the drawer at the start of a day."),
+        field<&shop_facts::opening_hours>("openingHours").items(0, 28).omitted_if_null().described_as("Default: always open.")};
   }
 };
 

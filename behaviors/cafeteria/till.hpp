@@ -26,8 +26,8 @@ struct cash_count {
   std::int64_t cash_counted = 0;
   std::string note{};
   static field_list fields() {
-    return {field<&cash_count::day>("day").must().means("The business day to close.").such_as("\"2021-02-25\""),
-            amount<&cash_count::cash_counted>("cashCounted").must().at_least(0).at_most(amt_max).such_as("100000"),
+    return {field<&cash_count::day>("day").mandatory().described_as("The business day to close.").with_example("\"2021-02-25\""),
+            amount<&cash_count::cash_counted>("cashCounted").mandatory().at_least(0).at_most(amt_max).with_example("100000"),
             field<&cash_count::note>("note").length(0, 200)};
   }
 };

@@ -13,7 +13,7 @@ namespace crema::hotel {
 
 struct message_to {
   std::string to{};
-  static field_list fields() { return {field<&message_to::to>("to").means("\"guest\" or \"host\", with the number if known.")}; }
+  static field_list fields() { return {field<&message_to::to>("to").described_as("\"guest\" or \"host\", with the number if known.")}; }
 };
 
 struct message_text {

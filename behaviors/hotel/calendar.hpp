@@ -19,7 +19,9 @@ struct stay : facts<start_date, end_date, booking> {};
 /// By arrival.
 struct stays {
   std::vector<stay> stays{};
-  static field_list fields() { return {field<&stays::stays>("stays").items(0, stays_max).means("The booked stays, ordered by arrival.")}; }
+  static field_list fields() {
+    return {field<&stays::stays>("stays").items(0, stays_max).described_as("The booked stays, ordered by arrival.")};
+  }
 };
 
 /// Stays that had ended by this day are removed.

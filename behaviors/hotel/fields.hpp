@@ -17,7 +17,7 @@ template <class Number>
 struct book_id_as {
   Number book_id{};
   static field_list fields() {
-    return {field<&book_id_as::book_id>("bookId").at_least(1).means("The client's id for the booking; by default its number.")};
+    return {field<&book_id_as::book_id>("bookId").at_least(1).described_as("The client's id for the booking; by default its number.")};
   }
 };
 using book_id = book_id_as<std::int64_t>;
@@ -26,37 +26,41 @@ using book_id_if_any = book_id_as<std::optional<std::int64_t>>;
 struct room_id {
   std::int64_t room_id = 0;
   static field_list fields() {
-    return {field<&room_id::room_id>("roomId").must().at_least(1).means("The number of the room.").such_as("1")};
+    return {field<&room_id::room_id>("roomId").mandatory().at_least(1).described_as("The number of the room.").with_example("1")};
   }
 };
 
 struct price {
   std::int64_t price = 0;
-  static field_list fields() { return {field<&price::price>("price").must().at_least(0).at_most(price_max).such_as("1500")}; }
+  static field_list fields() { return {field<&price::price>("price").mandatory().at_least(0).at_most(price_max).with_example("1500")}; }
 };
 
 struct host_id {
   std::optional<std::int64_t> host_id{};
-  static field_list fields() { return {field<&host_id::host_id>("hostId").at_least(1).means("The host of the room.").such_as("2")}; }
+  static field_list fields() {
+    return {field<&host_id::host_id>("hostId").at_least(1).described_as("The host of the room.").with_example("2")};
+  }
 };
 
 struct guest_id {
   std::optional<std::int64_t> guest_id{};
-  static field_list fields() { return {field<&guest_id::guest_id>("guestId").at_least(1).means("The guest.").such_as("3")}; }
+  static field_list fields() { return {field<&guest_id::guest_id>("guestId").at_least(1).described_as("The guest.").with_example("3")}; }
 };
 
 struct start_date {
   calendar_date start_date{};
   static field_list fields() {
-    return {field<&start_date::start_date>("startDate").must().means("The day of arrival.").such_as("\"2021-05-05\"")};
+    return {field<&start_date::start_date>("startDate").mandatory().described_as("The day of arrival.").with_example("\"2021-05-05\"")};
   }
 };
 
 struct end_date {
   calendar_date end_date{};
   static field_list fields() {
-    return {
-        field<&end_date::end_date>("endDate").must().means("The day of departure: after the day of arrival.").such_as("\"2021-05-08\"")};
+    return {field<&end_date::end_date>("endDate")
+                .mandatory()
+                .described_as("The day of departure: after the day of arrival.")
+                .with_example("\"2021-05-08\"")};
   }
 };
 

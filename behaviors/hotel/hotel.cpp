@@ -45,8 +45,8 @@ system_declaration hotel() {
       .on_remove<remove_room>()
       .finder_up_to("findByPriceLessThanEqual", &room::price)
       .finder("findByHostId", &room::host_id)
-      .lets("guest", {"read"})
-      .lets_own("host", &room::host_id, {"read", "create", "remove"});
+      .permits("guest", {"read"})
+      .permits_own("host", &room::host_id, {"read", "create", "remove"});
 
   s.context<book>("book", "book", "books")
       .handles<place_booking, cancel_booking>()
@@ -58,15 +58,15 @@ system_declaration hotel() {
       .on_remove<cancel_booking>()
       .finder("findByRoomId", &book::room_id)
       .index(&book::start_date)
-      .lets_own("guest", &book::guest_id, {"read", "create", "remove"})
-      .lets_own("host", &book::host_id, {"read", "remove"});
+      .permits_own("guest", &book::guest_id, {"read", "create", "remove"})
+      .permits_own("host", &book::host_id, {"read", "remove"});
 
   s.context<payment>("pay", "payment", "payments")
       .handles<approve_payment, void_payment, cancel_payment>()
       .records<payment_approved, payment_canceled>()
       .finder("findByBookId", &payment::book_id)
-      .lets_own("guest", &payment::guest_id, {"read"})
-      .lets_own("host", &payment::host_id, {"read"});
+      .permits_own("guest", &payment::guest_id, {"read"})
+      .permits_own("host", &payment::host_id, {"read"});
 
   s.context("mypage");
 
@@ -82,8 +82,8 @@ system_declaration hotel() {
       .keyed_by<reserve_stay, release_stay>([](const auto& c) { return calendar_key(c.room_id); })
       .lives_with<reserve_stay, release_stay>(&room_id::room_id)
       .finder("findByRoomId", &calendar::room_id)
-      .lets("guest", {"read"})
-      .lets("host", {"read"});
+      .permits("guest", {"read"})
+      .permits("host", {"read"});
 
   // Policies.
   s.whenever<book_canceled>().tell<cancel_payment>();
@@ -96,17 +96,17 @@ system_declaration hotel() {
 
   // Consistency checks, per booking.
   s.book("payments", "Each valid booking has a payment.")
-      .left("bookings", adds<booked>, takes<book_canceled>)
-      .right("payments", adds<payment_approved>, takes<payment_canceled>);
+      .left("bookings", adds<booked>, subtracts<book_canceled>)
+      .right("payments", adds<payment_approved>, subtracts<payment_canceled>);
 
   s.book("prices", "The amount paid equals the price of the booking.")
       .sums(&price::price)
-      .left("booked", adds<booked>, takes<book_canceled>)
-      .right("paid", adds<payment_approved>, takes<payment_canceled>);
+      .left("booked", adds<booked>, subtracts<book_canceled>)
+      .right("paid", adds<payment_approved>, subtracts<payment_canceled>);
 
   s.book("stays", "Each booking that was checked against the calendar is in the calendar.")
-      .left("bookings", adds<booked>(&in_calendar::in_calendar), takes<book_canceled>(&in_calendar::in_calendar))
-      .right("stays", numbered_by(&booking::booking), adds<stay_reserved>, takes<stay_released>);
+      .left("bookings", adds<booked>(&in_calendar::in_calendar), subtracts<book_canceled>(&in_calendar::in_calendar))
+      .right("stays", numbered_by(&booking::booking), adds<stay_reserved>, subtracts<stay_released>);
 
   // Notifications.
   s.whenever<notified>().notify("alarm", [](const notified& e) {
@@ -115,13 +115,15 @@ system_declaration hotel() {
 
   // Views.
   s.view<mypage>("mypage", "mypage", "mypages")
-      .takes<booked, book_canceled, payment_approved, payment_canceled>()
+      .projects<booked, book_canceled, payment_approved, payment_canceled>()
       .finder("findByGuestId", &mypage::guest_id)
       .finder("findByHostId", &mypage::host_id)
-      .lets_own("guest", &mypage::guest_id, {"read"})
-      .lets_own("host", &mypage::host_id, {"read"});
+      .permits_own("guest", &mypage::guest_id, {"read"})
+      .permits_own("host", &mypage::host_id, {"read"});
 
-  s.view<sent_notification>("alarm", "notification", "notifications").takes<notified>().finder("findByBookId", &sent_notification::book_id);
+  s.view<sent_notification>("alarm", "notification", "notifications")
+      .projects<notified>()
+      .finder("findByBookId", &sent_notification::book_id);
 
   return std::move(s).build();
 }

@@ -20,22 +20,29 @@ std::optional<std::string> masked_card(std::string_view sent);
 struct reservation_id {
   std::int64_t reservation_id = 0;
   static field_list fields() {
-    return {field<&reservation_id::reservation_id>("preReservationId").at_least(1).means("The number of the reservation.")};
+    return {field<&reservation_id::reservation_id>("preReservationId").at_least(1).described_as("The number of the reservation.")};
   }
 };
 
 struct user_id {
   std::int64_t user_id = 0;
   static field_list fields() {
-    return {field<&user_id::user_id>("userId").must().at_least(1).means("The customer who made the reservation.").such_as("1")};
+    return {field<&user_id::user_id>("userId")
+                .mandatory()
+                .at_least(1)
+                .described_as("The customer who made the reservation.")
+                .with_example("1")};
   }
 };
 
 struct user_address {
   std::optional<std::string> user_address{};
   static field_list fields() {
-    return {
-        field<&user_address::user_address>("userAddress").length(0, 255).is_personal().means("The delivery address.").such_as("\"Seoul\"")};
+    return {field<&user_address::user_address>("userAddress")
+                .length(0, 255)
+                .is_personal()
+                .described_as("The delivery address.")
+                .with_example("\"Seoul\"")};
   }
 };
 
@@ -44,9 +51,9 @@ struct product {
   std::optional<std::string> product_name{};
   std::optional<std::int64_t> price{};
   static field_list fields() {
-    return {field<&product::product_id>("productId").at_least(1).such_as("7"),
-            field<&product::product_name>("productName").length(0, 100).such_as("\"espresso\""),
-            field<&product::price>("price").at_least(0).at_most(price_max).such_as("4500")};
+    return {field<&product::product_id>("productId").at_least(1).with_example("7"),
+            field<&product::product_name>("productName").length(0, 100).with_example("\"espresso\""),
+            field<&product::price>("price").at_least(0).at_most(price_max).with_example("4500")};
   }
 };
 
@@ -57,8 +64,8 @@ struct card_no {
     return {field<&card_no::card_no>("cardNo")
                 .length(0, 32)
                 .is_personal()
-                .kept_as(&masked_card, "be a card number of 12 to 19 digits, with or without dashes", "^[0-9]{12,19}$")
-                .means("Shown and kept with its middle masked.")};
+                .sanitized_by(&masked_card, "be a card number of 12 to 19 digits, with or without dashes", "^[0-9]{12,19}$")
+                .described_as("Shown and kept with its middle masked.")};
   }
 };
 

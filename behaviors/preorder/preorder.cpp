@@ -22,19 +22,19 @@ system_declaration preorder() {
       .on_remove<cancel_reservation>()
       .index(&reservation::created_at)
       .index(&reservation::user_id, &reservation::created_at)
-      .lets_own("customer", &reservation::user_id, {"read", "create", "remove"});
+      .permits_own("customer", &reservation::user_id, {"read", "create", "remove"});
 
   s.context<payment>("payment", "payment", "payments")
       .handles<pay_reservation, void_payment, cancel_payment>()
       .records<payment_created, payment_cancelled>()
       .finder("findByPreReservationId", &payment::reservation_id)
-      .lets_own("customer", &payment::user_id, {"read"});
+      .permits_own("customer", &payment::user_id, {"read"});
 
   s.context<receipt>("receipt", "receipt", "receipts")
       .handles<issue_receipt, cancel_receipt>()
       .records<receipt_created, receipt_cancelled>()
       .finder("findByPaidId", &receipt::payment_id)
-      .lets_own("customer", &receipt::user_id, {"read"});
+      .permits_own("customer", &receipt::user_id, {"read"});
 
   s.context("myreservation");
 
@@ -48,18 +48,18 @@ system_declaration preorder() {
 
   // Consistency checks, per reservation.
   s.book("payments", "Each valid reservation has a payment.")
-      .left("reservations", adds<reservation_created>, takes<reservation_cancelled>)
-      .right("payments", adds<payment_created>, takes<payment_cancelled>);
+      .left("reservations", adds<reservation_created>, subtracts<reservation_cancelled>)
+      .right("payments", adds<payment_created>, subtracts<payment_cancelled>);
 
   s.book("receipts", "Each valid payment has a receipt.")
-      .left("payments", adds<payment_created>, takes<payment_cancelled>)
-      .right("receipts", adds<receipt_created>, takes<receipt_cancelled>);
+      .left("payments", adds<payment_created>, subtracts<payment_cancelled>)
+      .right("receipts", adds<receipt_created>, subtracts<receipt_cancelled>);
 
   // Views.
   s.view<my_reservation>("myreservation", "myReservation", "myReservations")
-      .takes<reservation_created, reservation_cancelled, payment_created, payment_cancelled, receipt_created, receipt_cancelled>()
+      .projects<reservation_created, reservation_cancelled, payment_created, payment_cancelled, receipt_created, receipt_cancelled>()
       .finder("findByUserId", &my_reservation::user_id)
-      .lets_own("customer", &my_reservation::user_id, {"read"});
+      .permits_own("customer", &my_reservation::user_id, {"read"});
 
   return std::move(s).build();
 }

@@ -18,7 +18,7 @@ inline constexpr std::chrono::days delivery_time{21};
 
 struct payment_id {
   std::int64_t payment_id = 0;
-  static field_list fields() { return {field<&payment_id::payment_id>("paidId").at_least(1).means("The number of the payment.")}; }
+  static field_list fields() { return {field<&payment_id::payment_id>("paidId").at_least(1).described_as("The number of the payment.")}; }
 };
 
 struct paid_at {
@@ -29,7 +29,7 @@ struct paid_at {
 struct expected_delivery_at {
   timestamp expected_delivery_at{};
   static field_list fields() {
-    return {field<&expected_delivery_at::expected_delivery_at>("expectedDeliveryAt").means("21 days after the payment.")};
+    return {field<&expected_delivery_at::expected_delivery_at>("expectedDeliveryAt").described_as("21 days after the payment.")};
   }
 };
 

@@ -39,8 +39,8 @@ result<outcome> decide(const reservation&, const reserve& c, const given& g) {
   if (g.reply<payment_created>()) return record_event(created);
   return ask<pay_reservation>(c, *reserved, reservation_id{g.number()})
       .undone_by<void_payment>()
-      .recording_if_refused(created)
-      .recording_if_refused(cancelled(created, g.now, true));
+      .recording_if_rejected(created)
+      .recording_if_rejected(cancelled(created, g.now, true));
 }
 
 result<outcome> decide(const reservation& s, const cancel_reservation& c, const given& g) {

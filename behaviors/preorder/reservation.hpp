@@ -36,7 +36,7 @@ inline bool archived(const reservation& s) { return s.cancelled; }
 struct wanted_status {
   std::string status = "order";
   static field_list fields() {
-    return {field<&wanted_status::status>("status").length(1, 50).means("The client's id for the reservation.")};
+    return {field<&wanted_status::status>("status").length(1, 50).described_as("The client's id for the reservation.")};
   }
 };
 

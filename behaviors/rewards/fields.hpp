@@ -13,15 +13,19 @@ namespace crema::rewards {
 struct customer_id {
   std::int64_t customer_id = 0;
   static field_list fields() {
-    return {
-        field<&customer_id::customer_id>("customerId").must().at_least(1).means("The customer who achieved the mission.").such_as("11")};
+    return {field<&customer_id::customer_id>("customerId")
+                .mandatory()
+                .at_least(1)
+                .described_as("The customer who achieved the mission.")
+                .with_example("11")};
   }
 };
 
 struct mission_id {
   std::int64_t mission_id = 0;
   static field_list fields() {
-    return {field<&mission_id::mission_id>("missionId").must().at_least(1).means("The number of the mission.").such_as("1")};
+    return {
+        field<&mission_id::mission_id>("missionId").mandatory().at_least(1).described_as("The number of the mission.").with_example("1")};
   }
 };
 
@@ -29,7 +33,7 @@ template <class Number>
 struct reward_id_as {
   Number reward_id{};
   static field_list fields() {
-    return {field<&reward_id_as::reward_id>("rewardId").at_least(1).means("The number of the reward.").such_as("1")};
+    return {field<&reward_id_as::reward_id>("rewardId").at_least(1).described_as("The number of the reward.").with_example("1")};
   }
 };
 using reward_id = reward_id_as<std::int64_t>;
@@ -39,7 +43,7 @@ template <class Number>
 struct wallet_id_as {
   Number wallet_id{};
   static field_list fields() {
-    return {field<&wallet_id_as::wallet_id>("walletId").at_least(1).means("The number of the wallet.").such_as("1")};
+    return {field<&wallet_id_as::wallet_id>("walletId").at_least(1).described_as("The number of the wallet.").with_example("1")};
   }
 };
 using wallet_id = wallet_id_as<std::int64_t>;

@@ -17,7 +17,7 @@ struct progress {
   std::optional<wallet_status> wallet{};
 
   static field_list fields() {
-    return {field<&progress::gift_id>("giftId").means("The number of the gift."), field<&progress::mission>("missionStatus"),
+    return {field<&progress::gift_id>("giftId").described_as("The number of the gift."), field<&progress::mission>("missionStatus"),
             field<&progress::reward>("rewardStatus"), field<&progress::wallet>("walletStatus")};
   }
 };

@@ -20,13 +20,13 @@ system_declaration rewards() {
       .on_create<achieve_mission>()
       .placed_by<achieve_mission>(&achieve_mission::customer_id)
       .finder("findByCustomerId", &mission::customer_id)
-      .lets_own("customer", &mission::customer_id, {"read", "create"});
+      .permits_own("customer", &mission::customer_id, {"read", "create"});
 
   s.context<reward>("reward", "reward", "rewards")
       .handles<allocate_reward, exchange_reward>()
       .records<reward_allocated, reward_exchanged>()
       .finder("findByCustomerId", &reward::customer_id)
-      .lets_own("customer", &reward::customer_id, {"read"});
+      .permits_own("customer", &reward::customer_id, {"read"});
 
   s.context<wallet>("wallet", "wallet", "wallets")
       .handles<create_wallet, exchange_wallet>()
@@ -35,7 +35,7 @@ system_declaration rewards() {
       .asks<exchange_gift>()
       .finder("findByCustomerId", &wallet::customer_id)
       .index(&wallet::status)
-      .lets_own("customer", &wallet::customer_id, {"read", "Exchanged"});
+      .permits_own("customer", &wallet::customer_id, {"read", "Exchanged"});
 
   s.context<gift>("gift", "gift", "gifts").handles<exchange_gift, return_gift>().records<gift_exchanged, gift_returned>();
 
@@ -52,20 +52,20 @@ system_declaration rewards() {
       .right("rewards", adds<reward_allocated>);
 
   s.book("wallets", "Each reward that is not exchanged is in a wallet.")
-      .left("rewards", adds<reward_allocated>, takes<reward_exchanged>)
-      .right("wallets", adds<wallet_created>, takes<wallet_exchanged>);
+      .left("rewards", adds<reward_allocated>, subtracts<reward_exchanged>)
+      .right("wallets", adds<wallet_created>, subtracts<wallet_exchanged>);
 
   s.book("gifts", "Each wallet that was exchanged has its gift.")
       .left("exchanged", adds<wallet_exchanged>)
-      .right("gifts", adds<gift_exchanged>, takes<gift_returned>);
+      .right("gifts", adds<gift_exchanged>, subtracts<gift_returned>);
 
   // Views.
   s.view<mypage>("mypage", "mypage", "mypages")
-      .takes<mission_achieved, reward_allocated, reward_exchanged, wallet_created, wallet_exchanged, gift_exchanged>()
+      .projects<mission_achieved, reward_allocated, reward_exchanged, wallet_created, wallet_exchanged, gift_exchanged>()
       .finder("findByMissionId", &mypage::mission_id)
       .finder("findByRewardId", &mypage::reward_id)
       .finder("findByCustomerId", &mypage::customer_id)
-      .lets_own("customer", &mypage::customer_id, {"read"});
+      .permits_own("customer", &mypage::customer_id, {"read"});
 
   return std::move(s).build();
 }

@@ -13,10 +13,10 @@ constexpr std::chrono::seconds failing_max{1};    // actors fail shortly before 
 
 }  // namespace
 
-instant actor_runner::step(command_desk& desk, const lead_state& lead, std::uint64_t lead_version, const std::string& failure,
-                           instant now) {
-  if (std::exchange(lead_version_, lead_version) != lead_version) {
-    desk.set_leader({lead.term, lead.is_here ? std::string() : lead.node, nullptr});
+instant actor_runner::step(command_forwarder& forwarder, const leadership_state& lead, std::uint64_t leadership_version,
+                           const std::string& failure, instant now) {
+  if (std::exchange(leadership_version_, leadership_version) != leadership_version) {
+    forwarder.set_leader({lead.term, lead.is_here ? std::string() : lead.node, nullptr});
     enter(phase::finishing, now);
   }
   if (!failure.empty() && (phase_ == phase::starting || phase_ == phase::serving)) {
@@ -27,12 +27,12 @@ instant actor_runner::step(command_desk& desk, const lead_state& lead, std::uint
     case phase::idle:
     case phase::serving: break;
     case phase::finishing:
-      if (lead.hands_over && failure.empty() && desk.has_commands_here() && now - since_ < finishing_max) return now + poll_every;
-      return change(desk, lead, now);
+      if (lead.is_transferring && failure.empty() && forwarder.has_commands_here() && now - since_ < finishing_max) return now + poll_every;
+      return change(forwarder, lead, now);
     case phase::starting:  // requests wait for a leader, and would be refused by one whose contexts are starting
       if (since_ > now) since_ = now;
-      if (actors_.door && !actors_.door->ready() && now - since_ < starting_max) return now + poll_every;
-      desk.set_leader({lead.term, lead.node, actors_.door});
+      if (actors_.facade && !actors_.facade->ready() && now - since_ < starting_max) return now + poll_every;
+      forwarder.set_leader({lead.term, lead.node, actors_.facade});
       telemetry::log(telemetry::level::info, "this node leads", {{"term", std::to_string(lead.term)}});
       enter(phase::serving, now);
       break;
@@ -46,11 +46,11 @@ instant actor_runner::step(command_desk& desk, const lead_state& lead, std::uint
 }
 
 // This takes a while, so the next phase counts from its first step.
-instant actor_runner::change(command_desk& desk, const lead_state& lead, instant now) try {
-  end(desk);
+instant actor_runner::change(command_forwarder& forwarder, const leadership_state& lead, instant now) try {
+  end(forwarder);
   enter(lead.is_here ? phase::starting : phase::idle, instant::max());
   if (!lead.is_here) {
-    ports_.on_ended(lead_version_);
+    ports_.on_ended(leadership_version_);
     return event_loop::when_woken;
   }
   term_ = lead.term;
@@ -62,10 +62,10 @@ instant actor_runner::change(command_desk& desk, const lead_state& lead, instant
   return now;
 }
 
-void actor_runner::end(command_desk& desk) {
-  if (!actors_.door) return;
+void actor_runner::end(command_forwarder& forwarder) {
+  if (!actors_.facade) return;
   std::exchange(actors_, {}).stop();
-  desk.node_ended();
+  forwarder.node_ended();
 }
 
 }  // namespace crema::cluster

@@ -11,14 +11,14 @@
 #include <optional>
 #include <string>
 
-#include "cluster/door/command_desk.hpp"
+#include "cluster/facade/command_forwarder.hpp"
 #include "cluster/host/shard_machine.hpp"
 
 namespace crema::cluster {
 
 /// A shard's actors, while this node leads it.
 struct running_actors {
-  std::shared_ptr<shard_door> door;
+  std::shared_ptr<shard_facade> facade;
   std::function<void()> stop;  ///< the facade then rejects requests
 };
 
@@ -26,15 +26,16 @@ class actor_runner {
  public:
   struct ports {
     std::function<running_actors()> start;  ///< may throw
-    std::function<void(std::uint64_t lead_version)> on_ended;
+    std::function<void(std::uint64_t leadership_version)> on_ended;
     std::function<void(const std::string& why)> on_failure;  ///< the node cannot go on
   };
   explicit actor_runner(ports p) : ports_(std::move(p)) {}
 
   /// `failure`: why the actors have ended by themselves; empty: they have not. Returns when the next step is due.
-  instant step(command_desk& desk, const lead_state& lead, std::uint64_t lead_version, const std::string& failure, instant now);
+  instant step(command_forwarder& forwarder, const leadership_state& lead, std::uint64_t leadership_version, const std::string& failure,
+               instant now);
   /// Ends the actors, if any run.
-  void end(command_desk& desk);
+  void end(command_forwarder& forwarder);
   /// The fence of their commits: the term of the actors that run, or that ran last. Any thread.
   std::uint64_t term() const noexcept { return term_; }
 
@@ -44,13 +45,13 @@ class actor_runner {
     phase_ = next;
     since_ = now;
   }
-  instant change(command_desk& desk, const lead_state& lead, instant now);
+  instant change(command_forwarder& forwarder, const leadership_state& lead, instant now);
 
   const ports ports_;
   running_actors actors_;
   phase phase_ = phase::idle;
   instant since_;
-  std::uint64_t lead_version_ = 0;
+  std::uint64_t leadership_version_ = 0;
   std::string failure_;
   std::atomic<std::uint64_t> term_{0};
 };

@@ -30,8 +30,8 @@ const char* role_of(const cluster_view& v, replica_id id) {
 }
 
 bool is_reached(const cluster_view& v, const std::string& node) {
-  const auto link = v.links.find(node);
-  return node == v.node || v.relays.contains(node) || (link != v.links.end() && link->second.up);
+  const auto link = v.peer_connections.find(node);
+  return node == v.node || v.relays.contains(node) || (link != v.peer_connections.end() && link->second.up);
 }
 
 std::uint64_t behind(const cluster_view& v, const node_report& r) {
@@ -60,7 +60,7 @@ stop_verdict still_moving(const cluster_view& v, const std::string& node) {
 }
 
 // `node` keeps its replica. If it has no vote yet, it may get one at any moment.
-stop_verdict judge_other_voters(const cluster_view& v, const std::string& node) {
+stop_verdict evaluate_other_voters(const cluster_view& v, const std::string& node) {
   const auto voters = v.who.voters.size() + (has(v.who.voters, v.nodes.at(node).replica) ? 0 : 1);
   std::size_t remaining = 0, current = 0, joining = 0;
   std::string absent;
@@ -83,8 +83,8 @@ stop_verdict judge_other_voters(const cluster_view& v, const std::string& node) 
 
 json show_node(const cluster_view& v, const std::string& name, const node_row& row) {
   json node{{"node", name}, {"address", row.address}, {"role", role_of(v, row.replica)}, {"drained", v.drained.contains(name)}};
-  if (v.drained.contains(name)) node["stop"] = show_verdict(judge_stop(v, name));
-  if (const auto l = v.links.find(name); l != v.links.end()) {
+  if (v.drained.contains(name)) node["stop"] = show_verdict(evaluate_stop(v, name));
+  if (const auto l = v.peer_connections.find(name); l != v.peer_connections.end()) {
     node["link"] = l->second.up ? "UP" : "DOWN";
     node["linkSinceMs"] = l->second.since.count();
     if (l->second.up) node["roundTripUs"] = l->second.round_trip.count();
@@ -103,7 +103,7 @@ json show_node(const cluster_view& v, const std::string& name, const node_row& r
 std::string in_shard(const cluster_view& v) { return v.shard ? " in shard " + std::to_string(*v.shard) : ""; }
 
 // A majority of the voters has to be reached; with one less there is none.
-void judge_majority(const cluster_view& v, std::vector<std::string>& problems) {
+void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems) {
   const auto voters = std::ssize(v.who.voters);
   const auto reached = std::ranges::count_if(v.nodes, [&](const auto& n) { return v.is_voter(n.first) && is_reached(v, n.first); });
   if (leader_of(v).empty()) {
@@ -119,14 +119,14 @@ void judge_majority(const cluster_view& v, std::vector<std::string>& problems) {
 }
 
 // Checks connections between running nodes. A node that has just started may not have been dialled yet.
-void judge_links(const cluster_view& v, std::vector<std::string>& problems) {
+void evaluate_connections(const cluster_view& v, std::vector<std::string>& problems) {
   constexpr std::uint64_t dialled_within_ms = 3000;
   const auto is_settled = [&](const auto& r) { return v.nodes.contains(r.first) && r.second.up_ms >= dialled_within_ms; };
   for (const auto& from : v.reports)
     for (const auto& to : v.reports) {
       if (from.first == to.first || !is_settled(from) || !is_settled(to) || !is_reached(v, to.first)) continue;
-      if (from.second.reaches.contains(to.first)) continue;
-      if (to.second.reaches.contains(from.first))
+      if (from.second.reachable_peers.contains(to.first)) continue;
+      if (to.second.reachable_peers.contains(from.first))
         problems.push_back("The connection from " + from.first + " to " + to.first + " is down.");
       else if (from.first < to.first)
         problems.push_back("The connection between " + from.first + " and " + to.first + " is down.");
@@ -135,9 +135,9 @@ void judge_links(const cluster_view& v, std::vector<std::string>& problems) {
 
 std::vector<std::string> problems_of(const cluster_view& v) {
   std::vector<std::string> problems;
-  judge_majority(v, problems);
+  evaluate_majority(v, problems);
   if (v.has_diverged) problems.push_back("Nodes have different data" + in_shard(v) + ", and no majority agrees. Restore a backup.");
-  judge_links(v, problems);
+  evaluate_connections(v, problems);
   std::set<std::string> versions;
   for (const auto& [name, row] : v.nodes) {
     if (!is_reached(v, name)) problems.push_back(name + " cannot be reached from " + v.node + ".");
@@ -146,7 +146,7 @@ std::vector<std::string> problems_of(const cluster_view& v) {
     versions.insert(r->second.version);
     if (is_member(v.who, row.replica) && behind(v, r->second) > behind_much)
       problems.push_back(name + " is " + std::to_string(behind(v, r->second)) + " entries behind" + in_shard(v) + ", and is catching up.");
-    if (!r->second.has_room)
+    if (!r->second.has_capacity)
       problems.push_back(name + " has a full disk, and leads only if no other node can. Free disk space.");
     else if (r->second.disk_free_bytes < disk_free_few)
       problems.push_back(name + " has " + std::to_string(r->second.disk_free_bytes >> 20U) + " MiB of disk left.");
@@ -174,13 +174,13 @@ json show(const cluster_view& v) {
           {"nodes", nodes}};
 }
 
-stop_verdict judge_stop(const cluster_view& v, const std::string& node) {
+stop_verdict evaluate_stop(const cluster_view& v, const std::string& node) {
   if (!v.drained.contains(node)) return not_drained(node);
   // Whether a drained node keeps a replica is the same for every shard.
   if (std::ranges::count(replica_placement{0, v.replicas}.among(v.nodes, v.drained), node) == 0)
     return is_member(v.who, v.nodes.at(node).replica) ? still_moving(v, node) : stop_verdict{};
   if (!v.who.voters_outgoing.empty()) return {stop_state::pending, "The voters are being changed."};
-  if (auto others = judge_other_voters(v, node); others.state != stop_state::safe) return others;
+  if (auto others = evaluate_other_voters(v, node); others.state != stop_state::safe) return others;
   if (const auto leader = leader_of(v); leader.empty() || leader == node) return {stop_state::pending, "No other node leads yet."};
   return {};
 }

@@ -10,7 +10,7 @@
 
 #include "cluster/consensus.hpp"
 #include "cluster/host/host_messages.hpp"
-#include "cluster/links/links.hpp"
+#include "cluster/transport/peer_transport.hpp"
 
 namespace crema::cluster {
 
@@ -24,7 +24,7 @@ struct cluster_view {
   node_rows nodes;
   std::set<std::string> drained;
   std::map<std::string, node_report> reports;  ///< the latest of each; none of a node that was not heard of lately
-  std::map<std::string, link_state> links;
+  std::map<std::string, peer_status> peer_connections;
   std::map<std::string, std::string> relays;  ///< disconnected node → its relay node
   bool has_diverged = false;                  ///< digests differ without a majority. Only the leader knows
 
@@ -49,7 +49,7 @@ struct stop_verdict {
 };
 
 /// Pure. Whether this shard can do without `node`, which is one of `v.nodes`. Other drained nodes count as stopped.
-stop_verdict judge_stop(const cluster_view& v, const std::string& node);
+stop_verdict evaluate_stop(const cluster_view& v, const std::string& node);
 /// Pure. The field `stop` of a node for all shards, from show() of each. Null: no shard has drained it.
 nlohmann::json show_stop(const std::vector<nlohmann::json>& shards, const std::string& node);
 

@@ -1,4 +1,4 @@
-// The messages between the hosts of a shard, and their channels. FROZEN: docs/formats/links.md.
+// The messages between the hosts of a shard, and their channels. FROZEN: docs/formats/peer-protocol.md.
 #pragma once
 
 #include <cstdint>
@@ -17,20 +17,20 @@ namespace crema::cluster {
 enum host_channel : std::uint32_t {
   raft_channel,
   raft_with_state_channel,
-  desk_channel,
+  command_channel,
   membership_channel,
   request_channel,
-  founding_channel,
+  bootstrap_channel,
   report_channel,
   fault_channel,
-  renewal_channel,
+  reset_channel,
   shard_message_channel,
   read_channel,
-  news_channel,
+  metadata_channel,
   reader_channel,
   relay_channel,
   probe_channel,
-  probe_answer_channel
+  probe_reply_channel
 };
 
 inline void log_undecodable(const std::string& node, const decode_error& e) {
@@ -58,22 +58,22 @@ struct announcement {
 void layout(auto& io, is<announcement> auto& a) { io(a.name, a.row, a.applied); }
 
 /// The bootstrap status of a node that has no cluster yet.
-struct founder_word {
+struct bootstrap_status {
   std::set<std::string> knows;  ///< nodes without one, and itself
   bool complete = false;        ///< every node that its settings name is among them
-  friend bool operator==(const founder_word&, const founder_word&) = default;
+  friend bool operator==(const bootstrap_status&, const bootstrap_status&) = default;
 };
 
 /// A node without a cluster, to all others that it knows.
-struct founding_message {
+struct bootstrap_message {
   std::string name;
   node_row row;
-  founder_word word;  ///< an empty `knows`: the sender is in a cluster, which the receiver should join
+  bootstrap_status word;  ///< an empty `knows`: the sender is in a cluster, which the receiver should join
 };
-void layout(auto& io, is<founding_message> auto& m) { io(m.name, m.row, m.word.complete, m.word.knows); }
+void layout(auto& io, is<bootstrap_message> auto& m) { io(m.name, m.row, m.word.complete, m.word.knows); }
 
 /// Sent by the leader to a replica that must restart empty, with a new id.
-struct renewal {
+struct replica_reset {
   enum class reason : std::uint8_t {
     differs,  ///< its data are not those of the majority
     removed,  ///< its node is not in the cluster any more
@@ -82,7 +82,7 @@ struct renewal {
   replica_id who = 0;
   reason why = reason::differs;
 };
-void layout(auto& io, is<renewal> auto& r) {
+void layout(auto& io, is<replica_reset> auto& r) {
   io.fixed64(r.who);
   if (io.has_more()) io(r.why);
 }
@@ -93,20 +93,20 @@ struct node_report {
   std::uint64_t up_ms = 0;          ///< since its process began
   std::uint64_t load_permille = 0;  ///< of all its processors' time
   std::uint64_t disk_free_bytes = 0;
-  std::uint64_t applied = 0;           ///< its applied index
-  piece_digest piece;                  ///< the latest one
-  bool has_room = true;                ///< for changes
-  std::uint64_t declaration = 0;       ///< storage::declaration_digest(); 0: the node is about to stop
-  std::set<std::string> reaches = {};  ///< the nodes that it is connected to
+  std::uint64_t applied = 0;                   ///< its applied index
+  chunk_digest piece;                          ///< the latest one
+  bool has_capacity = true;                    ///< for changes
+  std::uint64_t declaration = 0;               ///< storage::declaration_digest(); 0: the node is about to stop
+  std::set<std::string> reachable_peers = {};  ///< the nodes that it is connected to
 };
 void layout(auto& io, is<node_report> auto& r) {
   io(r.version, r.up_ms, r.load_permille, r.disk_free_bytes, r.applied, r.piece.number);
   io.fixed64(r.piece.digest);
-  io(r.has_room, r.declaration, r.reaches);
+  io(r.has_capacity, r.declaration, r.reachable_peers);
 }
 
 /// Shard metadata, which the leader sends to nodes without a replica of the shard.
-struct shard_news {
+struct shard_metadata {
   std::uint64_t cluster = 0, term = 0, applied = 0;
   std::uint64_t next_sequence = 0;  ///< of the journal
   replica_id leader = 0;
@@ -116,18 +116,18 @@ struct shard_news {
   std::set<std::string> drained;
   std::uint32_t replicas = 0;  ///< that the leader wants. Nodes differ in that while the setting is changed
 };
-inline void layout_nodes(encoder& io, const shard_news& n) {
+inline void layout_nodes(encoder& io, const shard_metadata& n) {
   io(n.nodes.size());
   for (const auto& [name, row] : n.nodes) io(name, row, n.drained.contains(name));
 }
-inline void layout_nodes(decoder& io, shard_news& n) {
+inline void layout_nodes(decoder& io, shard_metadata& n) {
   for (auto left = io.in.varint(); left > 0; --left) {
     const auto name = io.read<std::string>();
     io(n.nodes[name]);
     if (io.read<bool>()) n.drained.insert(name);
   }
 }
-void layout(auto& io, is<shard_news> auto& n) {
+void layout(auto& io, is<shard_metadata> auto& n) {
   io(n.cluster, n.term, n.applied, n.next_sequence, n.leader, n.history);
   io.fixed64(n.who.voters);
   io.fixed64(n.who.learners);
@@ -136,18 +136,18 @@ void layout(auto& io, is<shard_news> auto& n) {
 }
 
 /// Sent by the leader to a candidate for a leadership transfer.
-struct lead_probe {
+struct transfer_probe {
   std::uint64_t term = 0, number = 0;
   std::uint64_t applied = 0;  ///< the receiver accepts once it has applied this index
 };
-void layout(auto& io, is<lead_probe> auto& p) { io(p.term, p.number, p.applied); }
+void layout(auto& io, is<transfer_probe> auto& p) { io(p.term, p.number, p.applied); }
 
-struct probe_answer {
+struct probe_reply {
   replica_id from = 0;
   std::uint64_t term = 0, probe = 0;
   bool accepts = false;
 };
-void layout(auto& io, is<probe_answer> auto& a) {
+void layout(auto& io, is<probe_reply> auto& a) {
   io.fixed64(a.from);
   io(a.term, a.probe, a.accepts);
 }

@@ -19,7 +19,7 @@ struct host_settings {
   std::chrono::milliseconds remove_after{0};  ///< remove a node that is silent this long; 0: never
   replica_placement placement;
   bool is_one_of_several = false;  ///< if set, the placement's first node is the preferred leader
-  replica_parts replica;           ///< without its id, order and events
+  replica_dependencies replica;    ///< without its id, order and events
   std::uint64_t seed = 0;          ///< random
   std::string version;             ///< of this program
   std::uint64_t declaration = 0;   ///< storage::declaration_digest() of its system

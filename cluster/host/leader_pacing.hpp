@@ -38,22 +38,22 @@ class leader_pacing {
   std::vector<notice> take_notices() { return std::exchange(held_, {}); }
 
   /// Returns true if the shard metadata for index `applied` are due, and marks them as sent.
-  bool take_turn_for_news(std::uint64_t applied, time now) {
-    if (applied == news_told_of_ || now - news_told_at_ < (is_busy_ ? busy_news_every : news_every)) return false;
-    news_told_of_ = applied;
-    news_told_at_ = now;
+  bool claim_metadata_send(std::uint64_t applied, time now) {
+    if (applied == metadata_sent_for_ || now - metadata_sent_at_ < (is_busy_ ? busy_metadata_interval : metadata_interval)) return false;
+    metadata_sent_for_ = applied;
+    metadata_sent_at_ = now;
     return true;
   }
 
  private:
   static constexpr std::size_t large_entry_bytes = 8U << 10U, notice_bytes_max = 128;
-  static constexpr std::chrono::milliseconds notices_wait_max{5}, news_every{20}, busy_news_every{80};
+  static constexpr std::chrono::milliseconds notices_wait_max{5}, metadata_interval{20}, busy_metadata_interval{80};
 
   bool is_busy_ = false;  // this one leads, and its last entry was large
   bool holds_ = false;    // and was committed in this round
   std::vector<notice> held_;
-  time due_at_, news_told_at_;
-  std::uint64_t news_told_of_ = 0;
+  time due_at_, metadata_sent_at_;
+  std::uint64_t metadata_sent_for_ = 0;
 };
 
 }  // namespace crema::cluster

@@ -22,7 +22,7 @@ namespace crema::cluster {
 
 class leader_transfer {
  public:
-  static constexpr std::chrono::milliseconds probe_every{500}, answer_time_max{1000}, probe_time_max{2000}, actors_time_max{10'000},
+  static constexpr std::chrono::milliseconds probe_interval{500}, reply_timeout{1000}, probe_time_max{2000}, actors_time_max{10'000},
       election_time_max{2000};
 
   /// What the leader has to do now.
@@ -30,7 +30,7 @@ class leader_transfer {
 
   /// `raft_gives_up`: the transfer has failed if this node still leads this long after asking Raft.
   leader_transfer(std::vector<replica_id> candidates, std::uint64_t term, instant now, std::chrono::milliseconds raft_gives_up)
-      : candidates_(std::move(candidates)), term_(term), raft_gives_up_(raft_gives_up), since_(now), probed_at_(now - probe_every) {}
+      : candidates_(std::move(candidates)), term_(term), raft_gives_up_(raft_gives_up), since_(now), probed_at_(now - probe_interval) {}
 
   const std::vector<replica_id>& candidates() const noexcept { return candidates_; }
   /// The number of the latest probe: its time.
@@ -40,10 +40,10 @@ class leader_transfer {
   /// After action::finish. Nothing: the successor leads.
   const std::optional<rejection>& failure() const noexcept { return failure_; }
 
-  void take_answer(const probe_answer& a, instant now) {
+  void receive_response(const probe_reply& a, instant now) {
     if (a.term != term_) return;
     if (!a.accepts) return drop(a.from);
-    const bool is_fresh = to_ms(now - answer_time_max) <= static_cast<std::int64_t>(a.probe);
+    const bool is_fresh = to_ms(now - reply_timeout) <= static_cast<std::int64_t>(a.probe);
     if (successor_ != 0 || !is_fresh || !has(candidates_, a.from)) return;
     successor_ = a.from;
     since_ = now;
@@ -75,7 +75,7 @@ class leader_transfer {
   }
   action step_probing(instant now) {
     if (candidates_.empty() || now - since_ >= probe_time_max) return fail(not_current());
-    if (now - probed_at_ < probe_every) return action::wait;
+    if (now - probed_at_ < probe_interval) return action::wait;
     probed_at_ = now;
     return action::probe;
   }

@@ -38,16 +38,16 @@ class linearizable_reads {
   void advance(Ask ask, std::uint64_t applied, time now) {
     std::erase_if(known_, [&](known& k) {
       if (k.index > applied) {
-        end_late(k.reads, now);
+        expire_overdue(k.reads, now);
         return k.reads.empty();
       }
       for (auto& r : k.reads) r.go(std::nullopt);
       return true;
     });
-    end_late(new_, now);
-    end_late(asked_, now);
+    expire_overdue(new_, now);
+    expire_overdue(asked_, now);
     if (!asked_.empty()) {  // under the same number, as the answer may only be slow; newer reads are for the next question
-      if (now - asked_at_ > ask_again_after && ask(number_)) asked_at_ = now;
+      if (now - asked_at_ > resend_interval && ask(number_)) asked_at_ = now;
       return;
     }
     if (new_.empty() || !ask(number_ + 1)) return;
@@ -61,7 +61,7 @@ class linearizable_reads {
   bool waiting() const noexcept { return !new_.empty() || !asked_.empty() || !known_.empty(); }
 
  private:
-  static constexpr std::chrono::milliseconds ask_again_after{200}, wait_max{3000};
+  static constexpr std::chrono::milliseconds resend_interval{200}, wait_max{3000};
   struct read {
     read_handler go;
     time since;
@@ -70,7 +70,7 @@ class linearizable_reads {
     std::uint64_t index = 0;
     std::vector<read> reads;
   };
-  static void end_late(std::vector<read>& some, time now) {
+  static void expire_overdue(std::vector<read>& some, time now) {
     std::erase_if(some, [&](read& r) {
       if (now - r.since < wait_max) return false;
       r.go(rejection::overloaded("A majority of the nodes cannot be reached, so this node's data may be stale."));

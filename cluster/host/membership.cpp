@@ -93,35 +93,35 @@ std::vector<std::string> replica_placement::among(const node_rows& nodes, const 
   return ring;
 }
 
-founding::founding(std::string node, const std::vector<std::string>& addresses) : node_(std::move(node)) {
+bootstrap::bootstrap(std::string node, const std::vector<std::string>& addresses) : node_(std::move(node)) {
   for (const auto& a : addresses) named_.emplace(a, "");
 }
 
-void founding::meet(const std::string& address, const std::string& node) {
+void bootstrap::meet(const std::string& address, const std::string& node) {
   if (const auto at = named_.find(address); at != named_.end()) at->second = node;
 }
 
-bool founding::is_there(const std::string& node, time now) const {
+bool bootstrap::is_there(const std::string& node, time now) const {
   if (node == node_) return true;
   const auto at = words_.find(node);
   return at != words_.end() && now - at->second.at < word_holds;
 }
 
-std::vector<std::string> founding::silent(time now) const {
+std::vector<std::string> bootstrap::silent(time now) const {
   std::vector<std::string> all;
   for (const auto& [address, node] : named_)
     if (node.empty() || !is_there(node, now)) all.push_back(address);
   return all;
 }
 
-founder_word founding::word(time now) const {
-  founder_word w{{node_}, silent(now).empty()};
+bootstrap_status bootstrap::word(time now) const {
+  bootstrap_status w{{node_}, silent(now).empty()};
   for (const auto& [node, said] : words_)
     if (is_there(node, now)) w.knows.insert(node);
   return w;
 }
 
-bool founding::is_founder(time now) const {
+bool bootstrap::is_bootstrap_node(time now) const {
   const auto own = word(now);
   return own.complete && *own.knows.begin() == node_ && std::all_of(own.knows.begin(), own.knows.end(), [&](const std::string& node) {
            return node == node_ || words_.at(node).word == own;
@@ -133,11 +133,11 @@ bool membership::is_running(replica_id id, time now) const {
   return heard != heard_.end() && now - heard->second < silent_after;
 }
 
-void membership::note_room(const std::string& node, bool has_room) {
-  if (has_room)
-    without_room_.erase(node);
+void membership::set_has_disk_space(const std::string& node, bool has_capacity) {
+  if (has_capacity)
+    without_capacity_.erase(node);
   else
-    without_room_.insert(node);
+    without_capacity_.insert(node);
 }
 
 bool membership::consider(replica& leader, const announcement& a, time now) {
@@ -146,7 +146,7 @@ bool membership::consider(replica& leader, const announcement& a, time now) {
   const auto old = known == nodes.end() ? 0 : known->second.replica;
   const bool has_moved = old != 0 && !is_member(leader.who(), old) && known->second.address == a.row.address;
   if (old != a.row.replica && !has_moved && is_running(old, now)) {
-    warn_of_namesake(a, heard_.at(old), now);
+    warn_of_duplicate_name(a, heard_.at(old), now);
     return true;
   }
   // Only members receive a state, so this replica was a member.
@@ -188,7 +188,7 @@ void membership::retire_replica(replica& here, time now) const {
 }
 
 // Most often the old one has just ended, and this one takes its place in a moment.
-void membership::warn_of_namesake(const announcement& a, time other_heard, time now) {
+void membership::warn_of_duplicate_name(const announcement& a, time other_heard, time now) {
   const auto since = asked_.try_emplace(a.row.replica, now).first->second;
   if (other_heard < since + last_words || now < warns_at_) return;
   warns_at_ = now + warn_every;
@@ -246,7 +246,7 @@ void membership::drain(replica& leader, const std::string& name, bool drained, c
   leader.propose(put_drained(name, drained), answered_by(done));
 }
 
-result<replica_id> membership::heir(const replica& leader, const std::string& name, time now) const {
+result<replica_id> membership::transfer_target(const replica& leader, const std::string& name, time now) const {
   const auto state = leader.state().read();
   const auto nodes = read_nodes(*state);
   const auto found = nodes.find(name);
@@ -258,7 +258,7 @@ result<replica_id> membership::heir(const replica& leader, const std::string& na
   if (!is_member(leader.who(), id)) return rejection::conflict("The node '" + name + "' has no replica of this shard.");
   if (!has(leader.who().voters, id)) return rejection::conflict("The node '" + name + "' has not caught up yet.");
   if (id != leader.id() && !is_running(id, now)) return rejection::conflict("The node '" + name + "' does not answer.");
-  if (without_room_.contains(name)) return rejection::conflict("The disk of the node '" + name + "' is full; free disk space.");
+  if (without_capacity_.contains(name)) return rejection::conflict("The disk of the node '" + name + "' is full; free disk space.");
   return id;
 }
 

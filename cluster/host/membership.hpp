@@ -48,26 +48,26 @@ struct replica_placement {
 /// A node with an empty directory cannot distinguish a new cluster from the loss of its own disk. So it waits until every configured node
 /// is reachable and has no cluster either, and all of them report the same about the same set of nodes. Then the node whose name sorts
 /// first bootstraps. Once any node has a cluster, all others join it.
-class founding {
+class bootstrap {
  public:
   using time = std::chrono::steady_clock::time_point;
 
   /// `addresses`: of the nodes that the settings name; this one may be among them.
-  founding(std::string node, const std::vector<std::string>& addresses);
+  bootstrap(std::string node, const std::vector<std::string>& addresses);
 
   /// A node answered at this address.
   void meet(const std::string& address, const std::string& node);
-  void hear(const std::string& node, founder_word word, time now) { words_[node] = {std::move(word), now}; }
+  void hear(const std::string& node, bootstrap_status word, time now) { words_[node] = {std::move(word), now}; }
 
-  founder_word word(time now) const;
+  bootstrap_status word(time now) const;
   /// Whether this node should bootstrap the cluster now.
-  bool is_founder(time now) const;
+  bool is_bootstrap_node(time now) const;
   /// Addresses from which no node without a cluster has reported recently.
   std::vector<std::string> silent(time now) const;
 
  private:
   struct heard {
-    founder_word word;
+    bootstrap_status word;
     time at;
   };
   bool is_there(const std::string& node, time now) const;
@@ -94,7 +94,7 @@ class membership {
   /// A message came from this replica.
   void hear(replica_id id, time now) { heard_[id] = now; }
   /// Whether a node's disk has room for changes, as it says itself.
-  void note_room(const std::string& node, bool has_room);
+  void set_has_disk_space(const std::string& node, bool has_capacity);
 
   // Leader only:
   /// False: as far as this leader knows, the replica was a member, and is none any more.
@@ -106,17 +106,17 @@ class membership {
   void retire_replica(replica& here, time now) const;
   static void drain(replica& leader, const std::string& name, bool drained, const answer& done);
   /// The named node's replica, if it is a valid transfer target: a voter that was seen recently and has disk space.
-  result<replica_id> heir(const replica& leader, const std::string& name, time now) const;
+  result<replica_id> transfer_target(const replica& leader, const std::string& name, time now) const;
 
  private:
-  void warn_of_namesake(const announcement& a, time other_heard, time now);
+  void warn_of_duplicate_name(const announcement& a, time other_heard, time now);
   std::vector<replica_id> placed(const replica& leader) const;
   bool is_running(replica_id id, time now) const;
   static void add_or_promote(replica& leader, const announcement& a, const node_rows& rows);
 
   const replica_placement placement_;
   std::map<replica_id, time> heard_;
-  std::set<std::string> without_room_;
+  std::set<std::string> without_capacity_;
   std::map<replica_id, time> asked_;  ///< first, for the name of another one that runs
   time warns_at_{};
   std::optional<time> listens_since_;  ///< start of continuous listening as leader; followers hear only the leader

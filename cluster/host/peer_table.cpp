@@ -10,16 +10,16 @@ namespace {
 constexpr std::chrono::seconds report_age_max{3};
 constexpr std::chrono::milliseconds noticed_within{200};  // by all nodes, that a process has ended
 
-bool is_up(const std::vector<link_state>& links, const std::string& node) {
-  return std::ranges::any_of(links, [&](const auto& l) { return l.up && l.node == node; });
+bool is_up(const std::vector<peer_status>& peer_connections, const std::string& node) {
+  return std::ranges::any_of(peer_connections, [&](const auto& l) { return l.up && l.node == node; });
 }
 
 }  // namespace
 
 void peer_table::start() {
-  own_address_ = links_.port().address();
+  own_address_ = peer_connections_.port().address();
   own_addresses_ = {own_address_, settings_.listen};
-  for (const auto& address : settings_.join) links_.port().set_peer(address, address);
+  for (const auto& address : settings_.join) peer_connections_.port().set_peer(address, address);
 }
 
 bool peer_table::joins_only_itself() const {
@@ -29,12 +29,12 @@ bool peer_table::joins_only_itself() const {
 void peer_table::learn(const std::string& name, const node_row& row) {
   names_[row.replica] = name;
   if (name == settings_.node || std::exchange(addresses_[name], row.address) == row.address) return;
-  links_.port().set_peer(name, row.address);
-  links_.port().remove_peer(row.address);  // a node that joins knows others by their addresses only
+  peer_connections_.port().set_peer(name, row.address);
+  peer_connections_.port().remove_peer(row.address);  // a node that joins knows others by their addresses only
 }
 
 void peer_table::forget(const std::string& name) {
-  if (addresses_.erase(name) > 0) links_.port().remove_peer(name);
+  if (addresses_.erase(name) > 0) peer_connections_.port().remove_peer(name);
 }
 
 const std::string& peer_table::name_of(replica_id id) const {
@@ -50,26 +50,27 @@ std::vector<replica_id> peer_table::replicas_of(const std::string& name) const {
   return ids;
 }
 
-std::vector<link_state> peer_table::look_at_links() {
-  auto all = links_.port().state();
+std::vector<peer_status> peer_table::poll_connections() {
+  auto all = peer_connections_.port().state();
   for (const auto& l : all)
-    if (l.answers_as == settings_.node) own_addresses_.insert(l.address);
+    if (l.reported_name == settings_.node) own_addresses_.insert(l.address);
   return all;
 }
 
 void peer_table::drop_aliases() {
-  const auto all = look_at_links();
+  const auto all = poll_connections();
   for (const auto& l : all)
-    if (l.answers_as != l.node && (l.answers_as == settings_.node || is_up(all, l.answers_as))) links_.port().remove_peer(l.node);
+    if (l.reported_name != l.node && (l.reported_name == settings_.node || is_up(all, l.reported_name)))
+      peer_connections_.port().remove_peer(l.node);
 }
 
 void peer_table::send_to_nodes(host_channel channel, const std::string& message) {
-  for (const auto& [name, address] : addresses_) links_.send(name, channel, message);
+  for (const auto& [name, address] : addresses_) peer_connections_.send(name, channel, message);
 }
 
 // The transport may know a node by its name through another shard alone.
-void peer_table::send_to_everybody(host_channel channel, const std::string& message) {
-  for (const auto& l : links_.port().state()) links_.send(l.node, channel, message);
+void peer_table::send_to_all_peers(host_channel channel, const std::string& message) {
+  for (const auto& l : peer_connections_.port().state()) peer_connections_.send(l.node, channel, message);
 }
 
 std::map<std::string, node_report> peer_table::reports(instant now) const {
@@ -86,7 +87,7 @@ std::optional<std::uint64_t> peer_table::declaration_of(const std::string& node)
 
 // A relay has said that it reaches the node after this one lost it. So nothing is relayed to a node that has ended.
 std::vector<std::string> peer_table::update_routes(instant now) {
-  const auto all = links_.port().state();
+  const auto all = peer_connections_.port().state();
   route_table routes;
   std::vector<std::string> lost;
   for (const auto& l : all) {
@@ -95,14 +96,15 @@ std::vector<std::string> peer_table::update_routes(instant now) {
     const auto age_max = std::min<std::chrono::milliseconds>(report_age_max, l.since - noticed_within);
     std::string relay;
     for (const auto& via : all) {  // a node that joins knows it by its address only
-      const auto r = reports_.find(via.answers_as);
-      const bool can_relay = via.up && r != reports_.end() && now - r->second.at < age_max && r->second.report.reaches.contains(l.node);
+      const auto r = reports_.find(via.reported_name);
+      const bool can_relay =
+          via.up && r != reports_.end() && now - r->second.at < age_max && r->second.report.reachable_peers.contains(l.node);
       if (can_relay && (relay.empty() || (before != routes_.end() && before->second == via.node))) relay = via.node;
     }
     if (before != routes_.end() && before->second != relay) lost.push_back(l.node);
     if (!relay.empty()) routes.emplace(l.node, std::move(relay));
   }
-  links_.set_routes(routes_ = std::move(routes));
+  peer_connections_.set_routes(routes_ = std::move(routes));
   return lost;
 }
 

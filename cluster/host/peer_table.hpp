@@ -11,13 +11,14 @@
 
 #include "cluster/environment.hpp"
 #include "cluster/host/host_settings.hpp"
-#include "cluster/host/routed_links.hpp"
+#include "cluster/host/routed_transport.hpp"
 
 namespace crema::cluster {
 
 class peer_table {
  public:
-  peer_table(const host_settings& settings, routed_links& links) : settings_(settings), links_(links) {}
+  peer_table(const host_settings& settings, routed_transport& peer_connections)
+      : settings_(settings), peer_connections_(peer_connections) {}
 
   /// Dials the addresses of cluster.join. The peer transport must be open.
   void start();
@@ -31,13 +32,13 @@ class peer_table {
   const std::string& name_of(replica_id id) const;
   std::vector<replica_id> replicas_of(const std::string& name) const;
   /// The state of the peer connections. Notes the addresses at which this node has reached itself.
-  std::vector<link_state> look_at_links();
+  std::vector<peer_status> poll_connections();
   /// Closes connections to addresses that belong to this node, or to a node that is already connected by name.
   void drop_aliases();
 
   void send_to_nodes(host_channel channel, const std::string& message);
   /// Also to the addresses of cluster.join.
-  void send_to_everybody(host_channel channel, const std::string& message);
+  void send_to_all_peers(host_channel channel, const std::string& message);
 
   void take_report(const std::string& node, node_report report, instant now) { reports_[node] = {std::move(report), now}; }
   /// The reports of recently seen nodes.
@@ -56,7 +57,7 @@ class peer_table {
   };
 
   const host_settings& settings_;
-  routed_links& links_;
+  routed_transport& peer_connections_;
   std::string own_address_;
   std::set<std::string> own_addresses_;
   std::map<replica_id, std::string> names_;

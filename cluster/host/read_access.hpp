@@ -23,9 +23,9 @@ struct read_access {
   shared_reads reads;
   /// False: `state` is not to be read, as the shard's replicas are on other nodes, or this one is being copied anew.
   std::atomic<bool> has_replica{true};
-  std::atomic<std::uint64_t> told_next_sequence{1};  ///< of the journal, for a node without a replica
-  std::atomic<std::uint64_t> readable_up_to{0};      ///< no reader of a leader's state has seen an entry behind it
-  std::atomic<std::uint64_t> last_question{0};       ///< that was sent to the leader itself
+  std::atomic<std::uint64_t> reported_next_sequence{1};  ///< of the journal, for a node without a replica
+  std::atomic<std::uint64_t> readable_up_to{0};          ///< no reader of a leader's state has seen an entry behind it
+  std::atomic<std::uint64_t> last_question{0};           ///< that was sent to the leader itself
   std::atomic<std::int64_t> lease_until_ms{0};
   std::atomic<bool> is_lease_wanted{false}, is_age_wanted{false};
 };

@@ -12,7 +12,7 @@
 
 namespace crema::cluster {
 
-replica_slot::replica_slot(const host_settings& settings, replica_parts parts, read_access& readers)
+replica_slot::replica_slot(const host_settings& settings, replica_dependencies parts, read_access& readers)
     : settings_(settings), parts_(std::move(parts)), readers_(readers) {
   parts_.consensus.id = parts_.storage.new_log_id = settings_.seed | 1U;
   readers_.state.follow([this]() -> storage::store& { return replica_->state(); });
@@ -45,9 +45,9 @@ void replica_slot::found(std::size_t voters) {
   begin({{parts_.consensus.id}}, voters > 1 ? put_first_voters(voters) : std::string());
 }
 
-void replica_slot::renew(renewal::reason why) {
+void replica_slot::renew(replica_reset::reason why) {
   const auto& directory = parts_.directory;
-  const bool removed = why == renewal::reason::removed, moved = why == renewal::reason::moved;
+  const bool removed = why == replica_reset::reason::removed, moved = why == replica_reset::reason::moved;
   const auto kept = directory / (moved ? "moved" : removed ? "removed" : "differing");
   if (moved)
     telemetry::log(telemetry::level::info, "a replica has moved to another node, and its local data is deleted",
@@ -59,7 +59,7 @@ void replica_slot::renew(renewal::reason why) {
   else
     telemetry::log(telemetry::level::error, "the local data differs from the other nodes; it is moved aside and replaced by a new copy",
                    {{"kept", kept.string()}});
-  if (moved || news_ || settings_.placement.replicas != 0) note_no_replica();
+  if (moved || leader_metadata_ || settings_.placement.replicas != 0) mark_no_replica();
   applied_before_renewal_ = std::max(applied_before_renewal_, replica_->applied());
   hide_replica();
   readers_.reads.forget_state();
@@ -80,17 +80,17 @@ void replica_slot::renew(renewal::reason why) {
   for (const auto& gone : {kept, directory / "offered", directory / "incoming"}) std::filesystem::remove_all(gone);
 }
 
-bool replica_slot::has_fresh_news(instant now) const {
+bool replica_slot::has_fresh_metadata(instant now) const {
   constexpr std::chrono::seconds age_max{1};  // each announcement is answered by shard metadata, at least twice a second
-  return news_ && now - news_came_at_ < age_max && replica_->agreement().status().as != role::leader;
+  return leader_metadata_ && now - metadata_received_at_ < age_max && replica_->agreement().status().as != role::leader;
 }
 
 consensus_status replica_slot::status(instant now) const {
-  if (!has_fresh_news(now)) return replica_->agreement().status();
-  return {news_->term, news_->leader, role::follower, news_->applied, news_->applied};
+  if (!has_fresh_metadata(now)) return replica_->agreement().status();
+  return {leader_metadata_->term, leader_metadata_->leader, role::follower, leader_metadata_->applied, leader_metadata_->applied};
 }
 
-shard_news replica_slot::make_news() const {
+shard_metadata replica_slot::make_metadata() const {
   const auto history = storage::find_history(replica_->state()).value_or("");
   const auto now = replica_->state().read();
   return {replica_->cluster(), replica_->agreement().status().term,
@@ -100,14 +100,15 @@ shard_news replica_slot::make_news() const {
           read_drained(*now),  settings_.placement.replicas};
 }
 
-bool replica_slot::take_news(shard_news news, instant now) {
-  if (cluster_id() != 0 && cluster_id() != news.cluster) return false;
-  if (news_ && (news.term < news_->term || news.applied < news_->applied)) return false;  // of a leader that was replaced
-  if (readers_.has_replica && has(news.who.voters, replica_->id())) return false;
-  readers_.told_next_sequence = std::max(readers_.told_next_sequence.load(), news.next_sequence);
-  news_ = std::move(news);
-  news_came_at_ = now;
-  if (cluster_id() == 0) note_no_replica();
+bool replica_slot::apply_metadata(shard_metadata leader_metadata, instant now) {
+  if (cluster_id() != 0 && cluster_id() != leader_metadata.cluster) return false;
+  if (leader_metadata_ && (leader_metadata.term < leader_metadata_->term || leader_metadata.applied < leader_metadata_->applied))
+    return false;  // of a leader that was replaced
+  if (readers_.has_replica && has(leader_metadata.who.voters, replica_->id())) return false;
+  readers_.reported_next_sequence = std::max(readers_.reported_next_sequence.load(), leader_metadata.next_sequence);
+  leader_metadata_ = std::move(leader_metadata);
+  metadata_received_at_ = now;
+  if (cluster_id() == 0) mark_no_replica();
   update_readers();
   return true;
 }
@@ -120,9 +121,9 @@ void replica_slot::update_readers() {
     noted_cluster_ = 0;
   }
   const bool votes = has(replica_->who().voters, replica_->id());
-  if (news_ && votes && replica_->applied() >= news_->applied) news_.reset();
+  if (leader_metadata_ && votes && replica_->applied() >= leader_metadata_->applied) leader_metadata_.reset();
   const bool has_caught_up = replica_->applied() >= applied_before_renewal_;
-  if (news_ || !(votes || (settings_.placement.replicas == 0 && noted_cluster_ == 0 && has_caught_up))) return hide_replica();
+  if (leader_metadata_ || !(votes || (settings_.placement.replicas == 0 && noted_cluster_ == 0 && has_caught_up))) return hide_replica();
   readers_.has_replica = true;
 }
 
@@ -130,14 +131,14 @@ void replica_slot::update_readers() {
 void replica_slot::hide_replica() {
   if (!readers_.has_replica) return;
   try {
-    readers_.told_next_sequence = std::max(readers_.told_next_sequence.load(), storage::next_sequence(*replica_->state().read()));
+    readers_.reported_next_sequence = std::max(readers_.reported_next_sequence.load(), storage::next_sequence(*replica_->state().read()));
   } catch (const storage::storage_error&) {}  // it is damaged, and that is why it goes
   readers_.has_replica = false;
 }
 
 // Without this marker, nodes that start with no data of the shard could mistake it for a new one, and bootstrap it again.
-void replica_slot::note_no_replica() {
-  noted_cluster_ = cluster_id() != 0 || !news_ ? cluster_id() : news_->cluster;
+void replica_slot::mark_no_replica() {
+  noted_cluster_ = cluster_id() != 0 || !leader_metadata_ ? cluster_id() : leader_metadata_->cluster;
   storage::replace_file(parts_.directory / storage::no_replica_file_name, std::to_string(noted_cluster_) + "\n");
   hide_replica();
 }

@@ -18,7 +18,7 @@ namespace crema::cluster {
 class replica_slot {
  public:
   /// Opens the replica, or makes it. Throws storage_error, std::invalid_argument.
-  replica_slot(const host_settings& settings, replica_parts parts, read_access& readers);
+  replica_slot(const host_settings& settings, replica_dependencies parts, read_access& readers);
 
   /// Valid until the next found() or renew().
   replica& operator*() const noexcept { return *replica_; }
@@ -27,33 +27,33 @@ class replica_slot {
   /// 0: this node knows of no cluster.
   std::uint64_t cluster_id() const noexcept { return replica_->cluster() != 0 ? replica_->cluster() : noted_cluster_; }
   /// The latest; none while this node has a replica.
-  const std::optional<shard_news>& news() const noexcept { return news_; }
-  bool has_fresh_news(instant now) const;
+  const std::optional<shard_metadata>& leader_metadata() const noexcept { return leader_metadata_; }
+  bool has_fresh_metadata(instant now) const;
   /// Taken from recent shard metadata, or else from the replica.
   consensus_status status(instant now) const;
   /// The shard metadata that this replica sends as leader.
-  shard_news make_news() const;
+  shard_metadata make_metadata() const;
 
   /// Bootstraps a cluster from the empty replica. The cluster accepts requests once it has `voters` voters.
   void found(std::size_t voters);
   /// Puts an empty replica with a new id in its place. Unless it has moved, its data are kept aside for a diagnosis.
-  void renew(renewal::reason why);
+  void renew(replica_reset::reason why);
   /// Returns false if the metadata are stale or not needed.
-  bool take_news(shard_news news, instant now);
+  bool apply_metadata(shard_metadata leader_metadata, instant now);
   /// Tells readers whether the replica may be read. Call it whenever that has advanced.
   void update_readers();
 
  private:
   void begin(const members& who, std::string_view first_changes = {});
   void hide_replica();
-  void note_no_replica();
+  void mark_no_replica();
 
   const host_settings& settings_;
-  replica_parts parts_;  // with the id of the next replica to be made
+  replica_dependencies parts_;  // with the id of the next replica to be made
   read_access& readers_;
   std::unique_ptr<replica> replica_;
-  std::optional<shard_news> news_;
-  instant news_came_at_;
+  std::optional<shard_metadata> leader_metadata_;
+  instant metadata_received_at_;
   std::uint64_t applied_before_renewal_ = 0;
   std::uint64_t noted_cluster_ = 0;  // on the disk, as one whose replicas are elsewhere; 0: there is no such note
 };

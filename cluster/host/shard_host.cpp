@@ -11,11 +11,11 @@ namespace crema::cluster {
 
 namespace {
 
-storage::superseded lost_lead() { return storage::superseded("This node is no longer the leader; another node takes over."); }
+storage::superseded lost_leadership() { return storage::superseded("This node is no longer the leader; another node takes over."); }
 
 }  // namespace
 
-shard_host::shard_host(host_parts parts)
+shard_host::shard_host(host_dependencies parts)
     : parts_(std::move(parts)),
       readers_(parts_.seed),
       machine_(parts_, machine_ports()),
@@ -24,20 +24,20 @@ shard_host::shard_host(host_parts parts)
       runner_loop_(env_.make_loop(blocking::yes, [this] { return step_runner(); })) {}
 
 shard_machine::ports shard_host::machine_ports() {
-  const auto tick_door = [this] {
-    door_.desk->tick();
-    door_.requests->tick();
-    door_.faults->tick();
-    if (door_.reader) door_.reader->tick();
+  const auto tick_facade = [this] {
+    facade_.forwarder->tick();
+    facade_.requests->tick();
+    facade_.faults->tick();
+    if (facade_.reader) facade_.reader->tick();
   };
-  return {.links = links_,
+  return {.peer_connections = peer_connections_,
           .readers = readers_,
           .commits = *this,
-          .post = gate_.guard([this](input::any what) { post(std::move(what)); }),
+          .post = lifetime_guard_.guard([this](input::any what) { post(std::move(what)); }),
           .publish = [this](const shard_status& s) { publish(s); },
-          .to_door = [this](const input::message& m) { to_door(m); },
-          .tick_door = tick_door,
-          .on_loss = [this](const std::string& node) { door_.requests->lose(node); },
+          .to_facade = [this](const input::message& m) { to_facade(m); },
+          .tick_facade = tick_facade,
+          .on_loss = [this](const std::string& node) { facade_.requests->lose(node); },
           .usage = [this] { return env_.usage(parts_.replica.directory); }};
 }
 
@@ -46,18 +46,19 @@ actor_runner::ports shard_host::runner_ports() {
     set_actors_failure({});
     return parts_.start_actors(state(), [this](const std::string& why) { set_actors_failure(why); });
   };
-  return {start, [this](std::uint64_t lead_version) { post(input::actors_ended{lead_version}); }, parts_.on_failure};
+  return {start, [this](std::uint64_t leadership_version) { post(input::actors_ended{leadership_version}); }, parts_.on_failure};
 }
 
-void shard_host::start(receivers door, telemetry::metrics& metrics) {
-  door_ = std::move(door);
-  link_events events;
-  events.message = gate_.guard([this](const std::string& node, std::uint32_t channel, std::string m) {
+void shard_host::start(receivers facade, telemetry::metrics& metrics) {
+  facade_ = std::move(facade);
+  transport_events events;
+  events.message = lifetime_guard_.guard([this](const std::string& node, std::uint32_t channel, std::string m) {
     receive({node, channel, std::move(m)});
   });
-  events.unreachable = gate_.guard([this](const std::string& node) { post(input::link_down{node}); });
-  events.file = gate_.guard([this](const std::string&, const std::filesystem::path& file) { post(input::snapshot_arrived{file}); });
-  links_.open(parts_.node, parts_.connect(std::move(events)));
+  events.unreachable = lifetime_guard_.guard([this](const std::string& node) { post(input::peer_disconnected{node}); });
+  events.file =
+      lifetime_guard_.guard([this](const std::string&, const std::filesystem::path& file) { post(input::snapshot_arrived{file}); });
+  peer_connections_.open(parts_.node, parts_.connect(std::move(events)));
   machine_.start(env_.now());
   metrics_ = &metrics;
   show_metrics();
@@ -66,24 +67,24 @@ void shard_host::start(receivers door, telemetry::metrics& metrics) {
 }
 
 void shard_host::leave() {
-  if (!is_running_ || has_left_.valid()) return;
+  if (!is_running_ || may_have_executed_.valid()) return;
   const auto left = std::make_shared<std::promise<void>>();
-  has_left_ = left->get_future();
+  may_have_executed_ = left->get_future();
   post(input::leave{[left] { left->set_value(); }});
 }
 
 void shard_host::stop() {
   leave();
-  if (is_running_) env_.wait(has_left_, environment::no_limit);
+  if (is_running_) env_.wait(may_have_executed_, environment::no_limit);
   runner_loop_->stop();
   machine_loop_->stop();
-  gate_.close();
+  lifetime_guard_.close();
   is_running_ = false;
   if (metrics_ == nullptr) return;
   std::exchange(metrics_, nullptr)->remove_refresh(metrics_refresh_);
-  door_.desk->set_leader({});
-  runner_.end(*door_.desk);  // they still run if the machine has failed
-  if (door_.reader) door_.reader->stop();
+  facade_.forwarder->set_leader({});
+  runner_.end(*facade_.forwarder);  // they still run if the machine has failed
+  if (facade_.reader) facade_.reader->stop();
 }
 
 instant shard_host::step_machine() try {
@@ -102,9 +103,9 @@ instant shard_host::step_machine() try {
 
 instant shard_host::step_runner() {
   std::unique_lock lock(mutex_);
-  const auto [lead, version, failure] = std::tuple(status_.lead, status_.lead_version, actors_failure_);
+  const auto [lead, version, failure] = std::tuple(status_.lead, status_.leadership_version, actors_failure_);
   lock.unlock();
-  return runner_.step(*door_.desk, lead, version, failure, env_.now());
+  return runner_.step(*facade_.forwarder, lead, version, failure, env_.now());
 }
 
 void shard_host::post(input::any what, bool is_urgent) {
@@ -116,7 +117,8 @@ void shard_host::post(input::any what, bool is_urgent) {
 
 void shard_host::publish(const shard_status& status) {
   std::unique_lock lock(mutex_);
-  const bool has_advanced = status.view.applied != status_.view.applied, has_other_lead = status.lead_version != status_.lead_version;
+  const bool has_advanced = status.view.applied != status_.view.applied,
+             has_other_lead = status.leadership_version != status_.leadership_version;
   status_.update(status);
   lock.unlock();
   if (has_advanced) listeners_.wake();
@@ -135,10 +137,10 @@ void shard_host::receive(input::message m) try {
   if (!is_running_) return;
   if (m.channel == relay_channel) {
     const auto r = decode<relayed_message>(m.bytes);
-    if (r.to != parts_.node) return (void)links_.port().send(r.to, relay_channel, std::move(m.bytes));
+    if (r.to != parts_.node) return (void)peer_connections_.port().send(r.to, relay_channel, std::move(m.bytes));
     m = {r.from, r.channel, std::string(r.payload)};
   }
-  if (m.channel == desk_channel || m.channel == reader_channel) return to_door(m);
+  if (m.channel == command_channel || m.channel == reader_channel) return to_facade(m);
   if (m.channel == read_channel && take_read(m)) return;
   const bool is_urgent = m.channel != report_channel;
   post(std::move(m), is_urgent);
@@ -162,13 +164,13 @@ bool shard_host::take_read(const input::message& m) {
   return true;
 }
 
-void shard_host::to_door(const input::message& m) const {
+void shard_host::to_facade(const input::message& m) const {
   switch (m.channel) {
-    case desk_channel: return door_.desk->receive(m.node, m.bytes);
-    case request_channel: return door_.requests->receive(m.node, m.bytes);
-    case fault_channel: return door_.faults->receive(m.bytes);
+    case command_channel: return facade_.forwarder->receive(m.node, m.bytes);
+    case request_channel: return facade_.requests->receive(m.node, m.bytes);
+    case fault_channel: return facade_.faults->receive(m.bytes);
     case reader_channel:
-      if (door_.reader) door_.reader->receive(m.node, m.bytes);
+      if (facade_.reader) facade_.reader->receive(m.node, m.bytes);
       return;
     case shard_message_channel:
       if (parts_.on_shard_message) parts_.on_shard_message(m.node, m.bytes);
@@ -185,7 +187,7 @@ void shard_host::await_linearizable(read_handler go) {
     readers_.reads.close(now, to_ms(now));
     advance_reads();
   };
-  process::wake_batch::wake(&readers_, gate_.guard(ask));
+  process::wake_batch::wake(&readers_, lifetime_guard_.guard(ask));
 }
 
 // Any thread may send a question to another leader for the first time. The machine sends repeats, and asks Raft.
@@ -210,22 +212,22 @@ std::int64_t shard_host::lag_ms() noexcept {
 
 void shard_host::commit(std::string_view changes) {
   const auto propose = [&](auto done) { post(input::proposal{changes, runner_.term(), std::move(done)}); };
-  if (wait_for_value<proposal_result>(env_, environment::no_limit, propose) != proposal_result::committed) throw lost_lead();
+  if (wait_for_value<proposal_result>(env_, environment::no_limit, propose) != proposal_result::committed) throw lost_leadership();
 }
 
-void shard_host::confirm_lead() {
-  const auto ask = [this](auto done) { post(input::lead_question{runner_.term(), std::move(done)}); };
+void shard_host::confirm_leadership() {
+  const auto ask = [this](auto done) { post(input::leadership_check{runner_.term(), std::move(done)}); };
   std::optional<bool> leads;
   while (!leads)  // a leader without a majority steps down by itself
     leads = wait_for_value<std::optional<bool>>(env_, environment::no_limit, ask).value_or(false);
-  if (!*leads) throw lost_lead();
+  if (!*leads) throw lost_leadership();
 }
 
 cluster_view shard_host::view() const {
   std::unique_lock lock(mutex_);
   auto view = status_.view;
   lock.unlock();
-  for (const auto& l : links_.port().state()) view.links[l.node] = l;
+  for (const auto& l : peer_connections_.port().state()) view.peer_connections[l.node] = l;
   return view;
 }
 
@@ -256,7 +258,7 @@ bool shard_host::knows_leader() const {
 std::string shard_host::history() const {
   if (auto own = storage::find_history(readers_.state)) return std::move(*own);
   const std::lock_guard lock(mutex_);
-  return status_.told_history;
+  return status_.reported_history;
 }
 
 void shard_host::show_metrics() {
@@ -268,7 +270,7 @@ void shard_host::show_metrics() {
                                     nodes = m.make_gauge("crema_cluster_nodes", "Cluster members known to this node"),
                                     up = m.make_gauge("crema_cluster_links_up", "Peers that this node can reach")]() mutable {
     auto v = view();
-    up.set(static_cast<double>(std::ranges::count_if(v.links, [](const auto& l) { return l.second.up; })));
+    up.set(static_cast<double>(std::ranges::count_if(v.peer_connections, [](const auto& l) { return l.second.up; })));
     leads.set(v.agreement.as == role::leader ? 1 : 0);
     nodes.set(static_cast<double>(v.nodes.size()));
     term.set(static_cast<double>(v.agreement.term));

@@ -23,10 +23,10 @@
 #include <string>
 #include <vector>
 
-#include "base/process/gate.hpp"
+#include "base/process/lifetime_guard.hpp"
 #include "base/telemetry/metrics.hpp"
-#include "cluster/door/clustered_door.hpp"
 #include "cluster/environment.hpp"
+#include "cluster/facade/cluster_facade.hpp"
 #include "cluster/host/actor_runner.hpp"
 #include "cluster/host/shard_machine.hpp"
 
@@ -35,10 +35,10 @@ namespace crema::cluster {
 /// The lag of a reset node, which cannot know how stale its data are. The largest safe integer in JSON.
 inline constexpr std::int64_t unknown_lag_ms = (std::int64_t{1} << 53U) - 1;
 
-struct host_parts : host_settings {
+struct host_dependencies : host_settings {
   std::shared_ptr<environment> env;
-  link_opener connect;  ///< called once
-  /// From another shard's leader, or to it: cluster/door/forwarded.hpp. Throws decode_error.
+  transport_factory connect;  ///< called once
+  /// From another shard's leader, or to it: cluster/facade/forwarded.hpp. Throws decode_error.
   std::function<void(const std::string& node, std::string_view message)> on_shard_message = {};
   /// `on_failure`: called on any thread if the actors stop by themselves, also through loss of leadership.
   std::function<running_actors(storage::store&, std::function<void(const std::string& why)> on_failure)> start_actors;
@@ -46,21 +46,21 @@ struct host_parts : host_settings {
   std::function<void(const std::string& why)> on_failure;
 };
 
-class shard_host final : public storage::commit_order, public door_host {
+class shard_host final : public storage::commit_order, public facade_host {
  public:
   /// The handlers for messages from other nodes.
   struct receivers {
-    std::shared_ptr<command_desk> desk;
+    std::shared_ptr<command_forwarder> forwarder;
     std::shared_ptr<node_requests> requests;
     std::shared_ptr<node_faults> faults;
     std::shared_ptr<shard_reader> reader = nullptr;  ///< null where nobody asks this node for its data
   };
 
   /// Opens the replica, or makes it. Throws storage_error, std::invalid_argument, std::runtime_error; so does start().
-  explicit shard_host(host_parts parts);
+  explicit shard_host(host_dependencies parts);
   ~shard_host() override { stop(); }
 
-  void start(receivers door, telemetry::metrics& metrics);
+  void start(receivers facade, telemetry::metrics& metrics);
   /// Starts to stop the actors and transfer leadership.
   void leave();
   /// Calls leave() and waits for it to finish.
@@ -72,7 +72,7 @@ class shard_host final : public storage::commit_order, public door_host {
   bool has_replica() const noexcept { return readers_.has_replica; }
   /// Returns false if the message was dropped.
   bool send(const std::string& node, host_channel channel, std::string message) {
-    return is_running_ && links_.send(node, channel, std::move(message));
+    return is_running_ && peer_connections_.send(node, channel, std::move(message));
   }
   cluster_view view() const;
   /// This node leads, and its actors run or are about to.
@@ -81,12 +81,12 @@ class shard_host final : public storage::commit_order, public door_host {
   std::vector<std::string> nodes() const;
   /// Transfers leadership to any eligible node.
   void step_down() { post(input::step_down{}); }
-  void strike_link(const std::string& to, const link_fault& fault) { links_.port().strike(to, fault); }
+  void inject_connection_fault(const std::string& to, const connection_fault& fault) { peer_connections_.port().fire_fault(to, fault); }
   /// Throws std::invalid_argument, and then keeps the old certificates.
-  void reload_certificates() { links_.port().reload_certificates(); }
+  void reload_certificates() { peer_connections_.port().reload_certificates(); }
 
-  // door_host
-  std::vector<std::string> reachable() const override { return links_.reachable(); }
+  // facade_host
+  std::vector<std::string> reachable() const override { return peer_connections_.reachable(); }
   bool takes_requests() const override;
   bool knows_leader() const override;
   /// Without a replica, waits until the shard metadata are that recent.
@@ -95,7 +95,7 @@ class shard_host final : public storage::commit_order, public door_host {
   std::int64_t lag_ms() noexcept override;
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override { return listeners_.add(std::move(wake)); }
   std::string history() const override;
-  std::uint64_t told_next_sequence() const noexcept override { return readers_.told_next_sequence; }
+  std::uint64_t reported_next_sequence() const noexcept override { return readers_.reported_next_sequence; }
   nlohmann::json status() const override;
   void change_node(const std::string& name, node_change what, membership::answer done) override {
     post(input::change{name, what, std::move(done)});
@@ -104,7 +104,7 @@ class shard_host final : public storage::commit_order, public door_host {
   /// Commits for the journal on the leader. Throws storage::superseded after leadership is lost, even if it is regained.
   void commit(std::string_view changes) override;
   /// Returns once a majority says that this node still led when it was called. Throws as commit() does.
-  void confirm_lead();
+  void confirm_leadership();
 
  private:
   shard_machine::ports machine_ports();
@@ -117,18 +117,18 @@ class shard_host final : public storage::commit_order, public door_host {
   void set_actors_failure(const std::string& why);
   void receive(input::message m);
   bool take_read(const input::message& m);
-  void to_door(const input::message& m) const;
+  void to_facade(const input::message& m) const;
   void advance_reads();
   void show_metrics();
 
-  const host_parts parts_;
+  const host_dependencies parts_;
   environment& env_ = *parts_.env;
-  receivers door_;
+  receivers facade_;
   telemetry::metrics* metrics_ = nullptr;  // from start() to stop()
   int metrics_refresh_ = 0;
-  process::gate gate_;  // for other threads that work here
+  process::lifetime_guard lifetime_guard_;  // for other threads that work here
   std::atomic<bool> is_running_{false};
-  std::shared_future<void> has_left_;
+  std::shared_future<void> may_have_executed_;
 
   mutable std::mutex mutex_;  // guards the next three; no callbacks under it
   std::vector<input::any> inputs_;
@@ -137,7 +137,7 @@ class shard_host final : public storage::commit_order, public door_host {
 
   read_access readers_;
   state_listeners listeners_;
-  routed_links links_;
+  routed_transport peer_connections_;
   shard_machine machine_;
   actor_runner runner_;
   const std::unique_ptr<event_loop> machine_loop_, runner_loop_;

@@ -16,7 +16,7 @@ constexpr std::uint32_t heartbeat_ticks = 2;  // of the ten after which a follow
 constexpr std::uint64_t maintenance_ticks = 10;
 
 // Shards that tick together share wake-ups and writes.
-instant tick_after(instant t) { return t + shard_machine::tick_every - t.time_since_epoch() % shard_machine::tick_every; }
+instant tick_after(instant t) { return t + shard_machine::tick_interval - t.time_since_epoch() % shard_machine::tick_interval; }
 
 }  // namespace
 
@@ -24,15 +24,15 @@ shard_machine::shard_machine(host_settings settings, ports p)
     : settings_(std::move(settings)),
       ports_(std::move(p)),
       replica_(settings_, wire_replica(), ports_.readers),
-      peers_(settings_, ports_.links),
+      peers_(settings_, ports_.peer_connections),
       members_(settings_.placement) {
   status_.view.cluster = settings_.cluster;
   status_.view.node = settings_.node;
   if (settings_.is_one_of_several) status_.view.shard = settings_.placement.shard;
-  if (replica_.cluster_id() == 0) founding_.emplace(settings_.node, settings_.join);
+  if (replica_.cluster_id() == 0) bootstrap_.emplace(settings_.node, settings_.join);
 }
 
-replica_parts shard_machine::wire_replica() {
+replica_dependencies shard_machine::wire_replica() {
   auto r = settings_.replica;
   r.order = &ports_.commits;
   r.consensus.seed = settings_.seed;
@@ -57,7 +57,7 @@ void shard_machine::start(instant now) {
   now_ = now;
   next_tick_ = tick_after(now);
   check_declaration();
-  ports_.links.port().set_cluster(replica_.cluster_id());
+  ports_.peer_connections.port().set_cluster(replica_.cluster_id());
   peers_.start();
   update_nodes();
   publish();
@@ -75,18 +75,18 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
   if (now >= pacing_.notices_due_at()) send_notices();
   replica_.update_readers();
   await_first_voters();
-  advance_hand_over();
+  advance_transfer();
   answer_probe();
   auto& readers = ports_.readers;
-  const auto readable = readers.has_replica ? replica_->applied() : replica_.news() ? replica_.news()->applied : 0;
+  const auto readable = readers.has_replica ? replica_->applied() : replica_.leader_metadata() ? replica_.leader_metadata()->applied : 0;
   readers.reads.close(now, to_ms(now));
   {
     const process::wake_batch answers;
-    readers.reads.advance([this](std::uint64_t n) { return ask_who_leads(n); }, now, readable);
+    readers.reads.advance([this](std::uint64_t n) { return discover_leader(n); }, now, readable);
   }
   replica_->advance();
   publish();
-  tell_news();
+  broadcast_metadata();
   advance_leaving();
   return std::exchange(steps_again_, false) ? now : std::min(next_tick_, pacing_.notices_due_at());
 }
@@ -98,38 +98,39 @@ void shard_machine::tick() {
   const auto sent_before = raft_messages_;
   replica_->advance();
   const bool has_beaten = raft_messages_ != sent_before || replica_->who().voters.size() == 1;
-  if (++ticks_ % 2 == 0) ports_.tick_door();
-  if (founding_ && ticks_ % 2 == 0) seek_cluster();
+  if (++ticks_ % 2 == 0) ports_.tick_facade();
+  if (bootstrap_ && ticks_ % 2 == 0) discover_cluster();
   if (ticks_ % 4 == 0) announce();
   if (has_beaten && readers.is_lease_wanted.exchange(false)) readers.reads.gather(nobody_waits);  // the question goes with the heartbeat
   if (ticks_ % maintenance_ticks == 0) {
     const process::wake_batch reports;
     check_declaration();
-    if (keeps_lead()) members_.retire_replica(*replica_, now_);
+    if (keeps_leadership()) members_.retire_replica(*replica_, now_);
     if (settings_.remove_after.count() > 0) members_.remove_silent(*replica_, settings_.join, settings_.remove_after, now_);
     update_nodes();
     update_routes();
     report();
-    improve_lead();
+    rebalance_leadership();
     compare_states();
-    replica_->state().make_room();
+    replica_->state().reclaim_space();
     if (readers.is_age_wanted.exchange(false)) readers.reads.gather(nobody_waits);
   }
-  const bool skips_one = replica_->applied() == 0 && replica_.has_fresh_news(now_) && ticks_ % 2 == 0;  // without a replica, Raft is idle
+  const bool skips_one =
+      replica_->applied() == 0 && replica_.has_fresh_metadata(now_) && ticks_ % 2 == 0;  // without a replica, Raft is idle
   if (skips_one) ++ticks_;
-  next_tick_ = tick_after(skips_one ? now_ + tick_every : now_);
+  next_tick_ = tick_after(skips_one ? now_ + tick_interval : now_);
 }
 
 void shard_machine::publish() {
-  ports_.links.port().set_cluster(replica_.cluster_id());
-  const auto& news = replica_.news();
+  ports_.peer_connections.port().set_cluster(replica_.cluster_id());
+  const auto& leader_metadata = replica_.leader_metadata();
   auto& view = status_.view;
   view.agreement = replica_.status(now_);
-  view.applied = news ? news->applied : replica_->applied();
-  view.who = news ? news->who : replica_->who();
-  view.replicas = news ? news->replicas : settings_.placement.replicas;
+  view.applied = leader_metadata ? leader_metadata->applied : replica_->applied();
+  view.who = leader_metadata ? leader_metadata->who : replica_->who();
+  view.replicas = leader_metadata ? leader_metadata->replicas : settings_.placement.replicas;
   status_.takes_requests = takes_requests();
-  update_lead();
+  update_leadership();
   const auto lease_until_ms = status_.lead.is_here ? lease_.until_ms(view.agreement.term) : 0;
   invariants_.check({replica_->id(), replica_->agreement().status(), replica_->applied(), status_.lead.is_here, has_actors_,
                      lease_until_ms > to_ms(now_), ports_.readers.has_replica});
@@ -146,21 +147,21 @@ void shard_machine::take(input::message& m) try {
   switch (m.channel) {
     case raft_channel: return on_raft(m.node, m.bytes, false);
     case raft_with_state_channel: return on_raft(m.node, m.bytes, true);
-    case founding_channel: return on_founding(decode<founding_message>(m.bytes));
+    case bootstrap_channel: return on_bootstrap(decode<bootstrap_message>(m.bytes));
     case membership_channel: return consider(decode<announcement>(m.bytes));
     case report_channel: return on_report(m.node, decode<node_report>(m.bytes));
-    case renewal_channel: return renew(decode<renewal>(m.bytes));
+    case reset_channel: return renew(decode<replica_reset>(m.bytes));
     case read_channel: return on_read(m.node, decode<std::uint64_t>(m.bytes));
-    case news_channel: return on_news(decode<shard_news>(m.bytes));
-    case probe_channel: probe_ = decode<lead_probe>(m.bytes); return;
-    case probe_answer_channel:
-      if (hand_over_) hand_over_->transfer.take_answer(decode<probe_answer>(m.bytes), now_);
+    case metadata_channel: return on_metadata(decode<shard_metadata>(m.bytes));
+    case probe_channel: probe_ = decode<transfer_probe>(m.bytes); return;
+    case probe_reply_channel:
+      if (hand_over_) hand_over_->transfer.receive_response(decode<probe_reply>(m.bytes), now_);
       return;
-    default: return ports_.to_door(m);
+    default: return ports_.to_facade(m);
   }
 } catch (const decode_error& e) { log_undecodable(m.node, e); }
 
-void shard_machine::take(input::link_down& l) {
+void shard_machine::take(input::peer_disconnected& l) {
   ports_.on_loss(l.node);
   for (const auto id : peers_.replicas_of(l.node)) {
     replica_->agreement().report_unreachable(id);
@@ -184,7 +185,7 @@ void shard_machine::take(input::snapshot_sent& s) {
 
 void shard_machine::take(input::proposal& p) { replica_->propose(p.changes, std::move(p.done), p.term); }
 
-void shard_machine::take(input::lead_question& q) {
+void shard_machine::take(input::leadership_check& q) {
   ask_majority([this, q](const std::optional<rejection>& why) {
     const auto raft = replica_->agreement().status();
     const bool leads = raft.as == role::leader && raft.term == q.term;
@@ -218,10 +219,10 @@ void shard_machine::send_raft(const outgoing& o) {
     if (!send(node, raft_channel, std::move(bytes))) ports_.post(input::send_failed{to});
     return;
   }
-  ports_.links.port().send_file(node, o.state / storage::data_file_name, "state",
-                                [post = ports_.post, to, offer = std::move(bytes)](const std::string& error) {
-                                  post(input::snapshot_sent{to, error.empty() ? offer : std::string()});
-                                });
+  ports_.peer_connections.port().send_file(node, o.state / storage::data_file_name, "state",
+                                           [post = ports_.post, to, offer = std::move(bytes)](const std::string& error) {
+                                             post(input::snapshot_sent{to, error.empty() ? offer : std::string()});
+                                           });
 }
 
 void shard_machine::send_notices() {
@@ -229,7 +230,7 @@ void shard_machine::send_notices() {
 }
 
 // A leader with a lease answers by itself. Where it does not, the second time Raft is asked.
-bool shard_machine::ask_who_leads(std::uint64_t question) {
+bool shard_machine::discover_leader(std::uint64_t question) {
   auto& agreement = replica_->agreement();
   const auto leader = leader_name();
   if (!leader.empty() && (ports_.readers.last_question.exchange(question) != question || !ports_.readers.has_replica))
@@ -241,7 +242,7 @@ bool shard_machine::ask_who_leads(std::uint64_t question) {
 void shard_machine::on_read(const std::string& node, std::uint64_t question) {
   const auto answer = [this, node, question](const std::optional<rejection>& why) {
     if (why || !replica_->is_ready_to_lead()) return;  // a replica that has begun anew meanwhile would tell index 0
-    if (!status_.view.is_voter(node)) tell_news_to(node);
+    if (!status_.view.is_voter(node)) send_metadata_to(node);
     send(node, read_channel, encode(question, replica_->applied()));
   };
   if (!replica_->is_ready_to_lead()) return;  // it will ask again
@@ -252,7 +253,7 @@ void shard_machine::on_read(const std::string& node, std::uint64_t question) {
 
 void shard_machine::ask_majority(read_handler go) {
   ports_.readers.reads.gather([this, go = std::move(go)](const std::optional<rejection>& why) {
-    ports_.post(input::majority_answer{go, why});
+    ports_.post(input::quorum_reply{go, why});
   });
 }
 

@@ -29,26 +29,26 @@
 namespace crema::cluster {
 
 /// Where commands are to go, and whether the actors are to run here.
-struct lead_state {
+struct leadership_state {
   std::uint64_t term = 0;
-  std::string node;         ///< the leader; empty: none is known
-  bool is_here = false;     ///< this one leads, and is ready
-  bool hands_over = false;  ///< this one can still commit, so its actors may finish what they have
-  friend bool operator==(const lead_state&, const lead_state&) = default;
+  std::string node;              ///< the leader; empty: none is known
+  bool is_here = false;          ///< this one leads, and is ready
+  bool is_transferring = false;  ///< this one can still commit, so its actors may finish what they have
+  friend bool operator==(const leadership_state&, const leadership_state&) = default;
 };
 
 /// The status that the machine publishes after a step.
 struct shard_status {
   cluster_view view;  ///< without peer connections
-  lead_state lead;
-  std::uint64_t lead_version = 0;  ///< counts the changes of `lead`
-  std::string told_history;        ///< by the leader, to a node without a replica
-  bool takes_requests = false;     ///< as of door_host
-  std::uint64_t revision = 0;      ///< grows when more changes than update() always copies
+  leadership_state lead;
+  std::uint64_t leadership_version = 0;  ///< counts the changes of `lead`
+  std::string reported_history;          ///< by the leader, to a node without a replica
+  bool takes_requests = false;           ///< as of facade_host
+  std::uint64_t revision = 0;            ///< grows when more changes than update() always copies
 
   /// Most steps only advance the log.
   void update(const shard_status& next) {
-    if (revision != next.revision || lead_version != next.lead_version) *this = next;
+    if (revision != next.revision || leadership_version != next.leadership_version) *this = next;
     view.agreement = next.view.agreement;
     view.applied = next.view.applied;
     view.who = next.view.who;
@@ -63,7 +63,7 @@ struct message {
   std::uint32_t channel = 0;
   std::string bytes;
 };
-struct link_down {
+struct peer_disconnected {
   std::string node;
 };
 struct send_failed {
@@ -82,11 +82,11 @@ struct proposal {
   std::function<void(proposal_result)> done;
 };
 /// Does this node still lead in the term? Nothing: no majority has answered.
-struct lead_question {
+struct leadership_check {
   std::uint64_t term = 0;
   std::function<void(std::optional<bool>)> done;
 };
-struct majority_answer {
+struct quorum_reply {
   read_handler go;
   std::optional<rejection> why;
 };
@@ -97,28 +97,28 @@ struct change {
 };
 struct step_down {};
 struct actors_ended {
-  std::uint64_t lead_version = 0;
+  std::uint64_t leadership_version = 0;
 };
 /// The node stops. `done`: its actors have ended, and another node leads if any can.
 struct leave {
   std::function<void()> done;
 };
-using any = std::variant<message, link_down, send_failed, snapshot_arrived, snapshot_sent, proposal, lead_question, majority_answer, change,
-                         step_down, actors_ended, leave>;
+using any = std::variant<message, peer_disconnected, send_failed, snapshot_arrived, snapshot_sent, proposal, leadership_check, quorum_reply,
+                         change, step_down, actors_ended, leave>;
 }  // namespace input
 
 class shard_machine {
  public:
-  static constexpr std::chrono::milliseconds tick_every{50};
+  static constexpr std::chrono::milliseconds tick_interval{50};
 
   struct ports {
-    routed_links& links;
+    routed_transport& peer_connections;
     read_access& readers;
     storage::commit_order& commits;        ///< of the actors: they come back as proposals
     std::function<void(input::any)> post;  ///< for a later step; called on any thread
     std::function<void(const shard_status&)> publish;
-    std::function<void(const input::message&)> to_door;  ///< what is not for the machine. Throws decode_error
-    std::function<void()> tick_door;
+    std::function<void(const input::message&)> to_facade;  ///< what is not for the machine. Throws decode_error
+    std::function<void()> tick_facade;
     std::function<void(const std::string& node)> on_loss;  ///< messages to this node may be lost
     std::function<resource_usage()> usage;
   };
@@ -141,26 +141,26 @@ class shard_machine {
   };
 
   // Raft and reads: shard_machine.cpp
-  replica_parts wire_replica();
+  replica_dependencies wire_replica();
   void take(input::message& m);
-  void take(input::link_down& l);
+  void take(input::peer_disconnected& l);
   void take(input::send_failed& f);
   void take(input::snapshot_arrived& s);
   void take(input::snapshot_sent& s);
   void take(input::proposal& p);
-  void take(input::lead_question& q);
-  static void take(input::majority_answer& a) { a.go(a.why); }
+  void take(input::leadership_check& q);
+  static void take(input::quorum_reply& a) { a.go(a.why); }
   void tick();
   void publish();
   void on_raft(const std::string& node, std::string_view message, bool with_state);
   void send_raft(const outgoing& o);
   void send_notices();
   void on_read(const std::string& node, std::uint64_t question);
-  bool ask_who_leads(std::uint64_t question);
+  bool discover_leader(std::uint64_t question);
   /// Calls `go` in a later step, once a majority has confirmed the leader.
   void ask_majority(read_handler go);
   bool send(const std::string& node, host_channel channel, std::string message) {
-    return ports_.links.send(node, channel, std::move(message));
+    return ports_.peer_connections.send(node, channel, std::move(message));
   }
   node_row own_row() const { return {replica_->id(), peers_.own_address()}; }
   /// Empty: none is known, or it is this one.
@@ -168,8 +168,8 @@ class shard_machine {
 
   // Bootstrap, members, shard metadata and digests: shard_machine_members.cpp
   void take(input::change& c);
-  void seek_cluster();
-  void on_founding(const founding_message& m);
+  void discover_cluster();
+  void on_bootstrap(const bootstrap_message& m);
   void await_first_voters();
   void refuse_second_cluster() const;
   void announce();
@@ -180,31 +180,33 @@ class shard_machine {
   void update_nodes();
   bool takes_requests();
   void compare_states();
-  void renew(const renewal& r);
-  void tell_news();
-  void tell_news_to(const std::string& node);
-  void on_news(shard_news news);
+  void renew(const replica_reset& r);
+  void broadcast_metadata();
+  void send_metadata_to(const std::string& node);
+  void on_metadata(shard_metadata leader_metadata);
   void check_declaration();
 
   // Leadership: shard_machine_lead.cpp
   void take(input::step_down& s);
   void take(input::actors_ended& e);
   void take(input::leave& l);
-  void update_lead();
+  void update_leadership();
   void advance_leaving();
-  void improve_lead();
+  void rebalance_leadership();
   void yield_to_relay_of(const std::string& node);
   bool reaches_as_many(const std::string& node) const;
   bool defers_to_stored_declaration();
   result<replica_id> candidate(const std::string& node) const;
   std::vector<replica_id> candidates() const;
-  void begin_hand_over(
+  void begin_transfer(
       std::vector<replica_id> candidates, membership::answer done = [](const std::optional<rejection>&) {});
-  void advance_hand_over();
+  void advance_transfer();
   void answer_probe();
   bool reaches_majority() const;
   /// It is ready to lead, and has chosen no successor.
-  bool keeps_lead() const { return replica_->is_ready_to_lead() && !on_left_ && !(hand_over_ && hand_over_->transfer.successor() != 0); }
+  bool keeps_leadership() const {
+    return replica_->is_ready_to_lead() && !on_left_ && !(hand_over_ && hand_over_->transfer.successor() != 0);
+  }
 
   const host_settings settings_;
   const ports ports_;
@@ -221,7 +223,7 @@ class shard_machine {
   std::uint64_t ticks_ = 0, raft_messages_ = 0;  // so far
   bool steps_again_ = false;                     // at once
 
-  std::optional<founding> founding_;                  // until it knows of a cluster
+  std::optional<bootstrap> bootstrap_;                // until it knows of a cluster
   bool is_forming_ = true;                            // the cluster's first nodes do not all vote yet, or this node cannot tell
   bool has_formed_ = false;                           // as this node's own state says
   std::uint64_t formed_in_term_ = 0;                  // in which this node proposed that the first voters are complete
@@ -231,9 +233,9 @@ class shard_machine {
 
   bool has_actors_ = false;  // from the step that asks for them until they have ended
   std::optional<hand_over> hand_over_;
-  std::optional<lead_probe> probe_;  // the leader's probe, until this replica reaches its index
+  std::optional<transfer_probe> probe_;  // the leader's probe, until this replica reaches its index
   instant acts_since_;
-  instant improves_lead_at_;          // not before
+  instant rebalances_leadership_at_;  // not before
   std::uint64_t deferring_term_ = 0;  // the last one in which this node was elected …
   instant defers_until_;              // … and how long it leaves leadership to a node of the stored declaration
   std::function<void()> on_left_;     // set: the node stops

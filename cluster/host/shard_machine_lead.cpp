@@ -16,30 +16,31 @@ constexpr std::chrono::seconds deferral_max{10};  // the shard takes no command 
 
 }  // namespace
 
-void shard_machine::update_lead() {
-  const bool is_here = keeps_lead() && !is_forming_ && ports_.readers.has_replica && !defers_to_stored_declaration();
-  lead_state lead{status_.view.agreement.term, is_here ? settings_.node : leader_name(), is_here, !is_here && replica_->is_ready_to_lead()};
+void shard_machine::update_leadership() {
+  const bool is_here = keeps_leadership() && !is_forming_ && ports_.readers.has_replica && !defers_to_stored_declaration();
+  leadership_state lead{status_.view.agreement.term, is_here ? settings_.node : leader_name(), is_here,
+                        !is_here && replica_->is_ready_to_lead()};
   if (lead == status_.lead) return;
   status_.lead = std::move(lead);
-  ++status_.lead_version;
+  ++status_.leadership_version;
   if (!is_here) return;
   has_actors_ = true;
   acts_since_ = now_;
 }
 
 void shard_machine::take(input::actors_ended& e) {
-  if (e.lead_version == status_.lead_version) has_actors_ = false;
+  if (e.leadership_version == status_.leadership_version) has_actors_ = false;
 }
 
 void shard_machine::take(input::step_down& /*s*/) {
-  if (keeps_lead()) begin_hand_over(candidates());
+  if (keeps_leadership()) begin_transfer(candidates());
 }
 
 void shard_machine::take(input::leave& l) {
   on_left_ = std::move(l.done);
   report();  // or a node of another version would wait to transfer leadership back
-  send(leader_name(), probe_answer_channel, encode(probe_answer{replica_->id(), status_.lead.term, 0, false}));  // it may have accepted
-  if (replica_->is_ready_to_lead() && !(hand_over_ && hand_over_->transfer.successor() != 0)) begin_hand_over(candidates());
+  send(leader_name(), probe_reply_channel, encode(probe_reply{replica_->id(), status_.lead.term, 0, false}));  // it may have accepted
+  if (replica_->is_ready_to_lead() && !(hand_over_ && hand_over_->transfer.successor() != 0)) begin_transfer(candidates());
 }
 
 // It may have been elected meanwhile, or its first successor has failed.
@@ -47,7 +48,7 @@ void shard_machine::advance_leaving() {
   if (!on_left_ || has_actors_ || hand_over_) return;
   if (replica_->agreement().status().as == role::leader && !std::exchange(has_retried_leaving_, true)) {
     steps_again_ = true;
-    return begin_hand_over(candidates());
+    return begin_transfer(candidates());
   }
   std::exchange(on_left_, [] {})();
 }
@@ -55,35 +56,38 @@ void shard_machine::advance_leaving() {
 // A copy of the state is not relayed, so the relay node is the better leader.
 void shard_machine::yield_to_relay_of(const std::string& node) {
   const auto route = peers_.routes().find(node);
-  if (route == peers_.routes().end() || !keeps_lead() || hand_over_ || now_ < improves_lead_at_ || !reaches_as_many(route->second)) return;
-  if (const auto next = candidate(route->second)) begin_hand_over({*next});
+  if (route == peers_.routes().end() || !keeps_leadership() || hand_over_ || now_ < rebalances_leadership_at_ ||
+      !reaches_as_many(route->second))
+    return;
+  if (const auto next = candidate(route->second)) begin_transfer({*next});
 }
 
 // Counts direct connections only. An automatic transfer never loses a connection, so transfers cannot cycle.
 bool shard_machine::reaches_as_many(const std::string& node) const {
   const auto& reports = status_.view.reports;
   const auto own = reports.find(settings_.node), other = reports.find(node);
-  return own != reports.end() && other != reports.end() &&
-         std::ranges::all_of(own->second.reaches, [&](const auto& n) { return n == node || other->second.reaches.contains(n); });
+  return own != reports.end() && other != reports.end() && std::ranges::all_of(own->second.reachable_peers, [&](const auto& n) {
+           return n == node || other->second.reachable_peers.contains(n);
+         });
 }
 
 // Transfers leadership to a better suited or preferred node.
-void shard_machine::improve_lead() {
-  if (!status_.lead.is_here || !keeps_lead() || hand_over_ || now_ < improves_lead_at_) return;
+void shard_machine::rebalance_leadership() {
+  if (!status_.lead.is_here || !keeps_leadership() || hand_over_ || now_ < rebalances_leadership_at_) return;
   const auto& view = status_.view;
-  if (!replica_->state().has_room())
-    return begin_hand_over(candidates(), [](const std::optional<rejection>& why) {
+  if (!replica_->state().has_capacity())
+    return begin_transfer(candidates(), [](const std::optional<rejection>& why) {
       if (!why) telemetry::log(telemetry::level::warn, "this node's disk is full, so it transfers leadership; free disk space");
     });
-  if (view.drained.contains(settings_.node)) return begin_hand_over(candidates());
+  if (view.drained.contains(settings_.node)) return begin_transfer(candidates());
   if (!settings_.is_one_of_several || now_ - acts_since_ < spread_after) return;
   const auto placed = settings_.placement.among(view.nodes, view.drained);
   if (placed.empty() || placed.front() == settings_.node || !reaches_as_many(placed.front())) return;
-  if (const auto next = candidate(placed.front())) begin_hand_over({*next});
+  if (const auto next = candidate(placed.front())) begin_transfer({*next});
 }
 
 result<replica_id> shard_machine::candidate(const std::string& node) const {
-  auto id = members_.heir(*replica_, node, now_);
+  auto id = members_.transfer_target(*replica_, node, now_);
   if (id && peers_.declaration_of(node).value_or(settings_.declaration) != settings_.declaration)
     return rejection::conflict("The node '" + node +
                                "' has a different declaration. It can lead once no node with the current declaration is up.");
@@ -94,8 +98,9 @@ result<replica_id> shard_machine::candidate(const std::string& node) const {
 std::vector<replica_id> shard_machine::candidates() const {
   const auto stored = storage::stored_digest(*replica_->state().read());
   std::vector<replica_id> alike, others;
-  for (const auto& node : ports_.links.reachable())
-    if (const auto id = members_.heir(*replica_, node, now_)) (peers_.declaration_of(node) == stored ? alike : others).push_back(*id);
+  for (const auto& node : ports_.peer_connections.reachable())
+    if (const auto id = members_.transfer_target(*replica_, node, now_))
+      (peers_.declaration_of(node) == stored ? alike : others).push_back(*id);
   return alike.empty() ? others : alike;
 }
 
@@ -108,25 +113,25 @@ bool shard_machine::defers_to_stored_declaration() {
   bool is_awaited = false;
   std::vector<replica_id> alike;
   if (stored != 0 && settings_.declaration != 0 && stored != settings_.declaration)
-    for (const auto& node : ports_.links.reachable()) {
+    for (const auto& node : ports_.peer_connections.reachable()) {
       if (!status_.view.is_voter(node) || status_.view.drained.contains(node)) continue;
       const auto declared = peers_.declaration_of(node);
       is_awaited = is_awaited || declared.value_or(stored) == stored;
-      if (const auto id = members_.heir(*replica_, node, now_); id && declared == stored) alike.push_back(*id);
+      if (const auto id = members_.transfer_target(*replica_, node, now_); id && declared == stored) alike.push_back(*id);
     }
-  if (!alike.empty() && !hand_over_) begin_hand_over(std::move(alike));
+  if (!alike.empty() && !hand_over_) begin_transfer(std::move(alike));
   if (!is_awaited) defers_until_ = now_;
   return is_awaited;
 }
 
 // Replaces a transfer that is still probing.
-void shard_machine::begin_hand_over(std::vector<replica_id> candidates, membership::answer done) {
+void shard_machine::begin_transfer(std::vector<replica_id> candidates, membership::answer done) {
   if (hand_over_) hand_over_->done(rejection::conflict("Another leadership transfer has started; try again."));
-  const auto raft_gives_up = (settings_.replica.consensus.election_ticks + 2) * tick_every;
+  const auto raft_gives_up = (settings_.replica.consensus.election_ticks + 2) * tick_interval;
   hand_over_ = {{std::move(candidates), replica_->agreement().status().term, now_, raft_gives_up}, std::move(done)};
 }
 
-void shard_machine::advance_hand_over() {
+void shard_machine::advance_transfer() {
   if (!hand_over_) return;
   auto& transfer = hand_over_->transfer;
   const auto raft = replica_->agreement().status();
@@ -134,7 +139,7 @@ void shard_machine::advance_hand_over() {
     case leader_transfer::action::wait: return;
     case leader_transfer::action::probe:
       for (const auto id : transfer.candidates())
-        send(peers_.name_of(id), probe_channel, encode(lead_probe{raft.term, transfer.probe(), replica_->applied()}));
+        send(peers_.name_of(id), probe_channel, encode(transfer_probe{raft.term, transfer.probe(), replica_->applied()}));
       return;
     case leader_transfer::action::ask_raft:
       ports_.readers.lease_until_ms = 0;
@@ -144,7 +149,7 @@ void shard_machine::advance_hand_over() {
   }
   const auto over = std::exchange(hand_over_, std::nullopt);
   if (over->transfer.failure() && over->transfer.successor() != 0) {
-    improves_lead_at_ = now_ + retry_after;
+    rebalances_leadership_at_ = now_ + retry_after;
     replica_->agreement().transfer_to(replica_->id());  // cancels it, if Raft has missed ticks and still refuses proposals
   }
   over->done(over->transfer.failure());
@@ -152,11 +157,11 @@ void shard_machine::advance_hand_over() {
 
 void shard_machine::answer_probe() {
   if (!probe_) return;
-  const bool accepts = !on_left_ && replica_->state().has_room();
+  const bool accepts = !on_left_ && replica_->state().has_capacity();
   if (replica_->agreement().status().term != probe_->term) return probe_.reset();
   if (accepts && replica_->applied() < probe_->applied) return;
   if (!accepts || reaches_majority())
-    send(leader_name(), probe_answer_channel, encode(probe_answer{replica_->id(), probe_->term, probe_->number, accepts}));
+    send(leader_name(), probe_reply_channel, encode(probe_reply{replica_->id(), probe_->term, probe_->number, accepts}));
   probe_.reset();
 }
 
@@ -165,7 +170,7 @@ bool shard_machine::reaches_majority() const {
   const auto& view = status_.view;
   const auto leader = leader_name();
   const auto is_in_touch = [&](const std::string& node) { return node == leader || (view.is_voter(node) && view.reports.contains(node)); };
-  return 1 + std::ranges::count_if(ports_.links.reachable(), is_in_touch) > std::ssize(view.who.voters) / 2;
+  return 1 + std::ranges::count_if(ports_.peer_connections.reachable(), is_in_touch) > std::ssize(view.who.voters) / 2;
 }
 
 }  // namespace crema::cluster

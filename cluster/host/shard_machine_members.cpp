@@ -9,37 +9,37 @@
 namespace crema::cluster {
 
 // All nodes were told of each other, or hear of each other here.
-void shard_machine::seek_cluster() {
+void shard_machine::discover_cluster() {
   bool there_is_one = replica_.cluster_id() != 0;
-  for (const auto& l : peers_.look_at_links()) {
-    if (!l.answers_as.empty()) founding_->meet(l.address, l.answers_as);
+  for (const auto& l : peers_.poll_connections()) {
+    if (!l.reported_name.empty()) bootstrap_->meet(l.address, l.reported_name);
     there_is_one = there_is_one || l.cluster_id != 0;
   }
-  if (there_is_one) return founding_.reset();
-  if (founding_->is_founder(now_)) {
-    const auto founders = peers_.joins_only_itself() ? 1 : founding_->word(now_).knows.size();
+  if (there_is_one) return bootstrap_.reset();
+  if (bootstrap_->is_bootstrap_node(now_)) {
+    const auto founders = peers_.joins_only_itself() ? 1 : bootstrap_->word(now_).knows.size();
     const auto replicas = settings_.placement.replicas;
     replica_.found(replicas == 0 ? founders : std::min<std::size_t>(founders, replicas));
     telemetry::log(telemetry::level::info, "no node has a cluster yet, and this one begins it", {{"node", settings_.node}});
-    return founding_.reset();
+    return bootstrap_.reset();
   }
-  peers_.send_to_everybody(founding_channel, encode(founding_message{settings_.node, own_row(), founding_->word(now_)}));
+  peers_.send_to_all_peers(bootstrap_channel, encode(bootstrap_message{settings_.node, own_row(), bootstrap_->word(now_)}));
   if (ticks_ % 200 == 0)
-    for (const auto& address : founding_->silent(now_))
+    for (const auto& address : bootstrap_->silent(now_))
       telemetry::log(telemetry::level::info, "waiting for all nodes in cluster.join before bootstrapping the cluster",
                      {{"missing", address}});
 }
 
-void shard_machine::on_founding(const founding_message& m) {
+void shard_machine::on_bootstrap(const bootstrap_message& m) {
   if (m.name == settings_.node) return;
   peers_.learn(m.name, m.row);
   if (replica_.cluster_id() != 0) {
-    if (!m.word.knows.empty()) send(m.name, founding_channel, encode(founding_message{settings_.node, own_row(), {}}));
-  } else if (founding_ && m.word.knows.empty()) {
-    founding_.reset();
-  } else if (founding_) {
-    founding_->meet(m.row.address, m.name);
-    founding_->hear(m.name, m.word, now_);
+    if (!m.word.knows.empty()) send(m.name, bootstrap_channel, encode(bootstrap_message{settings_.node, own_row(), {}}));
+  } else if (bootstrap_ && m.word.knows.empty()) {
+    bootstrap_.reset();
+  } else if (bootstrap_) {
+    bootstrap_->meet(m.row.address, m.name);
+    bootstrap_->hear(m.name, m.word, now_);
   }
 }
 
@@ -68,11 +68,13 @@ void shard_machine::announce() {
   // A node that hears from no leader may have been removed while offline, which its own state cannot show.
   if (is_voter && replica_->agreement().status().leader != 0) return;
   // A node that neither has nor needs a replica only refreshes its shard metadata.
-  if (ticks_ % 8 != 0 && replica_.has_fresh_news(now_) && replica_->applied() == 0 && !is_member(replica_.news()->who, own.replica)) return;
+  if (ticks_ % 8 != 0 && replica_.has_fresh_metadata(now_) && replica_->applied() == 0 &&
+      !is_member(replica_.leader_metadata()->who, own.replica))
+    return;
   const announcement a{settings_.node, own, replica_->applied()};
   if (replica_->is_ready_to_lead()) return consider(a);
   if (const auto leader = leader_name(); !leader.empty() && send(leader, membership_channel, encode(a))) return;
-  peers_.send_to_everybody(membership_channel, encode(a));
+  peers_.send_to_all_peers(membership_channel, encode(a));
 }
 
 void shard_machine::consider(const announcement& a) {
@@ -88,18 +90,19 @@ void shard_machine::consider(const announcement& a) {
     if (const auto leader = leader_name(); !leader.empty()) send(leader, membership_channel, encode(a));
     return;
   }
-  tell_news_to(a.name);
+  send_metadata_to(a.name);
   if (members_.consider(*replica_, a, now_)) return;
   // The node will set its data aside, so this must not come from a deposed leader. A majority confirms leadership first.
   ask_majority([this, a](const std::optional<rejection>& why) {
     if (why || !replica_->is_ready_to_lead() || is_member(replica_->who(), a.row.replica)) return;
     const bool has_moved = settings_.placement.replicas != 0 && read_nodes(*replica_)[a.name].replica == a.row.replica;
-    send(a.name, renewal_channel, encode(renewal{a.row.replica, has_moved ? renewal::reason::moved : renewal::reason::removed}));
+    send(a.name, reset_channel,
+         encode(replica_reset{a.row.replica, has_moved ? replica_reset::reason::moved : replica_reset::reason::removed}));
   });
 }
 
 void shard_machine::take(input::change& c) {
-  if (!keeps_lead()) return c.done(rejection::stopped("This node is no longer the leader; try again."));
+  if (!keeps_leadership()) return c.done(rejection::stopped("This node is no longer the leader; try again."));
   switch (c.what) {
     case node_change::remove: return members_.remove(*replica_, c.node, now_, c.done);
     case node_change::drain: return membership::drain(*replica_, c.node, true, c.done);
@@ -109,7 +112,7 @@ void shard_machine::take(input::change& c) {
   const auto next = candidate(c.node);
   if (!next) return c.done(next.why());
   if (*next == replica_->id()) return c.done(std::nullopt);
-  begin_hand_over({*next}, std::move(c.done));
+  begin_transfer({*next}, std::move(c.done));
 }
 
 void shard_machine::report() {
@@ -120,18 +123,19 @@ void shard_machine::report() {
                   .disk_free_bytes = usage.disk_free_bytes,
                   .applied = replica_->applied(),
                   .piece = comparison_.digest(),
-                  .has_room = replica_->state().has_room(),
+                  .has_capacity = replica_->state().has_capacity(),
                   .declaration = on_left_ ? 0 : settings_.declaration};
-  for (const auto& l : ports_.links.port().state())
-    if (l.up && l.node == l.answers_as) own.reaches.insert(l.node);
-  if (!replica_.news() || settings_.placement.shard == 0 || replica_->applied() != 0)  // else it adds nothing to what the first shard tells
+  for (const auto& l : ports_.peer_connections.port().state())
+    if (l.up && l.node == l.reported_name) own.reachable_peers.insert(l.node);
+  if (!replica_.leader_metadata() || settings_.placement.shard == 0 ||
+      replica_->applied() != 0)  // else it adds nothing to what the first shard tells
     peers_.send_to_nodes(report_channel, encode(own));
   on_report(settings_.node, std::move(own));
   status_.view.reports = peers_.reports(now_);
 }
 
 void shard_machine::on_report(const std::string& node, node_report r) {
-  members_.note_room(node, r.has_room);
+  members_.set_has_disk_space(node, r.has_capacity);
   status_.view.reports[node] = r;
   ++status_.revision;
   peers_.take_report(node, std::move(r), now_);
@@ -146,19 +150,19 @@ void shard_machine::update_routes() {
 void shard_machine::update_nodes() {
   ++status_.revision;
   auto& view = status_.view;
-  const auto& news = replica_.news();
+  const auto& leader_metadata = replica_.leader_metadata();
   const auto state = replica_->state().read();
-  auto nodes = news ? news->nodes : read_nodes(*state);
+  auto nodes = leader_metadata ? leader_metadata->nodes : read_nodes(*state);
   // Stored addresses may be stale: a node that has moved announces its address before a leader can store it.
   for (const auto& [name, row] : nodes)
     if (const auto before = view.nodes.find(name); before == view.nodes.end() || before->second != row) peers_.learn(name, row);
-  if (!founding_) peers_.drop_aliases();
+  if (!bootstrap_) peers_.drop_aliases();
   // A reset replica uses the addresses from its old state until it receives the new state.
-  if (replica_->cluster() == 0 && !news) return;
+  if (replica_->cluster() == 0 && !leader_metadata) return;
   for (const auto& [name, row] : view.nodes)
     if (!nodes.contains(name)) peers_.forget(name);
   view.nodes = std::move(nodes);
-  view.drained = news ? news->drained : read_drained(*state);
+  view.drained = leader_metadata ? leader_metadata->drained : read_drained(*state);
   refuse_second_cluster();
 }
 
@@ -185,8 +189,8 @@ void shard_machine::check_declaration() {
 
 // The leader asks for one piece after the other.
 void shard_machine::compare_states() {
-  if (!keeps_lead()) status_.view.has_diverged = false;
-  if (!keeps_lead() || !comparison_.take_turn(now_)) return;
+  if (!keeps_leadership()) status_.view.has_diverged = false;
+  if (!keeps_leadership() || !comparison_.take_turn(now_)) return;
   std::map<std::string, std::uint64_t> digests;
   for (const auto& [name, r] : status_.view.reports)
     if (r.piece.number != 0 && r.piece.number == comparison_.digest().number) digests[name] = r.piece.digest;
@@ -201,43 +205,43 @@ void shard_machine::compare_states() {
     if (row == status_.view.nodes.end()) continue;
     telemetry::log(telemetry::level::error, "a node's data differs from the majority, and is replaced by a copy", {{"node", name}});
     if (name != settings_.node)
-      send(name, renewal_channel, encode(renewal{row->second.replica}));
+      send(name, reset_channel, encode(replica_reset{row->second.replica}));
     else
-      begin_hand_over(candidates(), [this](const std::optional<rejection>& why) {
+      begin_transfer(candidates(), [this](const std::optional<rejection>& why) {
         if (!why) renew({replica_->id()});
       });
   }
-  const auto next = comparison_.next_piece(*replica_->state().read(), found);
-  replica_->propose(put_piece(next), [](proposal_result) {});
+  const auto next = comparison_.next_chunk(*replica_->state().read(), found);
+  replica_->propose(put_state_chunk(next), [](proposal_result) {});
 }
 
 // This replica is taken out, and comes back as a new one.
-void shard_machine::renew(const renewal& r) {
+void shard_machine::renew(const replica_reset& r) {
   if (r.who != replica_->id() || replica_->agreement().status().as == role::leader) return;
   if (has_actors_) return;  // stopping actors still write to the state; the leader will repeat this
   replica_.renew(r.why);
   comparison_.forget();
 }
 
-void shard_machine::tell_news() {
+void shard_machine::broadcast_metadata() {
   if (settings_.placement.replicas == 0 || !replica_->is_ready_to_lead()) return;
-  if (!pacing_.take_turn_for_news(replica_->applied(), now_)) return;
-  const auto news = replica_.make_news();
-  for (const auto& [name, row] : news.nodes)
-    if (!has(news.who.voters, row.replica)) send(name, news_channel, encode(news));
+  if (!pacing_.claim_metadata_send(replica_->applied(), now_)) return;
+  const auto leader_metadata = replica_.make_metadata();
+  for (const auto& [name, row] : leader_metadata.nodes)
+    if (!has(leader_metadata.who.voters, row.replica)) send(name, metadata_channel, encode(leader_metadata));
 }
 
-void shard_machine::tell_news_to(const std::string& node) {
-  if (settings_.placement.replicas != 0 && replica_->is_ready_to_lead()) send(node, news_channel, encode(replica_.make_news()));
+void shard_machine::send_metadata_to(const std::string& node) {
+  if (settings_.placement.replicas != 0 && replica_->is_ready_to_lead()) send(node, metadata_channel, encode(replica_.make_metadata()));
 }
 
-void shard_machine::on_news(shard_news news) {
-  const bool has_other_nodes = news.nodes != status_.view.nodes || news.drained != status_.view.drained;
-  auto history = news.history;
-  if (!replica_.take_news(std::move(news), now_)) return;
-  founding_.reset();
+void shard_machine::on_metadata(shard_metadata leader_metadata) {
+  const bool has_other_nodes = leader_metadata.nodes != status_.view.nodes || leader_metadata.drained != status_.view.drained;
+  auto history = leader_metadata.history;
+  if (!replica_.apply_metadata(std::move(leader_metadata), now_)) return;
+  bootstrap_.reset();
   if (has_other_nodes) update_nodes();
-  if (std::exchange(status_.told_history, history) == history) return;
+  if (std::exchange(status_.reported_history, history) == history) return;
   ++status_.revision;
   ports_.publish(status_);  // before this step lets reads go on
 }

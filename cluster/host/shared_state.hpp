@@ -8,7 +8,7 @@
 #include <shared_mutex>
 #include <stop_token>
 
-#include "core/ports/front_door.hpp"
+#include "core/ports/system_facade.hpp"
 #include "storage/store.hpp"
 
 namespace crema::cluster {
@@ -31,8 +31,8 @@ class shared_state final : public storage::store {
     return locked()->read_commits(from, bytes_max);
   }
   storage::store_usage usage() const override { return locked()->usage(); }
-  storage::shortage short_of() const noexcept override { return locked()->short_of(); }
-  void make_room() noexcept override { locked()->make_room(); }
+  storage::shortage current_shortage() const noexcept override { return locked()->current_shortage(); }
+  void reclaim_space() noexcept override { locked()->reclaim_space(); }
   storage::scrubbed scrub(storage::scrub_position& from, std::uint64_t bytes) const override { return locked()->scrub(from, bytes); }
   void trim() noexcept override { locked()->trim(); }
 

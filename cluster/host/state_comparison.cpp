@@ -16,16 +16,16 @@ using storage::table;
 
 constexpr std::string_view piece_key = "piece";
 
-// What a replica keeps about itself (replica.hpp, storage::state_place).
+// What a replica keeps about itself (replica.hpp, storage::state_position).
 bool is_own(table t, std::string_view key) noexcept { return t == table::applied && (key == "place" || key.starts_with("replica")); }
 
 std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept { return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed); }
 
 }  // namespace
 
-void layout(auto& io, is<state_piece> auto& piece) { io(piece.number, piece.begin.where, piece.begin.key); }
+void layout(auto& io, is<state_chunk> auto& piece) { io(piece.number, piece.begin.where, piece.begin.key); }
 
-std::string put_piece(const state_piece& piece) {
+std::string put_state_chunk(const state_chunk& piece) {
   std::string changes;
   storage::append_change(changes, {table::applied, piece_key, encode(piece)});
   return changes;
@@ -37,12 +37,12 @@ bool asks_for_digest(std::string_view changes) noexcept {
          changes.substr(1).starts_with(static_cast<char>(piece_key.size())) && changes.substr(table_and_length).starts_with(piece_key);
 }
 
-state_piece read_piece(const storage::snapshot& state) {
+state_chunk read_state_chunk(const storage::snapshot& state) {
   const auto row = state.get(table::applied, piece_key);
-  return row ? decode<state_piece>(*row) : state_piece{1, {}};
+  return row ? decode<state_chunk>(*row) : state_chunk{1, {}};
 }
 
-hashed_piece hash_piece(const storage::snapshot& state, const state_piece& piece, std::uint64_t bytes) {
+hashed_chunk hash_chunk(const storage::snapshot& state, const state_chunk& piece, std::uint64_t bytes) {
   std::uint64_t digest = 0, seen = 0;
   for (auto t = static_cast<std::size_t>(piece.begin.where); t < storage::table_count; ++t) {
     const auto where = static_cast<table>(t);
@@ -74,9 +74,9 @@ digest_verdict compare_digests(const std::map<std::string, std::uint64_t>& diges
 
 void state_comparison::hash(const storage::snapshot& state, std::uint64_t unique) {
   constexpr std::uint64_t bytes = 512U << 10U;  // hashed in 1 to 3 ms
-  const auto piece = read_piece(state);
+  const auto piece = read_state_chunk(state);
   try {
-    hashed_ = hash_piece(state, piece, bytes);
+    hashed_ = hash_chunk(state, piece, bytes);
   } catch (const storage::storage_error& e) {
     telemetry::log(telemetry::level::error, "a part of this node's data cannot be read", {{"error", e.what()}});
     hashed_ = {{piece.number, unique}, {piece.number + 1, piece.begin}};
@@ -89,8 +89,8 @@ bool state_comparison::take_turn(std::chrono::steady_clock::time_point now) {
   return true;
 }
 
-state_piece state_comparison::next_piece(const storage::snapshot& state, const digest_verdict& last) {
-  const auto present = read_piece(state);
+state_chunk state_comparison::next_chunk(const storage::snapshot& state, const digest_verdict& last) {
+  const auto present = read_state_chunk(state);
   const bool differs = !last.odd.empty() || last.is == digest_verdict::kind::disputed || last.is == digest_verdict::kind::diverged;
   auto next = hashed_.digest.number == 0 || differs ? present : hashed_.next;
   next.number = asked_ = std::max(present.number, asked_) + 1;  // never twice: digests of one number are of one moment

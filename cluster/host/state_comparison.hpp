@@ -16,29 +16,29 @@
 
 namespace crema::cluster {
 
-struct state_piece {
+struct state_chunk {
   std::uint64_t number = 0;  ///< counts the pieces: 1, 2, 3 …
   storage::scrub_position begin;
 };
 
-struct piece_digest {
+struct chunk_digest {
   std::uint64_t number = 0;  ///< of the piece; 0: none was hashed yet
   std::uint64_t digest = 0;
-  friend bool operator==(const piece_digest&, const piece_digest&) = default;
+  friend bool operator==(const chunk_digest&, const chunk_digest&) = default;
 };
 
 /// The change that asks every replica for the digest of a piece. FROZEN: docs/formats/log.md.
-std::string put_piece(const state_piece& piece);
+std::string put_state_chunk(const state_chunk& piece);
 bool asks_for_digest(std::string_view changes) noexcept;
 /// The latest one, or the first of all.
-state_piece read_piece(const storage::snapshot& state);
+state_chunk read_state_chunk(const storage::snapshot& state);
 
-struct hashed_piece {
-  piece_digest digest;
-  state_piece next;
+struct hashed_chunk {
+  chunk_digest digest;
+  state_chunk next;
 };
 /// Hashes about `bytes` of the replicated state.
-hashed_piece hash_piece(const storage::snapshot& state, const state_piece& piece, std::uint64_t bytes);
+hashed_chunk hash_chunk(const storage::snapshot& state, const state_chunk& piece, std::uint64_t bytes);
 
 struct digest_verdict {
   enum class kind : std::uint8_t {
@@ -59,17 +59,17 @@ class state_comparison {
  public:
   /// The state has just applied an entry that asks for a digest. `unique`: the digest if it cannot be read.
   void hash(const storage::snapshot& state, std::uint64_t unique);
-  const piece_digest& digest() const noexcept { return hashed_.digest; }
+  const chunk_digest& digest() const noexcept { return hashed_.digest; }
   void forget() { hashed_ = {}; }
 
   // Leader only:
   /// True: it is time to compare, and to ask for a piece.
   bool take_turn(std::chrono::steady_clock::time_point now);
   /// The same piece again while its digests differ.
-  state_piece next_piece(const storage::snapshot& state, const digest_verdict& last);
+  state_chunk next_chunk(const storage::snapshot& state, const digest_verdict& last);
 
  private:
-  hashed_piece hashed_;      // the latest
+  hashed_chunk hashed_;      // the latest
   std::uint64_t asked_ = 0;  // the highest number that this replica gave a piece
   std::chrono::steady_clock::time_point compares_at_;
 };

@@ -21,16 +21,16 @@ started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors
   return {node, [node] { node->stop(); }};
 }
 
-std::unique_ptr<member> make_member(const member_parts& p) {
+std::unique_ptr<member> make_member(const member_dependencies& p) {
   if (p.cluster.shards > 1) return std::make_unique<sharded_member>(p);
-  return std::make_unique<shard_member>(shard_member::parts{p, link_opener_of(p, p.cluster.name)});
+  return std::make_unique<shard_member>(shard_member::parts{p, transport_factory_of(p, p.cluster.name)});
 }
 
-replica_parts replica_parts_of(const std::filesystem::path& directory, const storage::node_store_options& store) {
-  replica_parts parts;
+replica_dependencies replica_dependencies_of(const std::filesystem::path& directory, const storage::node_store_options& store) {
+  replica_dependencies parts;
   parts.directory = directory;
   parts.storage = storage::log_options_of(store);
-  parts.copy_beside = store.log.flush_beside;
+  parts.copy_in_background = store.log.flush_in_background;
   parts.consensus.recent_bytes_max = std::min(share_of(store.log.flush_bytes, 2), parts.consensus.recent_bytes_max);
   parts.open_state = [store](const std::filesystem::path& at) { return storage::open_state_store(at, store); };
   return parts;

@@ -27,24 +27,24 @@ struct started_actors {
 started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors::node_dependencies parts,
                                    const actors::runtime_settings& settings);
 
-struct member_parts {
+struct member_dependencies {
   std::shared_ptr<environment> env;
   node_settings cluster;
   std::filesystem::path directory;
-  storage::node_store_options store;  ///< without `log.flush_beside`, no store has a thread of its own
+  storage::node_store_options store;  ///< without `log.flush_in_background`, no store has a thread of its own
   actors::runtime_settings runtime;
   actors::node_dependencies node;  ///< without its store
   std::string version;             ///< of this program
   std::uint64_t declaration = 0;   ///< storage::declaration_digest() of its system
   std::function<decltype(start_actor_threads)> start_actors = start_actor_threads;
-  std::function<std::shared_ptr<view_copy>(shard_place)> make_copy = {};  ///< of each shard's views
+  std::function<std::shared_ptr<view_copy>(shard_position)> make_copy = {};  ///< of each shard's views
 };
 
 /// Opens the replicas, or makes them. Throws storage::storage_error, std::runtime_error, and std::invalid_argument, say for a system that
 /// cannot live in several shards.
-std::unique_ptr<member> make_member(const member_parts& p);
+std::unique_ptr<member> make_member(const member_dependencies& p);
 
 /// A replica's storage location and options, without the parts needed to run it.
-replica_parts replica_parts_of(const std::filesystem::path& directory, const storage::node_store_options& store);
+replica_dependencies replica_dependencies_of(const std::filesystem::path& directory, const storage::node_store_options& store);
 
 }  // namespace crema::cluster

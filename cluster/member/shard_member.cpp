@@ -3,30 +3,30 @@
 #include <utility>
 
 #include "actors/reports/reports.hpp"
-#include "cluster/door/forwarded.hpp"
+#include "cluster/facade/forwarded.hpp"
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::cluster {
 
-link_opener link_opener_of(const member_parts& p, const std::string& cluster) {
-  return std::bind_front(&environment::connect, p.env, p.cluster.links,
-                         link_owner{cluster, p.node.system->name, p.cluster.node, p.directory / "arriving"});
+transport_factory transport_factory_of(const member_dependencies& p, const std::string& cluster) {
+  return std::bind_front(&environment::connect, p.env, p.cluster.peer_connections,
+                         local_peer{cluster, p.node.system->name, p.cluster.node, p.directory / "arriving"});
 }
 
 shard_member::shard_member(parts p)
     : parts_(std::move(p)),
-      host_(host_parts_of()),
-      reader_(std::make_shared<shard_reader>(reader_parts_of())),
+      host_(host_dependencies_of()),
+      reader_(std::make_shared<shard_reader>(reader_dependencies_of())),
       queries_(*parts_.node.system, *reader_, parts_.runtime.sort_rows_max),
       feed_(*parts_.node.system, *reader_, [this] { return leading(); }),
       copies_(*reader_,
               {std::bind_front(&environment::spawn, parts_.env), [this](const auto& t) { parts_.env->wait(t, environment::no_limit); }}),
-      door_(door_parts_of()) {}
+      facade_(facade_dependencies_of()) {}
 
 void shard_member::start() {
   storage::check_currency(*host_.state().read(), parts_.runtime.currency);  // a follower serves pages, and may lead at any time
-  host_.start({door_.desk(), door_.requests(), door_.faults_between_nodes(), reader_}, *parts_.node.metrics);
+  host_.start({facade_.forwarder(), facade_.requests(), facade_.faults_between_nodes(), reader_}, *parts_.node.metrics);
 }
 
 void shard_member::stop() {
@@ -40,8 +40,8 @@ actors::stored_feed::leader shard_member::leading() const {
 }
 
 void shard_member::bring(const actors::message_batch& messages) {
-  if (const auto here = leading().here) return here->take_in(messages, parts_.on_receipt);
-  const auto leader = door_.desk()->leader().node;
+  if (const auto here = leading().here) return here->receive_batch(messages, parts_.on_receipt);
+  const auto leader = facade_.forwarder()->leader().node;
   if (!leader.empty()) host_.send(leader, shard_message_channel, encode(messages));
 }
 
@@ -49,8 +49,8 @@ void shard_member::on_shard_message(const std::string& from, std::string_view me
   auto received = decode_shard_message(message);
   if (const auto* receipt = std::get_if<actors::batch_receipt>(&received)) return parts_.on_receipt(*receipt);
   if (const auto here = leading().here)
-    here->take_in(std::get<actors::message_batch>(std::move(received)),
-                  [this, from](const actors::batch_receipt& r) { host_.send(from, shard_message_channel, encode(r)); });
+    here->receive_batch(std::get<actors::message_batch>(std::move(received)),
+                        [this, from](const actors::batch_receipt& r) { host_.send(from, shard_message_channel, encode(r)); });
 }
 
 running_actors shard_member::start_actors(storage::store& on, std::function<void(const std::string&)> on_failure) {
@@ -58,9 +58,9 @@ running_actors shard_member::start_actors(storage::store& on, std::function<void
   runtime.seed = parts_.env->random();
   auto given = parts_.node;
   given.on_failure = std::move(on_failure);
-  given.confirm_lead = [this] { host_.confirm_lead(); };
+  given.confirm_leadership = [this] { host_.confirm_leadership(); };
   const auto& store = parts_.store;
-  const auto learns = store.log.flush_beside ? storage::learning::beside : storage::learning::at_opening;
+  const auto learns = store.log.flush_in_background ? storage::learning::in_background : storage::learning::at_opening;
   auto state = storage::make_filtered_store({std::shared_ptr<void>(), &on}, store.filter_bytes, learns, store.filter_learnt);
   auto started = parts_.start_actors(std::move(state), std::move(given), runtime);
   const std::lock_guard lock(leading_mutex_);
@@ -69,19 +69,19 @@ running_actors shard_member::start_actors(storage::store& on, std::function<void
   return {std::move(started.node), std::move(started.stop)};
 }
 
-host_parts shard_member::host_parts_of() {
-  host_parts h;
+host_dependencies shard_member::host_dependencies_of() {
+  host_dependencies h;
   h.env = parts_.env;
   h.connect = parts_.connect;
   h.cluster = parts_.cluster.name;
   h.node = parts_.cluster.node;
-  h.listen = parts_.cluster.links.listen;
+  h.listen = parts_.cluster.peer_connections.listen;
   h.join = parts_.cluster.join;
   h.remove_after = parts_.cluster.remove_after;
   h.placement = {parts_.runtime.place.shard, parts_.cluster.replicas};
   h.is_one_of_several = parts_.cluster.shards > 1;
   h.seed = parts_.env->random();
-  h.replica = replica_parts_of(parts_.directory, parts_.store);
+  h.replica = replica_dependencies_of(parts_.directory, parts_.store);
   h.replica.started_at = parts_.started_at;
   h.start_actors = [this](storage::store& on, auto on_failure) { return start_actors(on, std::move(on_failure)); };
   h.version = parts_.version;
@@ -92,14 +92,14 @@ host_parts shard_member::host_parts_of() {
   return h;
 }
 
-shard_reader::parts shard_member::reader_parts_of() {
+shard_reader::parts shard_member::reader_dependencies_of() {
   return {.replica = {*parts_.node.system, host_.state(), [this] { return host_.has_replica(); },
                       [this](read_handler go) { host_.await_linearizable(std::move(go)); }},
           .time = *parts_.node.time,
           .env = parts_.env,
           .seed = parts_.env->random(),
           .node = parts_.cluster.node,
-          .leader = [this] { return door_.desk()->leader().node; },
+          .leader = [this] { return facade_.forwarder()->leader().node; },
           .send = [this](const std::string& node, std::string message) { host_.send(node, reader_channel, std::move(message)); },
           .sort_rows_max = parts_.runtime.sort_rows_max,
           .directory = parts_.directory / "lent",
@@ -107,28 +107,29 @@ shard_reader::parts shard_member::reader_parts_of() {
           .open_copy = storage::log_options_of(parts_.store).open_copy};
 }
 
-node_faults::parts shard_member::fault_parts_of() {
-  return {.time = *parts_.node.time,
-          .node = parts_.cluster.node,
-          .enabled = parts_.runtime.faults_enabled,
-          .nodes = [this] { return host_.nodes(); },
-          .send = [this](const std::string& node, std::string message) { host_.send(node, fault_channel, std::move(message)); },
-          .strike_link = [this](const std::string& to, const link_fault& fault) { host_.strike_link(to, fault); },
-          .pause = std::bind_front(&environment::pause, parts_.env),
-          .step_down = [this] { host_.step_down(); },
-          .kill = parts_.node.kill_process};
+node_faults::parts shard_member::fault_dependencies_of() {
+  return {
+      .time = *parts_.node.time,
+      .node = parts_.cluster.node,
+      .enabled = parts_.runtime.faults_enabled,
+      .nodes = [this] { return host_.nodes(); },
+      .send = [this](const std::string& node, std::string message) { host_.send(node, fault_channel, std::move(message)); },
+      .inject_connection_fault = [this](const std::string& to, const connection_fault& fault) { host_.inject_connection_fault(to, fault); },
+      .pause = std::bind_front(&environment::pause, parts_.env),
+      .step_down = [this] { host_.step_down(); },
+      .kill = parts_.node.kill_process};
 }
 
-door_parts shard_member::door_parts_of() {
+facade_dependencies shard_member::facade_dependencies_of() {
   return {.system = *parts_.node.system,
           .queries = queries_,
           .time = *parts_.node.time,
           .host = host_,
           .node = parts_.cluster.node,
           .seed = parts_.env->random(),
-          .send = [this](const std::string& node, std::string message) { host_.send(node, desk_channel, std::move(message)); },
+          .send = [this](const std::string& node, std::string message) { host_.send(node, command_channel, std::move(message)); },
           .send_request = [this](const std::string& node, std::string m) { return host_.send(node, request_channel, std::move(m)); },
-          .faults = fault_parts_of(),
+          .faults = fault_dependencies_of(),
           .backup = [this](const backup_request& wanted, auto done) { copies_.start(wanted, std::move(done)); },
           .metrics = [this] { return parts_.node.metrics->text(); },
           .traces = [this](std::string_view trace_id) { return actors::recent_spans(*parts_.node.traces, trace_id, parts_.cluster.node); },

@@ -9,20 +9,20 @@
 namespace crema::cluster {
 
 /// Opens the peer transport of a node in the named cluster.
-link_opener link_opener_of(const member_parts& p, const std::string& cluster);
+transport_factory transport_factory_of(const member_dependencies& p, const std::string& cluster);
 
 /// One shard on this node: its host, its facade and, while the node leads it, its actors. Thread-safe.
 class shard_member final : public member {
  public:
-  struct parts : member_parts {
-    link_opener connect;
+  struct parts : member_dependencies {
+    transport_factory connect;
     std::function<void(const actors::batch_receipt&)> on_receipt = {};  ///< of what another shard here has sent to this one
     timestamp started_at = {};                                          ///< the same for all shards
   };
   explicit shard_member(parts p);
   ~shard_member() override { stop(); }
 
-  shard_door& door() noexcept override { return door_; }
+  shard_facade& facade() noexcept override { return facade_; }
   shard_host& host(shard_id /*shard*/) noexcept override { return host_; }
   std::vector<feed_source*> feeds() override { return {&feed_}; }
   void start() override;
@@ -37,10 +37,10 @@ class shard_member final : public member {
   void bring(const actors::message_batch& messages);
 
  private:
-  host_parts host_parts_of();
-  shard_reader::parts reader_parts_of();
-  node_faults::parts fault_parts_of();
-  door_parts door_parts_of();
+  host_dependencies host_dependencies_of();
+  shard_reader::parts reader_dependencies_of();
+  node_faults::parts fault_dependencies_of();
+  facade_dependencies facade_dependencies_of();
   void on_shard_message(const std::string& from, std::string_view message);
   running_actors start_actors(storage::store& on, std::function<void(const std::string&)> on_failure);
 
@@ -53,7 +53,7 @@ class shard_member final : public member {
   const actors::stored_queries queries_;
   actors::stored_feed feed_;
   actors::backups copies_;
-  clustered_door door_;
+  cluster_facade facade_;
 };
 
 }  // namespace crema::cluster

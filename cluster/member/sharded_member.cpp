@@ -16,7 +16,9 @@ namespace {
 
 // Together, a node's replicas have the flush size and log preallocation of a standalone node.
 storage::node_store_options share_of_replica(storage::node_store_options store, const node_settings& c) {
-  const auto is_another = [&c](const std::string& address) { return address != c.links.listen && address != c.links.advertise; };
+  const auto is_another = [&c](const std::string& address) {
+    return address != c.peer_connections.listen && address != c.peer_connections.advertise;
+  };
   const auto nodes = std::max<std::uint64_t>(1 + static_cast<std::uint64_t>(std::ranges::count_if(c.join, is_another)), c.replicas);
   const auto here = c.replicas == 0 ? c.shards : (std::uint64_t{c.shards} * c.replicas + nodes - 1) / nodes;
   for (auto* const bytes : {&store.log.flush_bytes, &store.log.log.segment_bytes}) *bytes = share_of(*bytes, here);
@@ -25,21 +27,22 @@ storage::node_store_options share_of_replica(storage::node_store_options store, 
 
 }  // namespace
 
-sharded_member::sharded_member(const member_parts& p)
+sharded_member::sharded_member(const member_dependencies& p)
     : env_(p.env),
       lock_((storage::make_private_directories(p.directory), p.directory)),
       levelling_(env_->make_loop(blocking::no, [this] { return step_levelling(); })),
       joining_(env_->make_loop(blocking::yes, [this] { return step_joining(); })) {
   const auto& system = *p.node.system;
   const auto shards = p.cluster.shards;
-  if (const auto why = system.why_not_in_shards(); !why.empty()) throw std::invalid_argument("cluster.shards: " + why);
+  if (const auto why = system.sharding_error(); !why.empty()) throw std::invalid_argument("cluster.shards: " + why);
   const auto name = p.cluster.name + " with " + std::to_string(shards) + " shards";  // a node with another number is refused
-  const auto links = std::make_shared<shared_links>(link_opener_of(p, name), shards);
-  homes_ = std::make_unique<storage::homes>([this](shard_id s) -> const storage::store& { return shards_[s].reader(); }, shards, system);
-  sharded_door::parts door;
+  const auto peer_connections = std::make_shared<shared_transport>(transport_factory_of(p, name), shards);
+  shard_map_ =
+      std::make_unique<storage::shard_map>([this](shard_id s) -> const storage::store& { return shards_[s].reader(); }, shards, system);
+  shard_router::parts facade;
   const auto now = p.node.time->wall();
   for (shard_id shard = 0; shard < shards; ++shard) {
-    shard_member::parts of_shard{p, std::bind_front(&shared_links::open, links, shard)};
+    shard_member::parts of_shard{p, std::bind_front(&shared_transport::open, peer_connections, shard)};
     of_shard.started_at = now;
     of_shard.cluster.name = name;
     of_shard.directory = p.directory / storage::name_of_shard(shard);
@@ -47,28 +50,29 @@ sharded_member::sharded_member(const member_parts& p)
     of_shard.store = share_of_replica(p.store, p.cluster);
     of_shard.store.log.new_log_id = env_->random();
     of_shard.node.metrics = &metrics_.emplace_back(*p.node.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
-    of_shard.node.read = [this](collection_ref from, std::uint64_t id, auto done) { door_->fetch(from, id, std::move(done)); };
+    of_shard.node.read = [this](collection_ref from, std::uint64_t id, auto done) { facade_->fetch(from, id, std::move(done)); };
     of_shard.node.send_to_shard = [this](const actors::message_batch& b) { shards_[b.to].bring(b); };
-    of_shard.node.homes = homes_.get();
+    of_shard.node.shard_map = shard_map_.get();
     if (p.make_copy) of_shard.node.copy = p.make_copy({shard, shards});
     of_shard.start_actors = [this, &system, start = p.start_actors](std::shared_ptr<storage::store> state, auto parts,
                                                                     const auto& settings) {
-      if (!homes_->has_learnt()) learn_homes(storage::homes::list_old(*state->read(), system));  // or an actor would wait for other shards
+      if (!shard_map_->has_loaded())
+        load_shard_map(storage::shard_map::list_old(*state->read(), system));  // or an actor would wait for other shards
       return start(std::move(state), std::move(parts), settings);
     };
     of_shard.on_receipt = [this](const actors::batch_receipt& r) {
-      if (const auto node = r.from < shards_.size() ? shards_[r.from].leading().here : nullptr) node->take_receipt(r);
+      if (const auto node = r.from < shards_.size() ? shards_[r.from].leading().here : nullptr) node->receive_receipt(r);
     };
-    door.shards.push_back(&shards_.emplace_back(std::move(of_shard)).door());
+    facade.shards.push_back(&shards_.emplace_back(std::move(of_shard)).facade());
   }
-  door.rows_max = p.runtime.sort_rows_max;
-  door.seed = env_->random();
-  door.homes = homes_.get();
-  door.await_cut = [this](auto go) { await_cut(std::move(go)); };
-  door.learns_homes = p.cluster.replicas != 0;
-  door.complete_backup = std::bind_front(&sharded_member::complete_backup, this, p.store);
-  door.has_joined = [this] { return has_joined_.load(); };
-  door_ = std::make_unique<sharded_door>(std::move(door));
+  facade.rows_max = p.runtime.sort_rows_max;
+  facade.seed = env_->random();
+  facade.shard_map = shard_map_.get();
+  facade.await_cut = [this](auto go) { await_cut(std::move(go)); };
+  facade.loads_shard_map = p.cluster.replicas != 0;
+  facade.complete_backup = std::bind_front(&sharded_member::complete_backup, this, p.store);
+  facade.has_joined = [this] { return has_joined_.load(); };
+  facade_ = std::make_unique<shard_router>(std::move(facade));
 }
 
 std::vector<feed_source*> sharded_member::feeds() {
@@ -79,7 +83,7 @@ std::vector<feed_source*> sharded_member::feeds() {
 
 void sharded_member::start() {
   for (auto& s : shards_) s.start();
-  for (auto& s : shards_) subscriptions_.push_back(s.door().subscribe([this] { level_soon(); }));
+  for (auto& s : shards_) subscriptions_.push_back(s.facade().subscribe([this] { level_soon(); }));
   joining_->wake();
 }
 
@@ -102,7 +106,7 @@ void sharded_member::reload_certificates() {
 }
 
 void sharded_member::await_cut(read_handler go) {
-  door_->await_linearizable([this, go = std::move(go)](std::optional<rejection> why) {
+  facade_->await_linearizable([this, go = std::move(go)](std::optional<rejection> why) {
     if (why) return go(std::move(why));
     std::unique_lock lock(mutex_);
     cuts_.push_back({backup_cut(env_->now()), go});
@@ -116,7 +120,7 @@ std::optional<rejection> sharded_member::complete_backup(const storage::node_sto
   storage::write_tails(directory, store, std::bind_front(&sharded_member::read_when_reached, this));
   storage::write_manifest(directory, store);
   return std::nullopt;
-} catch (const query_refused& e) { return e.why(); } catch (const storage::storage_error& e) {
+} catch (const query_rejected& e) { return e.why(); } catch (const storage::storage_error& e) {
   return e.code() == storage::storage_errc::outdated ? rejection::stopped(e.what()) : rejection::invalid("directory", e.what());
 } catch (const std::exception& e) { return rejection::invalid("directory", e.what()); }
 
@@ -130,7 +134,7 @@ std::unique_ptr<storage::snapshot> sharded_member::read_when_reached(shard_id sh
     level_soon();
     env_->wait(never, again_after);
   }
-  throw query_refused(rejection::stopped("The backup was stopped, because the node is stopping; try again."));
+  throw query_rejected(rejection::stopped("The backup was stopped, because the node is stopping; try again."));
 }
 
 void sharded_member::level_soon() {
@@ -151,7 +155,7 @@ instant sharded_member::step_levelling() {
   auto cuts = std::exchange(cuts_, {});
   lock.unlock();
   std::vector<std::uint64_t> offsets;
-  for (auto& s : shards_) offsets.push_back(s.door().next_offset());
+  for (auto& s : shards_) offsets.push_back(s.facade().next_offset());
   for (auto& s : shards_)
     if (const auto node = s.leading().here) node->skip_to(std::ranges::max(offsets));
   for (auto& c : cuts) switch (c.cut.step(offsets, now)) {
@@ -175,13 +179,13 @@ instant sharded_member::step_joining() {
   std::vector<shard_id> serving;
   bool is_missed = false;
   for (shard_id shard = 0; shard < shards_.size(); ++shard) {
-    if (shards_[shard].door().ready()) serving.push_back(shard);
+    if (shards_[shard].facade().ready()) serving.push_back(shard);
     if (!host(shard).knows_leader()) continue;
     is_missed = is_missed || !host(shard).takes_requests();
     try {
       // Also where this node has every shard: a leader with another setting may take one away.
-      if (!homes_->has_learnt()) learn_homes(shards_[shard].reader().old_numbers());
-    } catch (const query_refused&) {  // its leader is lost, as the status says
+      if (!shard_map_->has_loaded()) load_shard_map(shards_[shard].reader().old_numbers());
+    } catch (const query_rejected&) {  // its leader is lost, as the status says
     } catch (const std::exception& e) {
       telemetry::log(telemetry::level::error, "a shard's old numbers cannot be read", {{"what", e.what()}});
     }
@@ -189,13 +193,13 @@ instant sharded_member::step_joining() {
   const auto now = env_->now();
   if (!serving.empty() && !serves_since_) serves_since_ = now;
   has_joined_ =
-      homes_->has_learnt() && (serving.size() == shards_.size() || (!is_missed && now - serves_since_.value_or(now) >= election_max));
+      shard_map_->has_loaded() && (serving.size() == shards_.size() || (!is_missed && now - serves_since_.value_or(now) >= election_max));
   return has_joined_ ? event_loop::when_woken : now + again_after;
 }
 
-void sharded_member::learn_homes(const std::string& listed) {
+void sharded_member::load_shard_map(const std::string& listed) {
   const std::lock_guard lock(mutex_);
-  if (!homes_->has_learnt()) homes_->learn(listed);
+  if (!shard_map_->has_loaded()) shard_map_->learn(listed);
 }
 
 }  // namespace crema::cluster

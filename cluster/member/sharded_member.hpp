@@ -6,7 +6,7 @@
 #include <mutex>
 #include <vector>
 
-#include "cluster/door/sharded_door.hpp"
+#include "cluster/facade/shard_router.hpp"
 #include "cluster/member/backup_cut.hpp"
 #include "cluster/member/shard_member.hpp"
 #include "storage/directory/data_directory.hpp"
@@ -23,10 +23,10 @@ inline std::uint64_t share_of(std::uint64_t bytes, std::uint64_t parts) noexcept
 /// Several shards behind one shard router. Thread-safe.
 class sharded_member final : public member {
  public:
-  explicit sharded_member(const member_parts& p);
+  explicit sharded_member(const member_dependencies& p);
   ~sharded_member() override { stop(); }
 
-  front_door& door() noexcept override { return *door_; }
+  system_facade& facade() noexcept override { return *facade_; }
   shard_host& host(shard_id shard) noexcept override { return shards_[shard].host(shard); }
   std::vector<feed_source*> feeds() override;
   void start() override;
@@ -46,17 +46,17 @@ class sharded_member final : public member {
   void level_soon();
   instant step_levelling();
   instant step_joining();
-  void learn_homes(const std::string& listed);
+  void load_shard_map(const std::string& listed);
 
   const std::shared_ptr<environment> env_;
   const storage::directory_lock lock_;      // of all shards' directories; its file names this process
   std::deque<telemetry::metrics> metrics_;  // by shard
   std::deque<shard_member> shards_;
-  std::unique_ptr<storage::homes> homes_;
-  std::unique_ptr<sharded_door> door_;
+  std::unique_ptr<storage::shard_map> shard_map_;
+  std::unique_ptr<shard_router> facade_;
   std::vector<std::unique_ptr<subscription>> subscriptions_;
 
-  std::mutex mutex_;                            // the next two, and the learning of homes_
+  std::mutex mutex_;                            // the next two, and the learning of shard_map_
   instant levels_at_ = event_loop::when_woken;  // an event came: shards that have none may hold it back
   std::vector<awaited_cut> cuts_;
 

@@ -76,8 +76,8 @@ class system_environment final : public environment {
     const auto disk = std::filesystem::space(directory, failed);
     return {load_permille(), failed ? 0 : disk.available};
   }
-  std::unique_ptr<link_port> connect(const link_settings& settings, const link_owner& owner, link_events events) override {
-    return open_links(settings, owner, std::move(events));
+  std::unique_ptr<peer_transport> connect(const transport_settings& settings, const local_peer& owner, transport_events events) override {
+    return open_transport(settings, owner, std::move(events));
   }
 
   std::unique_ptr<event_loop> make_loop(blocking /*kind*/, event_loop::step_function step) override {

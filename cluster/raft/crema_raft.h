@@ -95,7 +95,7 @@ crema_raft* crema_raft_open(const crema_raft_options* options);
 void crema_raft_close(crema_raft* replica);
 
 void crema_raft_tick(crema_raft* replica);
-void crema_raft_give_way(crema_raft* replica, uint8_t yes);
+void crema_raft_defer_elections(crema_raft* replica, uint8_t yes);
 uint8_t crema_raft_step(crema_raft* replica, crema_raft_bytes message);  // 0: taken, 1: of no use, 2: it contradicts the log
 uint8_t crema_raft_take_work(crema_raft* replica, crema_raft_work* work);  // 0: there is none
 void crema_raft_persisted(crema_raft* replica, uint64_t number);

@@ -29,7 +29,7 @@ struct command_request {
   bool is_external_fact = false;
 };
 
-struct command_answer {
+struct command_response {
   std::optional<rejection> refused;  ///< set: it did not succeed; completion_of() tells whether it is certainly not done
   stored_row resource;               ///< else the aggregate as it is after the command
   bool replayed = false;             ///< the stored response for the same idempotency key
@@ -38,12 +38,12 @@ struct command_answer {
 };
 
 /// Called exactly once, from any thread, after everything the answer depends on is durable. Must not block or throw.
-using answer_handler = std::function<void(command_answer)>;
+using response_handler = std::function<void(command_response)>;
 
 class command_port {
  public:
   virtual ~command_port() = default;
-  virtual void ask(command_request request, answer_handler on_answer) = 0;
+  virtual void ask(command_request request, response_handler on_answer) = 0;
 };
 
 }  // namespace crema

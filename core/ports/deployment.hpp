@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "core/ports/feed_source.hpp"
-#include "core/ports/front_door.hpp"
+#include "core/ports/system_facade.hpp"
 
 namespace crema {
 
@@ -11,7 +11,7 @@ namespace crema {
 class deployment {
  public:
   virtual ~deployment() = default;
-  virtual front_door& door() noexcept = 0;
+  virtual system_facade& facade() noexcept = 0;
   virtual std::vector<feed_source*> feeds() = 0;  ///< by shard
   virtual void start() = 0;
   virtual void stop() = 0;

@@ -19,7 +19,7 @@ class event_port {
  public:
   virtual ~event_port() = default;
 
-  /// Does not throw query_refused: the query for the next page resumes the read.
+  /// Does not throw query_rejected: the query for the next page resumes the read.
   virtual event_page events(const event_query& query) const = 0;
   /// The offset after the last durable event.
   virtual std::uint64_t next_offset() const = 0;

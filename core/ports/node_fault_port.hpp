@@ -1,4 +1,4 @@
-// The port for injecting faults into cluster nodes and peer connections. They need no leader. Adapter: cluster/door/node_faults.*.
+// The port for injecting faults into cluster nodes and peer connections. They need no leader. Adapter: cluster/facade/node_faults.*.
 #pragma once
 
 #include <cstdint>

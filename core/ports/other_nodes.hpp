@@ -1,4 +1,4 @@
-// The port through which an operator's request reaches the node that can answer it. Adapter: cluster/door/node_requests.*.
+// The port through which an operator's request reaches the node that can answer it. Adapter: cluster/facade/node_requests.*.
 #pragma once
 
 #include <functional>
@@ -14,11 +14,11 @@ struct node_request {
   std::string method, target, body;
   std::string base;  ///< "https://shop.example": the base URL of links in the response
 };
-struct node_answer {
+struct node_response {
   unsigned status = 0;
   std::string content_type, headers, body;
 };
-using node_answers = std::function<void(result<node_answer>)>;
+using node_responses = std::function<void(result<node_response>)>;
 
 /// Forwards management requests to the other nodes of a system, usually the leader. No method blocks.
 class other_nodes {
@@ -32,14 +32,14 @@ class other_nodes {
   /// Whether a request timed out waiting for a leader, and none has been known since. Requests to all shards do not wait for this one
   /// again.
   virtual bool is_unavailable() const = 0;
-  virtual void note_unavailable() = 0;
+  virtual void mark_unavailable() = 0;
   /// `done` is called once, on any thread. It gets a rejection if there is no leader, or if the response was lost and the outcome is
   /// unknown.
-  virtual void ask_leader(const node_request& asked, node_answers done) = 0;
+  virtual void ask_leader(const node_request& asked, node_responses done) = 0;
   /// Asks all other reachable nodes. A node that does not answer in time is left out.
-  virtual void ask_all(const node_request& asked, std::function<void(std::vector<node_answer>)> done) = 0;
+  virtual void ask_all(const node_request& asked, std::function<void(std::vector<node_response>)> done) = 0;
 
-  using handler = std::function<void(node_request, std::function<void(node_answer)> done)>;
+  using handler = std::function<void(node_request, std::function<void(node_response)> done)>;
   /// Sets the handler for requests from other nodes; it must not block. Pass {} to remove it: it is not called after this returns.
   virtual void answer_by(handler h) = 0;
 };

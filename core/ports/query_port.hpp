@@ -25,9 +25,9 @@ inline const resource_declaration& resource_of(const system_declaration& system,
 using row_handler = std::function<void(result<std::optional<stored_row>>)>;
 
 /// Thrown when a query is aborted for taking too long. It can be retried.
-class query_refused : public std::runtime_error {
+class query_rejected : public std::runtime_error {
  public:
-  explicit query_refused(rejection why) : std::runtime_error(why.detail), why_(std::move(why)) {}
+  explicit query_rejected(rejection why) : std::runtime_error(why.detail), why_(std::move(why)) {}
   const rejection& why() const noexcept { return why_; }
 
  private:
@@ -43,7 +43,7 @@ class query_port {
   /// startup.
   virtual std::string_view history() const noexcept = 0;
 
-  /// Each of these three throws query_refused.
+  /// Each of these three throws query_rejected.
   virtual std::optional<stored_row> get(collection_ref from, std::uint64_t id) const = 0;
   /// Rejected (invalid) where sorting or filtering would have to look at more rows than the limit allows.
   virtual result<page> list(collection_ref from, const page_request& request) const = 0;

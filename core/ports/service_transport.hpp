@@ -15,9 +15,9 @@ namespace crema {
 /// How one request ended.
 struct exchange_report {
   std::optional<http_response> response = {};  ///< nullopt if the response is missing or incomplete
-  std::string trouble = {};                    ///< the cause, for operators
-  bool may_have_left = true;                   ///< false only if no byte of the request can have reached the service
-  bool is_misconfigured = false;               ///< it was not sent, because a setting is missing; `trouble` names it
+  std::string failure_reason = {};             ///< the cause, for operators
+  bool may_have_been_sent = true;              ///< false only if no byte of the request can have reached the service
+  bool is_misconfigured = false;               ///< it was not sent, because a setting is missing; `failure_reason` names it
   std::optional<std::chrono::milliseconds> retry_after = {};
   std::shared_ptr<const http_exchange> http = {};  ///< for the span
 };

@@ -1,4 +1,4 @@
-// Management operations available only on a shard's leader. Another node refuses, or throws query_refused, and names the leader.
+// Management operations available only on a shard's leader. Another node refuses, or throws query_rejected, and names the leader.
 // Thread-safe. The OpenAPI document describes the reports.
 #pragma once
 

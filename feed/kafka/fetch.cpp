@@ -26,7 +26,7 @@ error check_partition(const named_topic& t, std::int64_t partition, seen_partiti
 
 // False: the answer is full.
 bool read_shard(const request& r, feed::shard_index& index, const std::vector<fetched_partition*>& wanted, std::size_t& room) {
-  std::vector batches(wanted.size(), record_batch(r.at.events.systems()[wanted.front()->of->system].door->history()));
+  std::vector batches(wanted.size(), record_batch(r.at.events.systems()[wanted.front()->of->system].facade->history()));
   std::vector<feed::partition_read> reads;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     const auto take = [&p = *wanted[i], &batch = batches[i], &room](const feed::partition_event& e) {
@@ -36,14 +36,14 @@ bool read_shard(const request& r, feed::shard_index& index, const std::vector<fe
     reads.push_back({wanted[i]->of->select(wanted[i]->partition), wanted[i]->offset, take});
     batches[i].reserve(2 * std::min(room / wanted.size(), (index.end_of(reads[i].of) - reads[i].next) * usual_record_bytes));
   }
-  const bool has_room = index.read(reads);
+  const bool has_capacity = index.read(reads);
   auto by = r.at.settings.compressed_by;
   if (by == compression::zstd && r.version < first_version_with_zstd) by = compression::none;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     wanted[i]->records = std::move(batches[i]).finish(by);
     wanted[i]->count = reads[i].next - wanted[i]->offset;
   }
-  return has_room;
+  return has_capacity;
 }
 
 // Each time another partition comes first, so that none waits for ever behind those that fill the answer.
@@ -92,7 +92,7 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
   std::uint64_t end_of(const fetched_partition& p) const { return events_.end_of(*p.of, p.partition); }
 
   bool is_ready() const {
-    if (r_->from->has_left) return true;
+    if (r_->from->may_have_executed) return true;
     std::uint64_t waiting = 0;
     for (const auto& p : wanted_) {
       if (p.why != error::none) return true;
@@ -132,7 +132,7 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
 
   // Clients ask for more only when they have consumed an answer. For one that is behind, the next answer is made meanwhile.
   void read() {
-    if (r_->from->has_left || !identify(*r_)) return;  // it has gone, or its token has ended, while it waited
+    if (r_->from->may_have_executed || !identify(*r_)) return;  // it has gone, or its token has ended, while it waited
     const bool is_behind = take_read_ahead() || !read_partitions(*r_, wanted_);
     answer();
     if (!is_behind) return;

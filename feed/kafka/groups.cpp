@@ -38,7 +38,7 @@ named_group find_group(const request& r, const std::string& name, group_error if
   if (!groups.is_active(r.at.events.now_ms())) return {nullptr, group_error::not_coordinator};
   auto* const g = groups.find(name);
   if (may_use(r, g)) return {g, g == nullptr ? if_missing : group_error::none};
-  note_refusal(r, 403, name);
+  record_denial(r, 403, name);
   return {nullptr, group_error::group_authorization_failed};
 }
 
@@ -57,7 +57,7 @@ void warn_of_limit(const request& r, group_error why) {
     r.warn("The member exceeds kafka.memberBytesMax or kafka.groupsBytesMax, or offers more than 16 assignors.");
 }
 
-feed::member_claim claim_in(const tree& body, const char* generation = "generation_id") {
+feed::member_identity claim_in(const tree& body, const char* generation = "generation_id") {
   return {text_at(body, "member_id"), text_at(body, "group_instance_id"), body.value(generation, -1)};
 }
 
@@ -88,7 +88,7 @@ group_error read_member(const request& r, feed::member& m) {
     return t == nullptr || may_read(r, *t);
   };
   if (std::ranges::all_of(m.topics, is_allowed)) return group_error::none;
-  note_refusal(r, 403, {});
+  record_denial(r, 403, {});
   return group_error::group_authorization_failed;
 }
 
@@ -162,7 +162,7 @@ tree describe_group(const request& r, const std::string& name) {
 }  // namespace
 
 void join_group(const request_ptr& r) {
-  const auto tell = [r](const feed::join_answer& a) {
+  const auto tell = [r](const feed::join_response& a) {
     warn_of_limit(*r, a.error);
     tree members;
     for (const auto& m : a.members)
@@ -175,14 +175,15 @@ void join_group(const request_ptr& r) {
                {"member_id", a.member_id},
                {"members", std::move(members)}});
   };
-  feed::member who;
-  if (const auto why = read_member(*r, who); why != group_error::none) return tell({why, who.id});
+  feed::member requester;
+  if (const auto why = read_member(*r, requester); why != group_error::none) return tell({why, requester.id});
   const auto g = open_group(*r);
-  if (g.is == nullptr) return tell({g.why, who.id});
+  if (g.is == nullptr) return tell({g.why, requester.id});
   constexpr std::size_t shown_name_bytes_max = 200;
-  const auto new_id = (who.client.size() <= shown_name_bytes_max ? who.client : consumer) + "-" + std::to_string(process::random_number());
-  g.is->members.join(std::move(who), new_id, r->version >= 4, r->at.events.now_ms(), tell);
-  if (g.is->members.state() != feed::group_state::empty) g.is->leases.clear();
+  const auto new_id =
+      (requester.client.size() <= shown_name_bytes_max ? requester.client : consumer) + "-" + std::to_string(process::random_number());
+  g.is->members.join(std::move(requester), new_id, r->version >= 4, r->at.events.now_ms(), tell);
+  if (g.is->members.state() != feed::group_state::empty) g.is->partition_claims.clear();
   r->body = {};  // it may wait for long, and no limit counts it
 }
 

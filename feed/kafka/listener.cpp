@@ -17,7 +17,7 @@ class connection;
 struct sockets : std::enable_shared_from_this<sockets> {
   sockets(const listener_settings& settings, feed::event_feed& events, const http::engine& beside, telemetry::metrics& metrics)
       : http_server(beside),
-        shared{settings, events, beside.systems.people, beside.audit.get(), http::wall_clock},
+        shared{settings, events, beside.systems.auth, beside.audit.get(), http::wall_clock},
         open_gauge(metrics.make_gauge("crema_kafka_connections", "Open connections of Kafka clients")) {}
   void accept();
   void run() {
@@ -52,10 +52,10 @@ class connection : public std::enable_shared_from_this<connection> {
     owner_.open.insert(shared_from_this());
     owner_.open_gauge.add(1);
     close_after(limits().request_read_timeout_ms);  // not extended until the client is authenticated
-    is_let_in_ = !owner_.shared.people.asks();
+    is_authenticated_ = !owner_.shared.auth.asks();
     const auto tls = owner_.http_server.tls();
     if (!tls) return read_size();
-    socket_.async_greet(tls, [this, self = shared_from_this()](const error_code& ec) {
+    socket_.async_open(tls, [this, self = shared_from_this()](const error_code& ec) {
       if (ec) return refuse("TLS failed: " + ec.message() + "; set security.protocol to SSL or SASL_SSL.");
       client_->certificate_name = socket_.name_of_peer();
       read_size();
@@ -63,7 +63,7 @@ class connection : public std::enable_shared_from_this<connection> {
   }
 
   void close() {
-    client_->has_left = true;
+    client_->may_have_executed = true;
     socket_.close();
     deadline_.cancel();
     if (owner_.open.erase(shared_from_this()) > 0) owner_.open_gauge.add(-1);
@@ -88,7 +88,8 @@ class connection : public std::enable_shared_from_this<connection> {
   void watch_peer() {
     deadline_.expires_after(std::chrono::seconds(1));
     deadline_.async_wait([weak = weak_from_this()](const error_code& ec) {
-      if (const auto self = weak.lock(); self && !ec && self->is_waiting_) self->socket_.has_left() ? self->close() : self->watch_peer();
+      if (const auto self = weak.lock(); self && !ec && self->is_waiting_)
+        self->socket_.may_have_executed() ? self->close() : self->watch_peer();
     });
   }
 
@@ -100,7 +101,7 @@ class connection : public std::enable_shared_from_this<connection> {
   }
 
   void read_size() {
-    if (is_let_in_) close_after(limits().keep_alive_idle_ms);
+    if (is_authenticated_) close_after(limits().keep_alive_idle_ms);
     bytes_.resize(4);
     fill(0, &connection::read_request);
   }
@@ -108,10 +109,10 @@ class connection : public std::enable_shared_from_this<connection> {
   // An unauthenticated client has only a token to send, as in the headers of HTTP.
   void read_request() {
     const auto size = read_big_endian(bytes_);
-    if (size > (is_let_in_ ? owner_.shared.settings.request_bytes_max : limits().header_bytes_max))
-      return refuse(std::string("It is longer than ") + (is_let_in_ ? "kafka.requestBytesMax" : "http.headerBytesMax") +
+    if (size > (is_authenticated_ ? owner_.shared.settings.request_bytes_max : limits().header_bytes_max))
+      return refuse(std::string("It is longer than ") + (is_authenticated_ ? "kafka.requestBytesMax" : "http.headerBytesMax") +
                     " allows, or it is another protocol, such as TLS or HTTP.");
-    if (is_let_in_) close_after(limits().request_read_timeout_ms);
+    if (is_authenticated_) close_after(limits().request_read_timeout_ms);
     bytes_.resize(size);
     fill(0, &connection::hand_over);
   }
@@ -119,7 +120,7 @@ class connection : public std::enable_shared_from_this<connection> {
   // The answer may come when the connection or the listener is gone.
   void hand_over() {
     is_waiting_ = true;
-    if (is_let_in_) watch_peer();
+    if (is_authenticated_) watch_peer();
     const auto send = [owner = owner_.weak_from_this(), weak = weak_from_this()](reply made) {
       if (const auto all = owner.lock())
         net::post(all->io, [weak, made = std::move(made)] {
@@ -133,8 +134,8 @@ class connection : public std::enable_shared_from_this<connection> {
   void write(const reply& made) {
     is_waiting_ = false;
     if (made.bytes.size == 0) return close();
-    is_let_in_ = is_let_in_ || made.is_let_in;
-    if (is_let_in_) close_after(limits().write_timeout_ms);
+    is_authenticated_ = is_authenticated_ || made.is_authenticated;
+    if (is_authenticated_) close_after(limits().write_timeout_ms);
     socket_.async_write(
         net::buffer(made.bytes.data.get(), made.bytes.size),
         [this, self = shared_from_this(), made](const error_code& ec, std::size_t) { ec || made.closes ? close() : read_size(); });
@@ -145,7 +146,7 @@ class connection : public std::enable_shared_from_this<connection> {
   http::timer deadline_;
   const std::shared_ptr<client> client_ = std::make_shared<client>();  // the feed's thread has it from the first request on
   std::string bytes_;                                                  // being read
-  bool is_let_in_ = false;
+  bool is_authenticated_ = false;
   bool is_waiting_ = false;  // for an answer
 };
 

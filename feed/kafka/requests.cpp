@@ -7,7 +7,7 @@
 #include "base/telemetry/log.hpp"
 #include "feed/kafka/codec/crema_kafka.h"
 #include "http/access/scope.hpp"
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 
 namespace crema::kafka {
 
@@ -63,14 +63,14 @@ std::string token_in(std::string_view message, std::string_view mechanism) {
 }
 
 // The reason for refusal; empty if the client is admitted.
-std::string judge(request& r) {
+std::string verify_credential(request& r) {
   http::request shown;
   shown.certificate_name = r.from->certificate_name;
   shown.now = r.at.wall_clock();
-  const bool by_token = r.at.people.asks() && !r.from->token.empty();
-  const auto verdict = by_token ? r.at.people.admit(r.from->token, shown.now) : r.at.people.admit(shown);
+  const bool by_token = r.at.auth.asks() && !r.from->token.empty();
+  const auto verdict = by_token ? r.at.auth.admit(r.from->token, shown.now) : r.at.auth.admit(shown);
   const auto* const refused = std::get_if<http::problem>(&verdict);
-  r.who = refused != nullptr ? nullptr : std::get<http::person_ptr>(verdict);
+  r.requester = refused != nullptr ? nullptr : std::get<http::principal_ptr>(verdict);
   return refused != nullptr ? "The token or API key is not valid. " + refused->detail : "";
 }
 
@@ -88,9 +88,10 @@ void sasl_handshake(const request_ptr& r) {
 // Ends the exchange that a handshake began. Empty: the client is admitted.
 std::string sign_in(request& r, std::string_view message) {
   r.from->token = token_in(message, std::exchange(r.from->mechanism, {}));
-  auto why = r.from->token.empty() ? "Send a token or an API key: as the password of PLAIN, or as the token of OAUTHBEARER." : judge(r);
+  auto why = r.from->token.empty() ? "Send a token or an API key: as the password of PLAIN, or as the token of OAUTHBEARER."
+                                   : verify_credential(r);
   if (why.empty()) return why;
-  note_refusal(r, 401, {});
+  record_denial(r, 401, {});
   r.warn(why);
   return why;
 }
@@ -100,7 +101,7 @@ void take_bare_token(request& r, std::string_view frame) {
   static constexpr char empty_frame[4] = {};
   r.name = "SaslHandshake";
   if (sign_in(r, frame).empty())
-    std::exchange(r.send, nullptr)({.bytes = {{std::shared_ptr<void>(), empty_frame}, sizeof empty_frame}, .is_let_in = true});
+    std::exchange(r.send, nullptr)({.bytes = {{std::shared_ptr<void>(), empty_frame}, sizeof empty_frame}, .is_authenticated = true});
 }
 
 void sasl_authenticate(const request_ptr& r) {
@@ -113,7 +114,8 @@ void sasl_authenticate(const request_ptr& r) {
     return r->answer({{"error_code", error::sasl_authentication_failed}, {"error_message", why}}, true);
   // Clients reauthenticate before this time. Some store it in 32 bits.
   constexpr std::int64_t lifetime_s_max = 86'400;
-  const auto left_s = r->who ? std::clamp<std::int64_t>(r->who->until_s - r->at.wall_clock().ms / 1000 - 1, 1, lifetime_s_max) : 0;
+  const auto left_s =
+      r->requester ? std::clamp<std::int64_t>(r->requester->until_s - r->at.wall_clock().ms / 1000 - 1, 1, lifetime_s_max) : 0;
   r->answer({{"error_message", nullptr}, {"session_lifetime_ms", left_s * 1000}});
 }
 
@@ -129,7 +131,7 @@ std::int32_t broker_id(std::string_view name) noexcept {
 
 // Of the shard's replicas, as this node knows them. Null: the node is standalone.
 tree status_of(const feed::event_feed& events, std::uint32_t shard) {
-  auto& whole = *events.systems().front().door;
+  auto& whole = *events.systems().front().facade;
   return whole.others() == nullptr ? tree() : whole.shard(shard).cluster_status();
 }
 
@@ -156,7 +158,7 @@ const live_node* leader_of(const node_list& nodes, std::uint32_t shard) {
   return nullptr;
 }
 
-node_list nodes_in(const feed::event_feed& events, const std::vector<node_answer>& answers) {
+node_list nodes_in(const feed::event_feed& events, const std::vector<node_response>& answers) {
   const auto status = status_of(events, 0);
   const auto address = events.kafka_address();
   node_list nodes{{status.is_null() ? address : text_at(status, "node"), address, events.systems().front().led_shards()}};
@@ -171,17 +173,17 @@ node_list nodes_in(const feed::event_feed& events, const std::vector<node_answer
 // A node without a majority gives no answer. It would name only itself, and its clients would forget the others.
 template <void (*Answer)(request&, const node_list&)>
 void with_nodes(const request_ptr& r) {
-  const auto finish = [r](const std::vector<node_answer>& of_others) {
+  const auto finish = [r](const std::vector<node_response>& of_others) {
     if (const auto nodes = nodes_in(r->at.events, of_others); !nodes.front().address.empty()) Answer(*r, nodes);  // else it has stopped
   };
-  auto& door = r->at.events.systems().front().door->shard(0);
-  if (door.others() == nullptr) return finish({});
+  auto& facade = r->at.events.systems().front().facade->shard(0);
+  if (facade.others() == nullptr) return finish({});
   const auto post = r->at.events.poster();
-  const auto ask = [finish, post, &door] {
-    door.others()->ask_all({"GET", "/actuator/kafka", {}, {}},
-                           [finish, post](const std::vector<node_answer>& answers) { post([finish, answers] { finish(answers); }); });
+  const auto ask = [finish, post, &facade] {
+    facade.others()->ask_all({"GET", "/actuator/kafka", {}, {}},
+                             [finish, post](const std::vector<node_response>& answers) { post([finish, answers] { finish(answers); }); });
   };
-  door.await_linearizable([post, ask](const std::optional<rejection>& why) {
+  facade.await_linearizable([post, ask](const std::optional<rejection>& why) {
     if (!why) post(ask);
   });
 }
@@ -211,7 +213,7 @@ tree replicas_of(const tree& status, const node_list& nodes) {
   return {{"replica_nodes", std::move(all)}, {"isr_nodes", std::move(in_sync)}, {"offline_replicas", std::move(offline)}};
 }
 
-void answer_metadata(request& r, const node_list& nodes) {
+void handle_metadata(request& r, const node_list& nodes) {
   tree brokers, topics;
   for (const auto& n : nodes)
     if (!n.address.empty()) brokers.push_back(n.described());
@@ -232,13 +234,13 @@ void answer_metadata(request& r, const node_list& nodes) {
     topics.push_back({{"error_code", found.why}, {"name", name}, {"partitions", std::move(partitions)}});
   }
   r.answer({{"brokers", std::move(brokers)},
-            {"cluster_id", r.at.events.systems().front().door->history()},
+            {"cluster_id", r.at.events.systems().front().facade->history()},
             {"controller_id", serving(0)},
             {"topics", std::move(topics)}});
 }
 
 // Any other type of key is a transaction's. Refused by another error, librdkafka asks again until its time is over.
-void answer_coordinator(request& r, const node_list& nodes) {
+void handle_coordinator(request& r, const node_list& nodes) {
   const auto none = [](const tree& code, const char* why) {
     return tree{{"error_code", code}, {"error_message", why}, {"node_id", -1}, {"port", -1}};
   };
@@ -336,7 +338,7 @@ struct known_request {
   std::string_view name;
   std::int16_t api, version_min, version_max;
   void (*handler)(const request_ptr&);
-  bool is_for_everybody = false;
+  bool has_public_access = false;
 };
 
 // Later versions name topics by ids, or belong to groups that the broker assigns.
@@ -345,10 +347,10 @@ constexpr known_request known_requests[] = {
     {"Produce", 0, 3, 9, produce},  // librdkafka reads nothing unless this is listed
     {"Fetch", 1, 4, 12, fetch},
     {"ListOffsets", 2, 1, 6, list_offsets},
-    {"Metadata", 3, 0, 9, with_nodes<answer_metadata>},
+    {"Metadata", 3, 0, 9, with_nodes<handle_metadata>},
     {"OffsetCommit", 8, 2, 8, offset_commit},
     {"OffsetFetch", 9, 1, 8, offset_fetch},
-    {"FindCoordinator", 10, 0, 4, with_nodes<answer_coordinator>},
+    {"FindCoordinator", 10, 0, 4, with_nodes<handle_coordinator>},
     {"JoinGroup", 11, 0, 7, join_group},
     {"Heartbeat", 12, 0, 4, heartbeat},
     {"LeaveGroup", 13, 0, 4, leave_group},
@@ -405,7 +407,7 @@ request::~request() {
 
 void request::answer(const tree& response, bool closes) {
   auto bytes = encode_response(api, version, correlation, response);
-  std::exchange(send, nullptr)({std::move(bytes), closes, who != nullptr || !at.people.asks()});
+  std::exchange(send, nullptr)({std::move(bytes), closes, requester != nullptr || !at.auth.asks()});
 }
 
 void request::warn(const std::string& why) const {
@@ -414,16 +416,16 @@ void request::warn(const std::string& why) const {
   telemetry::log(telemetry::level::warn, "a request of a Kafka client is refused", {{"client", from->host}, {"reason", why}});
 }
 
-bool identify(request& r) { return judge(r).empty(); }
+bool identify(request& r) { return verify_credential(r).empty(); }
 
 bool may_read(const request& r, const feed::topic& t) {
-  return r.who ? http::unreadable_context(*r.who, *t.declared, t.context) == nullptr : !r.at.people.asks();
+  return r.requester ? http::unreadable_context(*r.requester, *t.declared, t.context) == nullptr : !r.at.auth.asks();
 }
 
-void note_refusal(const request& r, unsigned status, const std::string& what) {
+void record_denial(const request& r, unsigned status, const std::string& what) {
   if (r.at.audit == nullptr) return;
-  const auto who = r.who ? identity::name_of(*r.who) : std::string();
-  if (!r.at.audit->note({r.at.wall_clock().ms, who, r.from->host, r.name, "kafka:" + what, status, {}}))
+  const auto requester = r.requester ? identity::name_of(*r.requester) : std::string();
+  if (!r.at.audit->note({r.at.wall_clock().ms, requester, r.from->host, r.name, "kafka:" + what, status, {}}))
     r.warn("The audit log cannot be written; check the disk.");
 }
 
@@ -431,7 +433,7 @@ named_topic find_topic(const request& r, const std::string& name) {
   const auto* const t = r.at.events.topics().find(name);
   if (t == nullptr) return {nullptr, error::unknown_topic_or_partition};
   if (may_read(r, *t)) return {t};
-  note_refusal(r, 403, name);
+  record_denial(r, 403, name);
   return {nullptr, error::topic_authorization_failed};
 }
 
@@ -452,8 +454,8 @@ void handle(const request_ptr& r, std::string_view frame) {
     r->version = 0;  // which every client reads
     return r->answer(listed_versions(error::unsupported_version));
   }
-  if (!is_known && !k->is_for_everybody) {
-    note_refusal(*r, 401, {});
+  if (!is_known && !k->has_public_access) {
+    record_denial(*r, 401, {});
     return r->warn("It has no valid token or API key; set sasl.mechanism to PLAIN or OAUTHBEARER.");
   }
   auto decoded = decode(message_kind::request, frame, r->at.settings.request_entries_max);

@@ -13,7 +13,7 @@
 #include <crema/result.hpp>
 #include "feed/event_feed.hpp"
 #include "feed/kafka/settings.hpp"
-#include "http/access/doorkeeper.hpp"
+#include "http/access/authenticator.hpp"
 #include "http/identity/audit_log.hpp"
 
 namespace crema::kafka {
@@ -59,7 +59,7 @@ enum class error : std::int16_t {
 struct broker {
   const listener_settings settings;
   feed::event_feed& events;
-  const http::doorkeeper& people;
+  const http::authenticator& auth;
   identity::audit_log* audit;  ///< nullptr: there is none
   std::function<timestamp()> wall_clock;
   std::int64_t warn_at_ms = 0;  ///< not before
@@ -79,19 +79,19 @@ struct fetched_partition {
 /// The state of one connection.
 struct client {
   std::string host;
-  std::string certificate_name;        ///< from the verified client certificate; empty: none
-  std::string mechanism;               ///< of a SASL exchange that is under way
-  bool sends_bare_token = false;       ///< next, and not in a request: as after version 0 of SaslHandshake
-  std::string token;                   ///< or API key; verified with each request
-  std::atomic<bool> has_left = false;  ///< set by the sockets' thread
+  std::string certificate_name;                 ///< from the verified client certificate; empty: none
+  std::string mechanism;                        ///< of a SASL exchange that is under way
+  bool sends_bare_token = false;                ///< next, and not in a request: as after version 0 of SaslHandshake
+  std::string token;                            ///< or API key; verified with each request
+  std::atomic<bool> may_have_executed = false;  ///< set by the sockets' thread
   std::size_t fetches = 0;
   std::vector<fetched_partition> read_ahead;  ///< what it will probably ask for next
 };
 
 struct reply {
   encoded_frame bytes;
-  bool closes = false;     ///< the connection, after these bytes
-  bool is_let_in = false;  ///< authenticated, or no authentication is required
+  bool closes = false;            ///< the connection, after these bytes
+  bool is_authenticated = false;  ///< authenticated, or no authentication is required
 };
 
 /// A request that goes without an answer ends its connection. The client then connects again, perhaps to another node.
@@ -103,7 +103,7 @@ struct request {
   std::int16_t api = 0, version = 0;
   std::int32_t correlation = 0;
   tree body = {};
-  http::person_ptr who = {};
+  http::principal_ptr requester = {};
 
   request(broker& b, std::shared_ptr<client> c, std::function<void(reply)> to) : at(b), from(std::move(c)), send(std::move(to)) {}
   ~request();
@@ -122,11 +122,11 @@ void handle(const request_ptr& r, std::string_view frame);
 /// Empty for null.
 std::string text_at(const tree& in, const char* name);
 
-/// Sets `who`. Returns false if the client must authenticate and has not.
+/// Sets `requester`. Returns false if the client must authenticate and has not.
 bool identify(request& r);
 bool may_read(const request& r, const feed::topic& t);
 /// Writes a denial to the audit log.
-void note_refusal(const request& r, unsigned status, const std::string& what);
+void record_denial(const request& r, unsigned status, const std::string& what);
 struct named_topic {
   const feed::topic* is = nullptr;  ///< nullptr: `why` says why not
   error why = error::none;

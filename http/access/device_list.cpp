@@ -20,21 +20,21 @@ std::optional<device_key> device_key::of_token(std::string_view text) {
   return text.starts_with(token_prefix) ? of_link(text.substr(token_prefix.size())) : std::nullopt;
 }
 
-device_list::device_list(query_port& door) : door_(door) {
-  const auto* const declared = door.system().receiver_of(type_of<devices::invite_device>());
+device_list::device_list(query_port& facade) : facade_(facade) {
+  const auto* const declared = facade.system().receiver_of(type_of<devices::invite_device>());
   if (declared == nullptr)
-    throw std::invalid_argument("security.devices is set, but '" + door.system().name +
+    throw std::invalid_argument("security.devices is set, but '" + facade.system().name +
                                 "' declares no devices: add devices::declare to it, or use tokens (docs/access.md)");
   rows_ = {false, declared->index};
 }
 
-device_list::person_ptr device_list::person_of(const device_key& key, const std::optional<stored_row>& row) const {
+device_list::principal_ptr device_list::principal_of(const device_key& key, const std::optional<stored_row>& row) const {
   const auto* const d = row ? row->row.as<devices::device>() : nullptr;
   if (d == nullptr || d->status != devices::device_status::active || !equal_in_constant_time(d->key_digest, key.digest)) return nullptr;
-  if (d->history != door_.history()) return nullptr;
+  if (d->history != facade_.history()) return nullptr;
   const auto subject = "device " + std::to_string(key.id) + " (" + d->name + ")";
-  return std::make_shared<const identity::person>(
-      identity::person{subject, {d->role}, {{"name", d->name}}, std::numeric_limits<std::int64_t>::max()});
+  return std::make_shared<const identity::principal>(
+      identity::principal{subject, {d->role}, {{"name", d->name}}, std::numeric_limits<std::int64_t>::max()});
 }
 
 }  // namespace crema::http

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "core/ports/query_port.hpp"
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 
 namespace crema::http {
 
@@ -25,18 +25,18 @@ struct device_key {
 
 class device_list {
  public:
-  using person_ptr = std::shared_ptr<const identity::person>;  ///< null: no device has this session
+  using principal_ptr = std::shared_ptr<const identity::principal>;  ///< null: no device has this session
 
-  /// `door` must outlive this object. Throws std::invalid_argument if its system declares no devices.
-  explicit device_list(query_port& door);
+  /// `facade` must outlive this object. Throws std::invalid_argument if its system declares no devices.
+  explicit device_list(query_port& facade);
 
   collection_ref rows() const noexcept { return rows_; }
   /// As far as this node knows. Blocks and throws as query_port::get does.
-  person_ptr get(const device_key& key) const { return person_of(key, door_.get(rows_, key.id)); }
-  person_ptr person_of(const device_key& key, const std::optional<stored_row>& row) const;
+  principal_ptr get(const device_key& key) const { return principal_of(key, facade_.get(rows_, key.id)); }
+  principal_ptr principal_of(const device_key& key, const std::optional<stored_row>& row) const;
 
  private:
-  query_port& door_;
+  query_port& facade_;
   collection_ref rows_;
 };
 

@@ -10,7 +10,7 @@
 #include "base/telemetry/log.hpp"
 #include "core/json.hpp"
 #include "http/identity/digest.hpp"
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 
 namespace crema::http {
 
@@ -41,11 +41,11 @@ problem no_answer(const std::string& url, const std::string& why) {
 
 }  // namespace
 
-void issuer_client::find_endpoint(const char* name, const taker<std::string>& done) const {
+void issuer_client::find_endpoint(const char* name, const result_callback<std::string>& done) const {
   const auto base = std::string_view(url_).substr(0, url_.ends_with('/') ? url_.size() - 1 : url_.size());
   const auto url = std::string(base) + "/.well-known/openid-configuration";
-  link_({url}, [self = shared_from_this(), name, url, done](const issuer_answer& a) {
-    if (!a.trouble.empty()) return done(no_answer(url, a.trouble));
+  to_issuer_({url}, [self = shared_from_this(), name, url, done](const issuer_response& a) {
+    if (!a.failure_reason.empty()) return done(no_answer(url, a.failure_reason));
     const auto said = json_or_discarded(a.body);
     if (a.status != 200 || !said.is_object()) return done(no_answer(url, "status " + std::to_string(a.status) + ", or no JSON"));
     if (identity::text_at(said, "issuer") != self->url_) return done(no_answer(url, "its issuer differs from security.issuer"));
@@ -55,7 +55,8 @@ void issuer_client::find_endpoint(const char* name, const taker<std::string>& do
   });
 }
 
-void issuer_client::find_page(const identity::sign_in_attempt& attempt, const std::string& back, const taker<std::string>& done) const {
+void issuer_client::find_page(const identity::sign_in_attempt& attempt, const std::string& back,
+                              const result_callback<std::string>& done) const {
   auto asked = form_of({{"response_type", "code"},
                         {"client_id", settings_.client_id},
                         {"redirect_uri", back},
@@ -71,7 +72,7 @@ void issuer_client::find_page(const identity::sign_in_attempt& attempt, const st
 }
 
 void issuer_client::redeem(const std::string& code, const identity::sign_in_attempt& attempt, const std::string& back,
-                           const taker<tokens>& done) const {
+                           const result_callback<tokens>& done) const {
   std::vector<std::pair<const char*, std::string>> fields{
       {"grant_type", "authorization_code"}, {"code", code}, {"redirect_uri", back}, {"code_verifier", attempt.verifier()}};
   issuer_request r;
@@ -84,8 +85,9 @@ void issuer_client::redeem(const std::string& code, const identity::sign_in_atte
     if (auto* const away = std::get_if<problem>(&found)) return done(std::move(*away));
     r.url = std::get<std::string>(std::move(found));
     const auto url = r.url;
-    self->link_(std::move(r), [url, done](const issuer_answer& a) {
-      if (!a.trouble.empty() || a.status >= 500) return done(no_answer(url, a.trouble.empty() ? std::to_string(a.status) : a.trouble));
+    self->to_issuer_(std::move(r), [url, done](const issuer_response& a) {
+      if (!a.failure_reason.empty() || a.status >= 500)
+        return done(no_answer(url, a.failure_reason.empty() ? std::to_string(a.status) : a.failure_reason));
       const auto said = json_or_discarded(a.body);
       if (a.status != 200 || !said.is_object()) {
         const auto why = said.is_object() ? identity::text_at(said, "error") : std::string();

@@ -66,7 +66,7 @@ rate_limiter::verdict rate_limiter::take(std::uint64_t client, std::int64_t now_
   return v;
 }
 
-std::optional<problem> refuse_over_limit(const rate_limiter::verdict& v, std::string& lines) {
+std::optional<problem> reject_over_limit(const rate_limiter::verdict& v, std::string& lines) {
   lines = "RateLimit-Limit: " + std::to_string(v.limit) + "\r\nRateLimit-Remaining: " + std::to_string(v.remaining) +
           "\r\nRateLimit-Reset: " + std::to_string((v.reset_ms + 999) / 1000) + "\r\n";
   if (v.allowed) return std::nullopt;
@@ -81,16 +81,17 @@ role_rate_limits::role_rate_limits(const std::vector<std::string>& by_role, std:
   }
 }
 
-std::optional<rate_limiter::verdict> role_rate_limits::take(const identity::person& who, std::uint64_t client, std::int64_t now_ms) const {
+std::optional<rate_limiter::verdict> role_rate_limits::take(const identity::principal& requester, std::uint64_t client,
+                                                            std::int64_t now_ms) const {
   const role_limit* largest = nullptr;
   for (const auto& a : all_)
-    if (who.has(a.role) && (largest == nullptr || a.requests_per_s > largest->requests_per_s)) largest = &a;
+    if (requester.has(a.role) && (largest == nullptr || a.requests_per_s > largest->requests_per_s)) largest = &a;
   if (largest == nullptr) return std::nullopt;
   return largest->limiter->take(client, now_ms);
 }
 
-std::uint64_t client_of(const identity::person& who, std::string_view token) {
-  const auto name = who.subject.empty() ? token : std::string_view(who.subject);
+std::uint64_t client_of(const identity::principal& requester, std::string_view token) {
+  const auto name = requester.subject.empty() ? token : std::string_view(requester.subject);
   return std::max<std::uint64_t>(1, XXH3_64bits(name.data(), name.size()));
 }
 

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {
@@ -74,7 +74,7 @@ class rate_limiter {
 std::uint64_t client_at(std::string_view address);
 
 /// Returns 429 if the request is over the limit. Always sets `lines` to the headers that report the remaining quota.
-std::optional<problem> refuse_over_limit(const rate_limiter::verdict& v, std::string& lines);
+std::optional<problem> reject_over_limit(const rate_limiter::verdict& v, std::string& lines);
 
 /// The request rate limit of each principal, by role: security.rateLimits.
 class role_rate_limits {
@@ -83,7 +83,7 @@ class role_rate_limits {
   role_rate_limits(const std::vector<std::string>& by_role, std::uint32_t burst);
 
   /// Counts one request. Nothing: none of the roles has a limit. `client`: as client_of() has it.
-  std::optional<rate_limiter::verdict> take(const identity::person& who, std::uint64_t client, std::int64_t now_ms) const;
+  std::optional<rate_limiter::verdict> take(const identity::principal& requester, std::uint64_t client, std::int64_t now_ms) const;
 
  private:
   struct role_limit {
@@ -95,7 +95,7 @@ class role_rate_limits {
 };
 
 /// A non-zero hash of the principal. Uses `token` if the principal has no name.
-std::uint64_t client_of(const identity::person& who, std::string_view token);
+std::uint64_t client_of(const identity::principal& requester, std::string_view token);
 
 /// How many requests under way and event streams each client has open: http.inFlightPerClientMax.
 class open_requests {

@@ -7,11 +7,12 @@
 
 namespace crema::http {
 
-scope scope_of(const identity::person& who, const resource_declaration& into, std::string_view what) {
+scope scope_of(const identity::principal& requester, const resource_declaration& into, std::string_view what) {
   scope r;
-  r.all = who.has(identity::manager);
+  r.all = requester.has(identity::manager);
   for (const auto& g : into.grants) {
-    if (!who.has(g.role) || std::find(g.may.begin(), g.may.end(), what) == g.may.end()) continue;
+    if (!requester.has(g.role) || std::find(g.allowed_operations.begin(), g.allowed_operations.end(), what) == g.allowed_operations.end())
+      continue;
     if (g.own)
       r.own.push_back(*g.own);
     else
@@ -24,29 +25,29 @@ bool has_guests(const resource_declaration& resource) {
   return std::ranges::any_of(resource.grants, [](const auto& g) { return g.role == anonymous_role; });
 }
 
-const context_declaration* unreadable_context(const identity::person& who, const system_declaration& system,
+const context_declaration* unreadable_context(const identity::principal& requester, const system_declaration& system,
                                               std::optional<std::uint16_t> context) {
   for (const auto& c : system.contexts)
-    if (c.resource && context.value_or(c.index) == c.index && !scope_of(who, *c.resource, "read").all) return &c;
+    if (c.resource && context.value_or(c.index) == c.index && !scope_of(requester, *c.resource, "read").all) return &c;
   return nullptr;
 }
 
-std::optional<scalar> own_value(const identity::person& who, const field_spec& field, std::string& text) {
-  const auto claim = who.claims.find(std::string(field.name));
-  if (claim == who.claims.end() || !(claim->is_string() || claim->is_number_integer())) return std::nullopt;
+std::optional<scalar> own_value(const identity::principal& requester, const field_spec& field, std::string& text) {
+  const auto claim = requester.claims.find(std::string(field.name));
+  if (claim == requester.claims.end() || !(claim->is_string() || claim->is_number_integer())) return std::nullopt;
   text = claim->is_string() ? claim->get<std::string>() : dump_json(*claim);
   if (text.empty()) return std::nullopt;  // it would match every row without an owner
   const auto value = from_text(field, text);
   return value ? std::optional(*value) : std::nullopt;
 }
 
-bool in_scope(const scope& r, const identity::person& who, const record_type& row, const record_type& type, const void* object,
+bool in_scope(const scope& r, const identity::principal& requester, const record_type& row, const record_type& type, const void* object,
               const text_formats& formats) {
   if (r.all) return true;
   return std::any_of(r.own.begin(), r.own.end(), [&](std::size_t at) {
     const auto* const field = type.find(row.fields[at].name);
     std::string text;
-    const auto own = field == nullptr ? std::nullopt : own_value(who, *field, text);
+    const auto own = field == nullptr ? std::nullopt : own_value(requester, *field, text);
     return own && formats.same(*field, field->get(object), *own);
   });
 }

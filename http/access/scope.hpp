@@ -8,7 +8,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 
 namespace crema::http {
 
@@ -19,20 +19,20 @@ struct scope {
 };
 
 /// `what`: "read", or as name_of(verb_declaration) has it.
-scope scope_of(const identity::person& who, const resource_declaration& into, std::string_view what);
+scope scope_of(const identity::principal& requester, const resource_declaration& into, std::string_view what);
 
 /// Whether the role `anonymous` has a grant here.
 bool has_guests(const resource_declaration& resource);
 
 /// A context with events that the principal may not read: the named one, or any if none is named. nullptr if there is none.
-const context_declaration* unreadable_context(const identity::person& who, const system_declaration& system,
+const context_declaration* unreadable_context(const identity::principal& requester, const system_declaration& system,
                                               std::optional<std::uint16_t> context);
 
 /// The principal's claim for this field, valid as long as the principal. Returns nullopt if the claim is missing or invalid.
-std::optional<scalar> own_value(const identity::person& who, const field_spec& field, std::string& text);
+std::optional<scalar> own_value(const identity::principal& requester, const field_spec& field, std::string& text);
 
 /// Whether a row is in scope; also a command, whose fields have the same names.
-bool in_scope(const scope& r, const identity::person& who, const record_type& row, const record_type& type, const void* object,
+bool in_scope(const scope& r, const identity::principal& requester, const record_type& row, const record_type& type, const void* object,
               const text_formats& formats = {});
 
 }  // namespace crema::http

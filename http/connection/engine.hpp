@@ -25,8 +25,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/ports/front_door.hpp"
-#include "http/access/doorkeeper.hpp"
+#include "core/ports/system_facade.hpp"
+#include "http/access/authenticator.hpp"
 #include "http/access/issuer.hpp"
 #include "http/access/limits.hpp"
 #include "http/connection/request_telemetry.hpp"
@@ -79,7 +79,7 @@ class io_loop {
 
 class engine : public std::enable_shared_from_this<engine> {
  public:
-  engine(server_settings s, const std::vector<mounted>& systems, telemetry::metrics& m, issuer_link link);
+  engine(server_settings s, const std::vector<mounted>& systems, telemetry::metrics& m, issuer_transport to_issuer);
 
   void start(std::optional<int> inherited_socket);
   void announce_end();
@@ -105,7 +105,7 @@ class engine : public std::enable_shared_from_this<engine> {
   request_telemetry recorder;
   std::optional<net::thread_pool> slow{std::in_place, 1};
   /// The pool for queries that must not run on an I/O thread. Queries that wait for other nodes have a separate pool.
-  net::thread_pool& pool_for(const query_port& door);
+  net::thread_pool& pool_for(const query_port& facade);
 
   std::atomic<std::size_t> in_flight{0}, streams{0}, connections{0};
 

@@ -23,13 +23,13 @@ std::int64_t micros(std::chrono::steady_clock::duration d) { return std::chrono:
 
 bool changes_devices(const answered_request& a) {
   if (a.at == nullptr || !a.at->devices || (a.r.verb != method::post && a.r.verb != method::remove)) return false;
-  const auto& entry = *a.at->table.find(resource_of(a.at->door.system(), a.at->devices->rows()).collection);
+  const auto& entry = *a.at->table.find(resource_of(a.at->facade.system(), a.at->devices->rows()).collection);
   return a.route == a.at->first_route + entry.collection_route || a.route == a.at->first_route + entry.item_route;
 }
 
 std::string audited_sender(const answered_request& a) {
   if (a.at == nullptr) return {};
-  return a.at->is_from_guest(a.r) ? anonymous_role : a.at->people.name_of_caller(a.r);
+  return a.at->is_from_guest(a.r) ? anonymous_role : a.at->auth.name_of_caller(a.r);
 }
 
 }  // namespace
@@ -137,7 +137,7 @@ void request_telemetry::record_answer(const answered_request& a, std::uint64_t b
   const auto took_us = micros(std::chrono::steady_clock::now() - a.started);
   count(a.route, a.r.verb, a.status, static_cast<double>(took_us) / 1e6);
   if (a.status == 429) rate_limited.add();
-  if (audit_ != nullptr) note_for_audit(a, signed_in_or_out);
+  if (audit_ != nullptr) record_for_audit(a, signed_in_or_out);
   std::string room;
   const auto target = without_searched_values(a.r.target, room);
   telemetry::log_access({a.r.remote_address, name_of(a.r.verb), target, a.status, bytes, took_us, traceparent_text(a.r.trace).trace_id()});
@@ -162,16 +162,16 @@ void request_telemetry::count(route_id route, method m, unsigned status, double 
 }
 
 // Audits changes to the node or its devices, sign-ins, sign-outs and denied requests.
-void request_telemetry::note_for_audit(const answered_request& a, const std::optional<std::string>& signed_in_or_out) const {
+void request_telemetry::record_for_audit(const answered_request& a, const std::optional<std::string>& signed_in_or_out) const {
   const auto traits = systems_.traits_of(a.route);
   const bool changes_node = has(traits, path_trait::changes_by_get) ||
                             (has(traits, path_trait::is_operation) && !is_reading(a.r.verb) && a.r.verb != method::options);
   if (!changes_node && !changes_devices(a) && !signed_in_or_out && a.status != 401 && a.status != 403) return;
   const auto trace = trace_id_text(a.r.trace);
-  const auto who = signed_in_or_out ? *signed_in_or_out : audited_sender(a);
+  const auto requester = signed_in_or_out ? *signed_in_or_out : audited_sender(a);
   std::string room;
   const auto target = without_searched_values(a.r.target, room).substr(0, audited_target_max);
-  const identity::audit_entry entry{a.r.now.ms, who, client_address(a.r, trusted_), name_of(a.r.verb), target, a.status, trace};
+  const identity::audit_entry entry{a.r.now.ms, requester, client_address(a.r, trusted_), name_of(a.r.verb), target, a.status, trace};
   if (!audit_->note(entry)) telemetry::log(telemetry::level::error, "the audit log cannot be written; check the disk", {});
 }
 

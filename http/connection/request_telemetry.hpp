@@ -77,7 +77,7 @@ class request_telemetry {
   };
 
   void count(route_id route, method m, unsigned status, double seconds);
-  void note_for_audit(const answered_request& a, const std::optional<std::string>& signed_in_or_out) const;
+  void record_for_audit(const answered_request& a, const std::optional<std::string>& signed_in_or_out) const;
   http_exchange exchange_of(const answered_request& a) const;
 
   const router& systems_;

@@ -7,7 +7,7 @@
 
 #include "base/telemetry/log.hpp"
 #include "base/text/text.hpp"
-#include "http/access/doorkeeper.hpp"
+#include "http/access/authenticator.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/settings.hpp"
 
@@ -82,7 +82,7 @@ void session::start() {
     self->request_.remote_address = address_text(remote, false);
     self->request_.local_authority = address_text(socket.local_endpoint(ec), true);
     self->request_.trusted_peer = self->engine_->trusted.contains(self->request_.remote_address);
-    if (auto tls = self->engine_->tls()) return self->greet(std::move(tls));
+    if (auto tls = self->engine_->tls()) return self->begin_handshake(std::move(tls));
     self->next_request();
   });
 }
@@ -102,7 +102,7 @@ void session::close() {
 }
 
 // Plain HTTP on a TLS port is redirected to https, so that no second port is needed.
-void session::greet(std::shared_ptr<net::ssl::context> tls) {
+void session::begin_handshake(std::shared_ptr<net::ssl::context> tls) {
   phase_ = phase::greeting;
   set_deadline_ms(engine_->settings.request_read_timeout_ms);
   socket_.socket().async_wait(tcp::socket::wait_read, [self = shared_from_this(), tls = std::move(tls)](error_code ec) mutable {
@@ -113,7 +113,7 @@ void session::greet(std::shared_ptr<net::ssl::context> tls) {
     self->is_sent_to_https_ = first != handshake_record;
     self->request_.over_tls = true;
     if (self->is_sent_to_https_) return self->next_request();
-    self->socket_.async_greet(std::move(tls), [self](const error_code& failed) {
+    self->socket_.async_open(std::move(tls), [self](const error_code& failed) {
       if (failed || self->phase_ != phase::greeting) return self->hard_close();
       self->request_.certificate_name = self->socket_.name_of_peer();
       self->next_request();
@@ -281,27 +281,28 @@ void session::look_up_device(const device_key& key) {
   begin_waiting();
   set_deadline_ms(engine_->settings.request_time_limit_ms);
   const auto go_on = [this](const auto& find) {
-    if (at_->door.history().empty()) return answer_waiting(render(rejection::stopped("This node is starting; try again."), request_));
+    if (at_->facade.history().empty()) return answer_waiting(render(rejection::stopped("This node is starting; try again."), request_));
     try {
       request_.device = find();
     } catch (const std::exception& e) { return answer_waiting(failed(e)); }
     dispatch();
   };
-  if (at_->door.queries_wait(key.id))
-    return at_->door.fetch(at_->devices->rows(), key.id, back_on_loop([this, key, go_on](const result<std::optional<stored_row>>& row) {
-                             row ? go_on([&] { return at_->devices->person_of(key, *row); }) : answer_waiting(render(row.why(), request_));
-                           }));
-  at_->door.await_linearizable_of(key.id, back_on_loop([this, key, go_on](const std::optional<rejection>& why) {
-                                    why ? answer_waiting(render(*why, request_)) : go_on([&] { return at_->devices->get(key); });
-                                  }));
+  if (at_->facade.queries_wait(key.id))
+    return at_->facade.fetch(at_->devices->rows(), key.id, back_on_loop([this, key, go_on](const result<std::optional<stored_row>>& row) {
+                               row ? go_on([&] { return at_->devices->principal_of(key, *row); })
+                                   : answer_waiting(render(row.why(), request_));
+                             }));
+  at_->facade.await_linearizable_of(key.id, back_on_loop([this, key, go_on](const std::optional<rejection>& why) {
+                                      why ? answer_waiting(render(*why, request_)) : go_on([&] { return at_->devices->get(key); });
+                                    }));
 }
 
 void session::dispatch() {
-  if (at_ == nullptr || !at_->door.may_lag() || !reads_rows()) return carry_out(find_route());
+  if (at_ == nullptr || !at_->facade.may_lag() || !reads_rows()) return execute_action(find_route());
   if (request_.crema_read != "local") return await_linearizable();
-  local_read_lag_ms_ = at_->door.lag_ms();
+  local_read_lag_ms_ = at_->facade.lag_ms();
   if (at_->fallback_for(request_) != site::fallback::refusal) {
-    const auto shards = at_->door.shards();
+    const auto shards = at_->facade.shards();
     for (std::size_t s = 0; s < shards.size(); ++s)
       request_.missing_shards[s] = shards[s]->queries_wait({}) && !shards[s]->others()->has_leader();
   }
@@ -311,15 +312,15 @@ void session::dispatch() {
 std::optional<problem> session::check_rate_limit() {
   if (!engine_->limiter.on()) return std::nullopt;
   const auto prefix_size = at_ != nullptr ? at_->prefix.size() : 0;
-  const bool is_probe = request_.path().substr(prefix_size).starts_with("/actuator/health") && !tries_to_prove(request_);
+  const bool is_probe = request_.path().substr(prefix_size).starts_with("/actuator/health") && !presents_credentials(request_);
   if (is_probe) return std::nullopt;  // they must get through; a client that tries tokens there must not
-  return refuse_over_limit(engine_->limiter.take(client_address(request_, engine_->trusted), request_.ticks_ms), limits_);
+  return reject_over_limit(engine_->limiter.take(client_address(request_, engine_->trusted), request_.ticks_ms), limits_);
 }
 
 // The leader decides commands, but this node checks the row's visibility and preconditions.
 bool session::reads_rows() const {
   const bool looks_first = !request_.if_match.empty() || !request_.if_none_match.empty() || !request_.certificate_name.empty() ||
-                           tries_to_prove(request_) || at_->is_from_guest(request_);
+                           presents_credentials(request_) || at_->is_from_guest(request_);
   const auto changes_row = [&] {
     return request_.verb == method::post ? at_->item_in(request_).has_value() : request_.verb != method::options;
   };
@@ -331,50 +332,50 @@ void session::await_linearizable() {
   begin_waiting();
   set_deadline_ms(engine_->settings.request_time_limit_ms);
   if (at_->fallback_for(request_) != site::fallback::refusal)
-    return at_->door.await_available_shards(back_on_loop([this](const result<shard_mask>& missing) {
+    return at_->facade.await_available_shards(back_on_loop([this](const result<shard_mask>& missing) {
       if (!missing) return answer_waiting(render(missing.why(), request_));
       request_.missing_shards = *missing;
       route_reader();
     }));
   const auto named = at_->item_in(request_);
-  if (named && named->is_all && is_reading(request_.verb) && at_->door.queries_wait(named->id)) {
+  if (named && named->is_all && is_reading(request_.verb) && at_->facade.queries_wait(named->id)) {
     auto take_row = back_on_loop([this](result<std::optional<stored_row>> row) {
       if (!row) return answer_waiting(render(row.why(), request_));
       request_.fetched.emplace(std::move(*row));
-      carry_out(find_route());
+      execute_action(find_route());
     });
-    return at_->door.fetch(named->of, named->id, std::move(take_row));
+    return at_->facade.fetch(named->of, named->id, std::move(take_row));
   }
   auto go = back_on_loop([this](const std::optional<rejection>& why) {
     if (why) return answer_waiting(render(*why, request_));
     route_reader();
   });
-  if (named) return at_->door.await_linearizable_of(named->id, std::move(go));
-  at_->door.await_linearizable(std::move(go));
+  if (named) return at_->facade.await_linearizable_of(named->id, std::move(go));
+  at_->facade.await_linearizable(std::move(go));
 }
 
 // Of a request whose handler may read rows.
 void session::route_reader() {
   if (request_.missing_shards.any()) request_.if_none_match.clear();  // a partial list confirms nothing that a cache has
   const auto named = request_.missing_shards.any() ? std::nullopt : at_->item_in(request_);  // a copy may be in any shard
-  if (!at_->door.queries_wait(named ? std::optional(named->id) : std::nullopt)) return carry_out(find_route());
+  if (!at_->facade.queries_wait(named ? std::optional(named->id) : std::nullopt)) return execute_action(find_route());
   begin_waiting();
   no_deadline();  // the request stays as it is meanwhile
   const auto work = [this] { return find_route(); };
-  off_loop(engine_->pool_for(at_->door), work, [this](action todo) { carry_out(std::move(todo)); });
+  off_loop(engine_->pool_for(at_->facade), work, [this](action todo) { execute_action(std::move(todo)); });
 }
 
 action session::find_route() const {
-  return guarded([this] { return at_ != nullptr ? route(*at_, request_) : engine_->systems.route_above(request_); });
+  return guarded([this] { return at_ != nullptr ? route(*at_, request_) : engine_->systems.route_server_wide(request_); });
 }
 
 response session::failed(const std::exception& why) const {
-  if (const auto* const refused = dynamic_cast<const query_refused*>(&why)) return render(refused->why(), request_);
+  if (const auto* const refused = dynamic_cast<const query_rejected*>(&why)) return render(refused->why(), request_);
   telemetry::log(telemetry::level::error, "a request failed", {{"what", why.what()}, {"trace", trace_id_text(request_.trace)}});
   return render(problem{problem_code::internal, {}}, request_);
 }
 
-void session::carry_out(action a) {
+void session::execute_action(action a) {
   if (!a.limits.empty()) limits_ = std::move(a.limits);
   route_ = static_cast<route_id>((at_ != nullptr ? at_->first_route : 0) + a.route);
   if (auto* ready = std::get_if<response>(&a.what)) return write(std::move(*ready));
@@ -397,7 +398,7 @@ void session::carry_out(action a) {
   if (auto* plan = std::get_if<wait_plan>(&a.what)) return await_result(std::move(*plan));
   no_deadline();
   if (auto* plan = std::get_if<background_plan>(&a.what)) return run_in_background(std::move(*plan));
-  if (auto* plan = std::get_if<pieces_plan>(&a.what)) return answer_in_pieces(std::move(*plan));
+  if (auto* plan = std::get_if<chunked_plan>(&a.what)) return respond_chunked(std::move(*plan));
   operate(std::move(std::get<operation_plan>(a.what)));
 }
 
@@ -406,12 +407,12 @@ void session::ask(ask_plan plan) {
   auto command = std::move(plan.command);
   plan_.emplace(std::move(plan));
   try {
-    at_->door.ask(std::move(command), back_on_loop([this](const command_answer& answer) { on_answer(answer); }));
+    at_->facade.ask(std::move(command), back_on_loop([this](const command_response& answer) { on_answer(answer); }));
   } catch (const std::exception& e) { answer_waiting(failed(e)); }
 }
 
-void session::on_answer(const command_answer& answer) {
-  if (answer.refused && plan_->command.id && at_->door.queries_wait(plan_->command.id)) {  // to say why, its row may be read
+void session::on_answer(const command_response& answer) {
+  if (answer.refused && plan_->command.id && at_->facade.queries_wait(plan_->command.id)) {  // to say why, its row may be read
     no_deadline();
     return run_in_background({[this, answer] { return answered(*at_, request_, *plan_, answer); }});
   }
@@ -423,13 +424,13 @@ void session::on_answer(const command_answer& answer) {
 void session::await_result(wait_plan plan) {
   const auto respond_now = [&] { answer_waiting(guarded([&] { return plan.respond(plan.row); })); };
   if (engine_->draining()) return respond_now();
-  const auto run = [weak = std::weak_ptr(engine_), &loop = loop_, &door = at_->door](std::function<void()> work, bool may_block) {
-    if (const auto e = weak.lock()) may_block ? net::post(e->pool_for(door), std::move(work)) : loop.hand_over(e, std::move(work));
+  const auto run = [weak = std::weak_ptr(engine_), &loop = loop_, &facade = at_->facade](std::function<void()> work, bool may_block) {
+    if (const auto e = weak.lock()) may_block ? net::post(e->pool_for(facade), std::move(work)) : loop.hand_over(e, std::move(work));
   };
   const auto done =
       back_on_loop([this](const std::optional<stored_row>& row) { answer_waiting(guarded([&] { return wait_->respond(row); })); });
   try {
-    auto waiter = engine_->pending.wait(at_->door, *plan.context, plan.row, !plan_, run, done);
+    auto waiter = engine_->pending.wait(at_->facade, *plan.context, plan.row, !plan_, run, done);
     wait_ = std::make_unique<result_wait>(result_wait{std::move(plan.respond), std::move(waiter)});
   } catch (const std::exception&) { return respond_now(); }  // its shard cannot be found now, and waiting is only a preference
   set_deadline(started_ + std::chrono::seconds(plan.wait_s));
@@ -440,7 +441,7 @@ void session::end_wait_early() {
 }
 
 void session::run_in_background(background_plan plan) {
-  auto& pool = at_ != nullptr ? engine_->pool_for(at_->door) : *engine_->slow;
+  auto& pool = at_ != nullptr ? engine_->pool_for(at_->facade) : *engine_->slow;
   auto work = [this, run = std::move(plan.run)] { return guarded(run); };
   off_loop(pool, std::move(work), [this](response r) { answer_waiting(std::move(r)); });
 }
@@ -448,7 +449,7 @@ void session::run_in_background(background_plan plan) {
 void session::operate(operation_plan plan) {
   try {
     plan.start(back_on_loop([this](const make_response& make) {
-      request_.has_left = socket_.has_left();
+      request_.may_have_executed = socket_.may_have_executed();
       answer_waiting(guarded([&] { return make(request_); }));
     }));
   } catch (const std::exception& e) { answer_waiting(failed(e)); }
@@ -537,7 +538,7 @@ void session::append_head(const response& r, framing f) {
   lines.flush();
   const bool read = is_reading(request_.verb) && (r.status == 200 || r.status == 304);
   const auto policy = read && !is_partial ? engine_->systems.cache_policy_of(route_) : cache_policy::no_store;
-  if (f == framing::length) append_cache_lines(head_, policy, r.never_changes, engine_->settings.compress_bytes_min > 0);
+  if (f == framing::length) append_cache_lines(head_, policy, r.has_immutable_content, engine_->settings.compress_bytes_min > 0);
   engine_->cross_origin.append_lines(head_, request_);
   if (const auto hsts_s = engine_->settings.hsts_s; hsts_s > 0 && socket_.encrypted())
     head_.append("Strict-Transport-Security: max-age=").append(std::to_string(hsts_s)).append("\r\n");
@@ -559,7 +560,7 @@ void session::on_written(const error_code& ec) {
 
 void session::account(std::uint64_t bytes) {
   place_ = {};
-  if (status_ == 401 && tries_to_prove(request_))
+  if (status_ == 401 && presents_credentials(request_))
     engine_->limiter.charge(client_address(request_, engine_->trusted), refusal_weight - 1, request_.ticks_ms);
   engine_->recorder.record_answer({request_, at_, route_, started_, status_}, bytes, signed_in_or_out_);
 }

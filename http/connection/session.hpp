@@ -49,7 +49,7 @@ class session : public std::enable_shared_from_this<session> {
   using error_code = boost::system::error_code;
 
   // Reading.
-  void greet(std::shared_ptr<net::ssl::context> tls);
+  void begin_handshake(std::shared_ptr<net::ssl::context> tls);
   void read_some();
   void on_bytes(const error_code& ec, std::size_t bytes);
   void on_end_of_input();
@@ -72,9 +72,9 @@ class session : public std::enable_shared_from_this<session> {
   void route_reader();
   action find_route() const;
   response failed(const std::exception& why) const;
-  void carry_out(action a);
+  void execute_action(action a);
   void ask(ask_plan plan);
-  void on_answer(const command_answer& answer);
+  void on_answer(const command_response& answer);
   void run_in_background(background_plan plan);
   void operate(operation_plan plan);
   void await_result(wait_plan plan);
@@ -135,23 +135,23 @@ class session : public std::enable_shared_from_this<session> {
   // Event streams and other long answers: stream.cpp.
   bool begin_stream(const response& head, bool ends_connection);
   void start_stream(stream_plan plan);
-  void answer_in_pieces(pieces_plan plan);
-  std::pair<response, bool> take_piece(response into, const piece_maker& next) const;
-  void next_piece();
+  void respond_chunked(chunked_plan plan);
+  std::pair<response, bool> take_chunk(response into, const chunk_producer& next) const;
+  void next_chunk();
   void stream_step();
-  struct stream_news {
+  struct stream_update {
     event_page page;
     std::string row;    // as stream_plan::read_row has it
     bool ends = false;  // the reader may see nothing more
   };
-  std::optional<stream_news> read_news(const event_query& query, const decltype(stream_plan::read_row)& read_row,
-                                       const std::optional<device_key>& device) const;
-  void stream_page(std::optional<stream_news> news);
+  std::optional<stream_update> read_update(const event_query& query, const decltype(stream_plan::read_row)& read_row,
+                                           const std::optional<device_key>& device) const;
+  void stream_page(std::optional<stream_update> next_update);
   void send_heartbeat();
   void confirm_state();
   std::function<void()> waker();
-  void write_piece(bool last);
-  void on_piece_written(const error_code& ec, bool last);
+  void write_chunk(bool last);
+  void on_chunk_written(const error_code& ec, bool last);
   void stream_sleep();
   void stream_end();
   void leave_stream();
@@ -204,9 +204,9 @@ class session : public std::enable_shared_from_this<session> {
 
   struct stream_state {
     stream_plan plan;
-    std::optional<device_key> device;     // of the reader
-    std::string row;                      // as it was last sent
-    std::shared_ptr<piece_maker> pieces;  // set: these are sent, and no events
+    std::optional<device_key> device;        // of the reader
+    std::string row;                         // as it was last sent
+    std::shared_ptr<chunk_producer> pieces;  // set: these are sent, and no events
     std::unique_ptr<subscription> wakes;
     std::shared_ptr<std::atomic<bool>> woken = std::make_shared<std::atomic<bool>>(false);
     steady::time_point heartbeat_at;                       // counted from the last write; while a confirmation is pending, its deadline

@@ -48,24 +48,24 @@ bool session::begin_stream(const response& head, bool ends_connection) {
 }
 
 void session::start_stream(stream_plan plan) {
-  const bool rfc3339 = plan.times == time_form::rfc3339;
+  const bool rfc3339 = plan.times == time_format::rfc3339;
   const auto media = plan.sse ? (rfc3339 ? content::sse_rfc3339 : content::sse) : rfc3339 ? content::ndjson_rfc3339 : content::ndjson;
   response head{200, media, {}, std::string(stream_lines)};
-  head.header("Crema-History", std::string(at_->door.history()));
-  if (plan.tells_place) head.header("Crema-From", place_of(at_->door, plan.query.from));
+  head.header("Crema-History", std::string(at_->facade.history()));
+  if (plan.sends_start_position) head.header("Crema-From", place_of(at_->facade, plan.query.from));
   if (!begin_stream(head, plan.follow)) return;
   stream_->plan = std::move(plan);
   if (request_.device) stream_->device = at_->device_key_in(request_);
   // Before the first read: what is committed in between must wake us.
-  if (stream_->plan.follow || !at_->door.shards().empty()) stream_->wakes = at_->door.subscribe(waker());
+  if (stream_->plan.follow || !at_->facade.shards().empty()) stream_->wakes = at_->facade.subscribe(waker());
   if (stream_->plan.follow) watch_peer();
   body_ = stream_->plan.sse ? "retry: 1000\n\n" : "";
   // No event: a browser only keeps the id, and sends it when it comes back.
-  if (stream_->plan.sse && stream_->plan.tells_place)
-    body_.append("id: ").append(place_of(at_->door, stream_->plan.query.from - 1)).append("\n\n");
+  if (stream_->plan.sse && stream_->plan.sends_start_position)
+    body_.append("id: ").append(place_of(at_->facade, stream_->plan.query.from - 1)).append("\n\n");
   if (!stream_->plan.lost.empty()) {
-    append_feed_reset(body_, at_->door, stream_->plan.lost);
-    return write_piece(true);
+    append_feed_reset(body_, at_->facade, stream_->plan.lost);
+    return write_chunk(true);
   }
   stream_step();
 }
@@ -82,7 +82,7 @@ std::function<void()> session::waker() {
 }
 
 // With whether there are more; after a failure there are none.
-std::pair<response, bool> session::take_piece(response into, const piece_maker& next) const {
+std::pair<response, bool> session::take_chunk(response into, const chunk_producer& next) const {
   try {
     const auto more = next(into.body);
     return more ? std::pair(std::move(into), *more) : std::pair(render(more.why(), request_), false);
@@ -90,10 +90,10 @@ std::pair<response, bool> session::take_piece(response into, const piece_maker& 
 }
 
 // A body of a single piece is sent as an ordinary response.
-void session::answer_in_pieces(pieces_plan plan) {
-  const auto pieces = std::make_shared<piece_maker>(std::move(plan.next));
-  auto work = [this, pieces, head = std::move(plan.head)]() mutable { return take_piece(std::move(head), *pieces); };
-  off_loop(engine_->pool_for(at_->door), std::move(work), [this, pieces](std::pair<response, bool> taken) {
+void session::respond_chunked(chunked_plan plan) {
+  const auto pieces = std::make_shared<chunk_producer>(std::move(plan.next));
+  auto work = [this, pieces, head = std::move(plan.head)]() mutable { return take_chunk(std::move(head), *pieces); };
+  off_loop(engine_->pool_for(at_->facade), std::move(work), [this, pieces](std::pair<response, bool> taken) {
     auto& [first, more] = taken;
     if (!more) return answer_waiting(std::move(first));
     stop_waiting();
@@ -101,18 +101,18 @@ void session::answer_in_pieces(pieces_plan plan) {
     if (!begin_stream(first, false)) return;
     stream_->pieces = pieces;
     body_ = std::move(first.body);
-    write_piece(false);
+    write_chunk(false);
   });
 }
 
-void session::next_piece() {
+void session::next_chunk() {
   no_deadline();
-  auto work = [this, pieces = stream_->pieces] { return take_piece({}, *pieces); };
-  off_loop(engine_->pool_for(at_->door), std::move(work), [this](std::pair<response, bool> taken) {
+  auto work = [this, pieces = stream_->pieces] { return take_chunk({}, *pieces); };
+  off_loop(engine_->pool_for(at_->facade), std::move(work), [this](std::pair<response, bool> taken) {
     auto& [made, more] = taken;
     if (made.status != 200) return hard_close();  // without the last chunk: the client can tell that this is not the end
     body_ = std::move(made.body);
-    write_piece(!more);
+    write_chunk(!more);
   });
 }
 
@@ -120,56 +120,57 @@ void session::next_piece() {
 // backward-chained events, may need a long scan. So a reader that has not caught up continues in the background, where readers take turns.
 void session::stream_step() {
   if (phase_ == phase::closed || !stream_) return;
-  if (stream_->pieces) return next_piece();
+  if (stream_->pieces) return next_chunk();
   phase_ = phase::streaming;
   request_.now = wall_clock();
   // A subscriber may continue only while its token is valid and it has not signed out.
-  const auto is_out = [&] { return !at_->is_from_guest(request_) && std::holds_alternative<problem>(at_->people.admit(request_)); };
-  if (stream_->plan.follow && (engine_->draining() || is_out())) return write_piece(true);
+  const auto is_out = [&] { return !at_->is_from_guest(request_) && std::holds_alternative<problem>(at_->auth.admit(request_)); };
+  if (stream_->plan.follow && (engine_->draining() || is_out())) return write_chunk(true);
   stream_->woken->store(false);
   auto query = stream_->plan.query;
-  const bool takes_time = (chooses(query) && stream_->behind) || at_->door.queries_wait(query.context ? query.id : std::nullopt) ||
-                          (stream_->device && at_->door.queries_wait(stream_->device->id));
+  const bool takes_time = (chooses(query) && stream_->behind) || at_->facade.queries_wait(query.context ? query.id : std::nullopt) ||
+                          (stream_->device && at_->facade.queries_wait(stream_->device->id));
   if (chooses(query)) query.scan_limit = takes_time ? looked_at_a_turn : looked_at_once;
-  if (!takes_time) return stream_page(read_news(query, stream_->plan.read_row, stream_->device));
+  if (!takes_time) return stream_page(read_update(query, stream_->plan.read_row, stream_->device));
   no_deadline();
   auto work = [this, query = std::move(query), read_row = stream_->plan.read_row, device = stream_->device] {
-    return read_news(query, read_row, device);
+    return read_update(query, read_row, device);
   };
-  off_loop(engine_->pool_for(at_->door), std::move(work), [this](std::optional<stream_news> news) { stream_page(std::move(news)); });
+  off_loop(engine_->pool_for(at_->facade), std::move(work),
+           [this](std::optional<stream_update> next_update) { stream_page(std::move(next_update)); });
 }
 
 // On any thread. Nothing: it failed, and was logged.
-std::optional<session::stream_news> session::read_news(const event_query& query, const decltype(stream_plan::read_row)& read_row,
-                                                       const std::optional<device_key>& device) const {
+std::optional<session::stream_update> session::read_update(const event_query& query, const decltype(stream_plan::read_row)& read_row,
+                                                           const std::optional<device_key>& device) const {
   try {
-    stream_news news;
+    stream_update next_update;
     if (read_row) {
-      news.row = read_row().value_or("");
-      news.ends = news.row.empty();
-      news.page.at_end = true;
+      next_update.row = read_row().value_or("");
+      next_update.ends = next_update.row.empty();
+      next_update.page.at_end = true;
     } else {
-      news.page = at_->door.events(query);
+      next_update.page = at_->facade.events(query);
     }
-    if (device && !at_->devices->get(*device)) news.ends = true;  // last, so that what follows a revocation is not sent
-    return news;
+    if (device && !at_->devices->get(*device)) next_update.ends = true;  // last, so that what follows a revocation is not sent
+    return next_update;
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "an event stream failed", {{"what", e.what()}, {"trace", trace_id_text(request_.trace)}});
     return std::nullopt;
   }
 }
 
-void session::stream_page(std::optional<stream_news> news) {
-  if (!news) return hard_close();  // without the last chunk: the client can tell that this is not the end
-  if (news->ends) return stream_->plan.follow ? write_piece(true) : hard_close();
-  if (news->row != stream_->row) body_ += stream_->row = std::move(news->row);
-  auto* const found = &news->page;
-  for (const auto& e : found->events) append_feed_entry(body_, at_->door, e, stream_->plan.sse, stream_->plan.times);
+void session::stream_page(std::optional<stream_update> next_update) {
+  if (!next_update) return hard_close();  // without the last chunk: the client can tell that this is not the end
+  if (next_update->ends) return stream_->plan.follow ? write_chunk(true) : hard_close();
+  if (next_update->row != stream_->row) body_ += stream_->row = std::move(next_update->row);
+  auto* const found = &next_update->page;
+  for (const auto& e : found->events) append_feed_entry(body_, at_->facade, e, stream_->plan.sse, stream_->plan.times);
   stream_->plan.query.from = found->next;
   stream_->plan.query.trail = std::move(found->trail);
   stream_->behind = !found->at_end;
-  if (found->at_end && !found->waits && !stream_->plan.follow) return write_piece(true);
-  if (!body_.empty() || !stream_->head_sent) return write_piece(false);
+  if (found->at_end && !found->waits && !stream_->plan.follow) return write_chunk(true);
+  if (!body_.empty() || !stream_->head_sent) return write_chunk(false);
   if (found->at_end) return stream_->confirmed || steady::now() >= stream_->heartbeat_at ? send_heartbeat() : stream_sleep();
   net::post(socket_.get_executor(), [self = shared_from_this()] { self->stream_step(); });  // nothing matched yet: others first
 }
@@ -177,14 +178,14 @@ void session::stream_page(std::optional<stream_news> news) {
 // A heartbeat tells the reader that this node is current. In a cluster, that needs the same proof as a linearizable read. A node that
 // does not get it ends the stream, so that the reader turns to another node.
 void session::send_heartbeat() {
-  if (at_->door.may_lag()) {
+  if (at_->facade.may_lag()) {
     if (!stream_->confirmed) return confirm_state();
     const auto answer = stream_->confirmed->load();
     if (answer == confirmation::pending && steady::now() < stream_->heartbeat_at) return stream_sleep();
-    if (answer != confirmation::given) return stream_->plan.follow ? write_piece(true) : hard_close();
+    if (answer != confirmation::given) return stream_->plan.follow ? write_chunk(true) : hard_close();
   }
   body_ = stream_->plan.sse ? ": heartbeat\n\n" : "\n";
-  write_piece(false);
+  write_chunk(false);
 }
 
 // Events are still sent while the answer is pending.
@@ -197,13 +198,13 @@ void session::confirm_state() {
   };
   const auto& query = stream_->plan.query;
   if (query.context && query.id && !stream_->device)  // a device may live in another shard
-    at_->door.await_linearizable_of(*query.id, std::move(go));
+    at_->facade.await_linearizable_of(*query.id, std::move(go));
   else
-    at_->door.await_linearizable(std::move(go));
+    at_->facade.await_linearizable(std::move(go));
   stream_sleep();
 }
 
-void session::write_piece(bool last) {
+void session::write_chunk(bool last) {
   if (stream_->chunked) {
     char size[24];
     const auto n = std::snprintf(size, sizeof size, "%zx\r\n", body_.size());
@@ -217,10 +218,10 @@ void session::write_piece(bool last) {
   stream_->bytes += body_.size();
   set_deadline_ms(engine_->settings.write_timeout_ms);
   const std::array<net::const_buffer, 2> parts{net::buffer(head_), net::buffer(body_)};
-  socket_.async_write(parts, [self = shared_from_this(), last](const error_code& ec, std::size_t) { self->on_piece_written(ec, last); });
+  socket_.async_write(parts, [self = shared_from_this(), last](const error_code& ec, std::size_t) { self->on_chunk_written(ec, last); });
 }
 
-void session::on_piece_written(const error_code& ec, bool last) {
+void session::on_chunk_written(const error_code& ec, bool last) {
   if (phase_ != phase::streaming) return;
   if (ec) return hard_close();
   head_.clear();
@@ -247,7 +248,7 @@ void session::wake() {
 
 void session::stream_end() {
   phase_ = phase::streaming;
-  write_piece(true);
+  write_chunk(true);
 }
 
 void session::leave_stream() {

@@ -22,7 +22,7 @@ int choose_protocol(SSL* /*connection*/, const unsigned char** chosen, unsigned 
   return SSL_TLSEXT_ERR_OK;
 }
 
-struct door {
+struct facade {
   boost::asio::ssl::context context{boost::asio::ssl::context::tls_server};
   std::string staple;  // which the context sends
 };
@@ -31,7 +31,7 @@ struct door {
 
 std::shared_ptr<boost::asio::ssl::context> make_tls(const server_settings& s) {
   if (s.certificate_file.empty() && s.key_file.empty()) return nullptr;
-  const auto whole = std::make_shared<door>();
+  const auto whole = std::make_shared<facade>();
   auto* const made = &whole->context;
   tls::show(*made, {"http.certificateFile", s.certificate_file}, {"http.keyFile", s.key_file});
   if (!s.client_authority_file.empty()) tls::require_certificates_of(*made, {"http.clientAuthorityFile", s.client_authority_file});
@@ -50,7 +50,7 @@ std::shared_ptr<boost::asio::ssl::context> make_tls(const server_settings& s) {
   return {whole, made};
 }
 
-bool transport::has_left() {
+bool transport::may_have_executed() {
   pollfd asked{socket_.native_handle(), POLLRDHUP, 0};
   return ::poll(&asked, 1, 0) > 0;
 }

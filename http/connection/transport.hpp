@@ -29,7 +29,7 @@ class transport {
 
   /// Switches to TLS and performs the server handshake.
   template <class Handler>
-  void async_greet(std::shared_ptr<net::ssl::context> with, Handler handler) {
+  void async_open(std::shared_ptr<net::ssl::context> with, Handler handler) {
     context_ = std::move(with);
     tls_.emplace(socket_, *context_);
     tls_->async_handshake(net::ssl::stream_base::server, std::move(handler));
@@ -60,7 +60,7 @@ class transport {
     return tls_ && (SSL_has_pending(tls_->native_handle()) == 1 || BIO_ctrl_pending(SSL_get_rbio(tls_->native_handle())) > 0);
   }
   /// Whether the peer has closed or half-closed the connection, even if input is still unread.
-  bool has_left();
+  bool may_have_executed();
   void close() {
     boost::system::error_code ec;
     socket_.close(ec);

@@ -14,7 +14,7 @@ std::optional<problem> read_service(const site& s, const call& c, std::optional<
   const auto* const asked = c.target.parameter("service");
   if (asked == nullptr) return std::nullopt;
   std::string known;
-  for (const auto& context : s.door.system().contexts) {
+  for (const auto& context : s.facade.system().contexts) {
     if (!context.service) continue;
     if (context.name == *asked) service = context.index;
     known += (known.empty() ? "" : ", ") + context.name;

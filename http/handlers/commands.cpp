@@ -9,9 +9,9 @@
 
 #include "base/text/text.hpp"
 #include "core/codec.hpp"
-#include "http/access/doorkeeper.hpp"
+#include "http/access/authenticator.hpp"
 #include "http/handlers/handlers.hpp"
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/rows.hpp"
 
@@ -177,7 +177,7 @@ std::optional<problem> take_if_match(const site& s, const resource_entry& entry,
     command.expected_version = versions.front();
     return std::nullopt;
   }
-  const auto present = s.door.get(entry.ref, *command.id);
+  const auto present = s.facade.get(entry.ref, *command.id);
   const bool is_one = present && std::ranges::count(versions, present->version) > 0;
   command.expected_version = is_one ? present->version : nobodys_version;
   return std::nullopt;
@@ -187,7 +187,7 @@ std::optional<problem> take_if_match(const site& s, const resource_entry& entry,
 std::optional<problem> take_if_none_match(const site& s, const resource_entry& entry, const request& r, command_request& command) {
   const auto tags = parse_tags(r.if_none_match);
   if (!tags) return unreadable_tags("If-None-Match");
-  const auto present = s.door.get(entry.ref, *command.id);
+  const auto present = s.facade.get(entry.ref, *command.id);
   if (!present) return std::nullopt;
   if (tags->any) return problem{problem_code::stale, "The resource exists, but If-None-Match requires that it does not."};
   const auto versions = versions_in(*tags, true, s.history_for(*command.id));
@@ -213,7 +213,7 @@ std::optional<problem> take_body(const site& s, const resource_entry& entry, con
                                  command_request& command) {
   // An action needs no body. A browser, which names its origin, must send the media type all the same: another site cannot.
   const bool has_no_body = named != nullptr && r.body.empty();
-  if (auto p = has_no_body && !r.origin.empty() ? refuse_form(r) : std::nullopt) return p;
+  if (auto p = has_no_body && !r.origin.empty() ? reject_form(r) : std::nullopt) return p;
   auto parsed = has_no_body ? json::object() : parse_body(r, s.settings.json_depth_max);
   if (auto* p = std::get_if<problem>(&parsed)) return std::move(*p);
   const auto& body = std::get<json>(parsed);
@@ -238,7 +238,7 @@ std::optional<problem> take_body(const site& s, const resource_entry& entry, con
                          "this field is read-only, and the server assigns it; leave it out, or send null.");
   if (auto p = take_idempotency_key(r, body, command)) return p;
   // After the idempotency key is set, since its fingerprint must not depend on a setting or version.
-  auto canonical = s.door.system().formats.canonical(std::move(command.command));
+  auto canonical = s.facade.system().formats.canonical(std::move(command.command));
   if (!canonical) return to_problem(canonical.why());
   command.command = std::move(*canonical);
   return std::nullopt;
@@ -268,8 +268,8 @@ std::optional<problem> take_request(const site& s, const resource_entry& entry, 
 }
 
 // Binds the key to the principal, since another principal may use the same key for a different request.
-void keep_key_for(std::string_view person, idempotency_key& key) {
-  key.key = digest_of({reinterpret_cast<const char*>(key.key.data()), key.key.size()}, XXH3_64bits(person.data(), person.size()));
+void keep_key_for(std::string_view principal, idempotency_key& key) {
+  key.key = digest_of({reinterpret_cast<const char*>(key.key.data()), key.key.size()}, XXH3_64bits(principal.data(), principal.size()));
 }
 
 // Why a resource that has not changed does not meet the conditions of `r`; empty: it has changed. `present`: its version.
@@ -296,7 +296,7 @@ problem why_refused(const site& s, const request& r, const ask_plan& plan, const
   if (plan.refused && by_condition) return *plan.refused;
   auto p = to_problem(why);
   if (why.kind != rejection_kind::stale || !plan.command.id) return p;
-  const auto present = s.door.get(plan.entry->ref, *plan.command.id);
+  const auto present = s.facade.get(plan.entry->ref, *plan.command.id);
   if (auto detail = present ? why_unmet(r, present->version, s.history_for(present->id)) : std::string(); !detail.empty())
     p.detail = std::move(detail);
   return p;
@@ -326,14 +326,14 @@ action plan_command(const site& s, const call& c, const resource_entry& entry, s
   if (!refused) refused = authorize_command(s, c, entry, command);
   if (refused && (!id || !command.idempotency)) return render(*refused, c.r);
   if (refused) command.expected_version = nobodys_version;
-  if (c.who && command.idempotency) keep_key_for(identity::lasting_name_of(*c.who), *command.idempotency);
+  if (c.requester && command.idempotency) keep_key_for(identity::stable_name_of(*c.requester), *command.idempotency);
   // Later states are only for a client that may read the resource.
   auto wait_s = refused ? 0 : wait_s_of(s, c.r, entry);
   if (wait_s > 0 && !id && !is_visible_to(s, c, entry, {0, 0, command.command})) wait_s = 0;
   return ask_plan{std::move(command), &entry, std::move(refused), wait_s};
 }
 
-response answered(const site& s, const request& r, const ask_plan& plan, const command_answer& answer) {
+response answered(const site& s, const request& r, const ask_plan& plan, const command_response& answer) {
   if (plan.respond) return plan.respond(r, answer);
   response result{200, rows_media(r.accept)};
   if (answer.refused) {
@@ -351,7 +351,7 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
       line.append_number(answer.resource.id).append("\r\n").flush();
     }
     result.body.reserve(500);
-    append_resource(result.body, *plan.entry, url_base, answer.resource, asked_times(r.accept));
+    append_resource(result.body, *plan.entry, url_base, answer.resource, requested_time_format(r.accept));
     note_applied_wait(result, plan.wait_s);
   }
   if (answer.replayed) result.header("Idempotency-Replayed", "true");
@@ -363,7 +363,7 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
   return result;
 }
 
-std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_plan& plan, const command_answer& answer) {
+std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_plan& plan, const command_response& answer) {
   if (plan.wait_s == 0 || answer.refused || r.verb == method::remove || !answer.resource.row) return std::nullopt;
   if (!plan.entry->context->is_pending(answer.resource.row.data())) return std::nullopt;
   return wait_plan{plan.entry->context, answer.resource, plan.wait_s, [&s, &r, &plan, answer](const std::optional<stored_row>& now) {

@@ -7,7 +7,7 @@
 #include "feed/batches.hpp"
 #include "feed/event_feed.hpp"
 #include "http/handlers/handlers.hpp"
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/feed.hpp"
 #include "http/resources/rows.hpp"
@@ -40,23 +40,23 @@ std::optional<place> parse_place(std::string_view text) {
 constexpr std::string_view place_expected = "an offset is expected, optionally prefixed with its history id and a hyphen.";
 
 // The end of the shard that is furthest. The merged stream ends with the slowest one, but an aggregate's events and the topics do not.
-std::uint64_t furthest_end(const front_door& door) {
-  const auto shards = door.shards();
-  std::uint64_t end = shards.empty() ? door.next_offset() : 0;
+std::uint64_t furthest_end(const system_facade& facade) {
+  const auto shards = facade.shards();
+  std::uint64_t end = shards.empty() ? facade.next_offset() : 0;
   for (std::size_t s = 0; s < shards.size(); ++s) end = std::max(end, shards[s]->next_offset() * shards.size() + s);
   return end;
 }
 
 // Validates a subscriber's resume position: every event that it has seen must still exist.
-std::optional<problem> check_place(const front_door& door, const request& r, const place& from, std::uint64_t first_wanted) {
-  const auto present = std::string(door.history());
+std::optional<problem> check_place(const system_facade& facade, const request& r, const place& from, std::uint64_t first_wanted) {
+  const auto present = std::string(facade.history());
   if (!present.empty() && !from.history.empty() && from.history != present)
     return problem{problem_code::place_lost, "The offset belongs to history " + std::string(from.history) +
                                                  ", but the current history is " + present +
                                                  ": the data was restored, recovered or replaced. Read again from the start."};
-  const auto next = furthest_end(door);
+  const auto next = furthest_end(facade);
   if (first_wanted <= next && !present.empty()) return std::nullopt;
-  if (present.empty() || (door.may_lag() && r.crema_read == "local"))
+  if (present.empty() || (facade.may_lag() && r.crema_read == "local"))
     return to_problem(rejection::stopped("This node does not have the offset " + std::to_string(from.offset) +
                                          " yet; try again, or without Crema-Read: local."));
   return problem{problem_code::place_lost, "The offset " + std::to_string(from.offset) + " is beyond the end of history " + present +
@@ -67,7 +67,7 @@ std::optional<problem> check_place(const front_door& door, const request& r, con
 std::optional<problem> read_stream_form(const request& r, const uri& target, stream_plan& plan) {
   plan.sse = prefers_event_stream(r.accept);
   plan.follow = plan.sse;
-  plan.times = asked_times(r.accept);
+  plan.times = requested_time_format(r.accept);
   if (const auto* text = target.parameter("follow")) {
     if (*text != "true" && *text != "false") return bad_parameter("follow", "true or false is expected.");
     plan.follow = *text == "true";
@@ -76,23 +76,23 @@ std::optional<problem> read_stream_form(const request& r, const uri& target, str
 }
 
 // from, follow and Last-Event-ID, which goes before `from`: it is what a reconnecting browser adds to the first URL.
-std::optional<problem> read_position(const front_door& door, const request& r, const uri& target, stream_plan& plan) {
+std::optional<problem> read_position(const system_facade& facade, const request& r, const uri& target, stream_plan& plan) {
   if (auto p = read_stream_form(r, target, plan)) return p;
   std::optional<problem> refused;
   if (const auto* text = target.parameter("from"); text != nullptr && *text == "end") {
-    plan.query.from = door.next_offset();
-    plan.tells_place = r.last_event_id.empty();
+    plan.query.from = facade.next_offset();
+    plan.sends_start_position = r.last_event_id.empty();
   } else if (text != nullptr) {
     const auto from = parse_place(*text);
     if (!from) return bad_parameter("from", "end, or " + std::string(place_expected));
     plan.query.from = from->offset;
-    refused = check_place(door, r, *from, from->offset);
+    refused = check_place(facade, r, *from, from->offset);
   }
   if (!r.last_event_id.empty()) {
     const auto last = parse_place(r.last_event_id);
     if (!last || last->offset == std::numeric_limits<std::uint64_t>::max()) return bad_parameter("Last-Event-ID", place_expected);
     plan.query.from = last->offset + 1;
-    refused = check_place(door, r, *last, last->offset + 1);
+    refused = check_place(facade, r, *last, last->offset + 1);
   }
   if (!refused || !plan.sse || refused->code != problem_code::place_lost) return refused;
   plan.lost = refused->detail;
@@ -147,8 +147,8 @@ feed::completion without_content(const feed_answer_ptr& answer) {
 
 // On the feed's thread of the node that coordinates. `r` is what another node is asked.
 operation_plan at_coordinator(const site& s, const request& r, std::function<void(const feed_answer_ptr&)> work) {
-  auto& first = s.door.shard(0);
-  if (is_answered_elsewhere(first, r)) return ask_leader(first, r, s.base(r));
+  auto& first = s.facade.shard(0);
+  if (is_handled_remotely(first, r)) return ask_leader(first, r, s.base(r));
   return operation_plan{[&s, work = std::move(work)](std::function<void(make_response)> done) {
     s.topics->post([work, answer = std::make_shared<feed_answer>(std::move(done))] { work(answer); });
   }};
@@ -183,14 +183,14 @@ operation_plan unless_reader_leaves(const site& s, const std::string& name, oper
     taking.start([&s, name, done](const make_response& make) {
       done([&s, name, make](const request& now) {
         auto batch = make(now);
-        if (now.has_left) hand_back(s, name, now, batch);
+        if (now.may_have_executed) hand_back(s, name, now, batch);
         return batch;
       });
     });
   }};
 }
 
-std::size_t system_in_feed(const site& s) { return s.topics->topics().find(s.door.system().name)->system; }
+std::size_t system_in_feed(const site& s) { return s.topics->topics().find(s.facade.system().name)->system; }
 
 template <class Number>
 std::optional<problem> read_bounded(const uri& target, const char* name, std::uint64_t least, std::uint64_t most, Number& into) {
@@ -213,32 +213,35 @@ std::optional<problem> read_batch_request(const site& s, const call& c, feed::ba
   wanted.reader = reader != nullptr ? *reader : "unnamed";
   if (!is_usable_name(wanted.reader)) return bad_parameter("member", name_expected);
   std::optional<std::uint16_t> context;
-  if (auto p = read_context(s.door.system(), c.target, context)) return p;
-  wanted.of = s.topics->topics().find(s.door.system().name + (context ? "." + s.door.system().contexts[*context].name : ""));
+  if (auto p = read_context(s.facade.system(), c.target, context)) return p;
+  wanted.of = s.topics->topics().find(s.facade.system().name + (context ? "." + s.facade.system().contexts[*context].name : ""));
   if (wanted.of == nullptr || wanted.of->key != wanted.of->name)
     return problem{problem_code::conflict, "context: it has only views, and so no events; choose another one.", "context"};
   if (auto p = read_bounded(c.target, "size", 1, s.settings.page_size_max, wanted.events_max)) return p;
   if (auto p = read_bounded(c.target, "waitMs", 0, static_cast<std::uint64_t>(s.topics->settings().wait_ms_max), wanted.wait_ms)) return p;
-  return refuse_events(s, c, wanted.of->context);
+  return authorize_events(s, c, wanted.of->context);
 }
 
-action answer_batch(const site& s, const call_ptr& c) {
+action handle_batch(const site& s, const call_ptr& c) {
   if (s.topics == nullptr) return not_found(c->r);
-  if (const auto p = refuse_guest(s, *c)) return render(*p, c->r);
+  if (const auto p = authorize_guest(s, *c)) return render(*p, c->r);
   feed::batch_request wanted;
   if (const auto p = read_batch_request(s, *c, wanted)) return render(*p, c->r);
   // Between nodes a request has no headers, so what Accept says of times goes as a parameter.
-  const auto times = c->r.from_node && c->target.parameter("rfc3339") != nullptr ? time_form::rfc3339 : asked_times(c->r.accept);
+  const auto times =
+      c->r.from_node && c->target.parameter("rfc3339") != nullptr ? time_format::rfc3339 : requested_time_format(c->r.accept);
   auto passed_on = c->r;
-  if (times == time_form::rfc3339) passed_on.target += "&rfc3339=true";
-  const auto media = times == time_form::rfc3339 ? content::ndjson_rfc3339 : content::ndjson;
+  if (times == time_format::rfc3339) passed_on.target += "&rfc3339=true";
+  const auto media = times == time_format::rfc3339 ? content::ndjson_rfc3339 : content::ndjson;
   if (c->r.verb == method::head) return response{200, media};  // nobody would get the batch
-  wanted.append = [&door = s.door, times](std::string& body, const stored_event& e) { append_feed_entry(body, door, e, false, times); };
-  auto taking = at_coordinator(s, passed_on, [&from = *s.topics, &door = s.door, wanted, media](const feed_answer_ptr& answer) {
-    feed::take_batch(from, wanted, [&door, answer, media](result<feed::batch> taken) {
+  wanted.append = [&facade = s.facade, times](std::string& body, const stored_event& e) {
+    append_feed_entry(body, facade, e, false, times);
+  };
+  auto taking = at_coordinator(s, passed_on, [&from = *s.topics, &facade = s.facade, wanted, media](const feed_answer_ptr& answer) {
+    feed::take_batch(from, wanted, [&facade, answer, media](result<feed::batch> taken) {
       if (!taken) return answer->refuse(taken.why());
       response made{200, media, std::move(taken->body)};
-      made.header("Crema-History", door.history());
+      made.header("Crema-History", facade.history());
       if (!taken->receipt_text.empty()) made.header("Crema-Receipt", taken->receipt_text);
       answer->give(std::move(made));
     });
@@ -251,7 +254,7 @@ action follow_view_row(const site& s, const call_ptr& c, const resource_entry& e
   if (!visible_row(s, *c, entry, id)) return render(no_such_resource(), c->r);
   stream_plan plan;
   if (auto p = read_stream_form(c->r, c->target, plan)) return render(*p, c->r);
-  plan.query.context = s.door.system().views[entry.ref.index].context;
+  plan.query.context = s.facade.system().views[entry.ref.index].context;
   plan.query.id = id;
   plan.read_row = [&s, c, &entry, id, sse = plan.sse, times = plan.times]() -> std::optional<std::string> {
     const auto row = visible_row(s, *c, entry, id);
@@ -274,56 +277,56 @@ std::optional<problem> read_context(const system_declaration& system, const uri&
   return std::nullopt;
 }
 
-action answer_events(const site& s, const call_ptr& c) {
-  if (c->target.parameter("group") != nullptr) return answer_batch(s, c);
+action handle_events(const site& s, const call_ptr& c) {
+  if (c->target.parameter("group") != nullptr) return handle_batch(s, c);
   for (const auto* const name : {"member", "size", "waitMs"})
     if (c->target.parameter(name) != nullptr)
       return render(bad_parameter(name, "this is for a consumer group; add group, or leave it out."), c->r);
   stream_plan plan;
-  if (auto p = read_filters(s.door.system(), c->target, plan)) return render(*p, c->r);
-  if (auto p = read_position(s.door, c->r, c->target, plan)) return render(*p, c->r);
-  if (auto p = refuse_events(s, *c, plan.query.context)) return render(*p, c->r);
+  if (auto p = read_filters(s.facade.system(), c->target, plan)) return render(*p, c->r);
+  if (auto p = read_position(s.facade, c->r, c->target, plan)) return render(*p, c->r);
+  if (auto p = authorize_events(s, *c, plan.query.context)) return render(*p, c->r);
   return plan;
 }
 
-action answer_history_of(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
-  if (auto refused = refuse_method(c->r, read_only)) return std::move(*refused);
+action handle_aggregate_events(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
+  if (auto refused = reject_method(c->r, read_only)) return std::move(*refused);
   if (entry.context == nullptr) return follow_view_row(s, c, entry, id);
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
   stream_plan plan;
-  if (auto p = read_position(s.door, c->r, c->target, plan)) return render(*p, c->r);
+  if (auto p = read_position(s.facade, c->r, c->target, plan)) return render(*p, c->r);
   plan.query.context = entry.ref.index;
   plan.query.id = id;
   // An archived aggregate still has its events. Only one that never recorded anything is 404.
-  if (!s.door.get(entry.ref, id)) {
+  if (!s.facade.get(entry.ref, id)) {
     auto first = plan.query;
     first.from = 0;
     first.scan_limit = 1;
-    const auto found = s.door.events(first);
+    const auto found = s.facade.events(first);
     if (found.events.empty() && found.at_end) return render(no_such_resource(), c->r);
   }
   return plan;
 }
 
-action answer_causal_tree(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
+action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
   if (entry.context == nullptr) return not_found(c->r, "A view's rows have no trace; ask for the trace of the aggregate that they show.");
-  if (auto refused = refuse_method(c->r, read_only)) return std::move(*refused);
+  if (auto refused = reject_method(c->r, read_only)) return std::move(*refused);
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
-  if (const auto p = refuse_guest(s, *c)) return render(*p, c->r);
+  if (const auto p = authorize_guest(s, *c)) return render(*p, c->r);
   // The trace of a shared aggregate includes other users' orders, so it needs permission to read all events.
   if (may_read_all(*c, entry))
-    if (const auto refused = refuse_events(s, *c, {})) return render(*refused, c->r);
-  auto& door = s.door.home_of(entry.ref.index, id);
-  if (is_answered_elsewhere(door, c->r)) return ask_leader(door, c->r, s.base(c->r));
-  return background_plan{[&door, c, &entry, id] {
-    const auto tree = door.causal_tree(entry.ref.index, id);
+    if (const auto refused = authorize_events(s, *c, {})) return render(*refused, c->r);
+  auto& facade = s.facade.owning_shard(entry.ref.index, id);
+  if (is_handled_remotely(facade, c->r)) return ask_leader(facade, c->r, s.base(c->r));
+  return background_plan{[&facade, c, &entry, id] {
+    const auto tree = facade.causal_tree(entry.ref.index, id);
     return tree.is_null() ? render(no_such_resource(), c->r) : json_document(tree);
   }};
 }
 
 action acknowledge_batch(const site& s, const call_ptr& c) {
   if (s.topics == nullptr) return not_found(c->r);
-  if (const auto p = refuse_guest(s, *c)) return render(*p, c->r);
+  if (const auto p = authorize_guest(s, *c)) return render(*p, c->r);
   const auto parsed = parse_body(c->r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
   const auto name = identity::text_at(std::get<json>(parsed), "group");
@@ -331,15 +334,15 @@ action acknowledge_batch(const site& s, const call_ptr& c) {
   const auto receipt = feed::parse_receipt(identity::text_at(std::get<json>(parsed), "receipt"), s.topics->topics());
   if (!receipt || receipt->of->system != system_in_feed(s))
     return render(invalid_field("receipt", "the header Crema-Receipt of a batch is expected, unchanged."), c->r);
-  if (const auto p = refuse_events(s, *c, receipt->of->context)) return render(*p, c->r);
-  if (!s.door.history().empty() && receipt->history != s.door.history())
+  if (const auto p = authorize_events(s, *c, receipt->of->context)) return render(*p, c->r);
+  if (!s.facade.history().empty() && receipt->history != s.facade.history())
     return render(
         problem{problem_code::place_lost, "The receipt belongs to another history: the data was restored or recovered. Fetch a new batch."},
         c->r);
   return acknowledgement(s, c->r, name, *receipt);
 }
 
-action answer_groups(const site& s, const call_ptr& c) {
+action handle_groups(const site& s, const call_ptr& c) {
   if (s.topics == nullptr) return json_response(200, "[]");
   return at_coordinator(s, c->r, [&of = *s.topics, system = system_in_feed(s)](const feed_answer_ptr& answer) {
     feed::report_groups(of, system,
@@ -355,9 +358,9 @@ action delete_group(const site& s, const call_ptr& c) {
 }
 
 // Nodes ask each other for this, too: feed/kafka/requests.cpp.
-action answer_kafka(const site& s, const call_ptr&) {
+action handle_kafka(const site& s, const call_ptr&) {
   json told{{"address", ""}, {"node", ""}, {"leads", json::array()}, {"topics", json::array()}};
-  if (s.door.others() != nullptr) told["node"] = s.door.shard(0).cluster_status().at("node");
+  if (s.facade.others() != nullptr) told["node"] = s.facade.shard(0).cluster_status().at("node");
   if (s.topics != nullptr) {
     const auto system = system_in_feed(s);
     told["address"] = s.topics->kafka_address();

@@ -13,7 +13,7 @@
 #include <variant>
 
 #include "core/json.hpp"
-#include "core/ports/front_door.hpp"
+#include "core/ports/system_facade.hpp"
 #include "http/handlers/router.hpp"
 #include "http/message/problem.hpp"
 #include "http/resources/routes.hpp"
@@ -55,20 +55,20 @@ operation_plan operate(Start start, response answer) {
 
 // permissions.cpp
 /// Authenticates the sender and applies its rate limit. Returns the problem if the sender may not access a path with these traits.
-std::optional<problem> let_in(const site& s, call& c, path_trait traits);
+std::optional<problem> admit_request(const site& s, call& c, path_trait traits);
 /// The reason to deny operator access, or nullopt to allow it.
-std::optional<problem> refuse_operator(const site& s, const request& r);
+std::optional<problem> authorize_operator(const site& s, const request& r);
 /// The row, if it exists and the sender may see it.
 std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
 bool is_visible_to(const site& s, const call& c, const resource_entry& entry, const stored_row& row);
 bool may_read_all(const call& c, const resource_entry& entry);
 bool may_read(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
 /// `by`: the finder that is asked; nullptr: all rows are.
-std::optional<problem> refuse_reading(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by);
+std::optional<problem> authorize_read(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by);
 /// `context`: whose events are asked for; nothing: those of all.
-std::optional<problem> refuse_events(const site& s, const call& c, std::optional<std::uint16_t> context);
+std::optional<problem> authorize_events(const site& s, const call& c, std::optional<std::uint16_t> context);
 /// For endpoints that show more than single rows or keep state on the node: traces and consumer groups.
-std::optional<problem> refuse_guest(const site& s, const call& c);
+std::optional<problem> authorize_guest(const site& s, const call& c);
 /// Refuses the command, or fills in the fields that the body cannot set: `sender`, `guest_digest` and `guest_network`.
 std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command);
 
@@ -95,35 +95,35 @@ action read_item(const site& s, const call_ptr& c, const resource_entry& entry, 
 action read_search(const site& s, const call_ptr& c, const resource_entry& entry);
 
 // events.cpp
-action answer_events(const site& s, const call_ptr& c);
-action answer_history_of(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id);
-action answer_causal_tree(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id);
+action handle_events(const site& s, const call_ptr& c);
+action handle_aggregate_events(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id);
+action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id);
 action acknowledge_batch(const site& s, const call_ptr& c);
-action answer_groups(const site& s, const call_ptr& c);
+action handle_groups(const site& s, const call_ptr& c);
 action delete_group(const site& s, const call_ptr& c);
-action answer_kafka(const site& s, const call_ptr& c);
+action handle_kafka(const site& s, const call_ptr& c);
 /// Sets the context that the parameter `context` names, if it is there. The problem if there is no such context.
 std::optional<problem> read_context(const system_declaration& system, const uri& target, std::optional<std::uint16_t>& context);
 
 // sign_in.cpp
-action answer_session(const site& s, const call_ptr& c);
-action begin_at_issuer(const site& s, const call_ptr& c);
-action end_at_issuer(const site& s, const call_ptr& c);
+action handle_session(const site& s, const call_ptr& c);
+action begin_oidc_sign_in(const site& s, const call_ptr& c);
+action complete_oidc_sign_in(const site& s, const call_ptr& c);
 
 // other_nodes.cpp
 /// Whether another node has to answer; a request that came from one is answered here, or refused.
-bool is_answered_elsewhere(const front_door& door, const request& r);
+bool is_handled_remotely(const system_facade& facade, const request& r);
 /// Forwards the request to the leader. `base`: the base URL of links in the response.
-operation_plan ask_leader(front_door& door, const request& r, std::string base);
+operation_plan ask_leader(system_facade& facade, const request& r, std::string base);
 /// Serves a leader-only path: locally, through the leader, or by merging the responses of all shard leaders.
-action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& path);
+action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& path);
 /// /actuator/faults in a cluster: node and peer connection faults are handled here, the others by one shard or by all.
-action answer_cluster_faults(const site& s, const call_ptr& c, const fixed_path& path);
+action handle_cluster_faults(const site& s, const call_ptr& c, const fixed_path& path);
 /// Collects spans from all nodes: the request's span is on the receiving node, and the actors' spans are where they run.
-operation_plan ask_all_for_spans(front_door& door, const request& r, std::string trace_id);
+operation_plan ask_all_for_spans(system_facade& facade, const request& r, std::string trace_id);
 /// `found`: as node_operations::traces has it.
 response show_spans(const nlohmann::json& found, const request& r);
 /// Serves a request from another node. Runs on a thread that may block.
-void answer_node(const site& s, const node_request& asked, const std::function<void(node_answer)>& done);
+void handle_node(const site& s, const node_request& asked, const std::function<void(node_response)>& done);
 
 }  // namespace crema::http

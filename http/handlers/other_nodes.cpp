@@ -24,7 +24,7 @@ using nlohmann::json;
 
 constexpr std::size_t spans_max = 1000;
 
-response as_it_came(const node_answer& a) {
+response as_it_came(const node_response& a) {
   constexpr std::array known{content::json, content::problem, content::ndjson, content::ndjson_rfc3339};
   const auto at = std::find(known.begin(), known.end(), a.content_type);  // a response's is a constant
   return {a.status, at == known.end() ? std::string_view() : *at, a.body, a.headers};
@@ -45,7 +45,7 @@ void name_shard(json& document, std::size_t shard) {
     if (item.contains("id")) item["shard"] = shard;
 }
 
-using shard_answers = std::vector<result<node_answer>>;  // by shard
+using shard_answers = std::vector<result<node_response>>;  // by shard
 
 shard_mask missing_in(const shard_answers& answers) {
   shard_mask missing;
@@ -62,7 +62,7 @@ response naming_missing(response answer, shard_mask missing) {
 response add_up(shard_answers answers, const request& now, json all = {}) {
   // An earlier attempt may have removed it from only some shards.
   const auto is_gone = [&](const auto& a) { return now.verb == method::remove && a && a->status == 404; };
-  if (!std::ranges::all_of(answers, is_gone)) std::ranges::replace_if(answers, is_gone, result(node_answer{204, {}, {}, {}}));
+  if (!std::ranges::all_of(answers, is_gone)) std::ranges::replace_if(answers, is_gone, result(node_response{204, {}, {}, {}}));
   if (const auto partial = is_reading(now.verb) ? std::nullopt : partial_change(answers)) return render(*partial, now);
   const auto missing = missing_in(answers);
   const bool can_leave_out = is_reading(now.verb) && (missing.count() < answers.size() || !all.empty());
@@ -78,24 +78,25 @@ response add_up(shard_answers answers, const request& now, json all = {}) {
   return naming_missing(json_document(all), missing);
 }
 
-std::size_t count_shards(const front_door& door) { return std::max<std::size_t>(door.shards().size(), 1); }
+std::size_t count_shards(const system_facade& facade) { return std::max<std::size_t>(facade.shards().size(), 1); }
 
 // Asks the leader of each shard, and has `combine` make one response.
-operation_plan ask_each_shard(front_door& door, node_request asked, std::function<response(const shard_answers&, const request&)> combine) {
-  return {[&door, asked = std::move(asked), combine = std::move(combine)](const std::function<void(make_response)>& done) {
+operation_plan ask_each_shard(system_facade& facade, node_request asked,
+                              std::function<response(const shard_answers&, const request&)> combine) {
+  return {[&facade, asked = std::move(asked), combine = std::move(combine)](const std::function<void(make_response)>& done) {
     struct gathering {
       std::mutex mutex;
       shard_answers answers;
       std::size_t open;
     };
     const auto all = std::make_shared<gathering>();
-    all->answers.assign(all->open = count_shards(door), node_answer());
-    for (std::size_t shard = 0; shard < count_shards(door); ++shard) {
+    all->answers.assign(all->open = count_shards(facade), node_response());
+    for (std::size_t shard = 0; shard < count_shards(facade); ++shard) {
       auto of_shard = asked;
       of_shard.target.append(asked.target.find('?') == std::string::npos ? "?" : "&").append("shard=").append(std::to_string(shard));
-      auto& others = *door.shard(shard).others();
-      const auto take = [all, shard, done, combine, &others](result<node_answer> a) {
-        if (!a) others.note_unavailable();
+      auto& others = *facade.shard(shard).others();
+      const auto take = [all, shard, done, combine, &others](result<node_response> a) {
+        if (!a) others.mark_unavailable();
         std::unique_lock lock(all->mutex);
         all->answers[shard] = std::move(a);
         if (--all->open > 0) return;
@@ -107,8 +108,8 @@ operation_plan ask_each_shard(front_door& door, node_request asked, std::functio
   }};
 }
 
-operation_plan add_up_shards(front_door& door, const request& r, json own = {}) {
-  return ask_each_shard(door, asked_by(r, base_url(r, {})),
+operation_plan add_up_shards(system_facade& facade, const request& r, json own = {}) {
+  return ask_each_shard(facade, asked_by(r, base_url(r, {})),
                         [own = std::move(own)](const shard_answers& answers, const request& now) { return add_up(answers, now, own); });
 }
 
@@ -120,7 +121,7 @@ response show_fault(const site& s, const request& r, const result<json>& fault) 
 
 // One fault, as the shards that have it show it together.
 operation_plan ask_for_fault(const site& s, node_request asked) {
-  return ask_each_shard(s.door, std::move(asked), [&s](const shard_answers& answers, const request& now) {
+  return ask_each_shard(s.facade, std::move(asked), [&s](const shard_answers& answers, const request& now) {
     json fault;
     std::uint64_t fired = 0;
     for (const auto& a : answers) {
@@ -134,10 +135,10 @@ operation_plan ask_for_fault(const site& s, node_request asked) {
 }
 
 // A clock is that of the actors that run here.
-result<json> add_where_this_node_leads(front_door& door, const json& fields) {
+result<json> add_where_this_node_leads(system_facade& facade, const json& fields) {
   result<json> added(rejection::conflict("This node leads no shard, so this fault would never fire; send it to a node that leads one."));
-  for (std::size_t shard = 0; shard < count_shards(door); ++shard)
-    if (!door.shard(shard).others()->lead()) added = door.shard(shard).add_fault(fields);
+  for (std::size_t shard = 0; shard < count_shards(facade); ++shard)
+    if (!facade.shard(shard).others()->lead()) added = facade.shard(shard).add_fault(fields);
   return added;
 }
 
@@ -146,12 +147,12 @@ action add_cluster_fault(const site& s, const call_ptr& c, const fixed_path& pat
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
   auto fields = json_or_throw(c->r.body);  // they go to other nodes, and the decimals of parse_body() cannot be written again
   const auto target = fields.value("target", json());
-  auto& of_nodes = *s.door.faults_of_nodes();
+  auto& of_nodes = *s.facade.faults_of_nodes();
   if (target != "shard" && of_nodes.is_between_nodes(fields)) return show_fault(s, c->r, of_nodes.add(fields));
   // The same in every shard. Six digits: a shard counts its own from 1, and those of nodes have seven.
   if (!s.shards.empty() && target != "shard") fields["id"] = 100'000 + process::random_number() % 900'000;
-  if (target == "node") return show_fault(s, c->r, add_where_this_node_leads(s.door, fields));
-  if (s.shards.empty() || c->target.parameter("shard") != nullptr) return answer_by_leaders(s, c, path);
+  if (target == "node") return show_fault(s, c->r, add_where_this_node_leads(s.facade, fields));
+  if (s.shards.empty() || c->target.parameter("shard") != nullptr) return forward_to_leaders(s, c, path);
   auto asked = asked_by(c->r, base_url(c->r, {}));
   asked.body = dump_json(fields);
   return ask_for_fault(s, std::move(asked));
@@ -164,8 +165,8 @@ json spans_in(const json& document) {
 
 }  // namespace
 
-bool is_answered_elsewhere(const front_door& door, const request& r) {
-  const auto* const others = door.others();
+bool is_handled_remotely(const system_facade& facade, const request& r) {
+  const auto* const others = facade.others();
   return others != nullptr && !r.from_node && others->lead();
 }
 
@@ -177,22 +178,22 @@ response show_spans(const json& found, const request& r) {
       "slow, or were sampled (trace.samplePercent).");
 }
 
-operation_plan ask_leader(front_door& door, const request& r, std::string base) {
-  return {[&door, asked = asked_by(r, std::move(base))](std::function<void(make_response)> done) {
-    door.others()->ask_leader(asked, [done = std::move(done)](const result<node_answer>& a) {
+operation_plan ask_leader(system_facade& facade, const request& r, std::string base) {
+  return {[&facade, asked = asked_by(r, std::move(base))](std::function<void(make_response)> done) {
+    facade.others()->ask_leader(asked, [done = std::move(done)](const result<node_response>& a) {
       done([a](const request& now) { return a ? as_it_came(*a) : render(a.why(), now); });
     });
   }};
 }
 
-action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& path) {
+action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& path) {
   const auto& r = c->r;
   const auto* const asked = c->target.parameter("shard");
   auto shard = parse_number(asked == nullptr ? std::string_view() : *asked);
   if (!s.shards.empty() && path.path.find("{call}") != std::string_view::npos) {
     shard = call_id::parse((*c)[2]).value_or(call_id()).offset % s.shards.size();
   } else if (!s.shards.empty() && asked == nullptr && path.path.find("{id}") == std::string_view::npos) {
-    return add_up_shards(s.door, r);
+    return add_up_shards(s.facade, r);
   }
   if (!s.shards.empty() && (!shard || *shard >= s.shards.size()))
     return render(
@@ -201,28 +202,28 @@ action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& pat
         r);
   if (asked != nullptr && !shard) return render(bad_parameter("shard", "a number is expected; with one shard, leave it out."), r);
   const auto& at = s.shards.empty() ? s : *s.shards[*shard];
-  return is_answered_elsewhere(at.door, r) ? ask_leader(at.door, r, base_url(r, {})) : path.answer(at, c);
+  return is_handled_remotely(at.facade, r) ? ask_leader(at.facade, r, base_url(r, {})) : path.answer(at, c);
 }
 
-action answer_cluster_faults(const site& s, const call_ptr& c, const fixed_path& path) {
+action handle_cluster_faults(const site& s, const call_ptr& c, const fixed_path& path) {
   const auto& r = c->r;
   if (r.verb == method::post) return add_cluster_fault(s, c, path);
-  auto& of_nodes = *s.door.faults_of_nodes();
+  auto& of_nodes = *s.facade.faults_of_nodes();
   const bool removes = r.verb == method::remove, is_of_one = c->size() == 3;
   if (const auto id = is_of_one ? parse_id((*c)[2]) : std::nullopt) {
     if (removes && of_nodes.remove(id) > 0) return response{204};
     for (const auto& fault : of_nodes.all())
       if (fault.at("id") == *id) return json_document(fault);
   }
-  if (c->target.parameter("shard") != nullptr) return answer_by_leaders(s, c, path);
-  if (is_of_one) return removes ? add_up_shards(s.door, r) : ask_for_fault(s, asked_by(r, base_url(r, {})));
-  return add_up_shards(s.door, r, removes ? json{{"removed", of_nodes.remove({})}} : of_nodes.all());
+  if (c->target.parameter("shard") != nullptr) return forward_to_leaders(s, c, path);
+  if (is_of_one) return removes ? add_up_shards(s.facade, r) : ask_for_fault(s, asked_by(r, base_url(r, {})));
+  return add_up_shards(s.facade, r, removes ? json{{"removed", of_nodes.remove({})}} : of_nodes.all());
 }
 
-operation_plan ask_all_for_spans(front_door& door, const request& r, std::string trace_id) {
-  return {[&door, asked = asked_by(r, {}), trace_id = std::move(trace_id)](std::function<void(make_response)> done) {
-    auto own = spans_in(door.traces(trace_id));
-    door.others()->ask_all(asked, [done = std::move(done), own = std::move(own), trace_id](const std::vector<node_answer>& answers) {
+operation_plan ask_all_for_spans(system_facade& facade, const request& r, std::string trace_id) {
+  return {[&facade, asked = asked_by(r, {}), trace_id = std::move(trace_id)](std::function<void(make_response)> done) {
+    auto own = spans_in(facade.traces(trace_id));
+    facade.others()->ask_all(asked, [done = std::move(done), own = std::move(own), trace_id](const std::vector<node_response>& answers) {
       auto all = own;
       for (const auto& a : answers)
         for (const auto& s : spans_in(json_or_discarded(a.body))) all.push_back(s);
@@ -238,7 +239,7 @@ operation_plan ask_all_for_spans(front_door& door, const request& r, std::string
   }};
 }
 
-void answer_node(const site& s, const node_request& asked, const std::function<void(node_answer)>& done) {
+void handle_node(const site& s, const node_request& asked, const std::function<void(node_response)>& done) {
   const auto r = std::make_shared<request>();
   r->verb = method_named(asked.method);
   r->target = asked.target;
@@ -257,7 +258,7 @@ void answer_node(const site& s, const node_request& asked, const std::function<v
       tell(*ready);
     else
       tell(not_found(*r, "This request cannot be forwarded between nodes."));
-  } catch (const query_refused& e) { tell(render(e.why(), *r)); } catch (const std::exception& e) {
+  } catch (const query_rejected& e) { tell(render(e.why(), *r)); } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a request from another node failed", {{"what", e.what()}, {"target", asked.target}});
     tell(render(problem{problem_code::internal, {}}, *r));
   }

@@ -83,7 +83,7 @@ pages::pages(const server_settings& settings, std::string_view system) : compres
   }
 }
 
-std::optional<response> pages::lead_to(const request& r, const std::string& prefix) const {
+std::optional<response> pages::browser_redirect(const request& r, const std::string& prefix) const {
   if (index_.empty() || !is_reading(r.verb) || !prefers_page(r.accept)) return std::nullopt;
   auto there = redirect(prefix + "/ui/");
   return std::move(there.header("Vary", "Accept"));
@@ -103,7 +103,7 @@ response pages::answer(const request& r, std::span<const std::string> below, con
 response pages::send(const served_file& f, const request& r) const {
   response answer{200, f.type, {}, std::string(guarding_lines)};
   answer.tag = f.tag;
-  answer.never_changes = f.is_immutable;
+  answer.has_immutable_content = f.is_immutable;
   answer.constant = f.file->plain;
   if (compresses_ && preferred_coding(r.accept_encoding, false) == coding::gzip && f.file->gzip.size() < f.file->plain.size()) {
     answer.constant = f.file->gzip;

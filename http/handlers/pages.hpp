@@ -22,7 +22,7 @@ class pages {
   /// `below`: the path segments after /ui/. `prefix`: the path before it.
   response answer(const request& r, std::span<const std::string> below, const std::string& prefix) const;
   /// Redirects a browser from the root to the UI. Returns nullopt if the client wants links, or there is no UI.
-  std::optional<response> lead_to(const request& r, const std::string& prefix) const;
+  std::optional<response> browser_redirect(const request& r, const std::string& prefix) const;
 
  private:
   struct served_file {

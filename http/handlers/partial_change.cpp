@@ -14,7 +14,7 @@ struct shard_result {
   std::string detail = {};
 };
 
-shard_result result_of_shard(const result<node_answer>& answer) {
+shard_result result_of_shard(const result<node_response>& answer) {
   if (!answer) return {completion_of(answer.why().kind), answer.why().detail};
   if (answer->status < 300) return {completion::done};
   const auto document = json_or_discarded(answer->body);
@@ -25,7 +25,7 @@ shard_result result_of_shard(const result<node_answer>& answer) {
 
 }  // namespace
 
-std::optional<problem> partial_change(const std::vector<result<node_answer>>& answers) {
+std::optional<problem> partial_change(const std::vector<result<node_response>>& answers) {
   std::string done, others;
   bool is_known = true;
   for (std::size_t shard = 0; shard < answers.size(); ++shard) {

@@ -4,12 +4,12 @@
 #include <optional>
 #include <vector>
 
-#include "core/ports/front_door.hpp"
+#include "core/ports/system_facade.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {
 
 /// `answers`: by shard. Nothing if every shard carried it out, or if none did for certain: then one answer speaks for all.
-std::optional<problem> partial_change(const std::vector<result<node_answer>>& answers);
+std::optional<problem> partial_change(const std::vector<result<node_response>>& answers);
 
 }  // namespace crema::http

@@ -10,7 +10,7 @@
 #include "core/json.hpp"
 #include "core/permissions.hpp"
 #include "http/handlers/handlers.hpp"
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/message/representation.hpp"
 #include "http/openapi/openapi.hpp"
@@ -21,13 +21,13 @@ namespace crema::http {
 namespace {
 
 using nlohmann::json;
-using telemetry::history;
+using telemetry::time_series;
 
 // Clients select the time format by Accept. A document's format is in its URL instead, since generators are given only a URL.
-std::optional<time_form> described_times(const uri& target) {
+std::optional<time_format> described_times(const uri& target) {
   const auto* times = target.parameter("times");
-  if (times == nullptr) return time_form::basic;
-  return *times == "rfc3339" ? std::optional(time_form::rfc3339) : std::nullopt;
+  if (times == nullptr) return time_format::basic;
+  return *times == "rfc3339" ? std::optional(time_format::rfc3339) : std::nullopt;
 }
 
 problem unknown_times() { return bad_parameter("times", "rfc3339 is expected."); }
@@ -36,14 +36,14 @@ response links(const site& s, const request& r, std::string_view path) {
   return {200, rows_media(r.accept), links_body(s.table, s.base(r), path)};
 }
 
-action answer_root(const site& s, const call_ptr& c) {
-  if (auto there = s.lead_to_pages(c->r)) return std::move(*there);
+action handle_root(const site& s, const call_ptr& c) {
+  if (auto there = s.redirect_to_pages(c->r)) return std::move(*there);
   return links(s, c->r, "");
 }
 
-action answer_profiles(const site& s, const call_ptr& c) { return links(s, c->r, "/profile"); }
+action handle_profiles(const site& s, const call_ptr& c) { return links(s, c->r, "/profile"); }
 
-action answer_profile(const site& s, const call_ptr& c) {
+action handle_profile(const site& s, const call_ptr& c) {
   const auto* const entry = s.table.find((*c)[1]);
   if (entry == nullptr) return not_found(c->r, "There is no such collection.");
   const auto times = described_times(c->target);
@@ -51,36 +51,36 @@ action answer_profile(const site& s, const call_ptr& c) {
   return response{200, content::schema, profile_of(*entry->declared, *times)};
 }
 
-action answer_openapi(const site& s, const call_ptr& c) {
+action handle_openapi(const site& s, const call_ptr& c) {
   const auto times = described_times(c->target);
   if (!times) return render(unknown_times(), c->r);
   return background_plan{[&s, ahead = std::string(forwarded_prefix(c->r)), times = *times] {
     const auto make = [&] {
-      return dump_json(openapi_document(fixed_paths(), s.door.system(), s.settings, ahead + s.prefix, times, &s.webhooks.settings()));
+      return dump_json(openapi_document(fixed_paths(), s.facade.system(), s.settings, ahead + s.prefix, times, &s.webhooks.settings()));
     };
-    if (!ahead.empty() || times != time_form::basic) return json_response(200, make());
+    if (!ahead.empty() || times != time_format::basic) return json_response(200, make());
     std::call_once(s.openapi_is_made, [&] { s.openapi = make(); });
     return json_response(200, s.openapi);
   }};
 }
 
-action answer_problems(const site&, const call_ptr& c) { return describe_problems(c->r, c->size() > 1 ? &(*c)[1] : nullptr); }
+action handle_problems(const site&, const call_ptr& c) { return describe_problems(c->r, c->size() > 1 ? &(*c)[1] : nullptr); }
 
-action answer_page(const site& s, const call_ptr& c) { return s.files.answer(c->r, c->segments().subspan(1), s.path_ahead(c->r)); }
+action handle_page(const site& s, const call_ptr& c) { return s.files.answer(c->r, c->segments().subspan(1), s.base_path(c->r)); }
 
 bool is_down(const json& component) { return component.is_object() && component.value("status", "UP") == "DOWN"; }
 
 json health_components(const site& s, const request& r) {
-  auto components = s.door.health();
+  auto components = s.facade.health();
   if (s.settings.insecure) components["security"] = {{"status", "UP"}, {"insecure", true}};
-  if (refuse_operator(s, r))  // others may only know whether it is well
+  if (authorize_operator(s, r))  // others may only know whether it is well
     for (auto& component : components) component = {{"status", component.value("status", "UP")}};
   return components;
 }
 
-action answer_health(const site& s, const call_ptr& c) {
+action handle_health(const site& s, const call_ptr& c) {
   const bool liveness = c->size() == 3 && (*c)[2] == "liveness", readiness = c->size() == 3 && !liveness;
-  bool up = (readiness || s.door.live()) && (liveness || s.ready());
+  bool up = (readiness || s.facade.live()) && (liveness || s.ready());
   json document;
   if (!liveness && !readiness) {
     const auto components = health_components(s, c->r);
@@ -91,8 +91,8 @@ action answer_health(const site& s, const call_ptr& c) {
   return json_response(up ? 200 : 503, dump_json(document));
 }
 
-action answer_info(const site& s, const call_ptr&) {
-  const auto& system = s.door.system();
+action handle_info(const site& s, const call_ptr&) {
+  const auto& system = s.facade.system();
   json contexts = json::array(), unused = json::array();
   json collections = json::object();  // for programs that know an aggregate by its context: order/11
   for (const auto& context : system.contexts) {
@@ -108,59 +108,59 @@ action answer_info(const site& s, const call_ptr&) {
                         {"collections", collections}});
 }
 
-action answer_metrics(const site& s, const call_ptr&) { return response{200, content::metrics, s.door.metrics()}; }
+action handle_metrics(const site& s, const call_ptr&) { return response{200, content::metrics, s.facade.metrics()}; }
 
-action answer_settings(const site& s, const call_ptr&) { return json_response(200, s.settings.explained); }
+action handle_settings(const site& s, const call_ptr&) { return json_response(200, s.settings.explained); }
 
-action answer_permissions(const site& s, const call_ptr&) {
-  return json_document(json{{"asked", s.people.asks()}, {"collections", permissions_of(s.door.system())}});
+action handle_permissions(const site& s, const call_ptr&) {
+  return json_document(json{{"asked", s.auth.asks()}, {"collections", permissions_of(s.facade.system())}});
 }
 
 // shard_operations::inspect() with the end of the path.
 action inspect(const site& s, const call_ptr& c) { return json_document(s.shard().inspect((*c)[1])); }
 
-action answer_cluster(const site& s, const call_ptr& c) {
-  const auto document = s.door.cluster_status();
+action handle_cluster(const site& s, const call_ptr& c) {
+  const auto document = s.facade.cluster_status();
   return document.is_null() ? not_found(c->r, "This node is standalone; set cluster.node to run it in a cluster.")
                             : json_document(document);
 }
 
 action answer_waiting(const site& s, const call_ptr& c, nlohmann::json (shard_operations::*waiting)(std::optional<std::uint16_t>) const) {
   std::optional<std::uint16_t> context;
-  if (const auto p = read_context(s.door.system(), c->target, context)) return render(*p, c->r);
+  if (const auto p = read_context(s.facade.system(), c->target, context)) return render(*p, c->r);
   return background_plan{[&s, waiting, context] { return json_document((s.shard().*waiting)(context)); }};
 }
 
-action answer_holds(const site& s, const call_ptr& c) { return answer_waiting(s, c, &shard_operations::holds); }
-action answer_outbox(const site& s, const call_ptr& c) { return answer_waiting(s, c, &shard_operations::outbox); }
+action handle_holds(const site& s, const call_ptr& c) { return answer_waiting(s, c, &shard_operations::holds); }
+action handle_outbox(const site& s, const call_ptr& c) { return answer_waiting(s, c, &shard_operations::outbox); }
 
-action answer_traces(const site& s, const call_ptr& c) {
+action handle_traces(const site& s, const call_ptr& c) {
   const auto trace_id = c->size() == 2 ? std::string() : (*c)[2];
   const bool is_trace_id = trace_id.size() == 32 && trace_id.find_first_not_of("0123456789abcdef") == std::string::npos;
   if (c->size() > 2 && !is_trace_id) return show_spans({}, c->r);
-  if (s.door.others() != nullptr && !c->r.from_node) return ask_all_for_spans(s.door, c->r, trace_id);
-  return show_spans(s.door.traces(trace_id), c->r);
+  if (s.facade.others() != nullptr && !c->r.from_node) return ask_all_for_spans(s.facade, c->r, trace_id);
+  return show_spans(s.facade.traces(trace_id), c->r);
 }
 
 // Unknown values become null, since JSON has no NaN.
-json series_of(const history::shown& h) {
+json series_of(const time_series::shown& h) {
   constexpr double kept_digits = 1000;
   json series = json::object();
-  for (std::size_t i = 0; i < history::names.size(); ++i) {
-    auto& values = series[std::string(history::names[i])] = json::array();
+  for (std::size_t i = 0; i < time_series::names.size(); ++i) {
+    auto& values = series[std::string(time_series::names[i])] = json::array();
     for (const auto& p : h.points) values.push_back(std::round(p[i] * kept_digits) / kept_digits);
   }
   return series;
 }
 
-action answer_figures(const site& s, const call_ptr& c) {
-  auto last = std::optional<std::uint64_t>(history::points_max);
+action handle_time_series(const site& s, const call_ptr& c) {
+  auto last = std::optional<std::uint64_t>(time_series::points_max);
   if (const auto* const text = c->target.parameter("last")) last = parse_id(*text);
   if (!last) return render(bad_parameter("last", "a positive number is expected."), c->r);
-  if (s.history == nullptr) return not_found(c->r, "This node records no time series.");
-  return background_plan{[kept = s.history, n = *last] {
+  if (s.recent_metrics == nullptr) return not_found(c->r, "This node records no time series.");
+  return background_plan{[kept = s.recent_metrics, n = *last] {
     const auto h = kept->last(n);
-    return json_document({{"stepSeconds", history::step.count()}, {"to", utc_text(timestamp{h.to_ms})}, {"series", series_of(h)}});
+    return json_document({{"stepSeconds", time_series::step.count()}, {"to", utc_text(timestamp{h.to_ms})}, {"series", series_of(h)}});
   }};
 }
 
@@ -168,7 +168,7 @@ action switch_context(const site& s, const call_ptr& c) {
   const auto &name = (*c)[2], &what = (*c)[3];
   const bool running = what == "start";
   if (!running && what != "stop") return not_found(c->r);
-  if (s.door.system().find_context(name) == nullptr) return not_found(c->r, "There is no such context.");
+  if (s.facade.system().find_context(name) == nullptr) return not_found(c->r, "There is no such context.");
   return operate([&s, name, running](auto done) { s.shard().switch_context(name, running, std::move(done)); },
                  json_document(json{{"name", name}, {"state", running ? "running" : "stopped"}}));
 }
@@ -202,7 +202,7 @@ action start_backup(const site& s, const call_ptr& c) {
   const auto incremental = body.value("incremental", json(false));
   if (!incremental.is_boolean()) return render(invalid_field("incremental", "true or false is expected."), c->r);
   const backup_request wanted{directory, incremental.get<bool>()};
-  return operate([&s, wanted](auto done) { s.door.backup(wanted, std::move(done)); },
+  return operate([&s, wanted](auto done) { s.facade.backup(wanted, std::move(done)); },
                  json_document({{"directory", wanted.directory}, {"incremental", wanted.incremental}}));
 }
 
@@ -220,13 +220,13 @@ response add_fault(const site& s, const call_ptr& c) {
   return std::move(answer.header("Location", location));
 }
 
-action answer_faults(const site& s, const call_ptr& c) {
+action handle_faults(const site& s, const call_ptr& c) {
   if (c->r.verb == method::post) return add_fault(s, c);
   if (c->r.verb == method::remove) return json_document(json{{"removed", s.shard().remove_faults({})}});
   return json_document(s.shard().inspect("faults"));
 }
 
-action answer_fault(const site& s, const call_ptr& c) {
+action handle_fault(const site& s, const call_ptr& c) {
   const auto id = parse_id((*c)[2]);
   if (id && c->r.verb == method::remove && s.shard().remove_faults(id) > 0) return response{204};
   if (id && c->r.verb != method::remove)
@@ -237,10 +237,10 @@ action answer_fault(const site& s, const call_ptr& c) {
 
 // The drill of the original breakfast service: a fault like any other, whose request is a GET.
 action make_zombie(const site& s, const call_ptr& c) {
-  if (const auto why = s.people.management.refuse(c->r)) return render(*why, c->r);
-  if (s.door.live() && c->r.verb == method::get) {
+  if (const auto why = s.auth.management.refuse(c->r)) return render(*why, c->r);
+  if (s.facade.live() && c->r.verb == method::get) {
     const json zombie{{"target", "node"}, {"kind", "zombie"}, {"note", "/makeZombie"}};
-    auto* const of_nodes = s.door.faults_of_nodes();
+    auto* const of_nodes = s.facade.faults_of_nodes();
     const auto added = of_nodes != nullptr ? of_nodes->add(zombie) : s.shard().add_fault(zombie);
     if (!added) return render(added.why(), c->r);
   }
@@ -248,7 +248,7 @@ action make_zombie(const site& s, const call_ptr& c) {
 }
 
 action answer_is_healthy(const site& s, const call_ptr& c) {
-  if (!s.door.live()) return render(problem{problem_code::internal, "This node is a zombie and waits to be restarted."}, c->r);
+  if (!s.facade.live()) return render(problem{problem_code::internal, "This node is a zombie and waits to be restarted."}, c->r);
   return response{200, content::text, "healthy\n"};
 }
 
@@ -258,50 +258,50 @@ namespace rows {
 
 using enum path_trait;
 
-constexpr auto probe = is_operation | for_everybody | above_systems;
+constexpr auto probe = is_operation | public_access | server_wide;
 constexpr auto management = is_operation | is_management;
 constexpr auto managed_by_leader = management | by_leader;
 constexpr auto asked_of_leader = is_operation | by_leader;
-constexpr auto document = for_everybody | is_document;
-constexpr auto signing_in = for_everybody | no_store;
+constexpr auto document = public_access | is_document;
+constexpr auto signing_in = public_access | no_store;
 
 // clang-format off
 constexpr std::array all{
     fixed_path{"unmatched", no_store},
-    fixed_path{"/", for_everybody | above_systems, read_only, answer_root},
-    fixed_path{"/profile", for_everybody, read_only, answer_profiles},
-    fixed_path{"/profile/{collection}", document, read_only, answer_profile},
-    fixed_path{"/openapi.json", document, read_only, answer_openapi},
-    fixed_path{"/problems", document | above_systems, read_only, answer_problems},
-    fixed_path{"/problems/{slug}", document | above_systems, read_only, answer_problems},
-    fixed_path{"/ui/{page}", document | is_page, read_only, answer_page},
-    fixed_path{"/events", reads_data | no_store, read_only, answer_events},
+    fixed_path{"/", public_access | server_wide, read_only, handle_root},
+    fixed_path{"/profile", public_access, read_only, handle_profiles},
+    fixed_path{"/profile/{collection}", document, read_only, handle_profile},
+    fixed_path{"/openapi.json", document, read_only, handle_openapi},
+    fixed_path{"/problems", document | server_wide, read_only, handle_problems},
+    fixed_path{"/problems/{slug}", document | server_wide, read_only, handle_problems},
+    fixed_path{"/ui/{page}", document | is_page, read_only, handle_page},
+    fixed_path{"/events", reads_data | no_store, read_only, handle_events},
     fixed_path{"/events/acknowledgements", no_store, "POST, OPTIONS", acknowledge_batch},
 
-    fixed_path{"/session", signing_in, "GET, HEAD, OPTIONS, POST, DELETE", answer_session},
-    fixed_path{"/session/sign-in", signing_in, "GET, OPTIONS", begin_at_issuer},
-    fixed_path{"/session/callback", signing_in, "GET, OPTIONS", end_at_issuer},
+    fixed_path{"/session", signing_in, "GET, HEAD, OPTIONS, POST, DELETE", handle_session},
+    fixed_path{"/session/sign-in", signing_in, "GET, OPTIONS", begin_oidc_sign_in},
+    fixed_path{"/session/callback", signing_in, "GET, OPTIONS", complete_oidc_sign_in},
 
-    fixed_path{"/actuator/health", probe, read_only, answer_health},
-    fixed_path{"/actuator/health/liveness", probe, read_only, answer_health},
-    fixed_path{"/actuator/health/readiness", probe, read_only, answer_health},
-    fixed_path{"/actuator/info", is_operation | for_managers, read_only, answer_info, "Version and system", "info"},
-    fixed_path{"/actuator/prometheus", is_operation | above_systems, read_only, answer_metrics},
-    fixed_path{"/actuator/history", is_operation, read_only, answer_figures, "Time series of this node's metrics for the last hour", "history"},
-    fixed_path{"/actuator/settings", management, read_only, answer_settings, "This node's settings, with secrets masked", "setting[]"},
-    fixed_path{"/actuator/permissions", is_operation, read_only, answer_permissions, "The permissions of each role", "permissions"},
+    fixed_path{"/actuator/health", probe, read_only, handle_health},
+    fixed_path{"/actuator/health/liveness", probe, read_only, handle_health},
+    fixed_path{"/actuator/health/readiness", probe, read_only, handle_health},
+    fixed_path{"/actuator/info", is_operation | for_managers, read_only, handle_info, "Version and system", "info"},
+    fixed_path{"/actuator/prometheus", is_operation | server_wide, read_only, handle_metrics},
+    fixed_path{"/actuator/history", is_operation, read_only, handle_time_series, "Time series of this node's metrics for the last hour", "history"},
+    fixed_path{"/actuator/settings", management, read_only, handle_settings, "This node's settings, with secrets masked", "setting[]"},
+    fixed_path{"/actuator/permissions", is_operation, read_only, handle_permissions, "The permissions of each role", "permissions"},
     fixed_path{"/actuator/circuitbreakers", asked_of_leader, read_only, inspect, "Bulkheads and their circuits", "circuitBreakers"},
     fixed_path{"/actuator/supervisors", asked_of_leader, read_only, inspect, "The supervision tree", "supervisionTree"},
     fixed_path{"/actuator/books", asked_of_leader, read_only, inspect, "The books, and whether they balance", "books"},
-    fixed_path{"/actuator/holds", asked_of_leader, read_only, answer_holds, "Pending steps: neither confirmed nor undone yet", "holds"},
-    fixed_path{"/actuator/outbox", asked_of_leader, read_only, answer_outbox, "Durable messages not yet consumed", "outbox"},
+    fixed_path{"/actuator/holds", asked_of_leader, read_only, handle_holds, "Pending steps: neither confirmed nor undone yet", "holds"},
+    fixed_path{"/actuator/outbox", asked_of_leader, read_only, handle_outbox, "Durable messages not yet consumed", "outbox"},
     fixed_path{"/actuator/calls", asked_of_leader, read_only, answer_calls, "External services, and their calls that have no result yet", "calls"},
     fixed_path{"/actuator/schedules", asked_of_leader, read_only, inspect, "Schedules, with their last and next due time", "schedule[]"},
-    fixed_path{"/actuator/traces", is_operation, read_only, answer_traces, "Recent spans", "spans"},
-    fixed_path{"/actuator/traces/{id}", is_operation, read_only, answer_traces, "The spans of one trace", "spans"},
-    fixed_path{"/actuator/cluster", is_operation, read_only, answer_cluster, "The nodes of the cluster", "cluster"},
-    fixed_path{"/actuator/groups", is_operation, read_only, answer_groups, "Consumer groups, with their members and their lag", "consumerGroup[]"},
-    fixed_path{"/actuator/kafka", is_operation, read_only, answer_kafka, "This node's Kafka address and topics", "kafkaListener"},
+    fixed_path{"/actuator/traces", is_operation, read_only, handle_traces, "Recent spans", "spans"},
+    fixed_path{"/actuator/traces/{id}", is_operation, read_only, handle_traces, "The spans of one trace", "spans"},
+    fixed_path{"/actuator/cluster", is_operation, read_only, handle_cluster, "The nodes of the cluster", "cluster"},
+    fixed_path{"/actuator/groups", is_operation, read_only, handle_groups, "Consumer groups, with their members and their lag", "consumerGroup[]"},
+    fixed_path{"/actuator/kafka", is_operation, read_only, handle_kafka, "This node's Kafka address and topics", "kafkaListener"},
 
     fixed_path{"/actuator/cluster/{node}", managed_by_leader, "DELETE, OPTIONS", change_node},
     fixed_path{"/actuator/cluster/{node}/{change}", managed_by_leader, "POST, OPTIONS", change_node},
@@ -316,10 +316,10 @@ constexpr std::array all{
     fixed_path{"/actuator/calls/{call}/resolve", managed_by_leader, "POST, OPTIONS", change_call},
     fixed_path{"/actuator/groups/{name}", management, "DELETE, OPTIONS", delete_group},
     fixed_path{"/actuator/backup", management, "POST, OPTIONS", start_backup},
-    fixed_path{"/actuator/faults", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, POST, DELETE", answer_faults},
-    fixed_path{"/actuator/faults/{id}", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, DELETE", answer_fault},
-    fixed_path{"/isHealthy", for_everybody | no_store | is_fault, read_only, answer_is_healthy},
-    fixed_path{"/makeZombie", for_everybody | no_store | is_fault | changes_by_get, read_only, make_zombie},
+    fixed_path{"/actuator/faults", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, POST, DELETE", handle_faults},
+    fixed_path{"/actuator/faults/{id}", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, DELETE", handle_fault},
+    fixed_path{"/isHealthy", public_access | no_store | is_fault, read_only, answer_is_healthy},
+    fixed_path{"/makeZombie", public_access | no_store | is_fault | changes_by_get, read_only, make_zombie},
 };
 // clang-format on
 

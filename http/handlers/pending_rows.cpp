@@ -30,7 +30,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
     }
   };
 
-  shard_follower(shard_door& shard, executor run) : shard_(shard), run_(std::move(run)) {}
+  shard_follower(shard_facade& shard, executor run) : shard_(shard), run_(std::move(run)) {}
 
   // The row is read after the waiter is entered, so no commit falls between the two.
   std::unique_ptr<waiter> add(aggregate of, stored_row known, bool is_readable, result_handler done) {
@@ -52,7 +52,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
     {
       const std::lock_guard lock(mutex_);
       if (waiters_.empty()) return;
-      has_news_ = true;
+      has_updates_ = true;
       if (std::exchange(is_running_, true)) return;
     }
     schedule();
@@ -72,7 +72,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
     } catch (const std::exception& e) { note_failure(e.what()); }
     {
       const std::lock_guard lock(mutex_);
-      if (is_running_ = has_news_; !is_running_) return;
+      if (is_running_ = has_updates_; !is_running_) return;
     }
     schedule();
   }
@@ -80,7 +80,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
   // Those of the waiters' aggregates that may have changed since the last pass.
   std::vector<aggregate> take_changed() {
     std::unique_lock lock(mutex_);
-    has_news_ = false;
+    has_updates_ = false;
     const auto from = next_offset_;
     const bool has_failed = std::exchange(has_failed_, false);
     lock.unlock();
@@ -100,7 +100,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
       lock.lock();
       for (const auto& e : page.events)
         if (waiters_.contains({e.context, e.id})) changed.emplace_back(e.context, e.id);
-      has_news_ = has_news_ || (!page.at_end && page.next > from);
+      has_updates_ = has_updates_ || (!page.at_end && page.next > from);
       next_offset_ = page.next;
     }
     lock.unlock();
@@ -142,25 +142,25 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
     for (const auto& done : to_tell) done(row);
   }
 
-  shard_door& shard_;
+  shard_facade& shard_;
   const executor run_;
   std::mutex mutex_;  // guards all below
   std::multimap<aggregate, entry*> waiters_;
   std::uint64_t next_offset_ = 0;  // every waiter has seen what is before it
-  bool is_running_ = false, has_news_ = false, has_failed_ = false;
+  bool is_running_ = false, has_updates_ = false, has_failed_ = false;
 };
 
-std::unique_ptr<pending_rows::waiter> pending_rows::wait(front_door& door, const context_declaration& context, stored_row known,
+std::unique_ptr<pending_rows::waiter> pending_rows::wait(system_facade& facade, const context_declaration& context, stored_row known,
                                                          bool is_readable, const executor& run, result_handler done) {
   const shard_follower::aggregate of{context.index, known.id};
-  auto& shard = door.home_of(of.first, of.second);
+  auto& shard = facade.owning_shard(of.first, of.second);
   std::unique_lock lock(mutex_);
   auto& followed = shards_[&shard];
   if (!followed.follower) followed.follower = std::make_shared<shard_follower>(shard, run);
   const auto follower = followed.follower;
   if (!followed.wakes && !is_stopped_) followed.wakes = shard.subscribe([follower] { follower->wake(); });
   lock.unlock();
-  return follower->add(of, std::move(known), is_readable || !door.may_lag(), std::move(done));
+  return follower->add(of, std::move(known), is_readable || !facade.may_lag(), std::move(done));
 }
 
 void pending_rows::stop() {

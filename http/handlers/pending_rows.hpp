@@ -11,7 +11,7 @@
 #include <mutex>
 #include <optional>
 
-#include "core/ports/front_door.hpp"
+#include "core/ports/system_facade.hpp"
 
 namespace crema::http {
 
@@ -30,9 +30,9 @@ class pending_rows {
     virtual stored_row latest() const = 0;
   };
 
-  /// `known`: a pending state of the aggregate. `is_readable`: it was read from `door`, whose queries may otherwise not see it yet. `run`:
-  /// the executor of a shard's first waiter also serves all later ones.
-  std::unique_ptr<waiter> wait(front_door& door, const context_declaration& context, stored_row known, bool is_readable,
+  /// `known`: a pending state of the aggregate. `is_readable`: it was read from `facade`, whose queries may otherwise not see it yet.
+  /// `run`: the executor of a shard's first waiter also serves all later ones.
+  std::unique_ptr<waiter> wait(system_facade& facade, const context_declaration& context, stored_row known, bool is_readable,
                                const executor& run, result_handler done);
   /// Ends the subscriptions. Afterwards no commit starts any work.
   void stop();
@@ -45,7 +45,7 @@ class pending_rows {
   };
 
   std::mutex mutex_;
-  std::map<const shard_door*, followed_shard> shards_;
+  std::map<const shard_facade*, followed_shard> shards_;
   bool is_stopped_ = false;
 };
 

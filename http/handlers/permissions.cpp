@@ -1,16 +1,16 @@
-// Authorization: all role-based rules for paths, rows, events and commands. The router calls let_in() before any handler; handlers call the
-// other functions before they show or change anything. An unreadable row returns 404, which hides its existence. With authentication off,
-// everything is allowed and only management_guard protects the node, but guests are still limited to their grants.
+// Authorization: all role-based rules for paths, rows, events and commands. The router calls admit_request() before any handler; handlers
+// call the other functions before they show or change anything. An unreadable row returns 404, which hides its existence. With
+// authentication off, everything is allowed and only management_guard protects the node, but guests are still limited to their grants.
 #include <algorithm>
 
 #include <crema/guest.hpp>
 #include <crema/sender.hpp>
 #include "devices/device.hpp"
-#include "http/access/doorkeeper.hpp"
+#include "http/access/authenticator.hpp"
 #include "http/access/limits.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 
 namespace crema::http {
 
@@ -20,32 +20,34 @@ problem roles_do_not_allow() { return not_allowed("Your roles do not allow this.
 
 std::optional<stored_row> row_for(const site& s, const request& r, const resource_entry& entry, std::uint64_t id) {
   if (r.fetched) return *r.fetched;
-  if (r.missing_shards.none()) return s.door.get(entry.ref, id);
+  if (r.missing_shards.none()) return s.facade.get(entry.ref, id);
   // Only a list can be told which shards to read from a copy.
-  const auto found = s.door.list(entry.ref, {.limit = 1, .sort = {{{}, false}}, .after = {{id - 1}}, .without_shards = r.missing_shards});
-  if (!found) throw query_refused(found.why());
+  const auto found = s.facade.list(entry.ref, {.limit = 1, .sort = {{{}, false}}, .after = {{id - 1}}, .without_shards = r.missing_shards});
+  if (!found) throw query_rejected(found.why());
   return !found->rows.empty() && found->rows.front().id == id ? std::optional(found->rows.front()) : std::nullopt;
 }
 
-scope read_scope(const call& c, const resource_entry& entry) { return c.who ? scope_of(*c.who, *entry.declared, "read") : scope{true, {}}; }
+scope read_scope(const call& c, const resource_entry& entry) {
+  return c.requester ? scope_of(*c.requester, *entry.declared, "read") : scope{true, {}};
+}
 
 // Authenticates the request, and counts it against the rate limit of the principal's roles.
 std::optional<problem> identify(const site& s, call& c) {
-  auto admitted = s.people.admit(c.r);
+  auto admitted = s.auth.admit(c.r);
   if (auto* const p = std::get_if<problem>(&admitted)) return std::move(*p);
-  c.who = std::get<person_ptr>(std::move(admitted));
-  c.client = client_of(*c.who, token_of(c.r));
-  const auto verdict = s.role_limits.take(*c.who, c.client, c.r.ticks_ms);
-  return verdict ? refuse_over_limit(*verdict, c.limits) : std::nullopt;
+  c.requester = std::get<principal_ptr>(std::move(admitted));
+  c.client = client_of(*c.requester, token_of(c.r));
+  const auto verdict = s.role_limits.take(*c.requester, c.client, c.r.ticks_ms);
+  return verdict ? reject_over_limit(*verdict, c.limits) : std::nullopt;
 }
 
 // A new key costs nothing, so limits count by address.
 std::optional<problem> identify_guest(const site& s, call& c) {
   if (s.guest_limits.on())
-    if (auto refused = refuse_over_limit(s.guest_limits.take(c.r.network, c.r.ticks_ms), c.limits)) return refused;
+    if (auto refused = reject_over_limit(s.guest_limits.take(c.r.network, c.r.ticks_ms), c.limits)) return refused;
   auto admitted = admit_guest(c.r);
   if (auto* const p = std::get_if<problem>(&admitted)) return std::move(*p);
-  c.who = std::get<person_ptr>(std::move(admitted));
+  c.requester = std::get<principal_ptr>(std::move(admitted));
   return std::nullopt;
 }
 
@@ -55,26 +57,26 @@ void fill_hidden(value& command, std::string_view name, const scalar& with) {
 
 }  // namespace
 
-std::optional<problem> let_in(const site& s, call& c, path_trait traits) {
-  if (c.r.from_node || c.r.verb == method::options || has(traits, path_trait::for_everybody)) return std::nullopt;
+std::optional<problem> admit_request(const site& s, call& c, path_trait traits) {
+  if (c.r.from_node || c.r.verb == method::options || has(traits, path_trait::public_access)) return std::nullopt;
   const bool is_operation = has(traits, path_trait::is_operation);
-  if (s.is_from_guest(c.r)) return is_operation ? refuse_guest(s, c) : identify_guest(s, c);
-  if (!s.people.asks()) return std::nullopt;
-  if (is_operation && s.people.management.knows(c.r)) return std::nullopt;
+  if (s.is_from_guest(c.r)) return is_operation ? authorize_guest(s, c) : identify_guest(s, c);
+  if (!s.auth.asks()) return std::nullopt;
+  if (is_operation && s.auth.management.knows(c.r)) return std::nullopt;
   if (auto refused = identify(s, c)) return refused;
-  if (!is_operation || c.who->has(identity::operator_role)) return std::nullopt;
-  if (has(traits, path_trait::for_managers) && c.who->has(identity::manager)) return std::nullopt;
+  if (!is_operation || c.requester->has(identity::operator_role)) return std::nullopt;
+  if (has(traits, path_trait::for_managers) && c.requester->has(identity::manager)) return std::nullopt;
   return not_allowed("Only an operator may access this endpoint.");
 }
 
-std::optional<problem> refuse_guest(const site& s, const call& c) {
+std::optional<problem> authorize_guest(const site& s, const call& c) {
   if (!s.is_from_guest(c.r)) return std::nullopt;
   return not_allowed("A guest may not do this. Sign in, and leave out the header Crema-Guest-Key.");
 }
 
-std::optional<problem> refuse_operator(const site& s, const request& r) {
+std::optional<problem> authorize_operator(const site& s, const request& r) {
   call c{r, {}, 0};
-  return let_in(s, c, path_trait::is_operation);
+  return admit_request(s, c, path_trait::is_operation);
 }
 
 std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
@@ -86,7 +88,7 @@ std::optional<stored_row> visible_row(const site& s, const call& c, const resour
 
 bool is_visible_to(const site& s, const call& c, const resource_entry& entry, const stored_row& row) {
   const auto within = read_scope(c, entry);
-  return within.all || in_scope(within, *c.who, *entry.declared->row, row.row.type(), row.row.data(), s.door.system().formats);
+  return within.all || in_scope(within, *c.requester, *entry.declared->row, row.row.type(), row.row.data(), s.facade.system().formats);
 }
 
 bool may_read_all(const call& c, const resource_entry& entry) { return read_scope(c, entry).all; }
@@ -95,7 +97,7 @@ bool may_read(const site& s, const call& c, const resource_entry& entry, std::ui
   return may_read_all(c, entry) || visible_row(s, c, entry, id);
 }
 
-std::optional<problem> refuse_reading(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by) {
+std::optional<problem> authorize_read(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by) {
   const auto within = read_scope(c, entry);
   if (within.all) return std::nullopt;
   if (within.nothing()) return roles_do_not_allow();
@@ -104,8 +106,8 @@ std::optional<problem> refuse_reading(const site& s, const call& c, const resour
     const auto* const asked = c.target.parameter(row.fields[at].name);
     const auto value = asked == nullptr ? result<scalar>(rejection::not_found({})) : from_text(row.fields[at], *asked);
     std::string text;
-    const auto own = own_value(*c.who, row.fields[at], text);
-    return value && own && s.door.system().formats.same(row.fields[at], *value, *own);
+    const auto own = own_value(*c.requester, row.fields[at], text);
+    return value && own && s.facade.system().formats.same(row.fields[at], *value, *own);
   };
   if (by != nullptr && !by->up_to)
     for (const auto at : within.own)
@@ -119,8 +121,8 @@ std::optional<problem> refuse_reading(const site& s, const call& c, const resour
   return not_allowed("You may read only your own resources: " + search + "request one by its number.");
 }
 
-std::optional<problem> refuse_events(const site& s, const call& c, std::optional<std::uint16_t> context) {
-  const auto* const hidden = c.who ? unreadable_context(*c.who, s.door.system(), context) : nullptr;
+std::optional<problem> authorize_events(const site& s, const call& c, std::optional<std::uint16_t> context) {
+  const auto* const hidden = c.requester ? unreadable_context(*c.requester, s.facade.system(), context) : nullptr;
   if (hidden == nullptr) return std::nullopt;
   return not_allowed("Your roles do not let you read all events of " + hidden->name +
                      ". Ask for those of another context (?context=), or of one resource (/{collection}/{id}/events).");
@@ -128,25 +130,27 @@ std::optional<problem> refuse_events(const site& s, const call& c, std::optional
 
 // A new resource must belong to the principal. An existing one was already found to be visible, and is checked against its row.
 std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command) {
-  if (!c.who) return std::nullopt;
+  if (!c.requester) return std::nullopt;
   if (s.devices && command.command.as<devices::invite_device>() != nullptr)
-    fill_hidden(command.command, devices::data_history::field_name, s.door.history());
-  if (c.who->has(identity::manager)) return std::nullopt;
+    fill_hidden(command.command, devices::data_history::field_name, s.facade.history());
+  if (c.requester->has(identity::manager)) return std::nullopt;
   if (s.is_from_guest(c.r)) {
-    const auto& digest = c.who->claims.at(std::string(guest_digest::field_name)).get_ref<const std::string&>();
+    const auto& digest = c.requester->claims.at(std::string(guest_digest::field_name)).get_ref<const std::string&>();
     fill_hidden(command.command, guest_digest::field_name, std::string_view(digest));
     fill_hidden(command.command, guest_network::field_name, static_cast<std::int64_t>(c.r.network % guest_network::count));
   }
   const auto& type = command.command.type();
   const auto is_own = [&](std::size_t field) {
-    const auto subject = command.id ? s.door.get(entry.ref, *command.id).value_or(stored_row{}).row : command.command;
-    return subject && in_scope({false, {field}}, *c.who, *entry.declared->row, subject.type(), subject.data(), s.door.system().formats);
+    const auto subject = command.id ? s.facade.get(entry.ref, *command.id).value_or(stored_row{}).row : command.command;
+    return subject &&
+           in_scope({false, {field}}, *c.requester, *entry.declared->row, subject.type(), subject.data(), s.facade.system().formats);
   };
   std::string roles;
   for (const auto& v : entry.declared->verbs) {
     if (v.command != &type || (v.on == verb::create) != !command.id) continue;
     for (const auto& g : entry.declared->grants)
-      if (c.who->has(g.role) && std::ranges::count(g.may, name_of(v)) > 0 && (!g.own || is_own(*g.own))) roles += sender::listed(g.role);
+      if (c.requester->has(g.role) && std::ranges::count(g.allowed_operations, name_of(v)) > 0 && (!g.own || is_own(*g.own)))
+        roles += sender::listed(g.role);
   }
   if (roles.empty()) return roles_do_not_allow();
   fill_hidden(command.command, sender::field_name, std::string_view(roles));

@@ -28,11 +28,11 @@ problem not_among(const field_spec& field, const finder_declaration& finder) {
 }
 
 // It may wait for other nodes.
-result<csv_format> csv_format_of(const site& s, shard_mask missing, time_form times) {
+result<csv_format> csv_format_of(const site& s, shard_mask missing, time_format times) {
   csv_format format{s.settings.currency, s.settings.time_zone, times};
-  const auto& locale = s.door.system().locale;
+  const auto& locale = s.facade.system().locale;
   if (!locale) return format;
-  const auto found = s.door.list({false, locale->context}, {.limit = 1, .sort = {}, .without_shards = missing});
+  const auto found = s.facade.list({false, locale->context}, {.limit = 1, .sort = {}, .without_shards = missing});
   if (!found) return found.why();
   for (const auto& shop : found->rows)
     for (const auto& [at, setting] : {std::pair(locale->currency, &format.currency), {locale->time_zone, &format.time_zone}})
@@ -44,7 +44,7 @@ response show_item(const site& s, const request& r, const resource_entry& entry,
   response answer{200, rows_media(r.accept)};
   if (entry.context != nullptr) answer.version = row.version;  // a view's row versions do not outlive a rebuild
   if (answer.version) answer.history = s.history_for(row.id);
-  append_resource(answer.body, entry, s.base(r), row, asked_times(r.accept));
+  append_resource(answer.body, entry, s.base(r), row, requested_time_format(r.accept));
   note_applied_wait(answer, wait_s_of(s, r, entry));
   return answer;
 }
@@ -63,8 +63,8 @@ struct list_call {
 
 result<page> read_stored(const list_call& l, page_request wanted) {
   wanted.without_shards = l.c->r.missing_shards;
-  if (l.arguments.empty()) return l.s.door.list(l.entry.ref, wanted);
-  return l.s.door.find(l.entry.ref, l.is_sum() ? l.entry.declared->finders[*l.finder->sum_of] : *l.finder, l.arguments, wanted);
+  if (l.arguments.empty()) return l.s.facade.list(l.entry.ref, wanted);
+  return l.s.facade.find(l.entry.ref, l.is_sum() ? l.entry.declared->finders[*l.finder->sum_of] : *l.finder, l.arguments, wanted);
 }
 
 // The rows are added up in pieces, so only the number of groups has a limit.
@@ -94,7 +94,7 @@ result<page> read_rows(const list_call& l, const page_request& wanted) {
 }
 
 // As a file for a spreadsheet: the page that was asked for, or else all rows.
-pieces_plan rows_as_csv(list_call l) {
+chunked_plan rows_as_csv(list_call l) {
   const auto& target = l.c->target;
   const bool one_page = target.parameter("page") || target.parameter("size") || target.parameter("cursor");
   auto wanted = l.paged.to_request();
@@ -107,7 +107,7 @@ pieces_plan rows_as_csv(list_call l) {
   head.header("Content-Disposition", "attachment; filename=\"" + l.entry.declared->collection + ".csv\"");
   result<csv_format> format = csv_format();
   return {std::move(head), [=, is_first = true](std::string& out) mutable -> result<bool> {
-            if (is_first) format = csv_format_of(l.s, l.c->r.missing_shards, asked_times(l.c->r.accept));
+            if (is_first) format = csv_format_of(l.s, l.c->r.missing_shards, requested_time_format(l.c->r.accept));
             if (!format) return format.why();
             const auto found = read_rows(l, wanted);
             if (!found) return found.why();
@@ -123,7 +123,7 @@ response list_answer(const list_call& l, const result<page>& found) {
   if (!found) return found.why().kind == rejection_kind::malformed ? render(as_parameter(found.why()), r) : render(found.why(), r);
   const auto base_here = l.s.base(r);
   const auto& query = l.c->target.query;
-  const auto times = asked_times(r.accept);
+  const auto times = requested_time_format(r.accept);
   if (l.finder == nullptr) return {200, rows_media(r.accept), collection_body(l.entry, base_here, query, l.paged, *found, times)};
   if (!l.finder->plain_array) return {200, rows_media(r.accept), finder_body(l.entry, base_here, *l.finder, query, l.paged, *found, times)};
   std::string body = "[";
@@ -132,7 +132,7 @@ response list_answer(const list_call& l, const result<page>& found) {
     append_plain_row(body, *l.entry.declared->row, row, times);
   }
   auto answer = json_response(200, body.append("]"));
-  if (times == time_form::rfc3339) answer.content_type = content::json_rfc3339;
+  if (times == time_format::rfc3339) answer.content_type = content::json_rfc3339;
   const auto links = page_links(finder_url(l.entry, base_here, *l.finder), query_without_page(query), l.paged, *found);
   if (!links.empty()) answer.header("Link", link_header(links));
   return answer;
@@ -158,7 +158,7 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
     const auto& name = finder.parameter(type, i).name;
     if (c->target.parameter(name) == nullptr) return render(bad_parameter(name, "this parameter is required."), c->r);
   }
-  if (const auto refused = refuse_reading(s, *c, entry, &finder)) return render(*refused, c->r);
+  if (const auto refused = authorize_read(s, *c, entry, &finder)) return render(*refused, c->r);
   const auto size = finder.plain_array ? s.settings.plain_array_max : s.settings.page_size_max;
   auto paged = parse_paging(c->target, *entry.declared, &finder, size, size);
   if (!paged) return render(as_parameter(paged.why()), c->r);
@@ -176,7 +176,7 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
 }  // namespace
 
 action read_collection(const site& s, const call_ptr& c, const resource_entry& entry) {
-  if (const auto refused = refuse_reading(s, *c, entry, nullptr)) return render(*refused, c->r);
+  if (const auto refused = authorize_read(s, *c, entry, nullptr)) return render(*refused, c->r);
   auto paged = parse_paging(c->target, *entry.declared, nullptr, s.settings.page_size_default, s.settings.page_size_max);
   if (!paged) return render(as_parameter(paged.why()), c->r);
   return read_list({s, c, entry, std::move(*paged)});
@@ -195,7 +195,7 @@ action read_item(const site& s, const call_ptr& c, const resource_entry& entry, 
 action read_search(const site& s, const call_ptr& c, const resource_entry& entry) {
   const auto& r = c->r;
   const auto in = [&](route_id route, const auto& answer) {
-    auto refused = refuse_method(r, read_only);
+    auto refused = reject_method(r, read_only);
     return on_route(route, refused ? action(std::move(*refused)) : action(answer()));
   };
   if (c->size() == 2) return in(entry.search_route, [&] { return response{200, rows_media(r.accept), search_body(entry, s.base(r))}; });

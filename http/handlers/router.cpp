@@ -21,41 +21,41 @@ bool is_plain_prefix(std::string_view prefix) {
 
 response options_of_server() { return {200, {}, {}, allow_lines("GET, HEAD, OPTIONS, POST, PUT, PATCH, DELETE")}; }
 
-action answer_resource(const site& s, const call_ptr& c, const resource_entry& entry) {
+action handle_resource(const site& s, const call_ptr& c, const resource_entry& entry) {
   const auto& r = c->r;
   if (c->size() == 1) {
     if (r.verb == method::post) return on_route(entry.collection_route, plan_command(s, *c, entry, std::nullopt));
-    auto refused = refuse_method(r, entry.collection_allow);
+    auto refused = reject_method(r, entry.collection_allow);
     return on_route(entry.collection_route, refused ? std::move(*refused) : read_collection(s, c, entry));
   }
   if ((*c)[1] == "search") return read_search(s, c, entry);
   const auto id = parse_id((*c)[1]);
   if (id && c->size() == 2) {
-    if (auto refused = refuse_method(r, entry.item_allow)) return on_route(entry.item_route, std::move(*refused));
+    if (auto refused = reject_method(r, entry.item_allow)) return on_route(entry.item_route, std::move(*refused));
     return on_route(entry.item_route, is_reading(r.verb) ? read_item(s, c, entry, *id) : plan_command(s, *c, entry, id));
   }
-  if (id && c->size() == 3 && (*c)[2] == "events") return on_route(entry.events_route, answer_history_of(s, c, entry, *id));
-  if (id && c->size() == 3 && (*c)[2] == "trace") return on_route(entry.trace_route, answer_causal_tree(s, c, entry, *id));
+  if (id && c->size() == 3 && (*c)[2] == "events") return on_route(entry.events_route, handle_aggregate_events(s, c, entry, *id));
+  if (id && c->size() == 3 && (*c)[2] == "trace") return on_route(entry.trace_route, handle_causal_tree(s, c, entry, *id));
   for (const auto& a : entry.actions) {
     if (!id || c->size() != 3 || (*c)[2] != a.declared->action) continue;
-    if (auto refused = refuse_method(r, "POST, OPTIONS")) return on_route(a.route, std::move(*refused));
+    if (auto refused = reject_method(r, "POST, OPTIONS")) return on_route(a.route, std::move(*refused));
     return on_route(a.route, plan_command(s, *c, entry, id, a.declared));
   }
   return render(no_such_resource(), r);
 }
 
-action answer_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
+action handle_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
   const auto& r = c->r;
   if (has(path.traits, path_trait::is_fault) && !s.settings.faults_enabled)
     return not_found(r, "Faults are not enabled on this node; start it with faults.enabled=true and an http.managementToken.");
-  // With authentication on, let_in() has already verified that this is an operator.
-  if (has(path.traits, path_trait::is_management) && !s.people.asks())
-    if (const auto refused = s.people.management.refuse(r)) return render(*refused, r);
-  if (auto refused = refuse_method(r, path.allow)) return std::move(*refused);
-  if (const auto why = has(path.traits, path_trait::is_operation) ? refuse_form(r) : std::nullopt) return render(*why, r);
+  // With authentication on, admit_request() has already verified that this is an operator.
+  if (has(path.traits, path_trait::is_management) && !s.auth.asks())
+    if (const auto refused = s.auth.management.refuse(r)) return render(*refused, r);
+  if (auto refused = reject_method(r, path.allow)) return std::move(*refused);
+  if (const auto why = has(path.traits, path_trait::is_operation) ? reject_form(r) : std::nullopt) return render(*why, r);
   if (!has(path.traits, path_trait::by_leader)) return path.answer(s, c);
-  const bool is_cluster_fault = has(path.traits, path_trait::is_fault) && s.door.faults_of_nodes() != nullptr && !r.from_node;
-  return is_cluster_fault ? answer_cluster_faults(s, c, path) : answer_by_leaders(s, c, path);
+  const bool is_cluster_fault = has(path.traits, path_trait::is_fault) && s.facade.faults_of_nodes() != nullptr && !r.from_node;
+  return is_cluster_fault ? handle_cluster_faults(s, c, path) : forward_to_leaders(s, c, path);
 }
 
 }  // namespace
@@ -70,36 +70,36 @@ action route(const site& s, const request& r) {
   if (c->size() > 1 && (*c)[0] == "webhooks")
     if (auto of_service = s.webhooks.answer(s, r)) return std::move(*of_service);
   action todo;
-  if (const auto refused = let_in(s, *c, path != nullptr ? path->traits : path_trait::none))
+  if (const auto refused = admit_request(s, *c, path != nullptr ? path->traits : path_trait::none))
     todo = render(*refused, r);
   else if (entry != nullptr)
-    todo = answer_resource(s, c, *entry);
+    todo = handle_resource(s, c, *entry);
   else
-    todo = path != nullptr ? on_route(s.table.id_of(*path), answer_fixed(s, c, *path)) : not_found(r);
+    todo = path != nullptr ? on_route(s.table.id_of(*path), handle_fixed(s, c, *path)) : not_found(r);
   todo.limits = std::move(c->limits);
   todo.client = c->client;
   return todo;
 }
 
-site::site(const server_settings& its_settings, const mounted& m, doorkeeper& its_people, route_id its_first_route)
+site::site(const server_settings& its_settings, const mounted& m, authenticator& its_people, route_id its_first_route)
     : settings(its_settings),
-      door(*m.door),
-      people(its_people),
+      facade(*m.facade),
+      auth(its_people),
       traces(m.traces),
-      history(m.history),
+      recent_metrics(m.recent_metrics),
       topics(m.topics),
       prefix(m.prefix),
       depth(static_cast<std::size_t>(std::ranges::count(prefix, '/'))),
       first_route(its_first_route),
-      table(door.system(), fixed_paths()),
-      webhooks(door.system(), m.webhooks),
-      files(settings, door.system().name),
+      table(facade.system(), fixed_paths()),
+      webhooks(facade.system(), m.webhooks),
+      files(settings, facade.system().name),
       role_limits(settings.role_limits, settings.rate_burst),
       takes_guests(std::ranges::any_of(table.resources(), [](const auto& entry) { return has_guests(*entry.declared); })),
       guest_limits(settings.guest_requests_per_s, settings.guest_requests_per_s * guest_burst_s),
-      devices(settings.devices ? std::optional(device_list(door)) : std::nullopt) {
-  for (auto* const shard : door.shards())
-    shards.push_back(std::make_unique<site>(settings, mounted{prefix, shard, nullptr, history}, people));
+      devices(settings.devices ? std::optional(device_list(facade)) : std::nullopt) {
+  for (auto* const shard : facade.shards())
+    shards.push_back(std::make_unique<site>(settings, mounted{prefix, shard, nullptr, recent_metrics}, auth));
 }
 
 // What needs no identity is answered also while the device's shard is unavailable.
@@ -129,8 +129,8 @@ site::fallback site::fallback_for(const request& r) const {
 }
 
 std::string_view site::history_for(std::uint64_t id) const noexcept {
-  const auto all = door.shards();
-  return all.empty() ? door.history() : all[id % all.size()]->history();
+  const auto all = facade.shards();
+  return all.empty() ? facade.history() : all[id % all.size()]->history();
 }
 
 std::optional<site::item> site::item_in(const request& r) const {
@@ -143,7 +143,8 @@ std::optional<site::item> site::item_in(const request& r) const {
   return id ? std::optional(item{entry->ref, *id, end == std::string_view::npos}) : std::nullopt;
 }
 
-router::router(const server_settings& settings, const std::vector<mounted>& all, issuer_link link) : people(settings, std::move(link)) {
+router::router(const server_settings& settings, const std::vector<mounted>& all, issuer_transport to_issuer)
+    : auth(settings, std::move(to_issuer)) {
   if (all.empty()) throw std::invalid_argument("a server needs a system to serve");
   const bool several = all.size() > 1 || !all.front().prefix.empty();
   const auto add = [this](const route_table& table, const std::string& prefix, std::size_t count) {
@@ -157,7 +158,7 @@ router::router(const server_settings& settings, const std::vector<mounted>& all,
     if (several && !is_plain_prefix(m.prefix))
       throw std::invalid_argument("'" + m.prefix + "' is not the prefix of a system: a slash and a name");
     const auto above = several ? fixed_paths().size() : 0;
-    const auto& added = all_.emplace_back(settings, m, people, static_cast<route_id>(std::max(above, templates_.size())));
+    const auto& added = all_.emplace_back(settings, m, auth, static_cast<route_id>(std::max(above, templates_.size())));
     const auto& table = added.table;
     if (templates_.empty()) add(table, {}, above);
     add(table, m.prefix, table.templates().size());
@@ -182,16 +183,16 @@ const site* router::find(std::string_view target) const noexcept {
   return at == all_.end() ? nullptr : &*at;
 }
 
-void router::answer_other_nodes(const std::function<void(std::function<void()> work)>& run) {
+void router::handle_other_nodes(const std::function<void(std::function<void()> work)>& run) {
   const auto answer = [&run](const site& s, other_nodes& others) {
     if (!run) return others.answer_by({});
-    others.answer_by([&s, run](node_request asked, std::function<void(node_answer)> done) {
-      run([&s, asked = std::move(asked), done = std::move(done)] { answer_node(s, asked, done); });
+    others.answer_by([&s, run](node_request asked, std::function<void(node_response)> done) {
+      run([&s, asked = std::move(asked), done = std::move(done)] { handle_node(s, asked, done); });
     });
   };
   for (auto& m : all_) {
-    if (auto* const others = m.door.others()) answer(m, *others);
-    for (auto* const shard : m.door.shards())
+    if (auto* const others = m.facade.others()) answer(m, *others);
+    for (auto* const shard : m.facade.shards())
       if (auto* const others = shard->others()) answer(m, *others);
   }
 }
@@ -200,37 +201,37 @@ void router::set_draining() noexcept {
   for (auto& m : all_) m.is_draining = true;
 }
 
-action router::route_above(const request& r) const {
+action router::route_server_wide(const request& r) const {
   if (r.target == "*") return options_of_server();
   const auto target = parse_target(r.target);
   if (!target) return render(invalid_target(), r);
   const auto& table = all_.front().table;
   const auto* const path = table.find_fixed(target->segments);
-  if (path == nullptr || !has(path->traits, path_trait::above_systems))
+  if (path == nullptr || !has(path->traits, path_trait::server_wide))
     return not_found(r, "There is no such path outside the system prefixes; GET / lists them.");
-  auto refused = refuse_method(r, path->allow);
-  return on_route(table.id_of(*path), refused ? std::move(*refused) : answer_above(r, target->segments));
+  auto refused = reject_method(r, path->allow);
+  return on_route(table.id_of(*path), refused ? std::move(*refused) : handle_server_wide(r, target->segments));
 }
 
-response router::answer_above(const request& r, std::span<const std::string> path) const {
+response router::handle_server_wide(const request& r, std::span<const std::string> path) const {
   const auto& first = all_.front();
   if (path.empty()) {
-    if (auto there = first.lead_to_pages(r)) return std::move(*there);
+    if (auto there = first.redirect_to_pages(r)) return std::move(*there);
     json links = json::object();
     for (const auto& m : all_) links[m.prefix.substr(1)]["href"] = base_url(r, {}) + m.prefix;
     return {200, rows_media(r.accept), dump_json(json{{"_links", links}})};
   }
   if (path[0] == "problems") return describe_problems(r, path.size() > 1 ? &path[1] : nullptr);
-  if (path[1] == "health") return answer_health(path.size() > 2 ? path[2] : std::string_view());
-  if (const auto refused = refuse_operator(first, r)) return render(*refused, r);
-  return {200, content::metrics, first.door.metrics()};
+  if (path[1] == "health") return handle_health(path.size() > 2 ? path[2] : std::string_view());
+  if (const auto refused = authorize_operator(first, r)) return render(*refused, r);
+  return {200, content::metrics, first.facade.metrics()};
 }
 
-response router::answer_health(std::string_view which) const {
+response router::handle_health(std::string_view which) const {
   json document;
   bool all_up = true;
   for (const auto& m : all_) {
-    const bool up = (which == "readiness" || m.door.live()) && (which == "liveness" || m.ready());
+    const bool up = (which == "readiness" || m.facade.live()) && (which == "liveness" || m.ready());
     all_up = all_up && up;
     if (which.empty()) document["components"][m.prefix.substr(1)]["status"] = up ? "UP" : "DOWN";
   }

@@ -20,12 +20,12 @@
 #include <variant>
 #include <vector>
 
-#include "base/telemetry/history.hpp"
+#include "base/telemetry/time_series.hpp"
 #include "base/telemetry/trace.hpp"
 #include "core/json.hpp"
-#include "core/ports/front_door.hpp"
+#include "core/ports/system_facade.hpp"
+#include "http/access/authenticator.hpp"
 #include "http/access/device_list.hpp"
-#include "http/access/doorkeeper.hpp"
 #include "http/access/issuer.hpp"
 #include "http/access/limits.hpp"
 #include "http/handlers/pages.hpp"
@@ -50,7 +50,7 @@ struct ask_plan {
   std::optional<problem> refused = {};
   std::uint32_t wait_s = 0;  ///< for so long the answer waits while the resource is pending
   /// Set: the command is a webhook's or a sign-in's, has no `entry`, and this makes its response.
-  std::function<response(const request&, const command_answer&)> respond = {};
+  std::function<response(const request&, const command_response&)> respond = {};
 };
 /// A resource is pending, and the client prefers to wait until it is not.
 struct wait_plan {
@@ -75,24 +75,24 @@ struct stream_plan {
   event_query query;
   bool sse = false;
   bool follow = false;
-  time_form times = time_form::basic;
-  bool tells_place = false;  ///< send the start position before the first event, so that the subscriber can resume there
-  std::string lost;          ///< SSE: why the subscriber's position is not in this history; nothing else is sent
+  time_format times = time_format::basic;
+  bool sends_start_position = false;  ///< send the start position before the first event, so that the subscriber can resume there
+  std::string lost;                   ///< SSE: why the subscriber's position is not in this history; nothing else is sent
   /// Set: the stream has a row of a view in place of events, again whenever this text changes. Nothing: the row has gone.
   std::function<std::optional<std::string>()> read_row = {};
 };
 /// Appends the next piece of a long body, and says whether there are more.
-using piece_maker = std::function<result<bool>(std::string& body)>;
+using chunk_producer = std::function<result<bool>(std::string& body)>;
 /// A body of any length, produced in chunks off the I/O threads. A rejection of the first chunk becomes the response; a later one closes
 /// the connection.
-struct pieces_plan {
+struct chunked_plan {
   response head;
-  piece_maker next;
+  chunk_producer next;
 };
 
 /// A handler's plan for a request, which the session executes.
 struct action {
-  std::variant<response, ask_plan, background_plan, operation_plan, stream_plan, pieces_plan, wait_plan> what;
+  std::variant<response, ask_plan, background_plan, operation_plan, stream_plan, chunked_plan, wait_plan> what;
   route_id route = unmatched;  ///< the router fills in what follows, too
   std::string limits = {};     ///< rate limit header lines
   std::uint64_t client = 0;    ///< a hash of the caller's identity; 0: unknown
@@ -106,22 +106,22 @@ struct action {
 /// A system on a server. All that it points to outlives the server.
 struct mounted {
   std::string prefix;  ///< "" (then it is the only one) or "/hotel": stripped from paths, carried by links
-  front_door* door = nullptr;
-  telemetry::trace_ring* traces = nullptr;      ///< nullptr: requests leave no span
-  const telemetry::history* history = nullptr;  ///< nullptr: none is kept
-  feed::event_feed* topics = nullptr;           ///< nullptr: there are no consumer groups
-  webhook_parts webhooks = {};
+  system_facade* facade = nullptr;
+  telemetry::trace_ring* traces = nullptr;                 ///< nullptr: requests leave no span
+  const telemetry::time_series* recent_metrics = nullptr;  ///< nullptr: none is kept
+  feed::event_feed* topics = nullptr;                      ///< nullptr: there are no consumer groups
+  webhook_dependencies webhooks = {};
 };
 
 /// One served system, as passed to every handler. Everything it refers to must outlive it.
 struct site {
-  site(const server_settings& settings, const mounted& m, doorkeeper& people, route_id first_route = 0);
+  site(const server_settings& settings, const mounted& m, authenticator& auth, route_id first_route = 0);
 
   const server_settings& settings;
-  front_door& door;
-  doorkeeper& people;
+  system_facade& facade;
+  authenticator& auth;
   telemetry::trace_ring* const traces;
-  const telemetry::history* const history;
+  const telemetry::time_series* const recent_metrics;
   feed::event_feed* const topics;
   const std::string prefix;
   const std::size_t depth;     ///< of paths: the segments of the prefix
@@ -139,8 +139,8 @@ struct site {
   mutable std::string openapi;
 
   /// For the handlers of paths that a leader answers: they are given the site of one shard.
-  shard_operations& shard() const noexcept { return door.shard(0); }
-  bool ready() const noexcept { return door.ready() && !is_draining; }
+  shard_operations& shard() const noexcept { return facade.shard(0); }
+  bool ready() const noexcept { return facade.ready() && !is_draining; }
   /// A guest key takes precedence over any cookie or token.
   bool is_from_guest(const request& r) const noexcept { return r.has_guest_key && takes_guests; }
   /// The session of a device that has to be looked up before the request is routed.
@@ -148,9 +148,9 @@ struct site {
   /// The base URL of links, as this client sees the system.
   std::string base(const request& r) const { return base_url(r, prefix); }
   /// The same without scheme and host.
-  std::string path_ahead(const request& r) const { return std::string(forwarded_prefix(r)) + prefix; }
+  std::string base_path(const request& r) const { return std::string(forwarded_prefix(r)) + prefix; }
   /// As `pages` has it, for a request for the root.
-  std::optional<response> lead_to_pages(const request& r) const { return files.lead_to(r, path_ahead(r)); }
+  std::optional<response> redirect_to_pages(const request& r) const { return files.browser_redirect(r, base_path(r)); }
   /// As route_table has it, however the path is written.
   bool reads_data(const request& r) const;
   /// What a request gets of the rows of an unavailable shard.
@@ -171,8 +171,8 @@ struct site {
 struct call {
   const request& r;
   uri target;
-  std::size_t depth;  ///< as of the site
-  person_ptr who{};   ///< of an operator, too
+  std::size_t depth;          ///< as of the site
+  principal_ptr requester{};  ///< of an operator, too
   std::string limits{};
   std::uint64_t client = 0;  ///< as in action
 
@@ -185,21 +185,21 @@ using call_ptr = std::shared_ptr<const call>;
 /// Admits the sender, and returns the action of the path's handler.
 action route(const site& s, const request& r);
 /// The response for a command's outcome (commands.cpp).
-response answered(const site& s, const request& r, const ask_plan& plan, const command_answer& answer);
+response answered(const site& s, const request& r, const ask_plan& plan, const command_response& answer);
 /// The same, where the client prefers to wait and the resource is pending. All arguments but `answer` outlive the plan.
-std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_plan& plan, const command_answer& answer);
+std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_plan& plan, const command_response& answer);
 
 /// The systems that one server serves: one at the root, or several, each below its prefix, with a few paths above them all.
 class router {
  public:
-  /// `link`: the connection to the issuer, for browser sign-in. Settings outlive the router. Throws std::invalid_argument where there is no
-  /// system, or one of several has no plain prefix.
-  router(const server_settings& settings, const std::vector<mounted>& all, issuer_link link = {});
+  /// `to_issuer`: the connection to the issuer, for browser sign-in. Settings outlive the router. Throws std::invalid_argument where there
+  /// is no system, or one of several has no plain prefix.
+  router(const server_settings& settings, const std::vector<mounted>& all, issuer_transport to_issuer = {});
 
-  /// The system that the target belongs to. If nullptr, route_above() serves it.
+  /// The system that the target belongs to. If nullptr, route_server_wide() serves it.
   const site* find(std::string_view target) const noexcept;
   /// The list of systems, health and metrics of all of them, the pages on problems. Numbers count from 0 in templates().
-  action route_above(const request& r) const;
+  action route_server_wide(const request& r) const;
 
   const std::vector<std::string>& templates() const noexcept { return templates_; }
   /// The span name of a request: "POST /orders". Empty for operator and UI paths, which have no span.
@@ -207,15 +207,15 @@ class router {
   path_trait traits_of(route_id route) const noexcept { return traits_[route]; }
   cache_policy cache_policy_of(route_id route) const noexcept;
   /// Starts serving requests from other nodes. `run` executes them on a thread that may block; {} stops serving.
-  void answer_other_nodes(const std::function<void(std::function<void()> work)>& run);
+  void handle_other_nodes(const std::function<void(std::function<void()> work)>& run);
   /// From now on readiness is DOWN.
   void set_draining() noexcept;
 
-  doorkeeper people;  // before the sites, which ask it
+  authenticator auth;  // before the sites, which ask it
 
  private:
-  response answer_above(const request& r, std::span<const std::string> path) const;
-  response answer_health(std::string_view which) const;
+  response handle_server_wide(const request& r, std::span<const std::string> path) const;
+  response handle_health(std::string_view which) const;
 
   std::deque<site> all_;
   std::vector<std::string> templates_;

@@ -4,12 +4,12 @@
 #include <nlohmann/json.hpp>
 
 #include "devices/device.hpp"
-#include "http/access/doorkeeper.hpp"
+#include "http/access/authenticator.hpp"
 #include "http/access/issuer.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/digest.hpp"
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 #include "http/identity/tokens.hpp"
 
 namespace crema::http {
@@ -20,10 +20,11 @@ using identity::sign_in_attempt;
 using nlohmann::json;
 
 // The name that people use, if the token has one.
-std::string shown_name(const identity::person& who) {
+std::string shown_name(const identity::principal& requester) {
   for (const auto* const claim : {"name", "preferred_username"})
-    if (const auto found = who.claims.find(claim); found != who.claims.end() && found->is_string()) return found->get<std::string>();
-  return identity::name_of(who);
+    if (const auto found = requester.claims.find(claim); found != requester.claims.end() && found->is_string())
+      return found->get<std::string>();
+  return identity::name_of(requester);
 }
 
 // Trims what copy and paste adds. Returns "" unless the rest is visible ASCII, as tokens are.
@@ -42,27 +43,30 @@ json to_json(const scalar& s) {
 }
 
 // The token's claims that identify the principal's own rows.
-json own_values(const identity::person& who, const std::vector<resource_entry>& resources) {
+json own_values(const identity::principal& requester, const std::vector<resource_entry>& resources) {
   json own = json::object();
   for (const auto& entry : resources)
     for (const auto& grant : entry.declared->grants) {
-      if (!grant.own || !who.has(grant.role)) continue;
+      if (!grant.own || !requester.has(grant.role)) continue;
       const auto& field = entry.declared->row->fields[*grant.own];
       std::string text;
-      if (const auto value = own_value(who, field, text)) own[std::string(field.name)] = to_json(*value);
+      if (const auto value = own_value(requester, field, text)) own[std::string(field.name)] = to_json(*value);
     }
   return own;
 }
 
-response describe_session(const site& s, const identity::person* who, std::optional<std::uint64_t> device = {}) {
-  json said{{"asks", s.people.asks()}};
+response describe_session(const site& s, const identity::principal* requester, std::optional<std::uint64_t> device = {}) {
+  json said{{"asks", s.auth.asks()}};
   if (s.devices) said["deviceRoles"] = devices::roles_in(s.webhooks.settings());
   if (device) said["device"] = *device;
-  if (who != nullptr) {
-    said.update({{"signedIn", true}, {"name", shown_name(*who)}, {"roles", who->roles}, {"own", own_values(*who, s.table.resources())}});
-    if (who->until_s <= last_timestamp_ms / 1000) said["until"] = utc_text({who->until_s * 1000});  // else: for ever
-  } else if (s.people.asks()) {
-    said.update({{"signedIn", false}, {"issuer", s.people.issuer() != nullptr}});
+  if (requester != nullptr) {
+    said.update({{"signedIn", true},
+                 {"name", shown_name(*requester)},
+                 {"roles", requester->roles},
+                 {"own", own_values(*requester, s.table.resources())}});
+    if (requester->until_s <= last_timestamp_ms / 1000) said["until"] = utc_text({requester->until_s * 1000});  // else: for ever
+  } else if (s.auth.asks()) {
+    said.update({{"signedIn", false}, {"issuer", s.auth.issuer() != nullptr}});
     if (s.devices) said["tokens"] = !s.settings.tokens.keys_file.empty() || !s.settings.machines_file.empty();
   }
   return json_document(said);
@@ -87,27 +91,27 @@ action sign_in_by_link(const site& s, const request& r, const std::string& text)
   if (!link) return render(unusable_link(), r);
   // Otherwise a manager who tries out a sign-in link would lose the current session.
   if (r.device) return render(problem{problem_code::conflict, "This browser is signed in as a device. Sign out first.", "link"}, r);
-  const std::string history(s.door.history());
+  const std::string history(s.facade.history());
   if (history.empty()) return render(rejection::stopped("This node is starting; try again."), r);
   const auto token = std::string(device_key::token_prefix) + std::to_string(link->id) + "." + identity::random_secret("for a device");
   const auto key = device_key::of_token(token).value();
   const auto command =
       compose<devices::sign_in_device>(devices::link_key{link->digest}, devices::key_digest{key.digest}, devices::data_history{history});
-  return ask_device(s, r, key.id, value::of(command), [&s, token, key](const request& now, const command_answer& done) {
+  return ask_device(s, r, key.id, value::of(command), [&s, token, key](const request& now, const command_response& done) {
     if (done.refused && done.refused->kind != rejection_kind::not_found) return render(*done.refused, now);
-    const auto who = done.refused ? nullptr : s.devices->person_of(key, done.resource);
-    if (!who) return render(unusable_link(), now);
-    auto answer = describe_session(s, who.get(), key.id);
-    answer.headers += begin_device_session(token, s.path_ahead(now));
-    answer.signed_in_or_out = identity::name_of(*who);
+    const auto requester = done.refused ? nullptr : s.devices->principal_of(key, done.resource);
+    if (!requester) return render(unusable_link(), now);
+    auto answer = describe_session(s, requester.get(), key.id);
+    answer.headers += begin_device_session(token, s.base_path(now));
+    answer.signed_in_or_out = identity::name_of(*requester);
     return answer;
   });
 }
 
 action sign_out_device(const site& s, const request& r, std::uint64_t id) {
-  return ask_device(s, r, id, value::of(devices::revoke_device{}), [&s](const request& now, const command_answer& done) {
+  return ask_device(s, r, id, value::of(devices::revoke_device{}), [&s](const request& now, const command_response& done) {
     if (done.refused && done.refused->kind != rejection_kind::not_found) return render(*done.refused, now);
-    response answer{204, {}, {}, end_session(s.path_ahead(now))};
+    response answer{204, {}, {}, end_session(s.base_path(now))};
     answer.signed_in_or_out = identity::name_of(*now.device);
     return answer;
   });
@@ -116,7 +120,7 @@ action sign_out_device(const site& s, const request& r, std::uint64_t id) {
 // Renews the cookie, so that a device that is in use stays signed in.
 response describe_device(const site& s, const request& r, std::uint64_t id) {
   auto answer = describe_session(s, r.device.get(), id);
-  if (bearer_token(r).empty()) answer.headers += begin_device_session(token_of(r), s.path_ahead(r));
+  if (bearer_token(r).empty()) answer.headers += begin_device_session(token_of(r), s.base_path(r));
   return answer;
 }
 
@@ -126,25 +130,25 @@ action sign_in(const site& s, const request& r) {
   if (const auto& body = std::get<json>(parsed); body.contains("link")) return sign_in_by_link(s, r, identity::text_at(body, "link"));
   const auto token = pasted(identity::text_at(std::get<json>(parsed), "token"));
   if (token.empty()) return render(invalid_field("token", "the text of a token is expected: visible characters of ASCII."), r);
-  if (!s.people.asks()) return describe_session(s, nullptr);
-  const auto admitted = s.people.admit(token, r.now);
+  if (!s.auth.asks()) return describe_session(s, nullptr);
+  const auto admitted = s.auth.admit(token, r.now);
   if (const auto* const refused = std::get_if<problem>(&admitted)) return render(*refused, r);
-  auto cookie = begin_session(token, s.path_ahead(r));
+  auto cookie = begin_session(token, s.base_path(r));
   if (!cookie) return render(invalid_field("token", too_long_for_a_cookie), r);
-  const auto& who = *std::get<person_ptr>(admitted);
-  auto answer = describe_session(s, &who);
+  const auto& requester = *std::get<principal_ptr>(admitted);
+  auto answer = describe_session(s, &requester);
   answer.headers += *cookie;
-  answer.signed_in_or_out = identity::name_of(who);
+  answer.signed_in_or_out = identity::name_of(requester);
   return answer;
 }
 
 response sign_out(const site& s, const request& r) {
-  response answer{204, {}, {}, end_session(s.path_ahead(r))};
+  response answer{204, {}, {}, end_session(s.base_path(r))};
   const auto token = cookie_value(r, session_cookie);
-  if (token.empty() || !s.people.asks()) return answer;
-  const auto admitted = s.people.admit(token, r.now);
-  if (const auto* const who = std::get_if<person_ptr>(&admitted)) answer.signed_in_or_out = identity::name_of(**who);
-  s.people.sign_out(token, r.now);
+  if (token.empty() || !s.auth.asks()) return answer;
+  const auto admitted = s.auth.admit(token, r.now);
+  if (const auto* const requester = std::get_if<principal_ptr>(&admitted)) answer.signed_in_or_out = identity::name_of(**requester);
+  s.auth.sign_out(token, r.now);
   return answer;
 }
 
@@ -166,45 +170,45 @@ bool leads_to_a_page(std::string_view path) {
 
 // A browser that was refused goes on to the page for signing in, which says so in its language.
 response end_attempt(const site& s, response answer, const request& r) {
-  answer.headers += *attempt_line({}, s.path_ahead(r), 0);
-  if (answer.status >= 400 && s.lead_to_pages(r)) answer.header("Refresh", "0;url=" + s.path_ahead(r) + "/ui/?signIn=refused");
+  answer.headers += *attempt_line({}, s.base_path(r), 0);
+  if (answer.status >= 400 && s.redirect_to_pages(r)) answer.header("Refresh", "0;url=" + s.base_path(r) + "/ui/?signIn=refused");
   return answer;
 }
 
 response take_issued(const site& s, const request& r, const std::variant<issuer_client::tokens, problem>& got,
                      const sign_in_attempt& attempt) {
   if (const auto* const p = std::get_if<problem>(&got)) return render(*p, r);
-  const auto chosen = s.people.choose(std::get<issuer_client::tokens>(got), attempt, r.now);
+  const auto chosen = s.auth.choose(std::get<issuer_client::tokens>(got), attempt, r.now);
   if (const auto* const p = std::get_if<problem>(&chosen)) return render(*p, r);
-  const auto& [token, who] = std::get<doorkeeper::issued>(chosen);
-  const auto path = s.path_ahead(r);
+  const auto& [token, requester] = std::get<authenticator::issued>(chosen);
+  const auto path = s.base_path(r);
   const auto cookie = begin_session(token, path);
   if (!cookie) return render(not_allowed("The issuer's token cannot be used by a browser: " + std::string(too_long_for_a_cookie)), r);
   auto answer = redirect(path + attempt.then(), *cookie);
-  answer.signed_in_or_out = identity::name_of(*who);
+  answer.signed_in_or_out = identity::name_of(*requester);
   return answer;
 }
 
 }  // namespace
 
-action answer_session(const site& s, const call_ptr& c) {
+action handle_session(const site& s, const call_ptr& c) {
   const auto& r = c->r;
   if (const auto refused = check_csrf(r)) return render(*refused, r);
   if (r.verb == method::post) return sign_in(s, r);
   if (const auto key = r.device ? s.device_key_in(r) : std::nullopt)
     return r.verb == method::remove ? sign_out_device(s, r, key->id) : describe_device(s, r, key->id);
   if (r.verb == method::remove) return sign_out(s, r);
-  const auto admitted = s.people.admit(r);
-  const auto* const who = std::get_if<person_ptr>(&admitted);
-  return describe_session(s, who != nullptr ? who->get() : nullptr);
+  const auto admitted = s.auth.admit(r);
+  const auto* const requester = std::get_if<principal_ptr>(&admitted);
+  return describe_session(s, requester != nullptr ? requester->get() : nullptr);
 }
 
-action begin_at_issuer(const site& s, const call_ptr& c) {
-  const auto& issuer = s.people.issuer();
+action begin_oidc_sign_in(const site& s, const call_ptr& c) {
+  const auto& issuer = s.auth.issuer();
   if (!issuer) return render(no_issuer(), c->r);
   const auto* const asked = c->target.parameter("to");
   std::string_view to = asked == nullptr ? "/ui/" : std::string_view(*asked);
-  const auto path = s.path_ahead(c->r);
+  const auto path = s.base_path(c->r);
   if (!path.empty() && to.starts_with(path + "/")) to.remove_prefix(path.size());  // as the browser shows it
   if (!leads_to_a_page(to)) return render(bad_parameter("to", "a path below /ui/ is expected."), c->r);
   const auto attempt = sign_in_attempt::begin(to, c->r.now.ms / 1000);
@@ -220,16 +224,16 @@ action begin_at_issuer(const site& s, const call_ptr& c) {
   }};
 }
 
-action end_at_issuer(const site& s, const call_ptr& c) {
+action complete_oidc_sign_in(const site& s, const call_ptr& c) {
   const auto& r = c->r;
-  const auto& issuer = s.people.issuer();
+  const auto& issuer = s.auth.issuer();
   if (!issuer) return render(no_issuer(), r);
   const auto refuse = [&](std::string why) { return end_attempt(s, render(unauthorized(std::move(why)), r), r); };
   const auto attempt = sign_in_attempt::read(cookie_value(r, attempt_cookie), r.now.ms / 1000);
   const auto *const state = c->target.parameter("state"), *const code = c->target.parameter("code");
   if (!attempt || !leads_to_a_page(attempt->then()) || state == nullptr || *state != attempt->state())
     return refuse("This sign-in did not start in this browser, or is more than ten minutes old. Sign in again.");
-  if (!s.people.use(*attempt, r.now)) return refuse("This sign-in has already ended. Sign in again.");
+  if (!s.auth.use(*attempt, r.now)) return refuse("This sign-in has already ended. Sign in again.");
   if (const auto* const error = c->target.parameter("error")) return refuse("The issuer denied the sign-in: " + *error + ".");
   if (code == nullptr) return refuse("The issuer sent no code. Sign in again.");
   return operation_plan{[&s, issuer, attempt = *attempt, code = *code, back = s.base(r) + std::string(callback)](const auto& done) {

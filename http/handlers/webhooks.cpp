@@ -41,7 +41,7 @@ problem try_again_later(const rejection& why) {
 
 }  // namespace
 
-webhook_handler::webhook_handler(const system_declaration& system, webhook_parts parts) : parts_(std::move(parts)) {
+webhook_handler::webhook_handler(const system_declaration& system, webhook_dependencies parts) : parts_(std::move(parts)) {
   if (parts_.settings != nullptr) settings_ = *parts_.settings;
   for (const auto& s : system.settings) settings_.emplace(s.name, s.default_value);
   if (parts_.metrics == nullptr) return;
@@ -63,7 +63,7 @@ std::optional<action> webhook_handler::answer(const site& s, const request& r) c
     route = entry.route;
   }
   if (allow.empty()) return std::nullopt;
-  return on_route(route, *refuse_method(r, allow + "OPTIONS"));
+  return on_route(route, *reject_method(r, allow + "OPTIONS"));
 }
 
 action webhook_handler::handle(const site& s, const request& r, const webhook_entry& entry) const {
@@ -84,7 +84,7 @@ action webhook_handler::handle(const site& s, const request& r, const webhook_en
 }
 
 action webhook_handler::plan_command(const site& s, const request& r, const webhook_entry& entry, webhook_verdict verdict) const {
-  const auto* const receiver = s.door.system().receiver_of(verdict.command.type());
+  const auto* const receiver = s.facade.system().receiver_of(verdict.command.type());
   if (receiver == nullptr)
     throw std::logic_error("no context handles '" + std::string(verdict.command.type().name) + "', the command of " + entry.declared->path);
   const bool is_fact = verdict.is == webhook_verdict::kind::accepted;
@@ -99,7 +99,7 @@ action webhook_handler::plan_command(const site& s, const request& r, const webh
   plan.command.trace = r.trace;
   plan.command.time_limit = std::chrono::milliseconds(s.settings.request_time_limit_ms);
   plan.command.is_external_fact = is_fact;
-  plan.respond = [this, &entry, is_fact, redirect = std::move(verdict.redirect)](const request& now, const command_answer& a) {
+  plan.respond = [this, &entry, is_fact, redirect = std::move(verdict.redirect)](const request& now, const command_response& a) {
     if (!a.refused) return conclude(now, entry, is_fact ? webhook_result::accepted : webhook_result::hint, redirect);
     if (!is_fact && is_refusal_by_rules(a.refused->kind)) return conclude(now, entry, webhook_result::declined, redirect);
     return conclude(now, entry, webhook_result::unavailable, redirect, try_again_later(*a.refused));

@@ -16,7 +16,7 @@
 namespace crema::http {
 
 /// What the webhooks of one system need. All that it points to outlives the server.
-struct webhook_parts {
+struct webhook_dependencies {
   const system_settings* settings = nullptr;  ///< nullptr: the declared defaults
   /// Returns a service's current secrets. If unset, or if it returns null, the service has none.
   std::function<std::shared_ptr<const service_secrets>(const context_declaration&)> secrets{};
@@ -25,7 +25,7 @@ struct webhook_parts {
 
 class webhook_handler {
  public:
-  webhook_handler(const system_declaration& system, webhook_parts parts);
+  webhook_handler(const system_declaration& system, webhook_dependencies parts);
 
   /// Returns nullopt if the path is not a webhook.
   std::optional<action> answer(const site& s, const request& r) const;
@@ -41,7 +41,7 @@ class webhook_handler {
   response conclude(const request& r, const webhook_entry& entry, webhook_result result, const std::string& redirect,
                     const std::optional<problem>& why = {}) const;
 
-  const webhook_parts parts_;
+  const webhook_dependencies parts_;
   system_settings settings_;
   std::vector<std::array<telemetry::counter, result_names.size()>> counters_;  // by the index of the service
 };

@@ -21,7 +21,7 @@ using nlohmann::json;
 constexpr std::uint32_t refusals_a_minute = 60;
 const std::string before_the_first(64, '0');
 
-std::runtime_error trouble(const std::filesystem::path& file, int error) {
+std::runtime_error failure_reason(const std::filesystem::path& file, int error) {
   return std::runtime_error("The audit log " + file.string() + " cannot be written: " + std::system_category().message(error));
 }
 
@@ -36,7 +36,7 @@ audit_log::audit_log(const std::filesystem::path& file) : previous_(before_the_f
     end_ += static_cast<std::int64_t>(line.size()) + 1;
   }
   file_ = ::open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, S_IRUSR | S_IWUSR);
-  if (file_ < 0 || ::ftruncate(file_, end_) != 0) throw trouble(file, errno);
+  if (file_ < 0 || ::ftruncate(file_, end_) != 0) throw failure_reason(file, errno);
 }
 
 audit_log::~audit_log() { ::close(file_); }
@@ -51,7 +51,7 @@ bool audit_log::note(const audit_entry& e) {
     ++omitted_;
     return true;
   }
-  json line{{"atMs", e.at_ms},    {"who", e.who},       {"from", e.from},        {"method", e.method},
+  json line{{"atMs", e.at_ms},    {"who", e.requester}, {"from", e.from},        {"method", e.method},
             {"target", e.target}, {"status", e.status}, {"traceId", e.trace_id}, {"previous", previous_}};
   if (omitted_ > 0) line["refusalsOmitted"] = omitted_;
   auto text = dump_ascii_json(line);

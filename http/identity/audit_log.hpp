@@ -14,7 +14,7 @@ namespace crema::identity {
 
 struct audit_entry {
   std::int64_t at_ms = 0;
-  std::string_view who;  ///< as far as it is known
+  std::string_view requester;  ///< as far as it is known
   std::string_view from, method, target;
   unsigned status = 0;  ///< what was answered
   std::string_view trace_id;

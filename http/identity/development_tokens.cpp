@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-#include "base/process/freed.hpp"
+#include "base/process/c_deleter.hpp"
 #include "core/json.hpp"
 #include "http/identity/settings.hpp"
 #include "storage/directory/durable_file.hpp"
@@ -19,10 +19,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-using process::freed;
-using jwk_ptr = std::unique_ptr<cjose_jwk_t, freed<cjose_jwk_release>>;
-using jws_ptr = std::unique_ptr<cjose_jws_t, freed<cjose_jws_release>>;
-using header_ptr = std::unique_ptr<cjose_header_t, freed<cjose_header_release>>;
+using process::c_deleter;
+using jwk_ptr = std::unique_ptr<cjose_jwk_t, c_deleter<cjose_jwk_release>>;
+using jws_ptr = std::unique_ptr<cjose_jws_t, c_deleter<cjose_jws_release>>;
+using header_ptr = std::unique_ptr<cjose_header_t, c_deleter<cjose_header_release>>;
 
 constexpr const char* key_id = "trial";  // frozen: key sets that were written earlier name their key so
 

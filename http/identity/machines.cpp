@@ -47,15 +47,15 @@ std::string mark_of(const json& entry) {
 }
 
 // Indexes machines by credential. Throws if an entry is invalid.
-std::unordered_map<std::string, std::shared_ptr<const person>> machines_in(json entries, const std::filesystem::path& file) {
-  std::unordered_map<std::string, std::shared_ptr<const person>> found;
+std::unordered_map<std::string, std::shared_ptr<const principal>> machines_in(json entries, const std::filesystem::path& file) {
+  std::unordered_map<std::string, std::shared_ptr<const principal>> found;
   std::size_t number = 0;
   try {
     for (auto& entry : entries) {
       ++number;
       auto mark = mark_of(entry);
       const auto until_s = time_at(entry, "exp").value_or(std::numeric_limits<std::int64_t>::max());
-      if (!found.emplace(std::move(mark), make_person(std::move(entry), "roles", until_s)).second)
+      if (!found.emplace(std::move(mark), make_principal(std::move(entry), "roles", until_s)).second)
         throw std::invalid_argument("has the same key or certificate as an earlier machine");
     }
   } catch (const std::invalid_argument& e) {
@@ -101,23 +101,23 @@ machine_list::machines machine_list::read() const {
   } catch (const std::invalid_argument& e) { throw std::invalid_argument(std::string("security.machinesFile: ") + e.what()); }
 }
 
-verdict machine_list::judge(const std::string& known_by, std::int64_t now_s, const char* unknown) const {
-  std::shared_ptr<const person> who;
+verdict machine_list::verify_credential(const std::string& known_by, std::int64_t now_s, const char* unknown) const {
+  std::shared_ptr<const principal> requester;
   {
     const std::lock_guard lock(mutex_);
-    if (const auto found = known_.find(known_by); found != known_.end()) who = found->second;
+    if (const auto found = known_.find(known_by); found != known_.end()) requester = found->second;
   }
-  if (!who) return {nullptr, unknown};
-  if (now_s >= who->until_s) return {nullptr, "It has expired."};
-  return {std::move(who), {}};
+  if (!requester) return {nullptr, unknown};
+  if (now_s >= requester->until_s) return {nullptr, "It has expired."};
+  return {std::move(requester), {}};
 }
 
-verdict machine_list::judge_key(std::string_view key, std::int64_t now_s) const {
-  return judge(std::string(digest_begin) + digest_of(key), now_s, "The API key is unknown.");
+verdict machine_list::verify_api_key(std::string_view key, std::int64_t now_s) const {
+  return verify_credential(std::string(digest_begin) + digest_of(key), now_s, "The API key is unknown.");
 }
 
-verdict machine_list::judge_certificate(const std::string& name, std::int64_t now_s) const {
-  return judge("certificate:" + name, now_s, "The certificate does not belong to a registered machine.");
+verdict machine_list::verify_client_certificate(const std::string& name, std::int64_t now_s) const {
+  return verify_credential("certificate:" + name, now_s, "The certificate does not belong to a registered machine.");
 }
 
 }  // namespace crema::identity

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 
 namespace crema::identity {
 
@@ -41,13 +41,13 @@ class machine_list {
   /// Reads the file again. Throws as the constructor does; then the old list stays. Any thread.
   void reload();
   /// Any thread.
-  verdict judge_key(std::string_view key, std::int64_t now_s) const;
-  verdict judge_certificate(const std::string& name, std::int64_t now_s) const;
+  verdict verify_api_key(std::string_view key, std::int64_t now_s) const;
+  verdict verify_client_certificate(const std::string& name, std::int64_t now_s) const;
 
  private:
-  using machines = std::unordered_map<std::string, std::shared_ptr<const person>>;  ///< by credential, as in the file
+  using machines = std::unordered_map<std::string, std::shared_ptr<const principal>>;  ///< by credential, as in the file
   machines read() const;
-  verdict judge(const std::string& known_by, std::int64_t now_s, const char* unknown) const;
+  verdict verify_credential(const std::string& known_by, std::int64_t now_s, const char* unknown) const;
 
   const std::filesystem::path file_;
   mutable std::mutex mutex_;

@@ -12,7 +12,7 @@
 #include <optional>
 #include <stdexcept>
 
-#include "base/process/freed.hpp"
+#include "base/process/c_deleter.hpp"
 #include "core/json.hpp"
 #include "http/identity/digest.hpp"
 
@@ -24,9 +24,9 @@ using nlohmann::json;
 
 constexpr std::size_t seen_max = 10'000;
 
-using process::freed;
-using jws_ptr = std::unique_ptr<cjose_jws_t, freed<cjose_jws_release>>;
-using jwk_ptr = std::unique_ptr<cjose_jwk_t, freed<cjose_jwk_release>>;
+using process::c_deleter;
+using jws_ptr = std::unique_ptr<cjose_jws_t, c_deleter<cjose_jws_release>>;
+using jwk_ptr = std::unique_ptr<cjose_jwk_t, c_deleter<cjose_jwk_release>>;
 
 // The key type for this algorithm; empty if the algorithm is not accepted.
 std::string_view key_type_of(std::string_view algorithm) {
@@ -76,7 +76,7 @@ std::optional<token_parts> parts_of(std::string_view token) {
 // A signature may have several encodings, but the signed text has only one.
 std::string_view signed_text(std::string_view token) { return token.substr(0, token.rfind('.')); }
 
-using edwards_ptr = std::unique_ptr<EVP_PKEY, freed<EVP_PKEY_free>>;
+using edwards_ptr = std::unique_ptr<EVP_PKEY, c_deleter<EVP_PKEY_free>>;
 
 // cjose does not know these keys (RFC 8037).
 edwards_ptr edwards_key(const json& key) {
@@ -88,7 +88,7 @@ edwards_ptr edwards_key(const json& key) {
 
 bool is_signed_by(EVP_PKEY* key, const token_parts& token) {
   const auto signature = decoded(token.signature);
-  const std::unique_ptr<EVP_MD_CTX, freed<EVP_MD_CTX_free>> context(EVP_MD_CTX_new());
+  const std::unique_ptr<EVP_MD_CTX, c_deleter<EVP_MD_CTX_free>> context(EVP_MD_CTX_new());
   return signature && EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr, key) == 1 &&
          EVP_DigestVerify(context.get(), reinterpret_cast<const unsigned char*>(signature->data()), signature->size(),
                           reinterpret_cast<const unsigned char*>(token.signed_text.data()), token.signed_text.size()) == 1;
@@ -125,23 +125,23 @@ std::string to_base64url(std::string_view bytes) {
 
 }  // namespace
 
-struct token_judge::key {
+struct token_verifier::key {
   std::string type, id, algorithm;  // the last two may be empty: not said
   jwk_ptr is;                       // of the types RSA and EC …
   edwards_ptr edwards;              // … and of OKP
 };
 
-token_judge::token_judge(token_settings settings) : settings_(std::move(settings)), keys_(read_keys()) {}
-token_judge::~token_judge() = default;
+token_verifier::token_verifier(token_settings settings) : settings_(std::move(settings)), keys_(read_keys()) {}
+token_verifier::~token_verifier() = default;
 
-void token_judge::reload() {
+void token_verifier::reload() {
   auto fresh = read_keys();
   const std::lock_guard lock(mutex_);
   keys_ = std::move(fresh);
   seen_.clear();
 }
 
-std::vector<token_judge::key> token_judge::keys_in(const std::string& text) {
+std::vector<token_verifier::key> token_verifier::keys_in(const std::string& text) {
   const auto set = json_or_discarded(text);
   keys found;
   if (!set.is_object() || !set.contains("keys") || !set["keys"].is_array()) return found;
@@ -154,9 +154,9 @@ std::vector<token_judge::key> token_judge::keys_in(const std::string& text) {
   return found;
 }
 
-bool has_keys(const std::string& text) { return !token_judge::keys_in(text).empty(); }
+bool has_keys(const std::string& text) { return !token_verifier::keys_in(text).empty(); }
 
-std::shared_ptr<const token_judge::keys> token_judge::read_keys() const {
+std::shared_ptr<const token_verifier::keys> token_verifier::read_keys() const {
   std::ifstream in(settings_.keys_file, std::ios::binary);
   if (!in) throw std::invalid_argument("security.keysFile: " + settings_.keys_file.string() + " cannot be read");
   auto found = std::make_shared<keys>(keys_in({std::istreambuf_iterator<char>(in), {}}));
@@ -166,54 +166,54 @@ std::shared_ptr<const token_judge::keys> token_judge::read_keys() const {
   return found;
 }
 
-verdict token_judge::judge(const std::string& token, std::int64_t now_s) const {
+verdict token_verifier::verify_credential(const std::string& token, std::int64_t now_s) const {
   std::shared_ptr<const keys> known;
   verdict v;
   {
     const std::lock_guard lock(mutex_);
     known = keys_;
-    if (const auto seen = seen_.find(token); seen != seen_.end()) v.who = seen->second;
+    if (const auto seen = seen_.find(token); seen != seen_.end()) v.requester = seen->second;
   }
-  const bool is_new = v.who == nullptr;
+  const bool is_new = v.requester == nullptr;
   if (is_new) v = check(token, *known, settings_.audience);
-  if (!v.who) return v;
-  if (auto why = why_not_now(*v.who, now_s); !why.empty()) return {nullptr, std::move(why)};
+  if (!v.requester) return v;
+  if (auto why = validity_error(*v.requester, now_s); !why.empty()) return {nullptr, std::move(why)};
   if (!is_new) return v;
   const std::lock_guard lock(mutex_);
   if (revoked_.has(signed_text(token))) return {nullptr, "The token was revoked when its user signed out."};
   if (seen_.size() >= seen_max) seen_.clear();
-  if (keys_ == known) seen_.emplace(token, v.who);
+  if (keys_ == known) seen_.emplace(token, v.requester);
   return v;
 }
 
-verdict token_judge::judge_id_token(const std::string& token, const std::string& client_id, const std::string& nonce,
-                                    std::int64_t now_s) const {
+verdict token_verifier::verify_id_token(const std::string& token, const std::string& client_id, const std::string& nonce,
+                                        std::int64_t now_s) const {
   std::unique_lock lock(mutex_);
   const auto known = keys_;
   lock.unlock();
   auto v = check(token, *known, client_id);
-  if (!v.who) return v;
-  if (auto why = why_not_now(*v.who, now_s); !why.empty()) return {nullptr, std::move(why)};
-  if (text_at(v.who->claims, "nonce") != nonce) return {nullptr, "The token belongs to another sign-in."};
+  if (!v.requester) return v;
+  if (auto why = validity_error(*v.requester, now_s); !why.empty()) return {nullptr, std::move(why)};
+  if (text_at(v.requester->claims, "nonce") != nonce) return {nullptr, "The token belongs to another sign-in."};
   return v;
 }
 
-void token_judge::revoke(const std::string& token, std::int64_t now_s) {
-  const auto v = judge(token, now_s);
-  if (!v.who) return;
+void token_verifier::revoke(const std::string& token, std::int64_t now_s) {
+  const auto v = verify_credential(token, now_s);
+  if (!v.requester) return;
   const auto what = signed_text(token);
   const std::lock_guard lock(mutex_);
-  revoked_.add(what, v.who->until_s, now_s);
+  revoked_.add(what, v.requester->until_s, now_s);
   std::erase_if(seen_, [&](const auto& s) { return signed_text(s.first) == what; });
 }
 
-std::string token_judge::why_not_now(const person& p, std::int64_t now_s) const {
+std::string token_verifier::validity_error(const principal& p, std::int64_t now_s) const {
   if (now_s >= p.until_s) return "The token has expired.";
   const auto from = time_at(p.claims, "nbf");
   return from && now_s + settings_.leeway_s < *from ? "The token is not valid yet." : std::string();
 }
 
-verdict token_judge::check(const std::string& token, const keys& known, const std::string& audience) const {
+verdict token_verifier::check(const std::string& token, const keys& known, const std::string& audience) const {
   const auto parts = parts_of(token);
   const auto header = parts ? json_or_discarded(decoded(parts->header).value_or("")) : json();
   if (!header.is_object()) return {nullptr, "It is not a signed token (JWT)."};
@@ -233,7 +233,7 @@ verdict token_judge::check(const std::string& token, const keys& known, const st
   if (!is_for(claims, audience)) return {nullptr, "The token is for another audience."};
   const auto until = time_at(claims, "exp");
   if (!until) return {nullptr, "The token has no expiry (exp)."};
-  return {make_person(std::move(claims), settings_.roles_claim, *until + settings_.leeway_s), {}};
+  return {make_principal(std::move(claims), settings_.roles_claim, *until + settings_.leeway_s), {}};
 }
 
 bool revocation_list::add(std::string_view text, std::int64_t until_s, std::int64_t now_s) {

@@ -13,7 +13,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "http/identity/person.hpp"
+#include "http/identity/principal.hpp"
 #include "http/identity/settings.hpp"
 
 namespace crema::identity {
@@ -35,20 +35,20 @@ class revocation_list {
 /// Whether the text is a JSON Web Key Set with a public key that tokens can be checked with.
 bool has_keys(const std::string& text);
 
-class token_judge {
+class token_verifier {
  public:
   /// Throws std::invalid_argument, which names the setting.
-  explicit token_judge(token_settings settings);
-  ~token_judge();
-  token_judge(const token_judge&) = delete;
-  token_judge& operator=(const token_judge&) = delete;
+  explicit token_verifier(token_settings settings);
+  ~token_verifier();
+  token_verifier(const token_verifier&) = delete;
+  token_verifier& operator=(const token_verifier&) = delete;
 
   /// Reads the keys again. Throws as the constructor does; then the old ones stay. Any thread.
   void reload();
   /// Thread-safe. Recently verified tokens are cached.
-  verdict judge(const std::string& token, std::int64_t now_s) const;
+  verdict verify_credential(const std::string& token, std::int64_t now_s) const;
   /// Verifies the ID token of a sign-in against the client id and nonce. Thread-safe.
-  verdict judge_id_token(const std::string& token, const std::string& client_id, const std::string& nonce, std::int64_t now_s) const;
+  verdict verify_id_token(const std::string& token, const std::string& client_id, const std::string& nonce, std::int64_t now_s) const;
   /// Revokes a token at sign-out, in all its encodings. Ignores an invalid token. Thread-safe.
   void revoke(const std::string& token, std::int64_t now_s);
 
@@ -60,12 +60,12 @@ class token_judge {
   static keys keys_in(const std::string& text);
   std::shared_ptr<const keys> read_keys() const;
   verdict check(const std::string& token, const keys& known, const std::string& audience) const;
-  std::string why_not_now(const person& p, std::int64_t now_s) const;
+  std::string validity_error(const principal& p, std::int64_t now_s) const;
 
   const token_settings settings_;
   mutable std::mutex mutex_;
   std::shared_ptr<const keys> keys_;
-  mutable std::unordered_map<std::string, std::shared_ptr<const person>> seen_;  ///< by their tokens; none of them has ended
+  mutable std::unordered_map<std::string, std::shared_ptr<const principal>> seen_;  ///< by their tokens; none of them has ended
   revocation_list revoked_;
 };
 

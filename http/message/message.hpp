@@ -16,7 +16,7 @@
 #include "core/stored.hpp"
 
 namespace crema::identity {
-struct person;
+struct principal;
 }
 
 namespace crema::http {
@@ -49,17 +49,17 @@ struct request {
   bool has_transfer_encoding = false;
 
   // Set by the session.
-  std::string remote_address;    ///< of the peer, numeric
-  std::string certificate_name;  ///< from the verified client certificate; empty: none
-  std::string local_authority;   ///< "127.0.0.1:8080": stands in where no usable Host was sent
-  bool trusted_peer = false;     ///< X-Forwarded-* and Forwarded are trusted
-  bool over_tls = false;         ///< or is sent there
-  bool has_left = false;         ///< the peer had disconnected when an operation_plan ended
+  std::string remote_address;      ///< of the peer, numeric
+  std::string certificate_name;    ///< from the verified client certificate; empty: none
+  std::string local_authority;     ///< "127.0.0.1:8080": stands in where no usable Host was sent
+  bool trusted_peer = false;       ///< X-Forwarded-* and Forwarded are trusted
+  bool over_tls = false;           ///< or is sent there
+  bool may_have_executed = false;  ///< the peer had disconnected when an operation_plan ended
   trace_context trace;
   timestamp now;
-  std::int64_t ticks_ms = 0;                       ///< monotonic, for time-based limits
-  std::uint64_t network = 0;                       ///< only with a guest's key: a hash of the client's address, as client_at() has it
-  std::shared_ptr<const identity::person> device;  ///< from the session; null: none, or invalid
+  std::int64_t ticks_ms = 0;                          ///< monotonic, for time-based limits
+  std::uint64_t network = 0;                          ///< only with a guest's key: a hash of the client's address, as client_at() has it
+  std::shared_ptr<const identity::principal> device;  ///< from the session; null: none, or invalid
   /// The row that a GET names, or that there is none, where the session has fetched it from another node.
   std::optional<std::optional<stored_row>> fetched;
   shard_mask missing_shards;  ///< are unavailable: their rows are left out, or read from a copy (site::fallback_for)
@@ -85,7 +85,7 @@ struct response {
   bool close = false;                                ///< the connection cannot go on after this
   std::optional<std::uint64_t> version = {};         ///< of the aggregate that the body shows
   std::string tag = {};                              ///< its entity tag, without quotes: see representation.hpp
-  bool never_changes = false;                        ///< the content at this path is immutable
+  bool has_immutable_content = false;                ///< the content at this path is immutable
   std::string_view constant = {};                    ///< in place of `body`: bytes that are there as long as the program runs
   std::string_view encoding = {};                    ///< what the body is encoded in, as Content-Encoding names it; empty: nothing
   std::optional<std::string> signed_in_or_out = {};  ///< the principal, for the audit log
@@ -113,7 +113,7 @@ inline constexpr std::string_view metrics = "text/plain; version=0.0.4; charset=
 inline constexpr std::string_view csv = "text/csv;charset=UTF-8;header=present";
 inline constexpr std::string_view ndjson = "application/x-ndjson";
 inline constexpr std::string_view sse = "text/event-stream";
-// With the parameter by which a client asks for RFC 3339 times: see asked_times() in representation.hpp.
+// With the parameter by which a client asks for RFC 3339 times: see requested_time_format() in representation.hpp.
 inline constexpr std::string_view hal_rfc3339 = "application/hal+json;charset=UTF-8;times=rfc3339";
 inline constexpr std::string_view json_rfc3339 = "application/json;charset=UTF-8;times=rfc3339";
 inline constexpr std::string_view ndjson_rfc3339 = "application/x-ndjson;times=rfc3339";

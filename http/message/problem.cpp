@@ -219,7 +219,7 @@ std::string explanation(const problem_kind& kind) {
   return out.append(kind.meaning).append("\n\nWhat to do: ").append(kind.what_to_do).append("\n");
 }
 
-std::string problem_handbook() {
+std::string problem_reference() {
   std::string out =
       "# Errors\n\nEvery error is `application/problem+json`; its `type` is one of these, and `GET /problems/<slug>` answers the same "
       "text.\n"

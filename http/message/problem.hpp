@@ -91,6 +91,6 @@ inline response render(const rejection& why, const request& r) { return render(t
 /// GET /problems/<slug>.
 std::string explanation(const problem_kind& kind);
 /// docs/errors/README.md.
-std::string problem_handbook();
+std::string problem_reference();
 
 }  // namespace crema::http

@@ -154,23 +154,23 @@ bool prefers_event_stream(std::string_view accept) {
   return is_preferred(preference_for(accept, "text", "event-stream"), preference_for(accept, "application", "x-ndjson"));
 }
 
-time_form asked_times(std::string_view accept) {
-  if (accept.find('=') == std::string_view::npos) return time_form::basic;  // by far the most frequent
+time_format requested_time_format(std::string_view accept) {
+  if (accept.find('=') == std::string_view::npos) return time_format::basic;  // by far the most frequent
   while (!accept.empty()) {
     auto range = take(accept, ',');
     take(range, ';');
     while (!range.empty()) {
       auto parameter = take(range, ';');
       if (!equal_ignoring_case(take(parameter, '='), "times")) continue;
-      if (equal_ignoring_case(unquoted(trimmed(parameter)), "rfc3339")) return time_form::rfc3339;
+      if (equal_ignoring_case(unquoted(trimmed(parameter)), "rfc3339")) return time_format::rfc3339;
     }
   }
-  return time_form::basic;
+  return time_format::basic;
 }
 
 std::string_view rows_media(std::string_view accept) {
   const bool plain = prefers_plain_json(accept);
-  if (asked_times(accept) == time_form::rfc3339) return plain ? content::json_rfc3339 : content::hal_rfc3339;
+  if (requested_time_format(accept) == time_format::rfc3339) return plain ? content::json_rfc3339 : content::hal_rfc3339;
   return plain ? content::json : content::hal;
 }
 
@@ -252,13 +252,13 @@ std::vector<std::uint64_t> versions_in(const tag_list& list, bool weak, std::str
   return versions;
 }
 
-void append_cache_lines(std::string& head, cache_policy by, bool never_changes, bool is_compressed) {
+void append_cache_lines(std::string& head, cache_policy by, bool has_immutable_content, bool is_compressed) {
   if (by == cache_policy::no_store) {
     head.append("Cache-Control: no-store\r\n");
   } else if (by == cache_policy::private_cache) {
     head.append("Cache-Control: private, no-cache\r\nVary: Accept").append(is_compressed ? ", Accept-Encoding\r\n" : "\r\n");
   } else {
-    head.append(never_changes ? "Cache-Control: public, max-age=31536000, immutable\r\n" : "Cache-Control: no-cache\r\n");
+    head.append(has_immutable_content ? "Cache-Control: public, max-age=31536000, immutable\r\n" : "Cache-Control: no-cache\r\n");
     if (is_compressed) head.append("Vary: Accept-Encoding\r\n");
   }
 }

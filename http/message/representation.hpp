@@ -21,7 +21,7 @@ bool prefers_event_stream(std::string_view accept);
 /// text/csv rather than JSON? Only where it is named.
 bool prefers_csv(std::string_view accept);
 /// Which times an answer has: RFC 3339 where a media type of `accept` has the parameter times=rfc3339.
-time_form asked_times(std::string_view accept);
+time_format requested_time_format(std::string_view accept);
 /// The constant media type for HAL or plain JSON, including the time format.
 std::string_view rows_media(std::string_view accept);
 /// application/json or anything +json that is a document, in UTF-8; a JSON Patch is a program.
@@ -73,8 +73,8 @@ enum class cache_policy : std::uint8_t {
   shared_cache    ///< documents without user data
 };
 
-/// Appends Cache-Control and Vary. `never_changes`: the content is immutable; `is_compressed`: for clients that accept it.
-void append_cache_lines(std::string& head, cache_policy by, bool never_changes, bool is_compressed);
+/// Appends Cache-Control and Vary. `has_immutable_content`: the content is immutable; `is_compressed`: for clients that accept it.
+void append_cache_lines(std::string& head, cache_policy by, bool has_immutable_content, bool is_compressed);
 
 /// Headers for event streams, which vary by Accept and over time. Without the last line, nginx and its derivatives buffer the events.
 inline constexpr std::string_view stream_lines = "Cache-Control: no-store\r\nVary: Accept\r\nX-Accel-Buffering: no\r\n";

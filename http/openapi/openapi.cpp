@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "http/access/doorkeeper.hpp"
+#include "http/access/authenticator.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
 
@@ -61,7 +61,7 @@ json shared_headers() {
 json shared_parameters(const server_settings& settings) {
   const auto most = std::to_string(settings.page_size_max);
   const auto how_many = "The page size. Values above " + most + " are reduced to " + most + ".";
-  const auto tag_list = such_as(matching(R"(^(\*|[, ]*((W/)?"[!#-~]*" *,[, ]*)*(W/)?"[!#-~]*"[, ]*)?$)"), "*");
+  const auto tag_list = with_example(matching(R"(^(\*|[, ]*((W/)?"[!#-~]*" *,[, ]*)*(W/)?"[!#-~]*"[, ]*)?$)"), "*");
   const json key = {{"type", "string"}, {"minLength", 1}, {"maxLength", 255}, {"pattern", "^[!-~]([ -~]*[!-~])?$"}};
   return {
       {"id", parameter("path", "id", true, positive, "The number of the resource.")},
@@ -71,11 +71,11 @@ json shared_parameters(const server_settings& settings) {
       {"finderSize", parameter("query", "size", false, with(positive, "default", settings.page_size_max), how_many)},
       {"If-Match", parameter("header", "If-Match", false, tag_list, "Only if the resource has one of these ETags; else 412.")},
       {"If-None-Match", parameter("header", "If-None-Match", false, tag_list, "Only if the resource has none of these ETags; else 412.")},
-      {"ifChanged",
-       parameter("header", "If-None-Match", false, such_as(text, "\"1-0\""), "Only if the response has none of these ETags; else 304.")},
-      {"PreferPartial", parameter("header", "Prefer", false, such_as(text, "partial"),
+      {"ifChanged", parameter("header", "If-None-Match", false, with_example(text, "\"1-0\""),
+                              "Only if the response has none of these ETags; else 304.")},
+      {"PreferPartial", parameter("header", "Prefer", false, with_example(text, "partial"),
                                   "`partial`: leave out the rows of unavailable shards, instead of answering 503.")},
-      {"Prefer", parameter("header", "Prefer", false, such_as(text, "wait=5"),
+      {"Prefer", parameter("header", "Prefer", false, with_example(text, "wait=5"),
                            "`wait=5`: while the resource is pending, the response waits for up to 5 seconds (RFC 7240).")},
       {"Idempotency-Key", parameter("header", "Idempotency-Key", settings.require_idempotency_key, key,
                                     "A retry with the same key and content returns the first response, and is not executed again.")}};
@@ -86,7 +86,7 @@ json shared_schemas() {
                              {"status", {{"type", "integer"}, {"minimum", 400}, {"maximum", 599}}},
                              {{"title", "detail", "path"}, text},
                              {"instance", formatted("uri-reference")},
-                             {"timestamp", such_as(text, "2021-02-25T04:28:24.716+0000")},
+                             {"timestamp", with_example(text, "2021-02-25T04:28:24.716+0000")},
                              {"error", described(text, "The reason phrase of the status.")},
                              {"message", described(text, "The same text as `detail`.")},
                              {"traceId", trace_id},
@@ -189,7 +189,7 @@ void ask_for_rfc3339(json& document) {
 namespace crema::http {
 
 nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_declaration& system, const server_settings& settings,
-                                const std::string& prefix, time_form times, const system_settings* own) {
+                                const std::string& prefix, time_format times, const system_settings* own) {
   using nlohmann::json;
   const std::string about = "The " + system.name +
                             ": collections with their commands, finders and views, the stream of events, and management endpoints. Every "
@@ -205,13 +205,13 @@ nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_
     document["security"] = json::array({{{"bearer", json::array()}}, {{"cookie", json::array()}}});
   if (own != nullptr) openapi::add_webhooks(document, system, *own);
   openapi::add_paths(document, paths, system, settings, times);
-  if (times == time_form::rfc3339) openapi::ask_for_rfc3339(document);
+  if (times == time_format::rfc3339) openapi::ask_for_rfc3339(document);
   openapi::drop_unused(document);
   openapi::let_answers_grow(document);
   return document;
 }
 
-std::string profile_of(const resource_declaration& resource, time_form times) {
+std::string profile_of(const resource_declaration& resource, time_format times) {
   auto schema = openapi::row_schema(resource, times);
   openapi::allow_additions(schema);
   return dump_json(schema);

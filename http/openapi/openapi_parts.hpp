@@ -28,7 +28,7 @@ inline json with(json part, const char* name, json member) {
 inline const json text = {{"type", "string"}};
 inline const json number = {{"type", "integer"}, {"format", "int64"}};
 inline const json decimal = {{"type", "number"}, {"format", "double"}};
-inline const json yes_or_no = {{"type", "boolean"}};
+inline const json boolean_schema = {{"type", "boolean"}};
 inline const json any_object = {{"type", "object"}};
 
 inline json list_of(json items) { return {{"type", "array"}, {"items", std::move(items)}}; }
@@ -39,7 +39,7 @@ inline json formatted(const char* format) { return with(text, "format", format);
 inline json at_least(std::int64_t min) { return with(number, "minimum", min); }
 inline json between(std::int64_t min, std::int64_t max) { return with(at_least(min), "maximum", max); }
 inline json described(json schema, const std::string& description) { return with(std::move(schema), "description", description); }
-inline json such_as(json schema, const json& example) { return with(std::move(schema), "examples", json::array({example})); }
+inline json with_example(json schema, const json& example) { return with(std::move(schema), "examples", json::array({example})); }
 
 inline const json positive = between(1, INT64_MAX);
 inline const json not_empty = with(text, "minLength", 1);
@@ -59,9 +59,9 @@ json object(const std::vector<members>& required, const std::vector<members>& op
 json link_schema();
 
 /// The response schema of a resource. Every field is required, except `_links` and `id`. Fields that no command accepts are read-only.
-json row_schema(const resource_declaration& resource, time_form times);
+json row_schema(const resource_declaration& resource, time_format times);
 /// The body of one command; a transition's carries the status that chooses it.
-json body_schema(const resource_declaration& resource, const verb_declaration& verb, time_form times);
+json body_schema(const resource_declaration& resource, const verb_declaration& verb, time_format times);
 /// The value of a finder's parameter.
 json parameter_schema(const field_spec& field);
 /// A well-formed body, built from the fields' examples. Null if a required field has none.
@@ -82,6 +82,6 @@ json answer(const std::string& description, json media = nullptr, std::initializ
 void add_webhooks(json& document, const system_declaration& system, const system_settings& settings);
 /// Every other path of the system, with its tag and the schemas that only it uses.
 void add_paths(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings,
-               time_form times);
+               time_format times);
 
 }  // namespace crema::http::openapi

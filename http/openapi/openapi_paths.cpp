@@ -3,7 +3,7 @@
 #include <cctype>
 
 #include <crema/guest.hpp>
-#include "base/telemetry/history.hpp"
+#include "base/telemetry/time_series.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
 #include "http/resources/paging.hpp"
@@ -110,7 +110,7 @@ operation page_operation(const resource_declaration& r, const std::string& summa
   for (const auto& f : r.row->fields)
     if (!f.hidden && !f.has_parts()) names.append("|").append(f.name);
   const auto key = matching("^((" + names + ")(,(" + names + "))*(,(asc|desc|ASC|DESC))?)?$");
-  auto sort = query("sort", such_as(list_of(key), json::array({"created,desc"})),
+  auto sort = query("sort", with_example(list_of(key), json::array({"created,desc"})),
                     "Fields and a direction. Several values apply in order. `created,desc` sorts newest first. The default is oldest "
                     "first, or ascending by an indexed field that has a range filter.");
   sort["style"] = "form";
@@ -235,7 +235,7 @@ void add_links(json& document, json& created, const std::string& item) {
   }
 }
 
-void add_collection(json& document, const resource_declaration& r, const char* description, time_form times) {
+void add_collection(json& document, const resource_declaration& r, const char* description, time_format times) {
   add_tag(document, r.collection, description);
   auto& schemas = document["components"]["schemas"];
   schemas[r.singular] = row_schema(r, times);
@@ -316,7 +316,7 @@ void add_guests(json& document, const resource_declaration& r) {
     if (g.role != anonymous_role) continue;
     document["components"]["securitySchemes"]["guest"] = described({{"type", "apiKey"}, {"in", "header"}, {"name", "Crema-Guest-Key"}},
                                                                    "32 to 128 random hexadecimal digits that a guest chooses.");
-    const auto may = [&](std::string_view what) { return std::ranges::count(g.may, what) > 0; };
+    const auto may = [&](std::string_view what) { return std::ranges::count(g.allowed_operations, what) > 0; };
     if (may("read"))
       for (const auto& path : {item, item + "/events"}) add(path, "get");
     if (may("read") && !g.own) {
@@ -374,8 +374,8 @@ operation stream_operation(const std::string& tag, const std::string& summary, u
   o.parameters.push_back(query("from", matching("^(end|([0-9a-f]{16}-)?[0-9]{1,18})$"),
                                "The first offset to read, optionally prefixed with its history id and a hyphen, like the ids of "
                                "server-sent events. `end`: only new events."));
-  o.parameters.push_back(
-      query("follow", yes_or_no, "Whether the stream continues with new events; by default server-sent events do, and NDJSON does not."));
+  o.parameters.push_back(query("follow", boolean_schema,
+                               "Whether the stream continues with new events; by default server-sent events do, and NDJSON does not."));
   o.parameters.push_back(parameter("header", "Last-Event-ID", false, matching("^(([0-9a-f]{16}-)?[0-9]{1,18})?$"),
                                    "The last offset received. Takes precedence over `from`."));
   const json lines = {{"type", "string"}, {"contentMediaType", "application/json"}, {"contentSchema", schema_ref("event")}};
@@ -424,7 +424,8 @@ void add_events(json& document, const system_declaration& system, const server_s
     const auto& name = v.resource.collection;
     const json lines = {{"type", "string"}, {"contentMediaType", "application/json"}, {"contentSchema", schema_ref(v.resource.singular)}};
     const auto media = with(content("application/x-ndjson", lines), "text/event-stream", {{"schema", text}});
-    const auto follow = query("follow", yes_or_no, "Whether changes follow; by default they do in server-sent events, and not in NDJSON.");
+    const auto follow =
+        query("follow", boolean_schema, "Whether changes follow; by default they do in server-sent events, and not in NDJSON.");
     auto& events = paths["/" + name + "/{id}/events"];
     events["parameters"] = json::array({parameter_ref("id")});
     events["get"] =
@@ -456,11 +457,11 @@ void add_documents(json& document, const system_declaration& system) {
 
 json session_schema() {
   const auto own = map_of({{"anyOf", json::array({text, number})}});
-  return object({{"asks", described(yes_or_no, "Whether this node requires authentication. If false, the other fields are absent.")}},
-                {{"signedIn", yes_or_no},
-                 {"issuer", described(yes_or_no, "Whether /session/sign-in leads to the issuer of tokens.")},
+  return object({{"asks", described(boolean_schema, "Whether this node requires authentication. If false, the other fields are absent.")}},
+                {{"signedIn", boolean_schema},
+                 {"issuer", described(boolean_schema, "Whether /session/sign-in leads to the issuer of tokens.")},
                  {"deviceRoles", described(list_of(text), "With security.devices: the roles that a manager can give to a device.")},
-                 {"tokens", described(yes_or_no, "With security.devices: whether tokens or API keys are also accepted.")},
+                 {"tokens", described(boolean_schema, "With security.devices: whether tokens or API keys are also accepted.")},
                  {"device", described(number, "The number of this browser in /devices.")},
                  {"name", text},
                  {"roles", list_of(text)},
@@ -589,7 +590,7 @@ void add_parameters(json& paths, const system_declaration& system) {
   const std::pair<const char*, json> parameters[] = {
       {"/problems/{slug}", parameter("path", "slug", true, one_of(slugs), "The last segment of a problem's `type`.")},
       {"/actuator/history",
-       query("last", with(positive, "default", telemetry::history::points_max), "The number of most recent values to return.")},
+       query("last", with(positive, "default", telemetry::time_series::points_max), "The number of most recent values to return.")},
       {"/actuator/holds", context},
       {"/actuator/outbox", context},
       {"/actuator/traces/{id}", parameter("path", "id", true, trace_id, "The id of the trace.")},
@@ -624,7 +625,7 @@ void add_webhooks(json& document, const system_declaration& system, const system
 }
 
 void add_paths(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings,
-               time_form times) {
+               time_format times) {
   for (const auto& c : system.contexts)
     if (c.resource) add_collection(document, *c.resource, "Resources and their commands.", times);
   for (const auto& c : system.contexts)

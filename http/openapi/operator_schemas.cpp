@@ -1,5 +1,5 @@
 // OpenAPI response schemas of the operator endpoints. The console's types are generated from them, so they list every field.
-#include "base/telemetry/history.hpp"
+#include "base/telemetry/time_series.hpp"
 #include "http/openapi/openapi_parts.hpp"
 
 namespace crema::http::openapi {
@@ -21,15 +21,16 @@ void add_trace_schemas(json& all) {
               {{"events", "notes"}, list_of(text)},
               {{"queuedMs", "handledMs", "committedMs"}, decimal},
               {{"sequence", "version", "causation", "failedTries"}, number},
-              {{"compensating", "undone"}, yes_or_no},
+              {{"compensating", "undone"}, boolean_schema},
               {"deadLetter", object({{"id", number}, {"attempts", number}})}});
-  all["callTry"] = object({{"kind", one_of({"call", "lookup"})}, {{"startMs", "durationMs"}, decimal}, {"failed", yes_or_no}},
+  all["callTry"] = object({{"kind", one_of({"call", "lookup"})}, {{"startMs", "durationMs"}, decimal}, {"failed", boolean_schema}},
                           {{"status", number}, {"note", text}});
   all["causalTree"] =
-      object({{{"aggregate", "startedAt"}, text}, {"durationMs", decimal}, {"complete", yes_or_no}, {"steps", several("causalStep")}});
+      object({{{"aggregate", "startedAt"}, text}, {"durationMs", decimal}, {"complete", boolean_schema}, {"steps", several("causalStep")}});
   const auto kind = one_of({"request", "wait", "handle", "ask", "commit", "view", "notify", "call", "lookup", "mark"});
-  all["span"] = object({{{"traceId", "spanId", "name"}, text}, {"kind", kind}, {{"startUs", "durationUs"}, number}, {"failed", yes_or_no}},
-                       {{{"parentSpanId", "aggregate", "note", "node"}, text}, {"shard", number}});
+  all["span"] =
+      object({{{"traceId", "spanId", "name"}, text}, {"kind", kind}, {{"startUs", "durationUs"}, number}, {"failed", boolean_schema}},
+             {{{"parentSpanId", "aggregate", "note", "node"}, text}, {"shard", number}});
   all["spans"] = object({{"spans", several("span")}});
 }
 
@@ -38,8 +39,9 @@ json health_schema() {
   const members status{"status", up};
   const std::vector<members> components = {
       {"journal", object({status, {"queue", number}})},
-      {"storage", object({status, {{"bytesUsed", "bytesLimit", "bytesInMemory", "damagedValues"}, number}, {"slowsCommits", yes_or_no}},
-                         {{"shortOf", one_of({"disk", "mapBytesMax"})}})},
+      {"storage",
+       object({status, {{"bytesUsed", "bytesLimit", "bytesInMemory", "damagedValues"}, number}, {"slowsCommits", boolean_schema}},
+              {{"shortOf", one_of({"disk", "mapBytesMax"})}})},
       {"recovery", object({status, {"chainsToSettle", number}})},
       {"undos", object({status, {"failing", number}})},
       {"outbox", object({status, {"full", list_of(text)}, {"limit", number}})},
@@ -48,9 +50,9 @@ json health_schema() {
       {"clock", object({status, {"jumps", number}},
                        {{"lastJump", object({{"at", text}, {"byMs", number}})}, {{"machineOffMs", "recordsAheadMs"}, number}})},
       {"builds", object({status, {"unfinished", several("build")}})},
-      {"viewCopy", object({status, {"connected", yes_or_no}}, {{"behind", number}})},
+      {"viewCopy", object({status, {"connected", boolean_schema}}, {{"behind", number}})},
       {"contexts", object({status, {"details", map_of(one_of({"UP", "STOPPED"}))}})},
-      {"security", object({status, {"insecure", yes_or_no}})},
+      {"security", object({status, {"insecure", boolean_schema}})},
       {"cluster", schema_ref("cluster")}};
   return object({status, {"groups", list_of(text)}, {"components", object({}, components)}});
 }
@@ -68,7 +70,7 @@ void add_supervision_schemas(json& all) {
                               {{"backoffMs", "awake", "mailbox", "entityAndChildRestarts"}, number},
                               {"lastFailure", text},
                               {"undos", several("failingUndo")},
-                              {"running", yes_or_no}});
+                              {"running", boolean_schema}});
   all["failingUndo"] = object({{{"aggregate", "undo", "lastError"}, text}, {"tries", number}}, {{"nextTryInMs", number}, {"since", text}});
 }
 
@@ -98,7 +100,7 @@ void add_waiting_schemas(json& all) {
   all["holds"] = object({{"holds", several("hold")}, {"more", number}});
   const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "behind another", "on its way", "not due"});
   all["waitingMessage"] = object({{{"from", "to", "message"}, text}, {"state", state}},
-                                 {{{"dueAt", "since", "lastError"}, text}, tries, {"isCall", yes_or_no}});
+                                 {{{"dueAt", "since", "lastError"}, text}, tries, {"isCall", boolean_schema}});
   all["outbox"] = object({{"messages", several("waitingMessage")}, {"more", number}});
   all["deadLetter"] = object({{{"id", "aggregate", "attempts"}, number},
                               {{"context", "message", "error", "at", "traceId"}, text},
@@ -106,7 +108,7 @@ void add_waiting_schemas(json& all) {
                               {"fields", any_object},
                               {"state", one_of({"replayable", "given up"})}},
                              {{{"reason", "from", "key"}, text}, {"shard", number}});
-  all["replayed"] = object({{"id", number}, {"replayed", yes_or_no}});
+  all["replayed"] = object({{"id", number}, {"replayed", boolean_schema}});
 }
 
 void add_call_schemas(json& all) {
@@ -123,15 +125,15 @@ void add_call_schemas(json& all) {
                               {{"lastError", text}, {{"tries", "nextTryInMs"}, number}});
   all["calls"] = object({{"services", several("externalService")}, {"calls", several("waitingCall")}, {"more", number}});
   const auto response = object({{"status", between(200, 599)}}, {{"body", text}, {"headers", map_of(text)}});
-  all["callResolution"] = such_as({{"oneOf", json::array({object({{"result", one_of({"unknown"})}}), object({{"response", response}})})}},
-                                  {{"result", "unknown"}});
+  all["callResolution"] = with_example(
+      {{"oneOf", json::array({object({{"result", one_of({"unknown"})}}), object({{"response", response}})})}}, {{"result", "unknown"}});
   all["schedule"] = object({{{"name", "cron", "timeZone"}, text}}, {{{"lastDue", "nextDue"}, text}});
 }
 
 void add_cluster_schemas(json& all) {
   const auto role = one_of({"leader", "follower", "learner", "removed", "none"});
   const auto stop = object({{"state", one_of({"safe", "pending", "unsafe"})}, {"reasons", list_of(text)}});
-  all["clusterNode"] = object({{{"node", "address"}, text}, {"role", role}, {"drained", yes_or_no}},
+  all["clusterNode"] = object({{{"node", "address"}, text}, {"role", role}, {"drained", boolean_schema}},
                               {{"link", up},
                                {{"linkSinceMs", "roundTripUs", "upMs", "diskFreeBytes", "behind"}, number},
                                {{"lastError", "version"}, text},
@@ -151,13 +153,13 @@ void add_fault_schemas(json& all) {
   const members what{{"target", "kind"}, text};
   std::vector<members> how = {
       {"note", text}, {"rate", decimal}, {{"count", "durationMs", "delayMinMs", "delayMaxMs", "byMs", "seed"}, number}};
-  all["wantedFault"] = such_as(object({what}, how), {{"target", "nobody"}, {"kind", "slow"}, {"count", 1}});
+  all["wantedFault"] = with_example(object({what}, how), {{"target", "nobody"}, {"kind", "slow"}, {"count", 1}});
   how.push_back({"shard", number});
   all["fault"] = object({what, {{"id", "fired"}, number}, {"state", one_of({"on", "over"})}}, how);
   all["removed"] = object({{"removed", number}});
 }
 
-json history_schema() {
+json time_series_schema() {
   const char* const meanings[] = {"Completed customer requests per second, excluding event streams.",
                                   "Customer requests per second with a 5xx response.",
                                   "Median latency of these requests, in milliseconds.",
@@ -170,22 +172,23 @@ json history_schema() {
                                   "New dead letters per second.",
                                   "Memory of the process, in 1,000,000 bytes.",
                                   "CPU usage of the process; 100 is one core."};
-  static_assert(std::size(meanings) == telemetry::history::names.size());
+  static_assert(std::size(meanings) == telemetry::time_series::names.size());
   const json values = list_of({{"type", {"number", "null"}}, {"format", "double"}});
   std::vector<members> series;
-  for (std::size_t i = 0; i < std::size(meanings); ++i) series.emplace_back(telemetry::history::names[i], described(values, meanings[i]));
+  for (std::size_t i = 0; i < std::size(meanings); ++i)
+    series.emplace_back(telemetry::time_series::names[i], described(values, meanings[i]));
   return object({{"stepSeconds", number},
                  {"to", described(formatted("date-time"), "When the last value of each series was taken.")},
                  {"series", described(object(series), "All series have the same length, oldest value first. Missing values are null.")}});
 }
 
 json setting_schema() {
-  const json value = {{"anyOf", json::array({yes_or_no, decimal, text, list_of(text)})}};
+  const json value = {{"anyOf", json::array({boolean_schema, decimal, text, list_of(text)})}};
   return object({{{"name", "meaning", "bounds", "origin", "environment"}, text},
                  {"type", one_of({"boolean", "integer", "decimal", "text", "list", "choice"})},
                  {"default", value},
                  {"value", described(value, "Secrets are shown as asterisks.")},
-                 {{"secret", "restart", "fixedAtCreation"}, yes_or_no}},
+                 {{"secret", "restart", "fixedAtCreation"}, boolean_schema}},
                 {{{"min", "max"}, number}, {"unit", text}, {{"choices", "alsoFrom"}, list_of(text)}});
 }
 
@@ -198,7 +201,7 @@ void add_book_schemas(json& all) {
              {{"groups", number}});
   const auto books = object(
       {status, {{"upTo", "behind", "pendingSeconds"}, number}, {"at", {{"type", {"string", "null"}}}}, {"books", several("countedBook")}});
-  all["books"] = such_as(books, json_or_throw(R"({
+  all["books"] = with_example(books, json_or_throw(R"({
     "status": "pending", "upTo": 60, "at": "2021-02-25T04:28:24.716Z", "behind": 0, "pendingSeconds": 60,
     "books": [{"name": "drinks", "says": "Each valid order has a drink.", "status": "pending",
                "left": {"name": "orders", "sum": 12}, "right": {"name": "drinks", "sum": 11}, "open": 1, "broken": 0,
@@ -223,14 +226,14 @@ void add_group_schemas(json& all) {
 }  // namespace
 
 json operator_schemas() {
-  json all = {{"health", health_schema()}, {"history", history_schema()}, {"setting", setting_schema()}};
+  json all = {{"health", health_schema()}, {"history", time_series_schema()}, {"setting", setting_schema()}};
   all["status"] = object({{"status", up}});
   all["info"] = object({{{"name", "version", "system"}, text}, {{"contexts", "unused"}, list_of(text)}, {"collections", map_of(text)}});
   all["permission"] = object({{"role", text}, {"may", list_of(text)}}, {{"own", text}});
-  all["permissions"] = object({{"asked", yes_or_no}, {"collections", map_of(several("permission"))}});
-  all["wantedBackup"] = all["backup"] =
-      open_object({{"directory", described(not_empty, "A new or empty directory or, for an incremental backup, an earlier backup.")}},
-                  {{"incremental", described(with(yes_or_no, "default", false), "Adds only the newer changes to the existing backup.")}});
+  all["permissions"] = object({{"asked", boolean_schema}, {"collections", map_of(several("permission"))}});
+  all["wantedBackup"] = all["backup"] = open_object(
+      {{"directory", described(not_empty, "A new or empty directory or, for an incremental backup, an earlier backup.")}},
+      {{"incremental", described(with(boolean_schema, "default", false), "Adds only the newer changes to the existing backup.")}});
   add_trace_schemas(all);
   add_supervision_schemas(all);
   add_context_schemas(all);

@@ -72,7 +72,7 @@ void accept_other_forms(json& schema, const field_spec& f) {
     case field_kind::decimal: return add_form(schema, matching("^" + digits_form(f) + "(\\.[0-9]{1,2})?$"));
     case field_kind::boolean: return add_form(schema, one_of({"true", "false"}));
     case field_kind::text:
-      schema["pattern"] = f.keep_form.empty() ? no_controls : f.keep_form;
+      schema["pattern"] = f.sanitized_pattern.empty() ? no_controls : f.sanitized_pattern;
       if (f.keep == nullptr && f.min_length <= 1) add_form(schema, integers_of_length(f.max_length));
       return;
     case field_kind::record:
@@ -88,18 +88,18 @@ void describe(json& schema, const std::string& more) {
   schema["description"] = before.empty() ? more : before + " " + more;
 }
 
-json property_of(const field_spec& f, time_form times) {
+json property_of(const field_spec& f, time_format times) {
   auto property = json_schema(f);
-  if (f.kind == field_kind::time && times == time_form::rfc3339)
-    property = such_as(with(property, "format", "date-time"), "2021-02-25T04:28:24.716Z");
-  return f.example.empty() ? property : such_as(property, json_or_throw(f.example));
+  if (f.kind == field_kind::time && times == time_format::rfc3339)
+    property = with_example(with(property, "format", "date-time"), "2021-02-25T04:28:24.716Z");
+  return f.example.empty() ? property : with_example(property, json_or_throw(f.example));
 }
 
-json answered_property(const field_spec& f, time_form times);
+json answered_property(const field_spec& f, time_format times);
 json sent_property(const field_spec& f, bool may_be_null);
 
 // `required` lists the members that are always answered, in the order of their declaration.
-void add_answered(json& object, const field_list& fields, time_form times) {
+void add_answered(json& object, const field_list& fields, time_format times) {
   object["required"] = json::array();
   for (const auto& f : fields) {
     if (f.hidden) continue;
@@ -119,7 +119,7 @@ void add_sent(json& object, const field_list& fields) {
   object["additionalProperties"] = false;
 }
 
-json answered_property(const field_spec& f, time_form times) {
+json answered_property(const field_spec& f, time_format times) {
   auto property = property_of(f, times);
   if (f.kind == field_kind::date && !f.required) add_null(property);  // a day that is not known yet
   if (f.personal) property.erase("minLength");                        // a row may belong to nobody
@@ -158,7 +158,7 @@ json example_of(const field_spec& f) {
 }
 
 json sent_property(const field_spec& f, bool may_be_null) {
-  auto property = property_of(f, time_form::rfc3339);  // it is accepted whichever form the answers have
+  auto property = property_of(f, time_format::rfc3339);  // it is accepted whichever form the answers have
   drop_null(property);
   accept_other_forms(property, f);
   if (f.kind == field_kind::record) add_sent(property, f.parts);
@@ -194,9 +194,9 @@ json object(const std::vector<members>& required, const std::vector<members>& op
   return with(open_object(required, optional), "additionalProperties", false);
 }
 
-json link_schema() { return object({{"href", text}}, {{"templated", yes_or_no}}); }
+json link_schema() { return object({{"href", text}}, {{"templated", boolean_schema}}); }
 
-json row_schema(const resource_declaration& r, time_form times) {
+json row_schema(const resource_declaration& r, time_format times) {
   auto schema = json_schema(*r.row);
   auto& properties = schema["properties"];
   add_answered(schema, r.row->fields, times);
@@ -221,7 +221,7 @@ void allow_additions(json& schema) {
     if (schema.contains(inner) && schema[inner].is_object()) allow_additions(schema[inner]);
 }
 
-json body_schema(const resource_declaration& r, const verb_declaration& v, time_form times) {
+json body_schema(const resource_declaration& r, const verb_declaration& v, time_format times) {
   const auto& type = *v.command;
   json schema = {{"title", type.name}, {"type", "object"}};
   auto& properties = schema["properties"] = json::object();
@@ -245,7 +245,7 @@ json body_schema(const resource_declaration& r, const verb_declaration& v, time_
 }
 
 json parameter_schema(const field_spec& f) {
-  auto schema = property_of(f, time_form::rfc3339);
+  auto schema = property_of(f, time_format::rfc3339);
   drop_null(schema);
   if (f.kind == field_kind::text) {
     schema["pattern"] = no_controls;

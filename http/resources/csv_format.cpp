@@ -38,7 +38,7 @@ std::string in_major_units(std::int64_t amount, const std::string& currency) {
 
 // With a blank in place of the T, LibreOffice 7.4 reads a text.
 std::string time_cell(timestamp t, const csv_format& format) {
-  if (format.times == time_form::rfc3339) return to_iso_text(t, format.times);
+  if (format.times == time_format::rfc3339) return to_iso_text(t, format.times);
   const auto text = to_iso_text({t.ms + utc_offset_ms(format.time_zone, t.ms)}, format.times);
   return text.substr(0, text.find('.'));
 }

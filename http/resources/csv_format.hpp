@@ -11,7 +11,7 @@ namespace crema::http {
 struct csv_format {
   std::string currency{};  ///< of amounts in a row that names none. Empty: they are written as they are stored
   std::string time_zone = "UTC";
-  time_form times = time_form::basic;  ///< rfc3339: exact and in UTC, for programs
+  time_format times = time_format::basic;  ///< rfc3339: exact and in UTC, for programs
 
   /// The first line: `id,productName,amt,currency`
   static void append_names(std::string& out, const record_type& type);

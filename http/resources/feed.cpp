@@ -36,14 +36,14 @@ struct added_members {
 
 }  // namespace
 
-[[gnu::flatten]] void append_event(std::string& out, const system_declaration& system, const stored_event& e, time_form times) {
+[[gnu::flatten]] void append_event(std::string& out, const system_declaration& system, const stored_event& e, time_format times) {
   const auto& type = e.event.type();
   const added_members adds(type);
   text_appender line(out);
   line.append("{\"eventType\":\"").append(type.name).append("\"");
   if (adds.timestamp) {
     line.append(",\"timestamp\":\"");
-    times == time_form::rfc3339 ? line.append(to_iso_text(e.at, times)) : line.append(compact_text_of(e.at));
+    times == time_format::rfc3339 ? line.append(to_iso_text(e.at, times)) : line.append(compact_text_of(e.at));
     line.append("\"");
   }
   append_json_fields(line, type, e.event.data(), times, false);
@@ -51,27 +51,27 @@ struct added_members {
   if (adds.offset) line.append(",\"offset\":").append_number(e.offset);
   if (adds.trace_id) line.append(",\"traceId\":\"").append(traceparent_text(e.trace).trace_id()).append("\"");
   if (adds.context) line.append(",\"context\":\"").append(system.contexts[e.context].name).append("\"");
-  for (const auto& mark : system.event_marks)
+  for (const auto& mark : system.event_attributes)
     if (std::none_of(type.fields.begin(), type.fields.end(), [&](const auto& f) { return f.name == mark.first && !f.hidden; }))
       line.append(",\"").append(mark.first).append(mark.second ? "\":true" : "\":false");
   line.append("}").flush();
 }
 
-void append_feed_entry(std::string& out, const query_port& door, const stored_event& e, bool sse, time_form times) {
-  if (sse) out.append("id: ").append(place_of(door, e.offset)).append("\ndata: ");
-  append_event(out, door.system(), e, times);
+void append_feed_entry(std::string& out, const query_port& facade, const stored_event& e, bool sse, time_format times) {
+  if (sse) out.append("id: ").append(place_of(facade, e.offset)).append("\ndata: ");
+  append_event(out, facade.system(), e, times);
   out.append(sse ? "\n\n" : "\n");
 }
 
-std::string place_of(const query_port& door, std::uint64_t offset) {
-  const std::string history(door.history());
+std::string place_of(const query_port& facade, std::uint64_t offset) {
+  const std::string history(facade.history());
   return (history.empty() ? "" : history + "-") + std::to_string(offset);
 }
 
-void append_feed_reset(std::string& out, const query_port& door, const std::string& why) {
+void append_feed_reset(std::string& out, const query_port& facade, const std::string& why) {
   out.append("event: reset\ndata: {\"reason\":");
   append_json_text(out, why);
-  out.append(",\"history\":\"").append(door.history()).append("\"}\n\n");
+  out.append(",\"history\":\"").append(facade.history()).append("\"}\n\n");
 }
 
 }  // namespace crema::http

@@ -59,7 +59,7 @@ route_table::route_table(const system_declaration& system, std::span<const fixed
 path_trait route_table::traits_of(route_id route) const noexcept {
   if (route < fixed_.size()) return fixed_[route].traits;
   const bool is_webhook = !webhooks_.empty() && route >= webhooks_.front().route;
-  return is_webhook ? path_trait::for_everybody | path_trait::no_store : path_trait::none;
+  return is_webhook ? path_trait::public_access | path_trait::no_store : path_trait::none;
 }
 
 const fixed_path* route_table::find_fixed(std::span<const std::string> segments) const noexcept {
@@ -117,7 +117,7 @@ problem method_not_allowed(const request& r, std::string_view allow) {
   return p;
 }
 
-std::optional<response> refuse_method(const request& r, std::string_view allow) {
+std::optional<response> reject_method(const request& r, std::string_view allow) {
   if (r.verb == method::options) return response{200, {}, {}, allow_lines(allow)};
   if (r.verb != method::other && lists_method(allow, name_of(r.verb))) return std::nullopt;
   return render(method_not_allowed(r, allow), r);

@@ -25,7 +25,7 @@ inline constexpr std::string_view accept_patch = "Accept-Patch: application/merg
 /// Properties of a path. A path without any serves data: it needs read permission, and only private caches may store the response.
 enum class path_trait : std::uint16_t {
   none = 0,
-  for_everybody = 1,   ///< public: links, schemas, probes
+  public_access = 1,   ///< public: links, schemas, probes
   is_document = 2,     ///< has no user data, so shared caches may store it
   no_store = 4,        ///< must not be cached
   is_operation = 8,    ///< for operators: no-store, leaves no span, and each change is audited
@@ -36,7 +36,7 @@ enum class path_trait : std::uint16_t {
   is_page = 256,       ///< leaves no span; what is below it belongs to it
   is_fault = 512,      ///< there only where faults.enabled is set
   changes_by_get = 1024,
-  above_systems = 2048  ///< also there where a server has several, for all of them: see router
+  server_wide = 2048  ///< also there where a server has several, for all of them: see router
 };
 constexpr path_trait operator|(path_trait a, path_trait b) noexcept {
   return static_cast<path_trait>(static_cast<std::uint16_t>(a) | static_cast<std::uint16_t>(b));
@@ -117,6 +117,6 @@ class route_table {
 std::string allow_lines(std::string_view allow);
 problem method_not_allowed(const request& r, std::string_view allow);
 /// The answer if the method is not one of `allow`: OPTIONS itself, or 405 with Allow. Nothing: go on.
-std::optional<response> refuse_method(const request& r, std::string_view allow);
+std::optional<response> reject_method(const request& r, std::string_view allow);
 
 }  // namespace crema::http

@@ -26,7 +26,7 @@ std::string collection_url(const resource_entry& entry, std::string_view base) {
 
 // One page of rows. `more`: links behind those to other pages.
 std::string page_body(const resource_entry& entry, std::string_view base, std::string_view url, std::string_view query, const paging& p,
-                      const page& found, time_form times, std::string_view self, const std::vector<page_link>& more = {}) {
+                      const page& found, time_format times, std::string_view self, const std::vector<page_link>& more = {}) {
   std::string out;
   out.reserve(512 + found.rows.size() * 320);
   out.append("{\"_embedded\":{\"").append(entry.declared->collection).append("\":[");
@@ -120,7 +120,7 @@ void append_page_member(std::string& out, const paging& p, const page& found) {
   out.append(",\"number\":").append(std::to_string(p.number)).append("}");
 }
 
-void append_resource(std::string& out, const resource_entry& entry, std::string_view base, const stored_row& row, time_form times) {
+void append_resource(std::string& out, const resource_entry& entry, std::string_view base, const stored_row& row, time_format times) {
   out += '{';
   const auto before = out.size();
   append_json_fields(out, row.row.type(), row.row.data(), times);
@@ -142,7 +142,7 @@ void append_resource(std::string& out, const resource_entry& entry, std::string_
   links.append("\"}}}").flush();
 }
 
-void append_plain_row(std::string& out, const record_type& type, const stored_row& row, time_form times) {
+void append_plain_row(std::string& out, const record_type& type, const stored_row& row, time_format times) {
   out += '{';
   const bool has_id = std::any_of(type.fields.begin(), type.fields.end(), [](const auto& f) { return f.name == "id" && !f.hidden; });
   if (!has_id) out.append("\"id\":").append(std::to_string(row.id));
@@ -153,9 +153,10 @@ void append_plain_row(std::string& out, const record_type& type, const stored_ro
 }
 
 std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p, const page& found,
-                            time_form times) {
+                            time_format times) {
   const auto url = collection_url(entry, base);
-  const auto profile = std::string(base) + "/profile/" + entry.declared->collection + (times == time_form::rfc3339 ? "?times=rfc3339" : "");
+  const auto profile =
+      std::string(base) + "/profile/" + entry.declared->collection + (times == time_format::rfc3339 ? "?times=rfc3339" : "");
   return page_body(entry, base, url, query, p, found, times, collection_template(url, query),
                    {{"profile", profile}, {"search", url + "/search"}});
 }
@@ -165,7 +166,7 @@ std::string finder_url(const resource_entry& entry, std::string_view base, const
 }
 
 std::string finder_body(const resource_entry& entry, std::string_view base, const finder_declaration& finder, std::string_view query,
-                        const paging& p, const page& found, time_form times) {
+                        const paging& p, const page& found, time_format times) {
   const auto url = finder_url(entry, base, finder);
   const auto self = url + (query.empty() ? "" : "?" + safe_in_json(query));
   return page_body(entry, base, url, query, p, found, times, self);

@@ -147,7 +147,7 @@ value value_of(From&&... from) {
 struct outcome {
   std::vector<value> events;
   std::vector<ask_request> asks;
-  std::vector<value> if_refused;  ///< events to record if an ask fails; the caller still gets the failure
+  std::vector<value> if_rejected;  ///< events to record if an ask fails; the caller still gets the failure
   std::vector<timer_request> timers;
   std::vector<call_request> calls;
   value answer;  ///< the reply to an ask; by default the first event
@@ -200,24 +200,24 @@ struct outcome {
 /// A decision that asks a partner. Events, timers and the answer belong to the decision that follows the reply. An ask has one undo and one
 /// receiver; the template parameters track which of them are set.
 template <bool HasUndo = false, bool HasReceiver = false>
-class asking {
+class ask_builder {
  public:
-  explicit asking(outcome so_far) : so_far_(std::move(so_far)) {}
+  explicit ask_builder(outcome so_far) : so_far_(std::move(so_far)) {}
 
   template <class Command = void, class... From>
-  requires(!HasUndo) asking<true, HasReceiver> undone_by(From&&... from) && {
+  requires(!HasUndo) ask_builder<true, HasReceiver> undone_by(From&&... from) && {
     so_far_.asks.back().undo = detail::value_of<Command>(std::forward<From>(from)...);
-    return asking<true, HasReceiver>(std::move(so_far_));
+    return ask_builder<true, HasReceiver>(std::move(so_far_));
   }
   /// Sets the receiver's number. Does not apply to a partner that is addressed by key.
   template <std::integral Number>
-  requires(!HasReceiver) asking<HasUndo, true> at(Number id) && {
+  requires(!HasReceiver) ask_builder<HasUndo, true> at(Number id) && {
     so_far_.asks.back().to = static_cast<std::uint64_t>(id);
-    return asking<HasUndo, true>(std::move(so_far_));
+    return ask_builder<HasUndo, true>(std::move(so_far_));
   }
   template <class Event = void, class... From>
-  asking recording_if_refused(From&&... from) && {
-    so_far_.if_refused.push_back(detail::value_of<Event>(std::forward<From>(from)...));
+  ask_builder recording_if_rejected(From&&... from) && {
+    so_far_.if_rejected.push_back(detail::value_of<Event>(std::forward<From>(from)...));
     return std::move(*this);
   }
   operator result<outcome>() && { return std::move(so_far_); }  // NOLINT(google-explicit-constructor): reads as a return value
@@ -225,7 +225,7 @@ class asking {
   /// For ask_all() and ask_each().
   void add_to(outcome& all) && {
     for (auto& a : so_far_.asks) all.asks.push_back(std::move(a));
-    for (auto& e : so_far_.if_refused) all.if_refused.push_back(std::move(e));
+    for (auto& e : so_far_.if_rejected) all.if_rejected.push_back(std::move(e));
   }
 
  private:
@@ -251,30 +251,30 @@ outcome record_once(const State& s, const given& g, status<Enum> next, const Fie
 
 /// Asks the context that handles Command.
 template <class Command = void, class... From>
-asking<> ask(From&&... from) {
+ask_builder<> ask(From&&... from) {
   outcome o;
   o.asks.push_back({detail::value_of<Command>(std::forward<From>(from)...), {}, {}});
-  return asking<>(std::move(o));
+  return ask_builder<>(std::move(o));
 }
 
 /// Sends several asks concurrently; each uses a slot in its partner's bulkhead. The first rejection rejects the command, and the steps that
 /// the other partners took are undone, in any order.
 template <class First, class... More>
-asking<true, true> ask_all(First first, More... more) {
+ask_builder<true, true> ask_all(First first, More... more) {
   outcome o;
   std::move(first).add_to(o);
   (std::move(more).add_to(o), ...);
-  return asking<true, true>(std::move(o));
+  return ask_builder<true, true>(std::move(o));
 }
 
 /// As ask_all(), with one ask for each item: make_ask(item) returns ask(…). Throws std::logic_error if there is no item, since no reply
 /// would ever come: declare the list with .items(1, …), or test for that first.
 template <class Range, class MakeAsk>
-asking<true, true> ask_each(const Range& items, MakeAsk make_ask) {
+ask_builder<true, true> ask_each(const Range& items, MakeAsk make_ask) {
   outcome o;
   for (const auto& item : items) make_ask(item).add_to(o);
   if (o.asks.empty()) throw std::logic_error("ask_each() was given no item; test for an empty list before asking");
-  return asking<true, true>(std::move(o));
+  return ask_builder<true, true>(std::move(o));
 }
 
 /// The default evolve: copies the event's fields into the state. Write an overload for an event that needs more than that, or that shares

@@ -31,7 +31,7 @@ struct text_formats {
   std::function<result<std::string>(text_format, std::string_view)> parse;
 
   /// Returns nullopt if the value is already canonical or cannot be parsed.
-  std::optional<std::string> respelled(const field_spec& f, const scalar& s) const;
+  std::optional<std::string> canonicalized(const field_spec& f, const scalar& s) const;
   /// Equal, or two spellings of one text.
   bool same(const field_spec& f, const scalar& a, const scalar& b) const;
   /// Returns the command with all text in canonical form, or an `invalid` rejection that names the field.
@@ -86,7 +86,7 @@ struct finder_declaration {
   /// The same with the stored keys of the fields.
   std::string stored_path(const record_type& row, std::size_t i) const;
   /// Whether it looks into a record or a list.
-  bool looks_inside(const record_type& row) const noexcept;
+  bool has_nested_path(const record_type& row) const noexcept;
   /// The distinct arguments that find the row, sorted: one set for each distinct item of a list. They are views of `row`.
   std::vector<std::vector<scalar>> arguments_of(const value& row) const;
 };
@@ -105,9 +105,9 @@ struct verb_declaration {
 
 /// A role's permissions on the rows of a collection. Operations without a grant are restricted to managers. See docs/access.md.
 struct grant_declaration {
-  std::string role;                ///< "barista"
-  std::optional<std::size_t> own;  ///< position of the field that must match the principal; absent: every row
-  std::vector<std::string> may;    ///< "read", or names from name_of()
+  std::string role;                             ///< "barista"
+  std::optional<std::size_t> own;               ///< position of the field that must match the principal; absent: every row
+  std::vector<std::string> allowed_operations;  ///< "read", or names from name_of()
 };
 /// Returns "create", "replace", "change" or "remove"; the status for a PATCH that sets one; or an action's name.
 std::string_view name_of(const verb_declaration& v) noexcept;
@@ -145,7 +145,7 @@ struct context_declaration {
   std::vector<event_handler> events;
   std::function<std::string(const value& command)> key_of;  ///< set: aggregates are found by this text, not by the sender's number
   /// Compute the home (placement.hpp) from a creating or keyed command, and from the state. nullopt allows any shard.
-  std::function<std::optional<std::uint64_t>(const value& command)> home_of;
+  std::function<std::optional<std::uint64_t>(const value& command)> placement_hash;
   std::vector<ask_declaration> asks;
   std::function<bool(const void* state)> archived;  ///< set: such a state is 404 and leaves the collection
   std::string bulkhead;                             ///< the name under which its bulkhead is configured; by default the context's name
@@ -170,7 +170,7 @@ struct context_declaration {
 };
 
 /// A command that a policy sends.
-struct told_command {
+struct policy_command {
   value command;
   std::optional<std::uint64_t> to{};  ///< nullopt: to the sender's number, or by the receiver's key
 };
@@ -180,12 +180,12 @@ struct policy_declaration {
   const record_type* event = nullptr;
   const record_type* command = nullptr;
   std::uint16_t receiver = 0;  ///< index of the context that handles `command`
-  std::function<std::vector<told_command>(const void* event, const event_meta&)> make;
+  std::function<std::vector<policy_command>(const void* event, const event_meta&)> make;
   /// The receiver's number. Empty: the sender's number, or the receiver's key.
   std::function<std::uint64_t(const void* event, const void* command)> to;
 
   /// The commands that the recorded event causes, in order. There may be none.
-  std::vector<told_command> commands_for(const void* recorded, const event_meta& meta) const;
+  std::vector<policy_command> commands_for(const void* recorded, const event_meta& meta) const;
 };
 
 /// whenever<Event>().tell_all<Command>(finder, arguments…): a message to every shard. resumes_on() is one, too: its `command` is the
@@ -317,7 +317,7 @@ struct book_entry {
 /// the compensating event reverses the amount.
 struct book_declaration {
   std::string name;             ///< "payments"; unique in the system
-  std::string says;             ///< the invariant, in one sentence
+  std::string invariant_text;   ///< the invariant, in one sentence
   std::string left{}, right{};  ///< the labels of the sides: "orders"
   std::uint16_t context = 0;    ///< records the left side's events; the book uses its aggregate numbers
   std::vector<book_entry> entries{};
@@ -341,8 +341,8 @@ class system_declaration {
   std::vector<setting_declaration> settings;
   std::vector<book_declaration> books;
   std::optional<locale_declaration> locale;
-  std::vector<std::pair<std::string, bool>> event_marks;  ///< extra members of every object in the event feed
-  text_formats formats;                                   ///< set by the command that serves or restores the system
+  std::vector<std::pair<std::string, bool>> event_attributes;  ///< extra members of every object in the event feed
+  text_formats formats;                                        ///< set by the command that serves or restores the system
 
   std::vector<std::shared_ptr<const record_type>> removed_types;  ///< stand-ins without fields, so that the journal can be read
 
@@ -367,9 +367,9 @@ class system_declaration {
   /// Throws std::logic_error if the declaration is invalid, for example an unhandled command or event, or a duplicate context name.
   void check() const;
   /// Whether a policy or a schedule may send this context a message from another shard.
-  bool may_be_told_from_afar(const context_declaration& receiver) const noexcept;
+  bool receives_cross_shard(const context_declaration& receiver) const noexcept;
   /// Returns why the system cannot be sharded, with the line that fixes it, or "" if it can.
-  std::string why_not_in_shards() const;
+  std::string sharding_error() const;
 };
 
 }  // namespace crema

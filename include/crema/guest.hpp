@@ -2,7 +2,7 @@
 // the role "anonymous", and owns the rows whose guestDigest is the digest of its key. docs/access.md is the reference.
 //
 //   struct place_order : command<"place_order", lines, guest_digest, guest_network> {};
-//   s.context<order>(…).lets_own(anonymous_role, &order::guest_digest, {"create", "read"});
+//   s.context<order>(…).permits_own(anonymous_role, &order::guest_digest, {"create", "read"});
 //
 // A command that has these parts gets them from the HTTP API, never from the request's body.
 #pragma once

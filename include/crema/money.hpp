@@ -2,7 +2,7 @@
 //
 //   struct price {
 //     money price;
-//     static field_list fields() { return {field<&price::price>("price").must().at_least(0)}; }  // the limit applies to the amount
+//     static field_list fields() { return {field<&price::price>("price").mandatory().at_least(0)}; }  // the limit applies to the amount
 //   };
 //
 // Arithmetic never mixes currencies and never overflows. Use add() and multiply() on client input: they return a rejection. The operators

@@ -13,28 +13,28 @@ namespace crema {
 using shard_id = std::uint32_t;
 
 /// A shard's index, and the number of shards.
-struct shard_place {
+struct shard_position {
   shard_id shard = 0, shards = 1;
 };
 
 constexpr shard_id shard_of(std::uint64_t home, shard_id shards) noexcept { return static_cast<shard_id>(home % shards); }
 
 /// The shard's next aggregate number after `last`, which is 0 at first. With one shard, the numbers are 1, 2, 3 …
-constexpr std::uint64_t next_number(std::uint64_t last, shard_place in) noexcept {
+constexpr std::uint64_t next_number(std::uint64_t last, shard_position in) noexcept {
   const auto next = last + 1, beyond = next % in.shards;
   return next + (in.shard + in.shards - beyond) % in.shards;
 }
 
 /// Hashes a placement value (FNV-1a). FROZEN: it determines where data is stored.
-constexpr std::uint64_t home_of(std::string_view text) noexcept {
+constexpr std::uint64_t placement_hash(std::string_view text) noexcept {
   std::uint64_t hash = 14695981039346656037ULL;
   for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 1099511628211ULL;
   return hash ^ (hash >> 32U);
 }
-constexpr std::uint64_t home_of(std::integral auto number) noexcept {
+constexpr std::uint64_t placement_hash(std::integral auto number) noexcept {
   char text[8] = {};
   for (std::size_t i = 0; i < sizeof text; ++i) text[i] = static_cast<char>(static_cast<std::uint64_t>(number) >> (8 * i));
-  return home_of(std::string_view(text, sizeof text));
+  return placement_hash(std::string_view(text, sizeof text));
 }
 
 }  // namespace crema

@@ -3,7 +3,7 @@
 //
 //   struct qty {                                                     // a field: its member, its name outside and its limits
 //     std::int64_t qty = 0;
-//     static field_list fields() { return {field<&qty::qty>("qty").must().at_least(1)}; }
+//     static field_list fields() { return {field<&qty::qty>("qty").mandatory().at_least(1)}; }
 //   };
 //   struct place_order : command<"place_order", product_name, qty> {};
 //   struct ordered : event<"Ordered", product_name, qty, create_time> {};
@@ -16,7 +16,7 @@
 //   struct line : facts<product_name, qty> {};
 //   struct lines {
 //     std::vector<line> lines;
-//     static field_list fields() { return {field<&lines::lines>("lines").must().items(1, 20)}; }
+//     static field_list fields() { return {field<&lines::lines>("lines").mandatory().items(1, 20)}; }
 //   };
 //
 // The runtime carries a record as a `value`: a shared pointer to the immutable struct, and its description, a `record_type`.
@@ -121,8 +121,8 @@ struct field_spec {
   std::string_view meaning;                ///< one sentence for people, shown in schemas
 
   std::optional<std::string> (*keep)(std::string_view sent) = nullptr;  ///< sanitizes input text; nullopt rejects it
-  std::string_view keep_rule;                                           ///< the rejection's message is "must " + this
-  std::string_view keep_form;                                           ///< the accepted input, as a JSON Schema pattern
+  std::string_view sanitize_rule;                                       ///< the rejection's message is "must " + this
+  std::string_view sanitized_pattern;                                   ///< the accepted input, as a JSON Schema pattern
   std::string_view example;                                             ///< JSON text for schemas and example request bodies
 
   /// record: its fields. list: one, which describes each item; it has the list's name, and its object is the item itself.
@@ -163,26 +163,27 @@ struct field_spec {
   /// For a list of lists, call it once for each, from the outside in.
   /// Throws std::logic_error where no list is left to bound.
   field_spec&& items(std::size_t fewest, std::size_t most) &&;
-  // On a list, at_least, at_most, length, is_a and kept_as apply to each item. On money, at_least and at_most apply to the amount.
+  // On a list, at_least, at_most, length, with_format and sanitized_by apply to each item. On money, at_least and at_most apply to the
+  // amount.
   field_spec&& at_least(std::int64_t v) && { return with(limited().min, v); }
   field_spec&& at_most(std::int64_t v) && { return with(limited().max, v); }
   field_spec&& length(std::size_t shortest, std::size_t longest) && {
     return with(limited().min_length, shortest).with(limited().max_length, longest);
   }
-  field_spec&& must() && { return with(required, true); }
-  field_spec&& hide() && { return marked(&field_spec::hidden); }
-  field_spec&& is_personal() && { return marked(&field_spec::personal); }
-  field_spec&& is_a(text_format f) && { return with(limited().format, f); }
+  field_spec&& mandatory() && { return with(required, true); }
+  field_spec&& hide() && { return with_flag(&field_spec::hidden); }
+  field_spec&& is_personal() && { return with_flag(&field_spec::personal); }
+  field_spec&& with_format(text_format f) && { return with(limited().format, f); }
   /// For an integer that is an amount in the shop's currency. CSV files have it in major units, with the currency.
   field_spec&& in_minor_units() && { return with(is_amount, true); }
-  field_spec&& may_be_left_out() && { return with(omittable, true); }
+  field_spec&& allow_omitted() && { return with(omittable, true); }
   /// For an optional field that few records have. JSON answers leave it out while it is null, and CSV files have no column for it.
   field_spec&& omitted_if_null() && { return with(sparse, true); }
-  field_spec&& such_as(std::string_view json_text) && { return with(example, json_text); }
-  field_spec&& means(std::string_view text) && { return with(meaning, text); }
+  field_spec&& with_example(std::string_view json_text) && { return with(example, json_text); }
+  field_spec&& described_as(std::string_view text) && { return with(meaning, text); }
   /// Sanitizes input that must not be stored as sent. For example, a card number is masked before any other code sees it.
-  field_spec&& kept_as(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) && {
-    return with(limited().keep, f).with(limited().keep_rule, rule).with(limited().keep_form, form);
+  field_spec&& sanitized_by(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) && {
+    return with(limited().keep, f).with(limited().sanitize_rule, rule).with(limited().sanitized_pattern, form);
   }
   field_spec&& alias(std::string_view other) && {
     aliases.push_back(other);
@@ -206,7 +207,7 @@ struct field_spec {
   void add_former_type(former_type former, const field_spec& converted);
   void set_former_default(const scalar& former, std::shared_ptr<const void> owner);
   field_spec& limited();
-  field_spec&& marked(bool field_spec::*flag) {
+  field_spec&& with_flag(bool field_spec::*flag) {
     mark(flag);
     return std::move(*this);
   }

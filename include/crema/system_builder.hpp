@@ -67,7 +67,8 @@ std::vector<std::size_t> offsets_inside(const member_path<Member>& path) {
   return path.offsets;
 }
 /// `offsets`: for each field of the finder.
-finder_declaration looking_inside(finder_declaration finder, const record_type& row, const std::vector<std::vector<std::size_t>>& offsets);
+finder_declaration with_nested_path(finder_declaration finder, const record_type& row,
+                                    const std::vector<std::vector<std::size_t>>& offsets);
 
 template <class T>
 setting_value finder_argument(const T& given) {
@@ -144,18 +145,20 @@ class resource_builder {
     return sum(std::move(sum_name), {}, group_by...);
   }
   /// Grants the role these operations on every row.
-  Self& lets(std::string role, std::vector<std::string> may) { return grant({std::move(role), std::nullopt, std::move(may)}); }
+  Self& permits(std::string role, std::vector<std::string> allowed_operations) {
+    return grant({std::move(role), std::nullopt, std::move(allowed_operations)});
+  }
   /// Grants the role these operations on rows whose member `own` matches the principal.
   template <class Member>
-  Self& lets_own(std::string role, Member own, std::vector<std::string> may) {
-    return grant({std::move(role), detail::position_of<Row>(own), std::move(may)});
+  Self& permits_own(std::string role, Member own, std::vector<std::string> allowed_operations) {
+    return grant({std::move(role), detail::position_of<Row>(own), std::move(allowed_operations)});
   }
 
  private:
   template <class... Member>
   static finder_declaration equal_on(std::string name, bool plain_array, const Member&... members) {
-    return detail::looking_inside({std::move(name), {detail::position_of<Row>(members)...}, false, plain_array}, type_of<Row>(),
-                                  {detail::offsets_inside(members)...});
+    return detail::with_nested_path({std::move(name), {detail::position_of<Row>(members)...}, false, plain_array}, type_of<Row>(),
+                                    {detail::offsets_inside(members)...});
   }
   Self& builder() { return static_cast<Self&>(*this); }
   Self& add(finder_declaration f) {
@@ -244,12 +247,12 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// Places new or keyed aggregates with equal values of this member in the same shard. `Command` creates or addresses the aggregate.
   template <record... Command, class Member>
   context_builder& placed_by(Member member) {
-    return at_home<Member, Command...>([member](const auto& c) { return home_of(std::invoke(member, c)); });
+    return with_placement<Member, Command...>([member](const auto& c) { return placement_hash(std::invoke(member, c)); });
   }
   /// Places an aggregate in the shard of the aggregate with this number.
   template <record... Command, class Member>
   context_builder& lives_with(Member number) {
-    return at_home<Member, Command...>([number](const auto& c) { return static_cast<std::uint64_t>(std::invoke(number, c)); });
+    return with_placement<Member, Command...>([number](const auto& c) { return static_cast<std::uint64_t>(std::invoke(number, c)); });
   }
   /// Declares the commands that this context's deciders ask. The partners must be in the same shard, so that a chain is atomic.
   template <record... Command>
@@ -314,8 +317,8 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   }
   // The state has the member too, so the home of an existing aggregate can be computed.
   template <class Member, record... Command, class Home>
-  context_builder& at_home(Home home) {
-    self().home_of = [home](const value& c) {
+  context_builder& with_placement(Home home) {
+    self().placement_hash = [home](const value& c) {
       std::optional<std::uint64_t> found;
       (void)((c.as<Command>() != nullptr ? (found = home(*c.as<Command>()), true) : false) || ...);
       if constexpr (std::invocable<const Member&, const State&>)
@@ -339,7 +342,7 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
 
   /// Events that apply(rows<Row>&, const Event&, const event_meta&) handles.
   template <record... Event>
-  view_builder& takes() {
+  view_builder& projects() {
     (on<Event>([](rows<Row>& all, const Event& e, const event_meta& m) { apply(all, e, m); }), ...);
     return *this;
   }
@@ -354,8 +357,8 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
   }
   /// Raise it (from 1) when a projection changes its logic: the view is then rebuilt from the journal. A new view, a change of the row's
   /// fields and a change of the events that it takes need no new version.
-  view_builder& version(std::uint32_t of_logic) {
-    self().version = of_logic;
+  view_builder& version(std::uint32_t logic_version) {
+    self().version = logic_version;
     return *this;
   }
   /// Declares a virtual view, whose rows only repeat fields of that context's aggregates under the same numbers. The node stores no rows
@@ -425,8 +428,8 @@ class policy_builder {
   /// make(const Event&) or make(const Event&, const event_meta&) → Command or std::optional<Command>
   template <record Command, class Make>
   policy_builder& tell(Make make) {
-    add<Command>([make = only_where_it_applies<Command>(std::move(make))](const void* e, const event_meta& m) {
-      std::vector<told_command> all;
+    add<Command>([make = with_condition<Command>(std::move(make))](const void* e, const event_meta& m) {
+      std::vector<policy_command> all;
       if (auto c = make(e, m)) all.push_back({value::of(std::move(*c))});
       return all;
     });
@@ -444,8 +447,8 @@ class policy_builder {
   /// delivered separately. Those for one aggregate keep their order.
   template <record Command, class Make>
   receiver_builder<Command> tell_each(Make make) {
-    add<Command>([make = only_where_it_applies<std::vector<Command>>(std::move(make))](const void* e, const event_meta& m) {
-      std::vector<told_command> all;
+    add<Command>([make = with_condition<std::vector<Command>>(std::move(make))](const void* e, const event_meta& m) {
+      std::vector<policy_command> all;
       for (auto& c : make(e, m).value_or(std::vector<Command>())) all.push_back({value::of(std::move(c))});
       return all;
     });
@@ -461,7 +464,7 @@ class policy_builder {
   /// make(const Event&[, const event_meta&]) → Command or std::optional<Command>
   template <record Command, class Make, class... Argument>
   requires(!std::convertible_to<Make, std::string>) policy_builder& tell_all(Make make, std::string finder, Argument... arguments) {
-    const auto erased = [make = only_where_it_applies<Command>(std::move(make))](const void* e, const event_meta& m) {
+    const auto erased = [make = with_condition<Command>(std::move(make))](const void* e, const event_meta& m) {
       auto c = make(e, m);
       return c ? value::of(std::move(*c)) : value();
     };
@@ -473,7 +476,7 @@ class policy_builder {
   template <class Make>
   policy_builder& notify(std::string_view context, Make make) {
     const auto index = system_->context_named(context).index;
-    system_->notifications.push_back({&type_of<Event>(), index, only_where_it_applies<notification>(std::move(make))});
+    system_->notifications.push_back({&type_of<Event>(), index, with_condition<notification>(std::move(make))});
     return *this;
   }
 
@@ -483,7 +486,7 @@ class policy_builder {
     system_->policies.push_back({&type_of<Event>(), &type_of<Command>(), 0, std::move(make), {}});  // build() finds the receiver
   }
   template <class Made, class Make>
-  auto only_where_it_applies(Make make) const {
+  auto with_condition(Make make) const {
     return [make = std::move(make), applies = applies_](const void* event, const event_meta& m) -> std::optional<Made> {
       const auto& e = *static_cast<const Event*>(event);
       if (applies && !applies(e)) return std::nullopt;
@@ -501,13 +504,13 @@ class policy_builder {
 namespace detail {
 
 /// Counts each event as 1.
-struct each_is_one {
+struct unit_amount {
   template <class Event>
   constexpr std::int64_t operator()(const Event&) const noexcept {
     return 1;
   }
 };
-struct as_the_book_says {};
+struct default_amount {};
 
 template <class Amount, record... Event>
 struct book_line {
@@ -530,10 +533,10 @@ struct numbered {
 
 /// Events that add to a side of a book.
 template <record... Event>
-inline constexpr detail::book_line<detail::as_the_book_says, Event...> adds{1, {}};
+inline constexpr detail::book_line<detail::default_amount, Event...> adds{1, {}};
 /// Events that subtract from a side of a book.
 template <record... Event>
-inline constexpr detail::book_line<detail::as_the_book_says, Event...> takes{-1, {}};
+inline constexpr detail::book_line<detail::default_amount, Event...> subtracts{-1, {}};
 
 /// In a book: the member of the right side's events that holds the number of the left side's aggregate.
 template <class Member>
@@ -543,8 +546,8 @@ constexpr detail::numbered<Member> numbered_by(Member member) {
 
 /// Writes the two sides of a book:
 ///   s.book("payments", "Each order that stands has its payment.")
-///       .left("orders", adds<ordered, order_cancel_reverted>, takes<order_canceled>)
-///       .right("payments", adds<payment_approved>, takes<payment_canceled>);
+///       .left("orders", adds<ordered, order_cancel_reverted>, subtracts<order_canceled>)
+///       .right("payments", adds<payment_approved>, subtracts<payment_canceled>);
 template <class Amount>
 class book_builder {
  public:
@@ -579,7 +582,7 @@ class book_builder {
 
   template <class Number, class Own, record... Event>
   void add(book_side side, const detail::book_line<Own, Event...>& line, Number number) {
-    if constexpr (std::is_same_v<Own, detail::as_the_book_says>)
+    if constexpr (std::is_same_v<Own, detail::default_amount>)
       (add_event<Event>(side, line.sign, amount_, number), ...);
     else
       (add_event<Event>(side, line.sign, line.amount, number), ...);
@@ -651,15 +654,15 @@ class system_builder {
     return add_schedule({std::move(name), &type_of<Command>(), detail::erased_schedule<Command>(std::move(make)), false, true}, {}, {});
   }
 
-  /// Declares a consistency check (book_declaration). `says` states in one sentence what holds whenever no saga is in progress.
-  book_builder<detail::each_is_one> book(std::string name, std::string says) {
-    system_.books.push_back({std::move(name), std::move(says)});
+  /// Declares a consistency check (book_declaration). `invariant_text` states in one sentence what holds whenever no saga is in progress.
+  book_builder<detail::unit_amount> book(std::string name, std::string invariant_text) {
+    system_.books.push_back({std::move(name), std::move(invariant_text)});
     return {system_.books, system_.books.size() - 1, {}};
   }
 
   void setting(setting_declaration s) { system_.settings.push_back(std::move(s)); }
   /// Adds a constant member to every object of the event feed, for consumers that expect it.
-  void every_event_says(std::string member, bool is) { system_.event_marks.emplace_back(std::move(member), is); }
+  void add_event_attribute(std::string member, bool is) { system_.event_attributes.emplace_back(std::move(member), is); }
 
   /// Resolves receivers and checks the whole. Throws std::logic_error naming the mistake.
   system_declaration build() &&;

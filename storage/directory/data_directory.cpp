@@ -109,9 +109,10 @@ std::optional<directory_contents> read_contents(const fs::path& directory) {
   for (std::string line; std::getline(in, line); ++lines) {
     const auto space = line.find(' ');
     if (space == std::string::npos || !take_line(c, std::string_view(line).substr(0, space), std::string_view(line).substr(space + 1)))
-      refuse_format("the file " + path.string() + " cannot be parsed ('" + line + "'); use the crema that wrote it, or restore a backup");
+      throw_format_error("the file " + path.string() + " cannot be parsed ('" + line +
+                         "'); use the crema that wrote it, or restore a backup");
   }
-  if (lines < 2) refuse_format("the file " + path.string() + " is truncated; if data.mdb next to it is intact, remove this file");
+  if (lines < 2) throw_format_error("the file " + path.string() + " is truncated; if data.mdb next to it is intact, remove this file");
   return c;
 }
 
@@ -126,10 +127,10 @@ void write_contents(const fs::path& directory, const directory_contents& c) {
 void require_one_system(const fs::path& directory) {
   const auto c = read_contents(directory);
   if (!c || !c->several) return;
-  refuse_format("the data directory " + directory.string() +
-                " holds several systems, each in a directory of its own; serve them with --all, "
-                "or one of them with --data " +
-                (directory / (c->systems.empty() ? "SYSTEM" : c->systems.front())).string());
+  throw_format_error("the data directory " + directory.string() +
+                     " holds several systems, each in a directory of its own; serve them with --all, "
+                     "or one of them with --data " +
+                     (directory / (c->systems.empty() ? "SYSTEM" : c->systems.front())).string());
 }
 
 directory_lock::directory_lock(const fs::path& directory, directory_use use) {
@@ -164,20 +165,20 @@ void directory_lock::lock_to_read(const fs::path& directory) {
   refuse_locked(directory, file_.get() >= 0 ? holder_of(file_.get()) : std::string{});
 }
 
-directory_of_several::directory_of_several(const fs::path& directory) : directory_(made(directory)), lock_(directory_) {
+multi_system_directory::multi_system_directory(const fs::path& directory) : directory_(made(directory)), lock_(directory_) {
   const auto found = read_contents(directory_);
   if (found ? !found->several : fs::exists(directory_ / data_file_name))
-    refuse_format("the data directory " + directory_.string() +
-                  " holds one system; serve that one without --all, or choose another directory with --data");
+    throw_format_error("the data directory " + directory_.string() +
+                       " holds one system; serve that one without --all, or choose another directory with --data");
   contents_ = found.value_or(directory_contents{true, directory_state::whole, {}});
   if (!found) write_contents(directory_, contents_);
 }
 
-bool directory_of_several::has(std::string_view system) const {
+bool multi_system_directory::has(std::string_view system) const {
   return std::find(contents_.systems.begin(), contents_.systems.end(), system) != contents_.systems.end();
 }
 
-void directory_of_several::note_made(const std::vector<std::string>& systems) {
+void multi_system_directory::mark_created(const std::vector<std::string>& systems) {
   const auto before = contents_.systems.size();
   for (const auto& s : systems)
     if (!has(s)) contents_.systems.push_back(s);

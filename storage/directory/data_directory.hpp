@@ -29,14 +29,14 @@ std::string name_of_shard(std::size_t shard);
 std::size_t shards_in(const std::filesystem::path& directory);
 
 enum class directory_state : std::uint8_t {
-  being_made,      ///< creation is unfinished; holds no acknowledged data
+  being_created,   ///< creation is unfinished; holds no acknowledged data
   being_restored,  ///< likewise, and must not be served until the restore has finished
   whole,           ///< holds data, so a missing file means data loss
 };
 
 struct directory_contents {
   bool several = false;  ///< systems, each in a directory of its own below this one
-  directory_state state = directory_state::being_made;
+  directory_state state = directory_state::being_created;
   std::vector<std::string> systems;  ///< if `several`: the systems that were created
 };
 
@@ -67,15 +67,15 @@ class directory_lock {
 };
 
 /// The data directory of a node that serves several systems. Locked for the lifetime of this object.
-class directory_of_several {
+class multi_system_directory {
  public:
   /// Creates the directory if needed. Throws storage_error: locked, unsupported, io, format (it holds one system).
-  explicit directory_of_several(const std::filesystem::path& directory);
+  explicit multi_system_directory(const std::filesystem::path& directory);
 
   /// Whether the system was created earlier, so that its data must exist.
   bool has(std::string_view system) const;
   /// Records that these systems were created: from now on their data must exist.
-  void note_made(const std::vector<std::string>& systems);
+  void mark_created(const std::vector<std::string>& systems);
 
  private:
   std::filesystem::path directory_;

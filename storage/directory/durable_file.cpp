@@ -27,7 +27,7 @@ fs::path parent_of(const fs::path& path) {
 
 int open_or_refuse(const fs::path& path, int flags) {
   const int file = open_private(path, flags);
-  if (file < 0) refuse_file("open", path, errno);
+  if (file < 0) throw_file_error("open", path, errno);
   return file;
 }
 
@@ -70,7 +70,7 @@ bool read_at(int file, std::uint64_t from, std::size_t bytes_max, std::string& i
   return true;
 }
 
-void refuse_file(std::string_view doing, const fs::path& path, int why) {
+void throw_file_error(std::string_view doing, const fs::path& path, int why) {
   throw storage_error(
       why == ENOSPC || why == EDQUOT ? storage_errc::full : storage_errc::io,
       "Cannot " + std::string(doing) + " " + path.string() + ": " + std::strerror(why) + "; check the disk and the write permissions.");
@@ -78,7 +78,7 @@ void refuse_file(std::string_view doing, const fs::path& path, int why) {
 
 void sync_path(const fs::path& path) {
   const file_descriptor file(open_or_refuse(path, O_RDONLY));
-  if (fsync(file.get()) != 0) refuse_file("sync", path, errno);
+  if (fsync(file.get()) != 0) throw_file_error("sync", path, errno);
 }
 
 void make_private_directories(const fs::path& directory) {
@@ -103,23 +103,23 @@ void replace_file(const fs::path& path, std::string_view text) {
   const fs::path fresh = path.string() + ".new";
   {
     const file_descriptor file(open_or_refuse(fresh, O_WRONLY | O_CREAT | O_TRUNC));
-    if (!write_all(file.get(), text)) refuse_file("write", fresh, errno);
-    if (fsync(file.get()) != 0) refuse_file("sync", fresh, errno);
+    if (!write_all(file.get(), text)) throw_file_error("write", fresh, errno);
+    if (fsync(file.get()) != 0) throw_file_error("sync", fresh, errno);
   }
   rename_durably(fresh, path);
 }
 
 void remove_file(const fs::path& path) {
-  if (unlink(path.c_str()) != 0 && errno != ENOENT) refuse_file("remove", path, errno);
+  if (unlink(path.c_str()) != 0 && errno != ENOENT) throw_file_error("remove", path, errno);
 }
 
 void rename_durably(const fs::path& from, const fs::path& to) {
-  if (std::rename(from.c_str(), to.c_str()) != 0) refuse_file("rename", from, errno);
+  if (std::rename(from.c_str(), to.c_str()) != 0) throw_file_error("rename", from, errno);
   sync_path(parent_of(to));
 }
 
 // Few pieces, however large the file: each takes the device's latency.
-bool write_back_in_pieces(int file, std::uint64_t from, std::uint64_t to) noexcept {
+bool write_back_in_chunks(int file, std::uint64_t from, std::uint64_t to) noexcept {
   constexpr std::uint64_t piece_bytes_min = 512U << 10U, pieces_max = 128;
   if (sync_file_range(file, 0, 0, 0) != 0 && (errno == ENOSYS || errno == EPERM)) return true;  // a sandbox without this call
   for (const auto piece = std::max(piece_bytes_min, (to - from) / pieces_max); from < to; from += piece)
@@ -137,8 +137,8 @@ bool paced_sync::before_sync(int file) noexcept {
   if (paced_on_this_thread == nullptr || paced_on_this_thread->file_ != file) return true;
   const auto old_bytes = std::exchange(paced_on_this_thread, nullptr)->old_bytes_;
   struct stat found {};
-  return fstat(file, &found) == 0 && write_back_in_pieces(file, 0, old_bytes) &&
-         write_back_in_pieces(file, old_bytes, static_cast<std::uint64_t>(found.st_size));
+  return fstat(file, &found) == 0 && write_back_in_chunks(file, 0, old_bytes) &&
+         write_back_in_chunks(file, old_bytes, static_cast<std::uint64_t>(found.st_size));
 }
 
 }  // namespace crema::storage

@@ -34,7 +34,7 @@ int open_private(const std::filesystem::path& path, int flags) noexcept;
 /// Reads fewer than `bytes_max` only at the end of the file. On failure, returns false and sets errno.
 [[nodiscard]] bool read_at(int file, std::uint64_t from, std::size_t bytes_max, std::string& into);
 /// Throws storage_error (full, io) for the errno `why`. `doing` completes "Cannot …".
-[[noreturn]] void refuse_file(std::string_view doing, const std::filesystem::path& path, int why);
+[[noreturn]] void throw_file_error(std::string_view doing, const std::filesystem::path& path, int why);
 
 /// Syncs a file's bytes or a directory's names. Throws storage_error (io).
 void sync_path(const std::filesystem::path& path);
@@ -62,7 +62,7 @@ void rename_durably(const std::filesystem::path& from, const std::filesystem::pa
 
 /// Writes this byte range to the device, without making it durable. On failure, returns false and sets errno; a later sync does not report
 /// that error again.
-[[nodiscard]] bool write_back_in_pieces(int file, std::uint64_t from, std::uint64_t to) noexcept;
+[[nodiscard]] bool write_back_in_chunks(int file, std::uint64_t from, std::uint64_t to) noexcept;
 
 /// For a library that writes and syncs in one call, as LMDB does. While this lives, the next sync of the file by this thread is paced,
 /// if the program's fdatasync calls before_sync(), as that of app/serve/serve.cpp does.

@@ -15,6 +15,6 @@ struct commit_fault {
   std::chrono::milliseconds delay{0};
 };
 /// Asked before each commit, on the writer's thread.
-using commit_adviser = std::function<commit_fault()>;
+using commit_fault_hook = std::function<commit_fault()>;
 
 }  // namespace crema::storage

@@ -73,7 +73,7 @@ class faulty_store final : public wrapping_store {
     if (broken_) fail(storage_errc::io, "begin to write after a failed commit");
     return std::make_unique<faulty_transaction>(below_->write(), plan_, broken_);
   }
-  shortage short_of() const noexcept override { return plan_->leaves_room() ? below_->short_of() : shortage::disk; }
+  shortage current_shortage() const noexcept override { return plan_->is_space_available() ? below_->current_shortage() : shortage::disk; }
 
  private:
   std::shared_ptr<fault_plan> plan_;
@@ -102,7 +102,7 @@ void fault_plan::delay_commits(std::chrono::milliseconds shortest, std::chrono::
   longest_ = std::max(shortest, longest);
 }
 
-void fault_plan::advise(commit_adviser ask) {
+void fault_plan::advise(commit_fault_hook ask) {
   const std::lock_guard guard(mutex_);
   ask_ = std::move(ask);
 }
@@ -133,7 +133,7 @@ std::uint64_t fault_plan::operations(write_operation op) const {
 fault_plan::verdict fault_plan::next(write_operation op) {
   std::unique_lock guard(mutex_);
   ++counts_[static_cast<std::size_t>(op)];
-  auto v = strike(op);
+  auto v = fire_fault(op);
   if (op != write_operation::commit) return v;
   std::chrono::milliseconds delay{0};
   if (longest_.count() != 0) delay = std::chrono::milliseconds(std::uniform_int_distribution(shortest_.count(), longest_.count())(random_));
@@ -149,7 +149,7 @@ fault_plan::verdict fault_plan::next(write_operation op) {
   return v;
 }
 
-fault_plan::verdict fault_plan::strike(write_operation op) {
+fault_plan::verdict fault_plan::fire_fault(write_operation op) {
   verdict v{all_, false};
   for (auto& f : faults_) {
     if (f.left == 0 || (f.op && *f.op != op) || --f.left > 0) continue;

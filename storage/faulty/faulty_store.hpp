@@ -42,11 +42,11 @@ class fault_plan {
   void fail_all(storage_errc code);
   /// Each commit takes this much longer, evenly spread.
   void delay_commits(std::chrono::milliseconds shortest, std::chrono::milliseconds longest);
-  /// If false, the disk has space only for work in progress (store::short_of).
-  void leave_room(bool yes) { room_ = yes; }
-  bool leaves_room() const noexcept { return room_; }
+  /// If false, the disk has space only for work in progress (store::current_shortage).
+  void set_space_available(bool yes) { room_ = yes; }
+  bool is_space_available() const noexcept { return room_; }
   /// `ask` is called at each commit, on the writer's thread, and adds to the plan's own faults. {} removes it.
-  void advise(commit_adviser ask);
+  void advise(commit_fault_hook ask);
   /// `die` is called at the start of a torn commit; it returns, and the process dies soon after. Without it, a torn commit fails with `io`,
   /// and the seed decides whether it is stored, as after a real crash.
   void on_torn(std::function<void()> die);
@@ -71,7 +71,7 @@ class fault_plan {
     failed_commit after;
   };
 
-  verdict strike(write_operation op);
+  verdict fire_fault(write_operation op);
 
   mutable std::mutex mutex_;
   std::mt19937_64 random_;
@@ -80,7 +80,7 @@ class fault_plan {
   std::optional<storage_errc> all_;
   std::chrono::milliseconds shortest_{0}, longest_{0};
   std::array<std::uint64_t, 3> counts_{};
-  commit_adviser ask_;
+  commit_fault_hook ask_;
   std::function<void()> die_;
   std::atomic<bool> room_{true};
 };

@@ -61,10 +61,10 @@ class filtered_store final : public wrapping_store {
   }
 
   std::unique_ptr<transaction> write() override { return std::make_unique<feeding_transaction>(below_->write(), groups_); }
-  bool may_have(table t, std::string_view prefix) const noexcept override {
+  bool may_contain(table t, std::string_view prefix) const noexcept override {
     if (t != table::index || !knows_all_.load(std::memory_order_acquire)) return true;
     const auto group = index_group(prefix);
-    return group.empty() || groups_.may_have(hash_of(group));
+    return group.empty() || groups_.may_contain(hash_of(group));
   }
 
  private:
@@ -135,7 +135,7 @@ void bloom_filter::add(std::span<const std::uint64_t> hashes) noexcept {
   }
 }
 
-bool bloom_filter::may_have(std::uint64_t hash) const noexcept {
+bool bloom_filter::may_contain(std::uint64_t hash) const noexcept {
   const auto& b = blocks_[block_of(hash)];
   for (std::size_t i = 0; i < words; ++i)
     if ((b.word[i].load(std::memory_order_acquire) & bit_of(hash, i)) == 0) return false;

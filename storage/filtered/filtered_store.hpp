@@ -34,7 +34,7 @@ class bloom_filter {
   void add(std::uint64_t hash) noexcept;
   void add(std::span<const std::uint64_t> hashes) noexcept;  ///< prefetches, so it is faster than single calls
   /// False: it was not added. Any thread.
-  bool may_have(std::uint64_t hash) const noexcept;
+  bool may_contain(std::uint64_t hash) const noexcept;
 
  private:
   static constexpr std::size_t words = 8;
@@ -47,8 +47,8 @@ class bloom_filter {
 };
 
 enum class learning : std::uint8_t {
-  at_opening,  ///< before this returns
-  beside,      ///< on a background thread
+  at_opening,     ///< before this returns
+  in_background,  ///< on a background thread
 };
 
 /// `bytes`: the filter size; 0 disables the filter, so the result is always "maybe".

@@ -48,7 +48,7 @@ class shard_reader {
 
   std::optional<std::vector<causal_step>> trees_of(std::uint16_t context, std::uint64_t id) {
     std::vector<record_ptr> own;
-    const bool found = walk_history(s_, all_.types, context, id, [&](journal_record r) {
+    const bool found = walk_aggregate_events(s_, all_.types, context, id, [&](journal_record r) {
       if (own.size() == limits_.own_records_max) return all_.complete = false;
       own.push_back(std::make_shared<journal_record>(std::move(r)));
       return true;
@@ -145,14 +145,14 @@ class shard_reader {
     }
     caused_by caused;
     for (const auto& m : r->messages) caused[m.causation].push_back(follow(m, r->at));
-    take_in(step, r, caused);
+    receive_batch(step, r, caused);
     // Messages of a partner whose record was not found become children of this step.
     for (auto& [sequence, steps] : caused) std::move(steps.begin(), steps.end(), std::back_inserter(step.steps));
     if (r->dead_lettered) follow_dead_letter(step, *r);
   }
 
   // The record, the partners' steps that it confirmed, and what each of these caused: all of it was sent with this record.
-  void take_in(causal_step& step, const record_ptr& r, caused_by& caused) {
+  void receive_batch(causal_step& step, const record_ptr& r, caused_by& caused) {
     ++all_.steps;
     step.record = r;
     step.shard = shard_;
@@ -163,7 +163,7 @@ class shard_reader {
       if (!partner) continue;
       auto& asked = step.steps.emplace_back();
       asked.cause = step_cause::ask;
-      take_in(asked, partner, caused);
+      receive_batch(asked, partner, caused);
     }
     const auto own = caused.find(r->sequence);
     if (own == caused.end()) return;
@@ -181,7 +181,7 @@ class shard_reader {
       follow_call(step, m);
       return step;
     }
-    if (const auto to = leaves_for(m.ref.where); to && *to < all_.shards.size()) {
+    if (const auto to = destination_shard(m.ref.where); to && *to < all_.shards.size()) {
       step.state = step_state::waiting;
       auto arrived = shard_reader(all_, *to).find_arrived(m, shard_);
       if (arrived) arrived->queued = sent;
@@ -224,7 +224,7 @@ class shard_reader {
   // For a call whose record lies beyond the search limit: finds it as the cause of one of the caller's records.
   record_ptr find_by_result(const stored_message& call) {
     record_ptr found;
-    (void)walk_history(s_, all_.types, call.from.context, call.from.id, [&](const journal_record& r) {
+    (void)walk_aggregate_events(s_, all_.types, call.from.context, call.from.id, [&](const journal_record& r) {
       if (r.sequence <= call.ref.id.sequence || all_.records_left == 0) return false;
       --all_.records_left;
       if (auto cause = r.causation != 0 ? load(r.causation) : nullptr; cause && holds(cause->consumed, call.ref)) found = std::move(cause);
@@ -286,7 +286,7 @@ class shard_reader {
   record_ptr find_in_history(const outbox_ref& ref, const address& to) {
     const auto id = to.key.empty() ? to.id : read_number(s_, table::index, unique_key(all_.types.contexts[to.context], to.key)).value_or(0);
     record_ptr found;
-    (void)walk_history(s_, all_.types, to.context, id, [&](journal_record r) {
+    (void)walk_aggregate_events(s_, all_.types, to.context, id, [&](journal_record r) {
       if (r.sequence <= ref.id.sequence || all_.records_left == 0) return false;
       --all_.records_left;
       if (holds(r.consumed, ref)) found = std::make_shared<journal_record>(std::move(r));

@@ -360,7 +360,7 @@ std::string encode_dead_letter(const dead_letter& d, const type_catalog& types) 
   out.varint(d.attempts);
   out.varint(static_cast<std::uint64_t>(d.at.ms));
   out.byte(static_cast<char>(d.was));
-  if (d.was == letter_kind::request) put_request(out, d);
+  if (d.was == dead_letter_kind::request) put_request(out, d);
   return out.str();
 }
 
@@ -372,9 +372,9 @@ dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types
   d.attempts = static_cast<std::uint32_t>(in.varint());
   d.at.ms = static_cast<std::int64_t>(in.varint());
   const auto was = in.byte();
-  if (was > static_cast<std::uint8_t>(letter_kind::ask)) throw decode_error("a dead letter is of an unknown kind");
-  d.was = static_cast<letter_kind>(was);
-  if (d.was == letter_kind::request) read_request(in, d);
+  if (was > static_cast<std::uint8_t>(dead_letter_kind::ask)) throw decode_error("a dead letter is of an unknown kind");
+  d.was = static_cast<dead_letter_kind>(was);
+  if (d.was == dead_letter_kind::request) read_request(in, d);
   return d;
 }
 

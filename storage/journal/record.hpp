@@ -44,14 +44,14 @@ inline constexpr std::uint16_t view_partition = 0xFFFD;
 /// The lane of a context's sweeps: messages for all its aggregates that a finder finds.
 inline constexpr std::uint16_t sweep_partition = 0xFFFC;
 /// Messages for the same context in another shard use the lane with this number plus the shard number. FROZEN.
-inline constexpr std::uint16_t first_leaving_partition = 0xF000;
+inline constexpr std::uint16_t first_relay_partition = 0xF000;
 constexpr lane lane_to_shard(std::uint16_t context, shard_id shard) noexcept {
-  return {context, static_cast<std::uint16_t>(first_leaving_partition + shard)};
+  return {context, static_cast<std::uint16_t>(first_relay_partition + shard)};
 }
 /// The destination shard of a lane's messages; nullopt if they stay in this shard.
-constexpr std::optional<shard_id> leaves_for(lane l) noexcept {
-  if (l.partition < first_leaving_partition || l.partition >= sweep_partition) return std::nullopt;
-  return l.partition - first_leaving_partition;
+constexpr std::optional<shard_id> destination_shard(lane l) noexcept {
+  if (l.partition < first_relay_partition || l.partition >= sweep_partition) return std::nullopt;
+  return l.partition - first_relay_partition;
 }
 
 /// The permanent id of a message: the record that created it, and its position in that record.
@@ -96,7 +96,7 @@ struct stored_message {
   std::shared_ptr<const stored_call> call{};  ///< set: `payload` is a call to an external service
 
   /// The external id of a notification. It stays the same whichever record enqueues it.
-  const message_id& known_as() const noexcept { return first_id.sequence != 0 ? first_id : ref.id; }
+  const message_id& external_id() const noexcept { return first_id.sequence != 0 ? first_id : ref.id; }
 };
 
 /// A timer with a name, and where it waits.
@@ -122,7 +122,7 @@ struct hold {
 };
 
 /// How a dead letter was originally delivered. FROZEN: the numbers are on disk.
-enum class letter_kind : std::uint8_t {
+enum class dead_letter_kind : std::uint8_t {
   message = 0,  ///< durable: may be sent again
   request = 1,  ///< of a caller, which may have asked again: may be sent again under its key
   ask = 2,      ///< of another aggregate's chain, which has failed since: given up
@@ -133,7 +133,7 @@ struct dead_letter {
   std::string error;
   std::uint32_t attempts = 0;
   timestamp at;
-  letter_kind was = letter_kind::message;
+  dead_letter_kind was = dead_letter_kind::message;
   // request
   bool creates = false;
   std::optional<std::uint64_t> expected_version = std::nullopt;

@@ -57,7 +57,7 @@ check_of_value check_of(table t, std::string_view key, std::string_view value) n
 }
 
 [[noreturn]] void refuse_value(table t, std::string_view key, const char* why) {
-  throw storage_error(storage_errc::corrupt, say_damaged(t, describe_entry(t, key), why));
+  throw storage_error(storage_errc::corrupt, corruption_message(t, describe_entry(t, key), why));
 }
 
 MDB_dbi main_table(MDB_txn* txn) {
@@ -69,13 +69,13 @@ MDB_dbi main_table(MDB_txn* txn) {
 // Probes with a block that the file already has, so that nothing changes.
 bool can_reserve(int file) { return fallocate(file, FALLOC_FL_KEEP_SIZE, 0, 1) == 0 || (errno != EOPNOTSUPP && errno != ENOSYS); }
 
-void require_room(int file, std::uint64_t bytes, const fs::path& directory, const copy_limits& limits) {
+void require_space(int file, std::uint64_t bytes, const fs::path& directory, const copy_limits& limits) {
   const auto free = disk_bytes_free(file);
-  if (free >= bytes + limits.leave_bytes) return;
+  if (free >= bytes + limits.free_bytes_min) return;
   throw storage_error(storage_errc::full,
                       "The copy takes about " + std::to_string(limits.bytes_expected >> 20U) + " MiB, and the disk of " +
                           directory.string() + " has " + std::to_string(free >> 20U) + " MiB free, of which " +
-                          std::to_string(limits.leave_bytes >> 20U) +
+                          std::to_string(limits.free_bytes_min >> 20U) +
                           " MiB are reserved (data.reserveBytes and data.preallocateBytes); free disk space, or choose another disk.");
 }
 
@@ -89,7 +89,7 @@ void write_copy(int from, int to, const fs::path& directory, const copy_limits& 
     if (n < 0) check(errno, "read the data to copy");
     const auto bytes = static_cast<std::size_t>(n);
     if (limits.stop.stop_requested()) throw storage_error(storage_errc::stopped, "The copy was stopped; the partial copy was removed.");
-    require_room(to, bytes, directory, limits);
+    require_space(to, bytes, directory, limits);
     if (!write_all(to, {piece.data(), bytes})) check(errno, "write the copy");
     if ((unsynced += bytes) < sync_each_bytes) continue;
     if (fdatasync(to) != 0) check(errno, "sync the copy");
@@ -193,7 +193,7 @@ std::uint64_t disk_bytes_free(int file) {
   return static_cast<std::uint64_t>(found.f_bavail) * found.f_frsize;
 }
 
-std::string say_damaged(table t, const std::string& what, const std::string& why) {
+std::string corruption_message(table t, const std::string& what, const std::string& why) {
   const bool is_truth = t == table::journal || t == table::schemas;
   return what + " is damaged (" + why + with_program_name("); run 'crema verify', then 'crema restore' from ") +
          (is_truth ? "a backup" : "this directory, which rebuilds it from the journal");
@@ -219,12 +219,12 @@ file_identity identity_of(int file) {
   constexpr std::uint64_t ns_per_s = 1'000'000'000;
   file_identity id{found.stx_ino, 0};
   if ((found.stx_mask & STATX_BTIME) != 0)
-    id.born_ns = static_cast<std::uint64_t>(found.stx_btime.tv_sec) * ns_per_s + found.stx_btime.tv_nsec;
+    id.birth_time_ns = static_cast<std::uint64_t>(found.stx_btime.tv_sec) * ns_per_s + found.stx_btime.tv_nsec;
   return id;
 }
 
-std::optional<opening_mark> read_mark(MDB_txn* txn) {
-  auto key = to_val(opening_mark_key);
+std::optional<open_marker> read_mark(MDB_txn* txn) {
+  auto key = to_val(open_marker_key);
   MDB_val bytes{};
   const int rc = mdb_get(txn, main_table(txn), &key, &bytes);
   if (rc == MDB_NOTFOUND) return std::nullopt;
@@ -232,21 +232,21 @@ std::optional<opening_mark> read_mark(MDB_txn* txn) {
   try {
     const auto all = to_view(bytes);
     wire::reader in(all);
-    opening_mark mark;
+    open_marker mark;
     mark.open = in.byte() != 0;
     mark.file.inode = in.fixed64();
-    mark.file.born_ns = in.fixed64();
+    mark.file.birth_time_ns = in.fixed64();
     const auto told = in.fixed64();
     return told == checksum(all.substr(0, all.size() - 8), 0) ? std::optional(mark) : std::nullopt;
   } catch (const decode_error&) { return std::nullopt; }
 }
 
-void write_mark(MDB_txn* txn, const opening_mark& mark) {
+void write_mark(MDB_txn* txn, const open_marker& mark) {
   std::string bytes(1, mark.open ? '\1' : '\0');
   wire::put_fixed64(bytes, mark.file.inode);
-  wire::put_fixed64(bytes, mark.file.born_ns);
+  wire::put_fixed64(bytes, mark.file.birth_time_ns);
   wire::put_fixed64(bytes, checksum(bytes, 0));
-  auto key = to_val(opening_mark_key);
+  auto key = to_val(open_marker_key);
   MDB_val value{bytes.size(), bytes.data()};
   check(mdb_put(txn, main_table(txn), &key, &value, 0), "write the data file's in-use marker");
 }
@@ -269,7 +269,7 @@ std::span<std::byte> mapping_of(int file) {
   return {};
 }
 
-zeros_behind_end::zeros_behind_end(int file, std::uint64_t needed_bytes) : file_(file), needed_bytes_(needed_bytes) {
+zero_padding::zero_padding(int file, std::uint64_t needed_bytes) : file_(file), needed_bytes_(needed_bytes) {
   const auto whole = mapping_of(file);
   const auto from = whole_pages(length_of(file)), to = whole_pages(needed_bytes);
   if (to <= from) return;  // the rest of the last page reads as zeros anyway
@@ -278,13 +278,13 @@ zeros_behind_end::zeros_behind_end(int file, std::uint64_t needed_bytes) : file_
   map(-1, MAP_PRIVATE | MAP_ANONYMOUS, 0);
 }
 
-void zeros_behind_end::become_real() {
+void zero_padding::materialize() {
   const auto from = whole_pages(length_of(file_));
   if (ftruncate(file_, static_cast<off_t>(needed_bytes_)) != 0) check(errno, "prepare the data file");
   if (!hidden_.empty()) map(file_, MAP_SHARED, from);
 }
 
-void zeros_behind_end::map(int file, int flags, std::uint64_t from) const {
+void zero_padding::map(int file, int flags, std::uint64_t from) const {
   if (mmap(hidden_.data(), hidden_.size(), PROT_READ, flags | MAP_FIXED, file, static_cast<off_t>(from)) == MAP_FAILED)
     check(errno, "map the data file");
 }
@@ -306,11 +306,11 @@ void preallocation::look(std::uint64_t used_bytes) noexcept try {
   const auto wanted = std::min(used_bytes + limits_.step_bytes, limits_.file_bytes_max);
   const auto from = std::max(used_bytes, end_.load());
   if (bytes_ahead(used_bytes) >= limits_.step_bytes / 2 || wanted <= from) {
-    has_room_ = true;
+    has_capacity_ = true;
     return;
   }
   const bool fits = disk_bytes_free(file_) >= limits_.reserve_bytes + (wanted - from);
-  has_room_ = fits && reserve(from, wanted - from);
+  has_capacity_ = fits && reserve(from, wanted - from);
 } catch (const storage_error&) {  // free space is unknown; the next commit reports the disk error
 }
 
@@ -340,7 +340,7 @@ void copy_data_file(MDB_env* env, const fs::path& directory, const copy_limits& 
   const file_descriptor file(open_private(unfinished, O_RDWR | O_CREAT | O_EXCL));
   if (file.get() < 0) check(errno, "create the copy's file");
   try {
-    require_room(file.get(), limits.bytes_expected, directory, limits);
+    require_space(file.get(), limits.bytes_expected, directory, limits);
     copy_through_pipe(env, file.get(), directory, limits);
     mark_as_closed(unfinished, fs::file_size(unfinished));
     rename_durably(unfinished, directory / data_file_name);

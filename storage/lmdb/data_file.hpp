@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/process/freed.hpp"
+#include "base/process/c_deleter.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -30,10 +30,10 @@ void check(int rc, const char* doing);
 inline MDB_val to_val(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
 inline std::string_view to_view(const MDB_val& v) { return {static_cast<const char*>(v.mv_data), v.mv_size}; }
 
-using owned_env = std::unique_ptr<MDB_env, process::freed<mdb_env_close>>;
+using owned_env = std::unique_ptr<MDB_env, process::c_deleter<mdb_env_close>>;
 owned_env create_env(const char* doing);
 /// Aborted, unless it is released to be committed.
-using owned_txn = std::unique_ptr<MDB_txn, process::freed<mdb_txn_abort>>;
+using owned_txn = std::unique_ptr<MDB_txn, process::c_deleter<mdb_txn_abort>>;
 owned_txn begin_txn(MDB_env* env, unsigned flags, const char* doing);
 
 /// Rounded up to the pages of memory.
@@ -50,15 +50,15 @@ void append_check(table t, std::string_view key, std::string_view value, std::st
 /// Returns the value without its checksum. On a mismatch, throws storage_error (corrupt), naming the table and key.
 std::string_view checked_value(table t, std::string_view key, std::string_view stored);
 /// The sentence for the operator: what is damaged, why that is known, and what to do.
-std::string say_damaged(table t, const std::string& what, const std::string& why);
+std::string corruption_message(table t, const std::string& what, const std::string& why);
 
 /// Identifies a file in its file system. Survives a rename or reboot; a copy has a different identity.
 struct file_identity {
   std::uint64_t inode = 0;
-  std::uint64_t born_ns = 0;  ///< 0: the file system does not tell
+  std::uint64_t birth_time_ns = 0;  ///< 0: the file system does not tell
 
   bool may_be(const file_identity& other) const noexcept {
-    return inode == other.inode && (born_ns == other.born_ns || born_ns == 0 || other.born_ns == 0);
+    return inode == other.inode && (birth_time_ns == other.birth_time_ns || birth_time_ns == 0 || other.birth_time_ns == 0);
   }
 };
 /// Throws storage_error (io).
@@ -69,31 +69,31 @@ file_identity identity_of(int file);
 /// A copy taken while a process writes the file may be torn, with pages from several commits, yet look normal. So a process's first commit
 /// stores this mark with the file's identity, and closing marks the file as closed. A file that is marked open under a different identity
 /// is such a copy, or a copy of a killed process's file. It must be verified before use.
-struct opening_mark {
+struct open_marker {
   bool open = false;
   file_identity file;
 };
 
 /// Stored in LMDB's main database, so it is independent of the tables. The zero byte keeps LMDB's tools from treating it as a table name.
 /// FROZEN.
-inline constexpr std::string_view opening_mark_key{"opening\0", 8};
+inline constexpr std::string_view open_marker_key{"opening\0", 8};
 
 /// Nothing where there is none, or none that can be read. Throws storage_error.
-std::optional<opening_mark> read_mark(MDB_txn* txn);
-void write_mark(MDB_txn* txn, const opening_mark& mark);
+std::optional<open_marker> read_mark(MDB_txn* txn);
+void write_mark(MDB_txn* txn, const open_marker& mark);
 
 /// The file's memory mapping according to the kernel; LMDB reports me_mapaddr only for fixed maps. Empty if unavailable.
 std::span<std::byte> mapping_of(int file);
 
 /// Maps zeros over the missing end of a truncated file, up to `needed_bytes`, because an access there would kill the process. Does not
 /// modify the file. That range must not be written while the file is mapped and this object exists.
-class zeros_behind_end {
+class zero_padding {
  public:
   /// Throws storage_error (io).
-  zeros_behind_end(int file, std::uint64_t needed_bytes);
+  zero_padding(int file, std::uint64_t needed_bytes);
 
   /// Extends the file by those bytes, and maps it in place of the zeros. Throws storage_error (io, full).
-  void become_real();
+  void materialize();
 
  private:
   void map(int file, int flags, std::uint64_t from) const;
@@ -106,7 +106,7 @@ class zeros_behind_end {
 /// Reserves disk blocks for the data file ahead of use.
 ///
 /// Otherwise a full disk would first show up as a failed commit, which stops the process. Blocks are reserved in steps. If the next step
-/// does not fit, has_room() returns false, and work in progress finishes in the reserved blocks. The file length does not change, so
+/// does not fit, has_capacity() returns false, and work in progress finishes in the reserved blocks. The file length does not change, so
 /// neither LMDB nor a copy sees them.
 ///
 /// On a file system without preallocation, a full disk is detected only by a commit. Thread-safe.
@@ -125,7 +125,7 @@ class preallocation {
   /// Reserves the next step if it is due, which takes about 0.1 ms. `used_bytes`: the end of the used part of the file.
   void look(std::uint64_t used_bytes) noexcept;
 
-  bool has_room() const noexcept { return has_room_.load(std::memory_order_relaxed); }
+  bool has_capacity() const noexcept { return has_capacity_.load(std::memory_order_relaxed); }
   /// Of the blocks reserved, those beyond `used_bytes`.
   std::uint64_t bytes_ahead(std::uint64_t used_bytes) const noexcept;
 
@@ -138,12 +138,12 @@ class preallocation {
   const bool used_at_all_;             // there is a step, and the file system can reserve
   std::mutex mutex_;                   // serializes look()
   std::atomic<std::uint64_t> end_{0};  // of the blocks reserved, from the file's beginning
-  std::atomic<bool> has_room_{true};
+  std::atomic<bool> has_capacity_{true};
 };
 
 struct copy_limits {
   std::uint64_t bytes_expected = 0;  ///< of the copy, about
-  std::uint64_t leave_bytes = 0;     ///< free space to leave on the target disk
+  std::uint64_t free_bytes_min = 0;  ///< free space to leave on the target disk
   std::stop_token stop;
 };
 

@@ -10,7 +10,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "base/process/freed.hpp"
+#include "base/process/c_deleter.hpp"
 #include "base/text/program_name.hpp"
 #include "storage/directory/durable_file.hpp"
 
@@ -28,7 +28,7 @@ std::string what_to_do() {
 }
 
 [[noreturn]] void refuse_nothing(const fs::path& directory) {
-  refuse_format("there is no crema data in " + directory.string() + "; give the right directory, or restore a backup");
+  throw_format_error("there is no crema data in " + directory.string() + "; give the right directory, or restore a backup");
 }
 
 std::optional<std::uint64_t> size_of(const fs::path& file) {
@@ -67,16 +67,16 @@ bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
   const auto file = directory / data_file_name;
   const auto contents = read_contents(directory);
   if (contents && contents->several)
-    refuse_format(
+    throw_format_error(
         "the data directory " + directory.string() +
         " holds several systems, each in a directory of its own; give one system's directory with --data, or serve them with --all");
   const auto bytes = size_of(file);
   if (contents && contents->state == directory_state::being_restored && !options.to_restore)
-    refuse_format("the data in " + directory.string() +
-                  with_program_name(" is from a restore that was not finished; run 'crema restore' again"));
+    throw_format_error("the data in " + directory.string() +
+                       with_program_name(" is from a restore that was not finished; run 'crema restore' again"));
   if (contents && contents->state != directory_state::whole) {
     if (options.read_only)
-      refuse_format("the data in " + directory.string() + " was not fully initialized and is empty; give the right directory");
+      throw_format_error("the data in " + directory.string() + " was not fully initialized and is empty; give the right directory");
     remove_what_was_begun(directory, bytes.value_or(0));
     return true;
   }
@@ -105,7 +105,7 @@ std::uint64_t free_pages_from(MDB_txn* reader, std::uint64_t first) {
   constexpr MDB_dbi free_table = 0;  // LMDB's own, as its tools open it
   MDB_cursor* opened = nullptr;
   check(mdb_cursor_open(reader, free_table, &opened), "read the free pages");
-  const std::unique_ptr<MDB_cursor, process::freed<mdb_cursor_close>> at(opened);
+  const std::unique_ptr<MDB_cursor, process::c_deleter<mdb_cursor_close>> at(opened);
   MDB_val key{}, list{};  // a list is a count and so many page numbers, in the machine's own words
   const auto word = [&](std::size_t i) {
     std::size_t w = 0;
@@ -136,12 +136,13 @@ environment::environment(const fs::path& directory, const lmdb_options& options)
   const bool is_new = needs_new_file(directory_, options);
   directory_file_.reset(open_private(directory_, O_RDONLY | O_DIRECTORY));
   if (directory_file_.get() < 0) check(errno, "open the data directory");
-  if (is_new) write_contents(directory_, {false, options.to_restore ? directory_state::being_restored : directory_state::being_made, {}});
+  if (is_new)
+    write_contents(directory_, {false, options.to_restore ? directory_state::being_restored : directory_state::being_created, {}});
   open_env();
   if (is_new)
     make_tables();
   else
-    open_what_is_there();
+    open_existing();
   if (!options_.read_only) sync_path(directory_);
 }
 
@@ -164,7 +165,7 @@ void environment::open_env() {
   check(mdb_env_stat(env_.get(), &stat), "read the store's size");
   check(mdb_env_get_fd(env_.get(), &file_), "read the store's size");
   page_bytes_ = stat.ms_psize;
-  if (!options_.read_only) widen_map();
+  if (!options_.read_only) grow_map();
   check(mdb_env_info(env_.get(), &info), "read the store's size");
   const preallocation::limits to_write{options_.preallocate_bytes, options_.reserve_bytes, info.me_mapsize};
   ahead_.emplace(file_, options_.read_only ? preallocation::limits{} : to_write);
@@ -175,18 +176,18 @@ void environment::open_env() {
 
 // The limit applies to new work. Work in progress has a reserve beyond the used size, even if the limit is reached or was lowered. So a
 // store that stopped at its limit can open and finish that work.
-void environment::widen_map() {
+void environment::grow_map() {
   map_reserve_bytes_ = std::min(options_.map_reserve_bytes, options_.map_bytes_max / 4);
   near_limit_ = used_bytes() + map_reserve_bytes_ > options_.map_bytes_max;
   if (near_limit_) check(mdb_env_set_mapsize(env_.get(), whole_pages(used_bytes() + map_reserve_bytes_)), "set the store's maximum size");
 }
 
-shortage environment::short_of() const noexcept {
+shortage environment::current_shortage() const noexcept {
   if (near_limit_.load(std::memory_order_relaxed)) return shortage::limit;
-  return ahead_->has_room() ? shortage::none : shortage::disk;
+  return ahead_->has_capacity() ? shortage::none : shortage::disk;
 }
 
-void environment::make_room() noexcept {
+void environment::reclaim_space() noexcept {
   const auto used = used_bytes();
   near_limit_.store(used + map_reserve_bytes_ > options_.map_bytes_max, std::memory_order_relaxed);
   ahead_->look(used);
@@ -200,13 +201,13 @@ void environment::make_tables() {
   check(mdb_txn_commit(txn.release()), "create the tables");
 }
 
-void environment::open_what_is_there() {
+void environment::open_existing() {
   noted_whole_ = read_contents(directory_).has_value();
   auto reader = begin_txn(env_.get(), MDB_RDONLY, "open the tables");
   open_tables(reader.get());
-  judge(reader.get());
+  check_open_marker(reader.get());
   check(mdb_txn_commit(reader.release()), "open the tables");
-  if (zeros_ && !options_.read_only && !in_doubt_) zeros_->become_real();
+  if (zeros_ && !options_.read_only && !in_doubt_) zeros_->materialize();
 }
 
 std::optional<std::string_view> environment::note_of(MDB_txn* reader, std::string_view name) const {
@@ -224,23 +225,23 @@ void environment::open_tables(MDB_txn* reader) {
     const std::string name(name_of(static_cast<table>(i)));
     MDB_stat stat{};
     const int rc = mdb_dbi_open(reader, name.c_str(), 0, &tables_[i]);
-    if (rc != 0) refuse_torn("its table '" + name + "' is missing");
+    if (rc != 0) reject_torn("its table '" + name + "' is missing");
     check(mdb_stat(reader, tables_[i], &stat), "open the tables");
     entries += stat.ms_entries;
   }
-  if (entries == 0) refuse_torn("all its tables are empty");
+  if (entries == 0) reject_torn("all its tables are empty");
 }
 
-void environment::judge(MDB_txn* reader) {
+void environment::check_open_marker(MDB_txn* reader) {
   if (options_.read_only) return;  // damage shows when it is read
   const auto mark = read_mark(reader);
-  const bool cut = is_cut_short(reader);
-  if (cut && mark && !mark->open) refuse_torn("it is shorter than its contents require");
+  const bool cut = is_truncated(reader);
+  if (cut && mark && !mark->open) reject_torn("it is shorter than its contents require");
   in_doubt_ = cut || !mark || (mark->open && !mark->file.may_be(identity_of(file_)));
 }
 
 // A sound file may end before its last page: pages taken and given back by one transaction are never written, but they are noted as free.
-bool environment::is_cut_short(MDB_txn* reader) const {
+bool environment::is_truncated(MDB_txn* reader) const {
   if (length_of(file_) >= used_bytes()) return false;
   const auto first = length_of(file_) / page_bytes_, missing = used_bytes() / page_bytes_ - first;
   try {
@@ -248,7 +249,7 @@ bool environment::is_cut_short(MDB_txn* reader) const {
   } catch (const storage_error&) { return true; }  // the list of free pages is among what is missing
 }
 
-void environment::refuse_torn(const std::string& why) const {
+void environment::reject_torn(const std::string& why) const {
   throw storage_error(
       storage_errc::corrupt,
       "The file " + (directory_ / data_file_name).string() + " is incomplete (" + why +
@@ -256,7 +257,7 @@ void environment::refuse_torn(const std::string& why) const {
               "): it was copied while a node wrote it, or truncated; restore a backup that 'crema backup' made into a new directory."));
 }
 
-std::string environment::doubt() const {
+std::string environment::integrity_warning() const {
   if (!in_doubt_) return {};
   return "The file " + (directory_ / data_file_name).string() +
          " was not closed properly: it was copied while a node had it open, or truncated";
@@ -264,11 +265,11 @@ std::string environment::doubt() const {
 
 void environment::accept() {
   if (!in_doubt_) return;
-  if (zeros_) zeros_->become_real();
+  if (zeros_) zeros_->materialize();
   in_doubt_ = false;
 }
 
-MDB_txn* environment::take_reader() {
+MDB_txn* environment::acquire_reader() {
   MDB_txn* reader = nullptr;
   {
     const std::lock_guard guard(mutex_);
@@ -288,7 +289,7 @@ MDB_txn* environment::take_reader() {
   return reader;
 }
 
-void environment::give_back_reader(MDB_txn* reader) noexcept {
+void environment::release_reader(MDB_txn* reader) noexcept {
   mdb_txn_reset(reader);  // keeps its slot in the reader table, releases the state it saw
   const std::lock_guard guard(mutex_);
   idle_.push_back(reader);  // cannot allocate: there is room for every reader made
@@ -300,8 +301,9 @@ MDB_txn* environment::begin_write() {
   if (in_doubt_)
     throw storage_error(
         storage_errc::corrupt,
-        doubt() + with_program_name(
-                      "; 'crema serve' verifies all data before it serves, and 'crema restore' creates a new directory from its journal."));
+        integrity_warning() +
+            with_program_name(
+                "; 'crema serve' verifies all data before it serves, and 'crema restore' creates a new directory from its journal."));
   if (broken_)
     throw storage_error(
         storage_errc::io,
@@ -335,8 +337,8 @@ void environment::commit(MDB_txn* writer, bool changed) {
   check(rc, "commit");
   if (!changed) return;
   marked_open_ = true;
-  if (!noted_whole_) note_whole();
-  make_room();
+  if (!noted_whole_) mark_verified();
+  reclaim_space();
 }
 
 // After any failure to write its meta page, LMDB refuses all reads and writes.
@@ -348,7 +350,7 @@ bool environment::has_ended() const noexcept {
 }
 
 // After the first commit the store may hold acknowledged data, so it must never be recreated.
-void environment::note_whole() try {
+void environment::mark_verified() try {
   const std::lock_guard guard(noting_);
   if (noted_whole_) return;
   write_contents(directory_, {false, directory_state::whole, {}});
@@ -403,14 +405,14 @@ store_usage environment::usage() {
   MDB_envinfo info{};
   MDB_stat stat{};
   check(mdb_env_info(env_.get(), &info), "read the store's size");
-  auto* reader = take_reader();
+  auto* reader = acquire_reader();
   std::uint64_t pages = 2;  // the two meta pages
   int rc = 0;
   for (std::size_t i = 0; i < table_count && rc == 0; ++i) {
     rc = mdb_stat(reader, tables_[i], &stat);
     pages += stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
   }
-  give_back_reader(reader);
+  release_reader(reader);
   check(rc, "read the store's size");
   const auto file_bytes = (info.me_last_pgno + 1) * stat.ms_psize;
   const auto available = disk_bytes_free(directory_file_.get());

@@ -32,8 +32,8 @@ class environment {
   MDB_dbi dbi(table t) const noexcept { return tables_[static_cast<std::size_t>(t)]; }
 
   /// A read transaction at the present committed state: an idle one renewed, or a new one.
-  MDB_txn* take_reader();
-  void give_back_reader(MDB_txn* reader) noexcept;
+  MDB_txn* acquire_reader();
+  void release_reader(MDB_txn* reader) noexcept;
 
   /// The entry for this name in LMDB's main database, as `reader` sees it. For a table, it locates the table's pages.
   std::optional<std::string_view> note_of(MDB_txn* reader, std::string_view name) const;
@@ -49,27 +49,27 @@ class environment {
 
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop);
   store_usage usage();
-  shortage short_of() const noexcept;
-  void make_room() noexcept;
+  shortage current_shortage() const noexcept;
+  void reclaim_space() noexcept;
   void trim() noexcept;
 
-  std::string doubt() const;
+  std::string integrity_warning() const;
   void accept();
 
  private:
   void open_env();
-  void widen_map();
+  void grow_map();
   void make_tables();
-  void open_what_is_there();
+  void open_existing();
   void open_tables(MDB_txn* reader);
-  void judge(MDB_txn* reader);
-  [[noreturn]] void refuse_torn(const std::string& why) const;
-  bool is_cut_short(MDB_txn* reader) const;
+  void check_open_marker(MDB_txn* reader);
+  [[noreturn]] void reject_torn(const std::string& why) const;
+  bool is_truncated(MDB_txn* reader) const;
   std::uint64_t used_bytes() const noexcept;
   void require_disk_space() const;
   bool has_ended() const noexcept;
   void mark_closed() noexcept;
-  void note_whole();
+  void mark_verified();
 
   std::filesystem::path directory_;
   lmdb_options options_;
@@ -77,7 +77,7 @@ class environment {
   file_descriptor directory_file_;
   owned_env env_;
   mdb_filehandle_t file_ = -1;
-  std::optional<zeros_behind_end> zeros_;
+  std::optional<zero_padding> zeros_;
   std::uint64_t page_bytes_ = 0;
   std::uint64_t map_reserve_bytes_ = 0;
   std::optional<preallocation> ahead_;  // after env_, as it needs the open file in its destructor

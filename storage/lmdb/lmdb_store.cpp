@@ -148,8 +148,8 @@ class writing_cursor final : public lmdb_cursor {
 
 class lmdb_snapshot final : public snapshot {
  public:
-  explicit lmdb_snapshot(environment& env) : env_(env), txn_(env.take_reader()) {}
-  ~lmdb_snapshot() override { env_.give_back_reader(txn_); }
+  explicit lmdb_snapshot(environment& env) : env_(env), txn_(env.acquire_reader()) {}
+  ~lmdb_snapshot() override { env_.release_reader(txn_); }
   lmdb_snapshot(const lmdb_snapshot&) = delete;
   lmdb_snapshot& operator=(const lmdb_snapshot&) = delete;
 
@@ -178,7 +178,7 @@ class lmdb_transaction final : public transaction {
   std::uint64_t count(table t) const override { return count_in(live(), env_.dbi(t)); }
 
   void put(table t, std::string_view key, std::string_view value) override {
-    if (!is_valid_key(key)) refuse_key(key);
+    if (!is_valid_key(key)) throw_invalid_key(key);
     append_check(t, key, value, written_);
     auto k = to_val(key);
     auto v = to_val(written_);
@@ -242,9 +242,9 @@ class lmdb_store final : public store {
   std::unique_ptr<transaction> write() override { return std::make_unique<lmdb_transaction>(env_); }
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override { env_.copy_to(directory, stop); }
   store_usage usage() const override { return env_.usage(); }
-  shortage short_of() const noexcept override { return env_.short_of(); }
-  void make_room() noexcept override { env_.make_room(); }
-  std::string doubt() const override { return env_.doubt(); }
+  shortage current_shortage() const noexcept override { return env_.current_shortage(); }
+  void reclaim_space() noexcept override { env_.reclaim_space(); }
+  std::string integrity_warning() const override { return env_.integrity_warning(); }
   void accept() override { env_.accept(); }
   scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override {
     const lmdb_snapshot now(env_);  // its pages stay as they are

@@ -26,8 +26,8 @@ struct lmdb_options {
   std::uint64_t map_reserve_bytes = 32ULL << 20U;  ///< part of map_bytes_max kept for work in progress; at most a quarter
 };
 
-/// Opens or creates the store in `directory`. store::doubt reports data that may be inconsistent. Throws storage_error: locked (by another
-/// process), unsupported (a network file system), format (not a store), corrupt, full, io.
+/// Opens or creates the store in `directory`. store::integrity_warning reports data that may be inconsistent. Throws storage_error: locked
+/// (by another process), unsupported (a network file system), format (not a store), corrupt, full, io.
 std::unique_ptr<store> open_lmdb(const std::filesystem::path& directory, const lmdb_options& options = {});
 
 }  // namespace crema::storage

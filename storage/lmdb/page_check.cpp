@@ -275,7 +275,7 @@ class checker {
     walk all{tables_name, {}, &meta_.tables, false, {}, true};
     bool is_closed = false;
     walk_tree(all, [&](std::uint64_t page, const node& n) {
-      if (n.key == opening_mark_key) is_closed = n.flags == 0 && n.data.starts_with('\0');
+      if (n.key == open_marker_key) is_closed = n.flags == 0 && n.data.starts_with('\0');
       std::size_t t = 0;
       while (t < table_count && name_of(static_cast<table>(t)) != n.key) ++t;
       if (t == table_count) return;  // not a table of ours: a mark, or what another program put there
@@ -291,7 +291,7 @@ class checker {
       walk_tree(one, [&](std::uint64_t page, const node& n) {
         if ((n.flags & ~big_data) != 0) return fault(one, page, "has an entry of an unknown kind");
         if (of == table::journal && !report_.damaged[t] && n.key.size() == sizeof(std::uint64_t))
-          report_.journal_sound_to = tail_number(n.key);
+          report_.journal_intact_to = tail_number(n.key);
       });
     }
   }
@@ -347,7 +347,7 @@ bool can_begin(const page_report& pages) {
 // The last offset of a damaged journal that can be restored; 0: there is none. Reading ends at the first record behind a target, so that
 // must lie in a sound block, too.
 std::uint64_t last_before_damage(const page_report& pages) {
-  return can_begin(pages) && pages.journal_sound_to > 1 ? pages.journal_sound_to - 1 : 0;
+  return can_begin(pages) && pages.journal_intact_to > 1 ? pages.journal_intact_to - 1 : 0;
 }
 
 // One step of scrub_pages. It reads from the root down each time, as the file changes between steps.
@@ -378,7 +378,7 @@ class table_scrub {
   };
 
   void damaged(const std::string& what, const char* why) {
-    found_.damaged.push_back(say_damaged(table_, what + " in '" + std::string(name_of(table_)) + "'", why));
+    found_.damaged.push_back(corruption_message(table_, what + " in '" + std::string(name_of(table_)) + "'", why));
   }
   static std::string number(std::uint64_t page) { return "page " + std::to_string(page); }
 
@@ -458,7 +458,7 @@ class table_scrub {
 
 page_report check_pages(const std::filesystem::path& data_file) { return checker(data_file).run(); }
 
-std::optional<page_report> look_at_pages(const std::filesystem::path& directory) {
+std::optional<page_report> inspect_pages(const std::filesystem::path& directory) {
   const auto file = directory / data_file_name;
   std::error_code none;
   if (!std::filesystem::is_regular_file(file, none) || std::filesystem::file_size(file, none) == 0) return std::nullopt;
@@ -483,8 +483,8 @@ verify_report report_of(const page_report& pages) {
 }
 
 bool require_readable(const std::filesystem::path& backup, const restore_target& target) {
-  const auto pages = look_at_pages(backup);
-  if (!pages || (can_begin(*pages) && !pages->is_damaged(table::journal))) return pages && pages->is_fit_to_copy();
+  const auto pages = inspect_pages(backup);
+  if (!pages || (can_begin(*pages) && !pages->is_damaged(table::journal))) return pages && pages->is_safe_to_copy();
   const auto last = last_before_damage(*pages);
   if (last > 0 && target.sequence && *target.sequence <= last) return false;
   throw storage_error(storage_errc::corrupt,
@@ -493,9 +493,9 @@ bool require_readable(const std::filesystem::path& backup, const restore_target&
                                     : "Restore another backup."));
 }
 
-void require_sound_pages(const std::filesystem::path& directory, const std::string& doubt) {
+void require_intact_pages(const std::filesystem::path& directory, const std::string& integrity_warning) {
   const auto pages = check_pages(directory / data_file_name);
-  if (!pages.sound()) refuse_what_is_not_whole(doubt, report_of(pages));
+  if (!pages.sound()) throw_integrity_error(integrity_warning, report_of(pages));
 }
 
 scrubbed scrub_pages(const pages_of_snapshot& pages, scrub_position& from, std::uint64_t bytes) {

@@ -27,13 +27,13 @@ struct page_report {
   std::vector<std::string> faults;  ///< one sentence each, with the page and whose it is; at most faults_max
   std::uint64_t faults_total = 0;
   std::array<bool, table_count> damaged{};  ///< tables that cannot be read to their end
-  std::uint64_t journal_sound_to = 0;       ///< key of the last block of the journal before its first damage
+  std::uint64_t journal_intact_to = 0;      ///< key of the last block of the journal before its first damage
   /// The file was not closed, or a page has flags or sizes that only a writer would trip over.
   bool is_only_readable = false;
 
   static constexpr std::size_t faults_max = 100;
   bool sound() const noexcept { return faults_total == 0; }
-  bool is_fit_to_copy() const noexcept { return sound() && !is_only_readable; }
+  bool is_safe_to_copy() const noexcept { return sound() && !is_only_readable; }
   bool is_damaged(table t) const noexcept { return damaged[static_cast<std::size_t>(t)]; }
 };
 
@@ -46,7 +46,7 @@ page_report check_pages(const std::filesystem::path& data_file);
 
 /// Returns nullopt if the data file is missing or empty; opening the store then reports the cause. Throws storage_error: locked (a process
 /// is writing to the directory), and the errors of check_pages.
-std::optional<page_report> look_at_pages(const std::filesystem::path& directory);
+std::optional<page_report> inspect_pages(const std::filesystem::path& directory);
 
 /// The `verify` report for damaged pages: the errors, and what can still be restored. No other checks have run.
 verify_report report_of(const page_report& pages);
@@ -56,9 +56,9 @@ verify_report report_of(const page_report& pages);
 /// whether the pages can also be copied as they are.
 bool require_readable(const std::filesystem::path& backup, const restore_target& target);
 
-/// Call before the first read from a store that is open, locked and in doubt (store::doubt). Throws storage_error (corrupt) with the first
-/// error if its pages are damaged.
-void require_sound_pages(const std::filesystem::path& directory, const std::string& doubt);
+/// Call before the first read from a store that is open, locked and in doubt (store::integrity_warning). Throws storage_error (corrupt)
+/// with the first error if its pages are damaged.
+void require_intact_pages(const std::filesystem::path& directory, const std::string& integrity_warning);
 
 /// The file as seen by one snapshot, which must stay open meanwhile.
 struct pages_of_snapshot {

@@ -92,11 +92,11 @@ std::size_t first_behind(const std::vector<found_segment>& segments, last_indexe
 
 // Thrown by open_log for corruption before the end of the log. Has its location.
 struct log_damaged : storage_error {
-  log_damaged(const log_place& place, const std::string& what) : storage_error(storage_errc::corrupt, what), at(place) {}
-  log_place at;
+  log_damaged(const log_position& place, const std::string& what) : storage_error(storage_errc::corrupt, what), at(place) {}
+  log_position at;
 };
 
-[[noreturn]] void damaged(const fs::path& path, const log_place& at, const std::string& why) {
+[[noreturn]] void damaged(const fs::path& path, const log_position& at, const std::string& why) {
   throw log_damaged(at, "The log is damaged: segment " + path.string() + " at offset " + std::to_string(at.offset) + ", " + why +
                             with_program_name(". 'crema verify --repair' says what could be kept; else restore a backup."));
 }
@@ -174,7 +174,7 @@ class recovery {
 
   // The next entry of the log, where there is a whole one. The first of a segment was written once all before it were durable.
   bool take_entry(const found_segment& found, segment_bytes& bytes, const segment_head& in, std::uint64_t& at) {
-    if (found.number != log_.end.segment && (log_.stale_behind_end || at != segment_head_bytes)) return false;
+    if (found.number != log_.end.segment && (log_.stale_after_end || at != segment_head_bytes)) return false;
     const auto next = bytes.whole_entry(in, at);
     if (!next) return false;
     const auto& head = next->head;
@@ -191,7 +191,7 @@ class recovery {
     visit_(*entry);
     at += entry_bytes(head.stored_bytes);
     log_.end = {found.number, at};
-    log_.surely_durable = head.synced;
+    log_.known_durable = head.synced;
     log_.segments.back().end = at;
     return true;
   }
@@ -216,7 +216,7 @@ class recovery {
     if (head.synced > log_.end)
       damaged(path_of(log_.end.segment), log_.end,
               "where an entry is missing that was durable before entry " + std::to_string(head.index) + " was written");
-    log_.stale_behind_end = true;
+    log_.stale_after_end = true;
   }
 
   const fs::path& path_of(std::uint64_t segment) const { return found_[static_cast<std::size_t>(segment - found_.front().number)].path; }
@@ -236,7 +236,7 @@ class recovery {
 class entry_reader {
  public:
   /// From the beginning of the first of these segments up to `end`, where the log was durable.
-  entry_reader(std::vector<found_segment> segments, const log_place& end) : segments_(std::move(segments)), end_(end) {}
+  entry_reader(std::vector<found_segment> segments, const log_position& end) : segments_(std::move(segments)), end_(end) {}
 
   /// The payload is valid until the next call. Returns nullopt at the end. Throws storage_error (corrupt, io).
   std::optional<log_entry> next() {
@@ -283,16 +283,16 @@ class entry_reader {
   }
 
   const std::vector<found_segment> segments_;
-  const log_place end_;
+  const log_position end_;
   std::size_t opened_ = 0;  // so many of the segments
-  log_place at_;
+  log_position at_;
   segment_head head_;
   std::optional<segment_bytes> bytes_;
   std::string unpacked_;
 };
 
 // Entries from a place on that are whole, whatever lies between them.
-void visit_whole_entries(const fs::path& directory, const log_place& from, const log_visitor& visit) {
+void visit_whole_entries(const fs::path& directory, const log_position& from, const log_visitor& visit) {
   for (const auto& found : list_segments(directory)) {
     if (found.number < from.segment) continue;
     segment_bytes bytes(found.path);
@@ -325,12 +325,13 @@ recovered_log recover_log(const fs::path& directory, const last_indexes& applied
   return recovery(directory, applied, visit, /*passes_over=*/false).run();
 }
 
-void visit_behind_applied(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) try {
+void visit_after_applied(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) try {
   (void)recovery(directory, applied, visit, /*passes_over=*/true).run();
 } catch (const log_damaged&) {}  // beyond what is applied
 
-std::optional<std::uint64_t> read_shard(std::vector<found_segment> segments, const log_place& end, std::uint16_t shard, std::uint64_t from,
-                                        const std::function<bool(std::uint64_t segment)>& is_there, const log_visitor& visit) {
+std::optional<std::uint64_t> read_shard(std::vector<found_segment> segments, const log_position& end, std::uint16_t shard,
+                                        std::uint64_t from, const std::function<bool(std::uint64_t segment)>& is_there,
+                                        const log_visitor& visit) {
   segments.erase(segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(first_behind(segments, {{shard, from - 1}})));
   entry_reader in(std::move(segments), end);
   for (auto last = from - 1;;) {
@@ -359,7 +360,7 @@ log_damage find_damage(const fs::path& directory, const last_indexes& applied, c
   }
 }
 
-void put_aside(const fs::path& directory, const log_damage& damage, const fs::path& aside) {
+void quarantine_segments(const fs::path& directory, const log_damage& damage, const fs::path& aside) {
   make_private_directories(aside);
   if (!fs::is_empty(aside))
     throw storage_error(storage_errc::unsupported,
@@ -370,7 +371,7 @@ void put_aside(const fs::path& directory, const log_damage& damage, const fs::pa
 }
 
 // From the last segment to the first, so that a crash leaves no gap: the log is damaged at the same place, or ends there.
-void cut_log(const fs::path& directory, const log_damage& damage) {
+void truncate_log(const fs::path& directory, const log_damage& damage) {
   auto segments = list_segments(directory);
   std::erase_if(segments, [&](const auto& s) { return s.number < damage.at.segment; });
   for (auto s = segments.rbegin(); s != segments.rend(); ++s) {

@@ -23,9 +23,9 @@ struct recovered_segment {
 struct recovered_log {
   std::uint64_t id = 0;
   std::vector<recovered_segment> segments;  ///< at least one
-  log_place end;                            ///< where the next entry goes; in the last segment that has one, or the first
-  log_place surely_durable;                 ///< later data may be only in the page cache
-  bool stale_behind_end = false;            ///< entries were written behind the end that never were durable
+  log_position end;                         ///< where the next entry goes; in the last segment that has one, or the first
+  log_position known_durable;               ///< later data may be only in the page cache
+  bool stale_after_end = false;             ///< entries were written behind the end that never were durable
   latest_notes notes;
 };
 
@@ -33,20 +33,21 @@ struct recovered_log {
 recovered_log recover_log(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
 
 /// Visits the same entries as recover_log, but does not throw on corruption: skips it if it is already applied, and otherwise stops.
-void visit_behind_applied(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
+void visit_after_applied(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
 
 /// Reads a log that is being written. Visits the shard's entries, without notes, from index `from` to the durable position `end`. Returns
 /// the last index, or `from` - 1. Returns nullopt if there is a gap or a segment was recycled (`is_there` returns false). Throws
 /// storage_error (corrupt, io) and exceptions from `visit`.
-std::optional<std::uint64_t> read_shard(std::vector<found_segment> segments, const log_place& end, std::uint16_t shard, std::uint64_t from,
-                                        const std::function<bool(std::uint64_t segment)>& is_there, const log_visitor& visit);
+std::optional<std::uint64_t> read_shard(std::vector<found_segment> segments, const log_position& end, std::uint16_t shard,
+                                        std::uint64_t from, const std::function<bool(std::uint64_t segment)>& is_there,
+                                        const log_visitor& visit);
 
 // For `crema verify --repair`; no node may be running on the directory. A corrupt log is truncated at the corruption, because later entries
 // cannot be applied without the lost ones.
 
 struct log_damage {
   std::string what;  ///< includes the location; empty: the log is intact
-  log_place at;      ///< the truncation point
+  log_position at;   ///< the truncation point
 };
 
 /// Finds the corruption that open_log would hit after `applied`. Visits the entries that would be kept (`kept`), then the readable entries
@@ -55,9 +56,9 @@ log_damage find_damage(const std::filesystem::path& directory, const last_indexe
                        const log_visitor& lost);
 
 /// Copies the corrupt segment and all later ones into `aside`. Throws storage_error: unsupported (`aside` is not empty), full, io.
-void put_aside(const std::filesystem::path& directory, const log_damage& damage, const std::filesystem::path& aside);
+void quarantine_segments(const std::filesystem::path& directory, const log_damage& damage, const std::filesystem::path& aside);
 
 /// A crash on the way leaves the log damaged, or cut. Throws storage_error (io).
-void cut_log(const std::filesystem::path& directory, const log_damage& damage);
+void truncate_log(const std::filesystem::path& directory, const log_damage& damage);
 
 }  // namespace crema::storage

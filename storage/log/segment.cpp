@@ -58,8 +58,8 @@ std::optional<segment_head> decode_segment_head(std::string_view bytes) {
   take(bytes.data() + magic.size(), written_by, head.log_id, head.number, check);
   if (check != XXH3_64bits(bytes.data(), segment_head_bytes - 8)) return std::nullopt;
   if (written_by != version)
-    refuse_format("The log is of version " + std::to_string(written_by) + ", this program reads version " + std::to_string(version) +
-                  ": run the crema that wrote it.");
+    throw_format_error("The log is of version " + std::to_string(written_by) + ", this program reads version " + std::to_string(version) +
+                       ": run the crema that wrote it.");
   return head;
 }
 
@@ -100,7 +100,7 @@ segment_file::segment_file(std::filesystem::path path, use how)
   if (file_.get() < 0) refuse("open", errno);
 }
 
-void segment_file::refuse(const char* doing, int why) const { refuse_file(std::string(doing) + " the log segment", path_, why); }
+void segment_file::refuse(const char* doing, int why) const { throw_file_error(std::string(doing) + " the log segment", path_, why); }
 
 std::uint64_t segment_file::size() const {
   struct stat found {};
@@ -133,7 +133,7 @@ void segment_file::write(std::uint64_t from, std::vector<std::string_view> piece
 void segment_file::write_zeros(std::uint64_t from, std::uint64_t to) {
   const std::string zeros(std::size_t{1} << 20U, '\0');
   for (auto at = from; at < to; at += zeros.size()) write(at, {std::string_view(zeros).substr(0, to - at)});
-  if (from + zeros.size() < to && !write_back_in_pieces(file_.get(), from, to)) refuse("write", errno);
+  if (from + zeros.size() < to && !write_back_in_chunks(file_.get(), from, to)) refuse("write", errno);
 }
 
 void segment_file::sync() {

@@ -20,10 +20,10 @@
 namespace crema::storage {
 
 /// Where a byte of the log is: segments count from 1, an offset is within the file.
-struct log_place {
+struct log_position {
   std::uint64_t segment = 0;
   std::uint64_t offset = 0;
-  friend auto operator<=>(const log_place&, const log_place&) = default;
+  friend auto operator<=>(const log_position&, const log_position&) = default;
 };
 
 struct segment_head {
@@ -42,7 +42,7 @@ struct entry_head {
   bool compressed = false;
   std::uint64_t term = 0;
   std::uint64_t index = 0;          ///< of its shard, without gaps
-  log_place synced;                 ///< the log was durable up to here when this was written
+  log_position synced;              ///< the log was durable up to here when this was written
   std::uint64_t payload_check = 0;  ///< of the stored payload
   entry_kind kind = entry_kind::changes;
 };

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/process/freed.hpp"
+#include "base/process/c_deleter.hpp"
 #include "base/process/process.hpp"
 #include "base/text/program_name.hpp"
 #include "storage/directory/durable_file.hpp"
@@ -101,15 +101,15 @@ class segment_supply {
     changed_.notify_all();
   }
 
-  bool has_room() const noexcept { return has_room_.load(std::memory_order_relaxed); }
+  bool has_capacity() const noexcept { return has_capacity_.load(std::memory_order_relaxed); }
   /// Tries again where the disk had no room.
-  void make_room() noexcept {
-    if (has_room_) return;
+  void reclaim_space() noexcept {
+    if (has_capacity_) return;
     if (bytes_free(directory_) < options_.reserve_bytes + options_.segment_bytes) return;
     {
       const std::lock_guard guard(mutex_);
       try_again_ = true;
-      if (!options_.ahead) has_room_ = true;
+      if (!options_.ahead) has_capacity_ = true;
     }
     changed_.notify_all();
   }
@@ -145,11 +145,11 @@ class segment_supply {
     std::unique_ptr<segment_file> made;
     std::exception_ptr failure;
     try {
-      if (spent.empty()) require_room();
+      if (spent.empty()) require_space();
       made = make_segment(directory_, {log_id_, number}, options_.segment_bytes, spent);
     } catch (const storage_error& e) {
       failure = std::current_exception();
-      if (e.code() == storage_errc::full) has_room_ = false;
+      if (e.code() == storage_errc::full) has_capacity_ = false;
     }
     lock.lock();
     working_ = false;
@@ -157,7 +157,7 @@ class segment_supply {
     if (made) {
       ready_ = std::move(made);
       ++next_;
-      has_room_ = true;
+      has_capacity_ = true;
     }
     changed_.notify_all();
     if (failure) std::rethrow_exception(failure);
@@ -186,7 +186,7 @@ class segment_supply {
     keeps_spent_ = true;
   }
 
-  void require_room() const {
+  void require_space() const {
     if (options_.reserve_bytes == 0 || bytes_free(directory_) >= options_.reserve_bytes + options_.segment_bytes) return;
     throw storage_error(storage_errc::full, "The disk of " + directory_.string() +
                                                 " has no space for another log segment in addition to the reserve of " +
@@ -196,7 +196,7 @@ class segment_supply {
   const fs::path directory_;
   const std::uint64_t log_id_;
   const log_options options_;
-  std::atomic<bool> has_room_{true};
+  std::atomic<bool> has_capacity_{true};
 
   std::mutex mutex_;
   std::condition_variable changed_;
@@ -223,7 +223,7 @@ class segmented_log final : public write_ahead_log {
         durable_(end_),
         released_(std::move(applied)) {
     if (!zstd_) throw std::bad_alloc();
-    if (!options_.read_only) continue_from_end(recovered.surely_durable, recovered.stale_behind_end);
+    if (!options_.read_only) continue_from_end(recovered.known_durable, recovered.stale_after_end);
   }
 
   void append(const log_entry& entry) override {
@@ -257,7 +257,7 @@ class segmented_log final : public write_ahead_log {
     let_go();
   }
 
-  void keep_behind(std::uint16_t shard, std::uint64_t index, std::uint64_t bytes_max) override {
+  void retain_after(std::uint16_t shard, std::uint64_t index, std::uint64_t bytes_max) override {
     const std::lock_guard guard(mutex_);
     wanted_ = {shard, wanted_ ? std::min(wanted_->behind, index) : index, bytes_max};
   }
@@ -281,11 +281,11 @@ class segmented_log final : public write_ahead_log {
     for (auto s = segments_.begin() + spent; s != segments_.end(); ++s) all.bytes += s->end;
     return all;
   }
-  bool has_room() const noexcept override { return !supply_ || supply_->has_room(); }
-  void make_room() noexcept override try {
+  bool has_capacity() const noexcept override { return !supply_ || supply_->has_capacity(); }
+  void reclaim_space() noexcept override try {
     if (!supply_) return;
     let_go();
-    supply_->make_room();
+    supply_->reclaim_space();
   } catch (const std::exception&) {  // the next segment says what is wrong
   }
 
@@ -293,16 +293,16 @@ class segmented_log final : public write_ahead_log {
   static constexpr std::uint64_t stored_bytes_max = 1ULL << 31U;
   static constexpr std::string_view fill{"\0\0\0\0\0\0\0", entry_alignment - 1};
 
-  void continue_from_end(const log_place& surely_durable, bool stale_behind_end) {
+  void continue_from_end(const log_position& known_durable, bool stale_after_end) {
     remove_file(directory_ / unfinished_segment);
     const auto current = std::find_if(segments_.begin(), segments_.end(), [&](const auto& s) { return s.number == end_.segment; });
     file_ = open_segment(current->number);
     // Stale entries that never were durable must not follow a new entry.
-    if (stale_behind_end) file_->write_zeros(end_.offset, file_->size());
-    write_again(surely_durable.segment == end_.segment ? surely_durable.offset : segment_head_bytes);
+    if (stale_after_end) file_->write_zeros(end_.offset, file_->size());
+    write_again(known_durable.segment == end_.segment ? known_durable.offset : segment_head_bytes);
     std::unique_ptr<segment_file> ready;
     for (auto empty = segments_.end(); --empty != current;) {
-      if (std::prev(empty) == current && !stale_behind_end)
+      if (std::prev(empty) == current && !stale_after_end)
         ready = open_segment(empty->number);
       else
         remove_file(path_of(empty->number));
@@ -389,7 +389,7 @@ class segmented_log final : public write_ahead_log {
   // Drops released segments, oldest first, except the retained ones.
   void let_go() {
     if (!supply_) return;
-    const auto missing = options_.kept_leave_bytes - std::min(options_.kept_leave_bytes, bytes_free(directory_));
+    const auto missing = options_.retention_free_bytes_min - std::min(options_.retention_free_bytes_min, bytes_free(directory_));
     std::vector<fs::path> spent;
     {
       const std::lock_guard guard(mutex_);
@@ -440,14 +440,14 @@ class segmented_log final : public write_ahead_log {
   const std::uint64_t id_;
   std::optional<segment_supply> supply_;  // of a log that is written to
   std::unique_ptr<segment_file> file_;    // that of the end
-  const std::unique_ptr<ZSTD_CCtx, process::freed<ZSTD_freeCCtx>> zstd_{ZSTD_createCCtx()};
+  const std::unique_ptr<ZSTD_CCtx, process::c_deleter<ZSTD_freeCCtx>> zstd_{ZSTD_createCCtx()};
   std::string packed_;
   bool broken_ = false;
   latest_notes notes_;
 
   mutable std::mutex mutex_;  // guards the rest, which the writing thread reads without it
   std::vector<recovered_segment> segments_;
-  log_place end_, durable_;
+  log_position end_, durable_;
   last_indexes released_;
   std::optional<wanted_entries> wanted_;  // and not needed here any more
 };

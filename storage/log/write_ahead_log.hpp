@@ -45,7 +45,7 @@ struct log_options {
   std::uint64_t segment_bytes = 16ULL << 20U;   ///< an entry that is longer gets a segment of its own
   std::uint64_t reserve_bytes = 0;              ///< free disk space that a new segment must leave
   std::uint64_t kept_bytes = 0;                 ///< maximum size of retained, released segments
-  std::uint64_t kept_leave_bytes = 0;           ///< they are deleted below this much free disk space
+  std::uint64_t retention_free_bytes_min = 0;   ///< they are deleted below this much free disk space
   std::size_t compress_from_bytes = 4U << 10U;  ///< a disk writes whole pages, so less would gain little; ~0: never
   bool read_only = false;                       ///< nothing is made or written
   bool ahead = true;                            ///< the next segment is made ready by a thread of its own; false: when it is needed
@@ -77,7 +77,7 @@ class write_ahead_log {
 
   /// Retains the shard's entries after this index, for a node that receives a snapshot at that index. Retention ends when they exceed
   /// `bytes_max` or disk space is low. Earlier calls stay in effect.
-  virtual void keep_behind(std::uint16_t shard, std::uint64_t index, std::uint64_t bytes_max) = 0;
+  virtual void retain_after(std::uint16_t shard, std::uint64_t index, std::uint64_t bytes_max) = 0;
 
   /// Visits the shard's entries, without notes, from this index to the end that was durable at the call. Commits and releases may run
   /// concurrently. Returns false if the log lacks some entries; those visited are still correct and contiguous. Reading starts at the
@@ -86,9 +86,9 @@ class write_ahead_log {
 
   virtual log_usage usage() const = 0;
   /// False: the disk had no room for the segment after this one.
-  virtual bool has_room() const noexcept = 0;
+  virtual bool has_capacity() const noexcept = 0;
   /// Rechecks free disk space, and deletes retained segments if it is low.
-  virtual void make_room() noexcept = 0;
+  virtual void reclaim_space() noexcept = 0;
 };
 
 /// Whether there is a log in the directory, and its id.

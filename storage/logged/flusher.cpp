@@ -19,7 +19,7 @@ layers in_memory::as_published() const {
 //
 // A collection grows in the middle of its table, where LMDB splits a full page into halves, and the left one never gets another row. So
 // four of nine rows come in a second pass, which fills those halves to nine tenths.
-void write_down(store& into, const layer& what, const state_place& place) {
+void flush_to_store(store& into, const layer& what, const state_position& place) {
   const auto tx = into.write();
   std::vector<change> later;
   const auto second_pass = [&] {
@@ -41,7 +41,7 @@ void write_down(store& into, const layer& what, const state_place& place) {
     }
     second_pass();
   }
-  put_place(*tx, place);
+  put_state_position(*tx, place);
   tx->commit();
 }
 
@@ -54,8 +54,8 @@ flusher::flusher(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> 
       now_(std::make_shared<const in_memory>(in_memory{std::move(active), nullptr})) {
   memory_bytes_ = now()->bytes();
   if (options_.log.read_only) return;
-  look_for_room();
-  if (options_.flush_beside) thread_ = std::thread([this] { work(); });
+  poll_free_space();
+  if (options_.flush_in_background) thread_ = std::thread([this] { work(); });
 }
 
 void flusher::stop() {
@@ -72,8 +72,8 @@ void flusher::wait_for_memory() {
   look();  // at a start there may be more than is due
   const auto began = std::chrono::steady_clock::now();
   std::unique_lock lock(mutex_);
-  const auto no_flush_ends = [&] { return !failure_.empty() || no_room_; };
-  if (const auto delay = commit_delay(present_load())) {
+  const auto no_flush_ends = [&] { return !failure_.empty() || no_capacity_; };
+  if (const auto delay = commit_delay(current_load())) {
     const auto flushed = flushed_bytes_.load();
     changed_.wait_for(lock, *delay, [&] { return no_flush_ends() || flushed_bytes_ != flushed; });
   } else {
@@ -81,12 +81,12 @@ void flusher::wait_for_memory() {
   }
   waited_ns_.fetch_add((std::chrono::steady_clock::now() - began).count(), std::memory_order_relaxed);
   if (!failure_.empty()) refuse();
-  if (no_room_ && memory_bytes() >= options_.memory_bytes_max)
+  if (no_capacity_ && memory_bytes() >= options_.memory_bytes_max)
     throw storage_error(storage_errc::full, "The disk has no space for a flush, and memory is at its limit; free disk space.");
 }
 
 // A flush takes as long as the last one, or longer where it does already.
-memory_load flusher::present_load() const {
+memory_load flusher::current_load() const {
   const auto present = now();
   memory_load m{free_bytes(), options_.memory_bytes_max, present->active->bytes()};
   if (!present->flushing) return m;
@@ -110,10 +110,10 @@ void flusher::take(std::uint64_t number, std::string_view changes) {
 }
 
 void flusher::look(bool at_once) {
-  const bool due = put_aside(at_once);
+  const bool due = quarantine_segments(at_once);
   if (thread_.joinable()) {
     if (due) changed_.notify_all();
-  } else if (now()->flushing && !no_room_ && !failed_) {  // also one that found no room before
+  } else if (now()->flushing && !no_capacity_ && !failed_) {  // also one that found no room before
     flush();
   }
 }
@@ -125,7 +125,7 @@ void flusher::set_now(in_memory next) {
   now_.swap(made);
 }
 
-bool flusher::put_aside(bool at_once) {
+bool flusher::quarantine_segments(bool at_once) {
   const std::scoped_lock guard(changing_, mutex_);
   const auto present = now();
   if (at_once) std::exchange(pool_, std::make_shared<chunk_pool>())->keep({});  // it goes with the last memtable that uses it
@@ -146,14 +146,14 @@ std::uint64_t flusher::due_bytes() const noexcept {
 }
 
 // Memtable data may need twice their size in the state store's pages.
-shortage flusher::short_of() const noexcept {
-  if (const auto missing = state_->short_of(); missing != shortage::none) return missing;
-  if (no_room_.load(std::memory_order_relaxed) || 2 * memory_bytes() > state_room_.load(std::memory_order_relaxed))
+shortage flusher::current_shortage() const noexcept {
+  if (const auto missing = state_->current_shortage(); missing != shortage::none) return missing;
+  if (no_capacity_.load(std::memory_order_relaxed) || 2 * memory_bytes() > state_room_.load(std::memory_order_relaxed))
     return limited_by_.load(std::memory_order_relaxed);
   return shortage::none;
 }
 
-void flusher::look_for_room() noexcept try {
+void flusher::poll_free_space() noexcept try {
   const auto usage = state_->usage();
   state_room_ = usage.bytes_limit > usage.bytes_used ? usage.bytes_limit - usage.bytes_used : 0;
   limited_by_ = usage.limited_by;
@@ -162,17 +162,17 @@ void flusher::look_for_room() noexcept try {
 
 void flusher::note_open() {
   const auto tx = state_->write();
-  const auto before = read_place(*tx);
-  put_place(*tx, {log_id_, before ? before->index : 0, false});
+  const auto before = read_state_position(*tx);
+  put_state_position(*tx, {log_id_, before ? before->index : 0, false});
   tx->commit();
 }
 
 void flusher::try_again() noexcept {
-  look_for_room();
-  if (!no_room_ || !state_->has_room()) return;
+  poll_free_space();
+  if (!no_capacity_ || !state_->has_capacity()) return;
   {
     const std::lock_guard guard(mutex_);
-    no_room_ = false;
+    no_capacity_ = false;
     flush_began_ = std::chrono::steady_clock::now();
   }
   changed_.notify_all();
@@ -183,11 +183,11 @@ void flusher::work() {
   for (;;) {
     {
       std::unique_lock lock(mutex_);
-      changed_.wait(lock, [this] { return stopping_ || (now()->flushing && !no_room_ && failure_.empty()); });
+      changed_.wait(lock, [this] { return stopping_ || (now()->flushing && !no_capacity_ && failure_.empty()); });
       if (stopping_) return;
     }
     flush();
-    (void)put_aside(false);  // what has come meanwhile
+    (void)quarantine_segments(false);  // what has come meanwhile
   }
 }
 
@@ -199,7 +199,7 @@ void flusher::flush() {
     note_failure(e);
     return;
   }
-  look_for_room();
+  poll_free_space();
   {
     const std::scoped_lock guard(changing_, mutex_);
     flushed_bytes_.fetch_add(present->flushing->bytes(), std::memory_order_relaxed);
@@ -208,27 +208,27 @@ void flusher::flush() {
     memory_bytes_.store(present->active->bytes(), std::memory_order_relaxed);
   }
   changed_.notify_all();
-  log_->release(the_shard, present->flushing->published());
+  log_->release(standalone_shard, present->flushing->published());
 }
 
 void flusher::note_failure(const std::exception& e) {
   const auto* const of_store = dynamic_cast<const storage_error*>(&e);
-  const bool no_room = of_store != nullptr && of_store->code() == storage_errc::full;
+  const bool no_capacity = of_store != nullptr && of_store->code() == storage_errc::full;
   {
     const std::lock_guard guard(mutex_);
-    if (no_room) {
-      no_room_ = true;
+    if (no_capacity) {
+      no_capacity_ = true;
     } else {
       failure_ = e.what();
       failed_ = true;
     }
   }
   changed_.notify_all();
-  if (const auto& tell = no_room ? options_.on_no_room : options_.on_failure) tell(e.what());
+  if (const auto& tell = no_capacity ? options_.on_disk_full : options_.on_failure) tell(e.what());
 }
 
 void flusher::write_state(const memtable& what, bool closed) const {
-  write_down(*state_, {&what, what.published()}, {log_id_, what.published(), closed});
+  flush_to_store(*state_, {&what, what.published()}, {log_id_, what.published(), closed});
 }
 
 void flusher::close(bool without_log) {
@@ -238,7 +238,7 @@ void flusher::close(bool without_log) {
   if (present->flushing) write_state(*present->flushing, false);
   write_state(*present->active, without_log);
   set_now({std::make_shared<memtable>(present->active->published()), nullptr});
-  log_->release(the_shard, present->active->published());
+  log_->release(standalone_shard, present->active->published());
 }
 
 // If each commit waited as long as flushing it takes, the inflow would equal the flush rate. So the delay is a multiple of that time which

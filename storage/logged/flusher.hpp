@@ -47,7 +47,7 @@ struct in_memory {
 };
 
 /// Writes all changes and the resulting log position in one transaction. Throws storage_error.
-void write_down(store& into, const layer& what, const state_place& place);
+void flush_to_store(store& into, const layer& what, const state_position& place);
 
 class flusher {
  public:
@@ -63,7 +63,7 @@ class flusher {
   }
   std::uint64_t memory_bytes() const noexcept { return memory_bytes_.load(std::memory_order_relaxed); }
   /// Whether a commit would wait now, and how long all have waited so far. Any thread.
-  bool slows_commits() const noexcept { return memory_bytes() > free_bytes() && !no_room_.load(std::memory_order_relaxed); }
+  bool slows_commits() const noexcept { return memory_bytes() > free_bytes() && !no_capacity_.load(std::memory_order_relaxed); }
   std::chrono::nanoseconds commits_waited() const noexcept { return std::chrono::nanoseconds(waited_ns_.load(std::memory_order_relaxed)); }
   /// Since this was opened. Any thread.
   std::uint64_t flushed_bytes() const noexcept { return flushed_bytes_.load(std::memory_order_relaxed); }
@@ -72,7 +72,7 @@ class flusher {
     return flushed_bytes() + std::max(options_.snapshot_bytes_max, 2 * options_.memory_bytes_max);
   }
   /// The resource that the state store lacks to hold the memtables, if any. Thread-safe.
-  shortage short_of() const noexcept;
+  shortage current_shortage() const noexcept;
 
   /// Before a commit: waits where memory is short. Throws storage_error: io (a flush failed), full.
   void wait_for_memory();
@@ -90,14 +90,14 @@ class flusher {
  private:
   void work();
   void stop();
-  bool put_aside(bool at_once);
+  bool quarantine_segments(bool at_once);
   void flush();
   void set_now(in_memory next);
   void write_state(const memtable& what, bool closed) const;
   std::uint64_t due_bytes() const noexcept;
   std::uint64_t free_bytes() const noexcept { return 2 * due_bytes(); }
-  memory_load present_load() const;
-  void look_for_room() noexcept;
+  memory_load current_load() const;
+  void poll_free_space() noexcept;
   void note_failure(const std::exception& e);
   [[noreturn]] void refuse() const;
 
@@ -111,7 +111,7 @@ class flusher {
   std::atomic<std::uint64_t> memory_bytes_{0};
   std::atomic<std::uint64_t> flushed_bytes_{0};
   std::atomic<std::int64_t> waited_ns_{0};
-  std::atomic<bool> no_room_{false};                          // the last flush ran out of space
+  std::atomic<bool> no_capacity_{false};                      // the last flush ran out of space
   std::atomic<std::uint64_t> state_room_{~std::uint64_t{0}};  // bytes that the state store may still grow by, when it was last asked
   std::atomic<shortage> limited_by_{shortage::disk};          // and what keeps it from more
   std::atomic<bool> failed_{false};                           // there is a failure_

@@ -22,8 +22,8 @@ std::uint64_t last_event_of(const log_entry& e) {
 
 // Entries that follow the state's last one without a gap.
 void visit_missing(const std::filesystem::path& log_directory, std::uint64_t last, const log_visitor& visit) {
-  visit_behind_applied(log_directory, {{the_shard, last}}, [&, next = last + 1](const log_entry& e) mutable {
-    if (e.shard != the_shard || e.index != next) return;
+  visit_after_applied(log_directory, {{standalone_shard, last}}, [&, next = last + 1](const log_entry& e) mutable {
+    if (e.shard != standalone_shard || e.index != next) return;
     ++next;
     visit(e);
   });
@@ -31,7 +31,7 @@ void visit_missing(const std::filesystem::path& log_directory, std::uint64_t las
 
 // Returns the last one's index.
 std::uint64_t take_missing(transaction& into, const std::filesystem::path& log_directory) {
-  auto last = read_place(into)->index;
+  auto last = read_state_position(into)->index;
   visit_missing(log_directory, last, [&](const log_entry& e) {
     visit_changes(e.payload, [&](const change& c) { apply_change(into, c); });
     last = e.index;
@@ -41,7 +41,7 @@ std::uint64_t take_missing(transaction& into, const std::filesystem::path& log_d
 
 // It needs no log from then on.
 void close_at(transaction& state, std::uint64_t index) {
-  put_place(state, {0, index, true});
+  put_state_position(state, {0, index, true});
   state.commit();
 }
 
@@ -49,22 +49,22 @@ void close_at(transaction& state, std::uint64_t index) {
 
 std::optional<log_loss> find_loss(const store& state, const std::filesystem::path& log_directory) {
   const auto now = state.read();
-  const auto place = read_place(*now);
+  const auto place = read_state_position(*now);
   if (!place || place->closed) return std::nullopt;
   log_loss loss;
   loss.last_event_kept = read_number(*now, table::meta, next_sequence_key()).value_or(1) - 1;
   std::uint64_t kept = 0;
   const auto take_kept = [&](const log_entry& e) {
-    if (e.shard != the_shard) return;
+    if (e.shard != standalone_shard) return;
     kept = e.index;
     loss.last_event_kept = std::max(loss.last_event_kept, last_event_of(e));
   };
   const auto take_lost = [&](const log_entry& e) {
-    if (e.shard != the_shard || e.index <= place->index) return;
+    if (e.shard != standalone_shard || e.index <= place->index) return;
     ++loss.entries_lost;
     loss.last_event_lost = std::max(loss.last_event_lost, last_event_of(e));
   };
-  loss.damage = find_damage(log_directory, {{the_shard, place->index}}, take_kept, take_lost);
+  loss.damage = find_damage(log_directory, {{standalone_shard, place->index}}, take_kept, take_lost);
   loss.state_is_ahead = kept < place->index;
   if (!loss.damage.what.empty() && loss.state_is_ahead)
     visit_missing(log_directory, place->index, [&](const log_entry& e) {
@@ -80,13 +80,13 @@ std::optional<log_loss> find_loss(const store& state, const std::filesystem::pat
 
 void accept_loss(store& state, const std::filesystem::path& log_directory, const log_loss& loss, const std::filesystem::path& aside) {
   auto tx = loss.state_is_ahead ? state.write() : nullptr;  // where that is refused, nothing was done
-  put_aside(log_directory, loss.damage, aside);
+  quarantine_segments(log_directory, loss.damage, aside);
   // Durable before the log is cut: from then on the state needs none.
   if (tx) close_at(*tx, take_missing(*tx, log_directory));
-  cut_log(log_directory, loss.damage);
+  truncate_log(log_directory, loss.damage);
   if (tx || id_of_log(log_directory)) return;
   tx = state.write();
-  close_at(*tx, read_place(*tx)->index);
+  close_at(*tx, read_state_position(*tx)->index);
 }
 
 std::string to_text(const log_loss& loss) {

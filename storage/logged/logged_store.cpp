@@ -110,7 +110,7 @@ class own_order final : public commit_order {
           storage_errc::io,
           with_program_name("An earlier commit failed, so the state on disk is unknown; restart crema: it recovers from disk."));
     if (!skips_log_) {
-      log_.append({the_shard, the_term, index_ + 1, changes});
+      log_.append({standalone_shard, standalone_term, index_ + 1, changes});
       log_.sync();
       if (!std::exchange(noted_, true)) memory_.note_open();
     }
@@ -164,7 +164,7 @@ class logged_transaction final : public transaction {
 
   void put(table t, std::string_view key, std::string_view value) override {
     require_open();
-    if (!is_valid_key(key)) refuse_key(key);
+    if (!is_valid_key(key)) throw_invalid_key(key);
     add({t, key, value});
   }
   void erase(table t, std::string_view key) override {
@@ -228,20 +228,20 @@ class logged_transaction final : public transaction {
 
 // A copy of the state store records its source log and index, and that it needs no log: any log next to it is unrelated. A commit by
 // another writer removes this mark.
-state_place place_of_copy(std::uint64_t log_id, std::uint64_t index) { return {0, index, true, log_id}; }
+state_position place_of_copy(std::uint64_t log_id, std::uint64_t index) { return {0, index, true, log_id}; }
 
 // Writes what was in memory to a copy that was begun after `over` was taken.
 // A flush takes a memtable as a whole, so the copy has all of one or nothing.
 void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
-  const auto there = read_place(*copy.read());
+  const auto there = read_state_position(*copy.read());
   auto index = there ? there->index : 0;
   for (auto l = over.rbegin(); l != over.rend(); ++l) {
     if (l->number <= index) continue;
     index = l->number;
-    write_down(copy, *l, place_of_copy(log_id, index));
+    flush_to_store(copy, *l, place_of_copy(log_id, index));
   }
   const auto tx = copy.write();
-  put_place(*tx, place_of_copy(log_id, index));
+  put_state_position(*tx, place_of_copy(log_id, index));
   tx->commit();
 }
 
@@ -273,16 +273,16 @@ std::map<std::uint64_t, std::uint64_t> read_term_starts(const snapshot& state) {
 
 // Applies newer durable commits to a copy, about `step_bytes` per transaction. Each transaction ends at a commit boundary.
 void bring_forward(store& copy, const write_ahead_log& log, std::uint64_t log_id, std::uint64_t step_bytes, const std::stop_token& stop) {
-  const auto place = read_place(*copy.read());
+  const auto place = read_state_position(*copy.read());
   if (!place || place->copy_of != log_id) refuse_copy("This backup was served or changed since it was made, or belongs to other data");
   auto step = std::make_unique<memtable>(place->index);
   const auto end_step = [&] {
     if (step->empty()) return;
-    write_down(copy, {step.get(), step->published()}, place_of_copy(log_id, step->published()));
+    flush_to_store(copy, {step.get(), step->published()}, place_of_copy(log_id, step->published()));
     step = std::make_unique<memtable>(step->published());
   };
   bool is_of_this_past = false;
-  const bool all = log.read(the_shard, place->index, [&](const log_entry& e) {
+  const bool all = log.read(standalone_shard, place->index, [&](const log_entry& e) {
     if (stop.stop_requested())
       throw storage_error(storage_errc::stopped, "The backup was stopped; it is consistent as of an earlier point in time.");
     visit_changes(e.payload, [&](const change& c) { step->insert(c.where, c.key, c.value, e.index); });
@@ -317,7 +317,7 @@ class logged_store final : public replica_store {
 
   // Every acknowledged change is in the log. If this flush fails, the next open replays it.
   ~logged_store() override {
-    if (options_.log.read_only || !state_->doubt().empty() || (!own_order_.noted() && memory_.now()->active->empty())) return;
+    if (options_.log.read_only || !state_->integrity_warning().empty() || (!own_order_.noted() && memory_.now()->active->empty())) return;
     try {
       memory_.close(stands_alone_);
     } catch (const std::exception&) {}
@@ -325,7 +325,7 @@ class logged_store final : public replica_store {
 
   std::unique_ptr<snapshot> read() const override { return std::make_unique<merged_snapshot>(memory_, *state_); }
   std::unique_ptr<transaction> write() override {
-    if (options_.log.read_only || !state_->doubt().empty()) (void)state_->write();  // says what to do
+    if (options_.log.read_only || !state_->integrity_warning().empty()) (void)state_->write();  // says what to do
     return std::make_unique<logged_transaction>(committing_, *state_);
   }
 
@@ -361,7 +361,7 @@ class logged_store final : public replica_store {
       throw storage_error(storage_errc::unsupported, "The log of a replica can contain uncommitted entries; make a full copy.");
     std::error_code error;
     if (!fs::exists(directory, error) || fs::is_empty(directory, error))
-      refuse_format("There is no backup in " + directory.string() + " yet; make a full backup first, without --incremental.");
+      throw_format_error("There is no backup in " + directory.string() + " yet; make a full backup first, without --incremental.");
     bring_forward(*options_.open_copy(directory), *log_, log_id_, options_.flush_bytes, stop);
   }
   // Index and term identify an entry (Raft's Log Matching Property).
@@ -373,7 +373,7 @@ class logged_store final : public replica_store {
     std::vector<std::string> commits;
     std::uint64_t bytes = 0;
     try {
-      (void)log_->read(the_shard, from, [&](const log_entry& e) {
+      (void)log_->read(standalone_shard, from, [&](const log_entry& e) {
         if (e.index != from + commits.size()) return;
         if (e.term != std::prev(terms.upper_bound(e.index))->second) return;
         commits.emplace_back(e.kind == entry_kind::changes ? e.payload : std::string_view());
@@ -394,19 +394,19 @@ class logged_store final : public replica_store {
     all.commits_waited = memory_.commits_waited();
     return all;
   }
-  shortage short_of() const noexcept override { return log_->has_room() ? memory_.short_of() : shortage::disk; }
-  void make_room() noexcept override {
-    log_->make_room();  // first: retained segments may hold the space that the state needs
-    state_->make_room();
+  shortage current_shortage() const noexcept override { return log_->has_capacity() ? memory_.current_shortage() : shortage::disk; }
+  void reclaim_space() noexcept override {
+    log_->reclaim_space();  // first: retained segments may hold the space that the state needs
+    state_->reclaim_space();
     memory_.try_again();
   }
-  std::string doubt() const override { return state_->doubt(); }
+  std::string integrity_warning() const override { return state_->integrity_warning(); }
   void accept() override { state_->accept(); }
   // The log is not scrubbed: its entries are also in memory and are flushed soon. Only startup replays them, and verifies them.
   scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override { return state_->scrub(from, bytes); }
   // The store is idle, so flush the memtables to free their memory.
   void trim() noexcept override {
-    if (!options_.log.read_only && state_->doubt().empty()) memory_.look(true);
+    if (!options_.log.read_only && state_->integrity_warning().empty()) memory_.look(true);
     state_->trim();
   }
 
@@ -424,17 +424,17 @@ class logged_store final : public replica_store {
 void require_nothing(const snapshot& state) {
   for (std::size_t t = 0; t < table_count; ++t)
     if (state.count(static_cast<table>(t)) > 0)
-      refuse_format(with_program_name(
+      throw_format_error(with_program_name(
           "This data has no log position, so an earlier crema wrote it; use that one, or start with another --data directory."));
 }
 
 // Replays the entries that the state lacks into a memtable.
 class log_replay {
  public:
-  log_replay(const state_place& place, memtable& into) : place_(place), into_(into) {}
+  log_replay(const state_position& place, memtable& into) : place_(place), into_(into) {}
 
   void take(const log_entry& entry) {
-    if (entry.shard != the_shard) return;
+    if (entry.shard != standalone_shard) return;
     if (entry.kind != entry_kind::changes)
       throw storage_error(
           storage_errc::unsupported,
@@ -459,7 +459,7 @@ class log_replay {
   }
 
  private:
-  const state_place place_;
+  const state_position place_;
   memtable& into_;
   std::uint64_t last_ = 0;
 };
@@ -471,10 +471,10 @@ struct opened_log {
   std::shared_ptr<write_ahead_log> log;
 };
 
-opened_log open_behind(const state_place& place, const fs::path& directory, const logged_options& options) {
+opened_log open_behind(const state_position& place, const fs::path& directory, const logged_options& options) {
   opened_log opened{place.log_id, std::make_shared<memtable>(place.index), nullptr};
   log_replay missing(place, *opened.missing);
-  opened.log = open_log(directory, options.log, [&](const log_entry& e) { missing.take(e); }, {{the_shard, place.index}});
+  opened.log = open_log(directory, options.log, [&](const log_entry& e) { missing.take(e); }, {{standalone_shard, place.index}});
   missing.finish();
   return opened;
 }
@@ -486,7 +486,7 @@ opened_log begin_log(const fs::path& directory, std::uint64_t index, const logge
   return open_behind({options.new_log_id, index, true}, directory, options);
 }
 
-void require_its_log(const state_place& place, const fs::path& directory) {
+void require_its_log(const state_position& place, const fs::path& directory) {
   const auto id = id_of_log(directory);
   if (id == place.log_id) return;
   if (!id)
@@ -498,7 +498,7 @@ void require_its_log(const state_place& place, const fs::path& directory) {
 }
 
 opened_log open_or_begin(const snapshot& state, const fs::path& directory, const logged_options& options) {
-  const auto place = read_place(state);
+  const auto place = read_state_position(state);
   if (!place) {
     require_nothing(state);
     return begin_log(directory, 0, options);
@@ -532,7 +532,7 @@ void append_term_start(std::string& changes, std::uint64_t index, std::uint64_t 
 }
 
 bool apply_commits(store& copy, const std::vector<std::string>& commits) {
-  const auto place = read_place(*copy.read());
+  const auto place = read_state_position(*copy.read());
   if (!place || commits.empty()) return false;
   memtable step(place->index - 1);
   for (const auto& changes : commits) {
@@ -541,18 +541,18 @@ bool apply_commits(store& copy, const std::vector<std::string>& commits) {
     step.publish(index);
     if (index == place->index && !has_same_past(*copy.read(), {&step, index})) return false;
   }
-  write_down(copy, {&step, step.published()}, place_of_copy(place->copy_of, step.published()));
+  flush_to_store(copy, {&step, step.published()}, place_of_copy(place->copy_of, step.published()));
   return true;
 }
 
-std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_place& place,
+std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_position& place,
                                                   std::shared_ptr<write_ahead_log> log, const logged_options& options,
                                                   commit_order& order) {
   return std::make_unique<logged_store>(std::move(state), std::move(log), place.log_id, std::make_shared<memtable>(place.index), options,
                                         &order);
 }
 
-std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const state_place& place, const std::vector<log_entry>& behind,
+std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const state_position& place, const std::vector<log_entry>& behind,
                                           logged_options options) {
   options.log.read_only = true;
   auto missing = std::make_shared<memtable>(place.index);
@@ -561,11 +561,11 @@ std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const st
   return std::make_unique<logged_store>(std::move(state), no_log(), place.log_id, std::move(missing), options, nullptr);
 }
 
-std::optional<state_place> read_place(const snapshot& state) try {
+std::optional<state_position> read_state_position(const snapshot& state) try {
   const auto bytes = state.get(table::applied, place_key);
   if (!bytes) return std::nullopt;
   wire::reader in(*bytes);
-  state_place place;
+  state_position place;
   place.log_id = in.fixed64();
   place.index = in.fixed64();
   place.closed = in.byte() != 0;
@@ -576,7 +576,7 @@ std::optional<state_place> read_place(const snapshot& state) try {
                       std::string("The log position in the data file cannot be read (") + e.what() + "); restore a backup.");
 }
 
-void put_place(transaction& state, const state_place& place) {
+void put_state_position(transaction& state, const state_position& place) {
   std::string bytes;
   wire::put_fixed64(bytes, place.log_id);
   wire::put_fixed64(bytes, place.index);

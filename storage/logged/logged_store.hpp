@@ -30,11 +30,11 @@
 namespace crema::storage {
 
 /// A standalone node has one shard and is always its leader.
-inline constexpr std::uint16_t the_shard = 0;
-inline constexpr std::uint64_t the_term = 1;
+inline constexpr std::uint16_t standalone_shard = 0;
+inline constexpr std::uint64_t standalone_term = 1;
 
 /// A state store's log and its position in that log. Written with every flush.
-struct state_place {
+struct state_position {
   std::uint64_t log_id = 0;
   std::uint64_t index = 0;    ///< entries up to this one are in the state
   bool closed = false;        ///< and there were no others when it was closed
@@ -42,8 +42,8 @@ struct state_place {
 };
 
 /// Nothing where none was ever written. Throws storage_error (corrupt).
-std::optional<state_place> read_place(const snapshot& state);
-void put_place(transaction& state, const state_place& place);
+std::optional<state_position> read_state_position(const snapshot& state);
+void put_state_position(transaction& state, const state_position& place);
 
 struct logged_options {
   log_options log;
@@ -51,11 +51,11 @@ struct logged_options {
   std::uint64_t flush_bytes = 32ULL << 20U;        ///< of a memtable; 0: each commit is flushed before it ends
   std::uint64_t memory_bytes_max = 128ULL << 20U;  ///< of both memtables
   std::uint64_t snapshot_bytes_max = 1ULL << 30U;  ///< flushed while one snapshot is read; at least 2 × memory_bytes_max
-  bool flush_beside = true;                        ///< on a background thread; false: inside the triggering commit
+  bool flush_in_background = true;                 ///< on a background thread; false: inside the triggering commit
   /// For a restore: commits are not logged. A crash, or a failed flush at the close, loses the latest ones; so reopen it, and look.
   bool skips_log = false;
   /// Called on the flushing thread, with the reason, when a flush runs out of space. The flush is retried later.
-  std::function<void(const std::string&)> on_no_room;
+  std::function<void(const std::string&)> on_disk_full;
   /// Likewise for any other flush error, after which no writes are possible. Every acknowledged change is in the log.
   std::function<void(const std::string&)> on_failure;
   /// Opens what copy_to of the state store made, to write to it.
@@ -83,7 +83,7 @@ void append_term_start(std::string& changes, std::uint64_t index, std::uint64_t 
 [[nodiscard]] bool apply_commits(store& copy, const std::vector<std::string>& commits);
 
 /// `place`: the log position of `state`. The caller applies the committed entries after it. Throws storage_error.
-std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_place& place,
+std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_position& place,
                                                   std::shared_ptr<write_ahead_log> log, const logged_options& options, commit_order& order);
 
 /// Where the log of a data directory is.
@@ -96,7 +96,7 @@ std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const std
 
 /// A read-only view of a state store plus later log entries, which the caller selects (cluster/replica.hpp). `behind`: those entries, in
 /// order and without gaps. Throws storage_error (corrupt).
-std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const state_place& place, const std::vector<log_entry>& behind,
+std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const state_position& place, const std::vector<log_entry>& behind,
                                           logged_options options);
 
 }  // namespace crema::storage

@@ -23,11 +23,11 @@ std::uint64_t data_bytes_in(const std::filesystem::path& directory) {
 }
 
 void detach_from_origin(store& copy) {
-  begin_making(copy, making::restored);
+  begin_initialization(copy, initialization::restored);
   const auto tx = copy.write();
-  const auto index = read_place(*tx).value().index;
+  const auto index = read_state_position(*tx).value().index;
   for (const auto at = tx->open(table::applied); at->next();) tx->erase(table::applied, at->key());
-  put_place(*tx, {.index = index, .closed = true});
+  put_state_position(*tx, {.index = index, .closed = true});
   tx->commit();
 }
 
@@ -40,8 +40,8 @@ backup_copy::backup_copy(directories to, node_store_options options, const job_o
     locks_.emplace_back(directory);
     const auto contents = read_contents(directory);
     const bool has_file = std::filesystem::exists(directory / data_file_name);
-    if (contents ? contents->state == directory_state::whole || (has_file && contents->state == directory_state::being_made) : has_file)
-      refuse_format("the data directory to restore into is not empty; choose a new or empty one with --data");
+    if (contents ? contents->state == directory_state::whole || (has_file && contents->state == directory_state::being_created) : has_file)
+      throw_format_error("the data directory to restore into is not empty; choose a new or empty one with --data");
   }
   for (const auto& directory : to_) {
     write_contents(directory, {false, directory_state::being_restored, {}});

@@ -26,7 +26,7 @@ class backup_copy {
   /// This and wait() throw storage_error: corrupt, format (LMDB refuses the file), full, io.
   void start(const directories& from);
   void wait(const job_options& job);
-  /// After wait(): opens the copies as a node's data. They belong to no log or cluster, and are not served before end_making().
+  /// After wait(): opens the copies as a node's data. They belong to no log or cluster, and are not served before end_initialization().
   std::vector<std::unique_ptr<store>> finish();
 
  private:

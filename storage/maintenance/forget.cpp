@@ -60,7 +60,7 @@ eraser::eraser(const system_declaration& system, const std::vector<std::string>&
     persons_.push_back(is_text ? found_by_text(system, asked) : found_by_number(system, asked));
     if (!is_text) continue;
     auto& p = persons_.back();
-    const auto stays = [&](shard_id n) { return shard_of(home_of(p.instead), n) == shard_of(home_of(p.text), n); };
+    const auto stays = [&](shard_id n) { return shard_of(placement_hash(p.instead), n) == shard_of(placement_hash(p.text), n); };
     do p.instead = pseudonym(random());
     while (!std::all_of(shards.begin(), shards.end(), stays));
   }
@@ -73,12 +73,12 @@ eraser::person eraser::found_by_text(const system_declaration& system, const std
   person p{asked, asked.substr(0, equals), asked.substr(equals + 1), {}, {}};
   const auto known = personal_texts_of(system);
   if (const auto f = known.find(p.field); f != known.end() && !p.text.empty()) {
-    p.text = system.formats.respelled(*f->second, p.text).value_or(p.text);
+    p.text = system.formats.canonicalized(*f->second, p.text).value_or(p.text);
     return p;
   }
   std::string all;
   for (const auto& [name, field] : known) all.append(all.empty() ? "" : ", ").append(name);
-  refuse_format("'" + asked + "' names no personal field of " + system.name + "; there are " + (all.empty() ? "none" : all));
+  throw_format_error("'" + asked + "' names no personal field of " + system.name + "; there are " + (all.empty() ? "none" : all));
 }
 
 eraser::person eraser::found_by_number(const system_declaration& system, const std::string& asked) {
@@ -88,9 +88,9 @@ eraser::person eraser::found_by_number(const system_declaration& system, const s
   std::uint64_t id = 0;
   const auto* const end = asked.data() + asked.size();
   if (context == system.contexts.end() || slash == asked.size() || std::from_chars(asked.data() + slash + 1, end, id).ptr != end || id == 0)
-    refuse_format("'" + asked + "' identifies no person in " + system.name + ": give a personal field (FIELD=TEXT), or an aggregate (" +
-                  system.contexts.front().name + "/1)");
-  if (context->key_of) refuse_format("'" + asked + "' is found by a key, not by its number; give that key (FIELD=TEXT)");
+    throw_format_error("'" + asked + "' identifies no person in " + system.name +
+                       ": give a personal field (FIELD=TEXT), or an aggregate (" + system.contexts.front().name + "/1)");
+  if (context->key_of) throw_format_error("'" + asked + "' is found by a key, not by its number; give that key (FIELD=TEXT)");
   return {asked, {}, {}, {}, {context->index, id}};
 }
 
@@ -129,18 +129,18 @@ void eraser::look(const journal_record& r) {
 
 void eraser::require_found() const {
   for (const auto& p : persons_)
-    if (!p.found) refuse_format("no data matches '" + p.asked + "'; nothing was written");
+    if (!p.found) throw_format_error("no data matches '" + p.asked + "'; nothing was written");
   if (!under_way_.empty())
-    refuse_format(with_program_name(
+    throw_format_error(with_program_name(
         "messages about this person are still pending; start the node until 'crema outbox' shows none, stop it, and try again"));
 }
 
-bool eraser::erase(value& v, bool is_theirs) const {
+bool eraser::erase(value& v, bool belongs_to_subject) const {
   if (!v) return false;
   return replace_values(v, [&](const field_place& at, const scalar& now) -> std::optional<replacement> {
     const auto& f = at.field;
     if (const auto* const p = named_in(f, now)) return replacement{p->instead};
-    if (!is_theirs || !f.personal) return std::nullopt;
+    if (!belongs_to_subject || !f.personal) return std::nullopt;
     if (f.nullable) return replacement{};
     if (f.kind == field_kind::text && now != scalar(std::string_view())) return replacement{std::string(in_place)};
     return std::nullopt;
@@ -148,13 +148,13 @@ bool eraser::erase(value& v, bool is_theirs) const {
 }
 
 bool eraser::erase(journal_record& r) const {
-  const bool own = is_theirs(r.subject);
+  const bool own = belongs_to_subject(r.subject);
   bool changed = false;
   for (auto& e : r.events) changed = erase(e, own) || changed;
   if (r.held) changed = erase(r.held->undo, own) || changed;
   for_each_message(r, [&](stored_message& m) {
     for (const auto& p : persons_) changed = replace_in(m.timer_name, p.text, p.instead) || changed;
-    if (!erase(m.payload, own || is_theirs(m.from) || is_theirs(m.to))) return;
+    if (!erase(m.payload, own || belongs_to_subject(m.from) || belongs_to_subject(m.to))) return;
     changed = true;
     // The request was made of the payload, in any encoding. Its key must never go out with other bytes.
     if (m.call) m.call = std::make_shared<const stored_call>(stored_call{m.call->key, m.call->recorded_at, {""}});

@@ -42,8 +42,8 @@ class eraser {
   static person found_by_number(const system_declaration& system, const std::string& asked);
   const person* named_in(const field_spec& f, const scalar& s) const;
   bool look(const value& v);
-  bool is_theirs(const address& a) const { return theirs_.contains({a.context, a.id}); }
-  bool erase(value& v, bool is_theirs) const;
+  bool belongs_to_subject(const address& a) const { return theirs_.contains({a.context, a.id}); }
+  bool erase(value& v, bool belongs_to_subject) const;
 
   std::vector<person> persons_;
   std::set<aggregate> theirs_;

@@ -14,7 +14,7 @@ std::string offsets_prefix() { return std::string(feed_notes_prefix) + group_off
 
 }  // namespace
 
-std::size_t group_offsets::reader::partition_of(const journal_record& r, shard_place in) const noexcept {
+std::size_t group_offsets::reader::partition_of(const journal_record& r, shard_position in) const noexcept {
   return std::size_t{in.shard} * parts + feed::bucket_of(r.subject.id, in.shards) % parts;
 }
 

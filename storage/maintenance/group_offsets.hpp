@@ -48,7 +48,7 @@ class group_offsets {
     bool reads(const journal_record& r) const noexcept {
       return !r.events.empty() && context.value_or(r.subject.context) == r.subject.context;
     }
-    std::size_t partition_of(const journal_record& r, shard_place in) const noexcept;
+    std::size_t partition_of(const journal_record& r, shard_position in) const noexcept;
   };
 
   void add_group(const std::string& group, const feed::offset_map& offsets, const system_declaration& system);

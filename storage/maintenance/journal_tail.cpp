@@ -128,11 +128,11 @@ std::optional<journal_tail> journal_tail::read(const std::filesystem::path& shar
   if (!std::filesystem::exists(shard / tail_file_name)) return std::nullopt;
   std::string bytes(std::filesystem::file_size(shard / tail_file_name), '\0');
   if (!std::ifstream(shard / tail_file_name, std::ios::binary).read(bytes.data(), static_cast<std::streamsize>(bytes.size())))
-    refuse_tail(shard, "cannot be read");
-  if (bytes.size() < 3 * sizeof(std::uint64_t)) refuse_tail(shard, "is damaged");
+    throw_bad_tail(shard, "cannot be read");
+  if (bytes.size() < 3 * sizeof(std::uint64_t)) throw_bad_tail(shard, "is damaged");
   wire::reader in(bytes);
   const auto sum = in.fixed64();
-  if (sum != checksum(in.rest(), 0)) refuse_tail(shard, "is damaged");
+  if (sum != checksum(in.rest(), 0)) throw_bad_tail(shard, "is damaged");
   const auto end = in.fixed64(), last_checksum = in.fixed64();
   journal_tail tail(read_chain_end(copy), std::max(end, next_sequence(copy)));
   tail.file_checksum_ = sum;
@@ -142,7 +142,7 @@ std::optional<journal_tail> journal_tail::read(const std::filesystem::path& shar
     const auto first = in.varint();
     follows = tail.append_from(block_reader(first, in.bytes()));
   }
-  if (!follows || tail.last_.checksum != last_checksum) refuse_tail(shard, "is from another backup");
+  if (!follows || tail.last_.checksum != last_checksum) throw_bad_tail(shard, "is from another backup");
   return tail;
 }
 
@@ -153,8 +153,8 @@ std::unique_ptr<store> journal_tail::appended_to(std::unique_ptr<store> copy) &&
   return std::make_unique<extended_store>(std::move(copy), std::move(tail));
 }
 
-void refuse_tail(const std::filesystem::path& shard, const std::string& what) {
-  refuse_format((shard / tail_file_name).string() + " " + what + "; copy all of the backup again, or use another backup");
+void throw_bad_tail(const std::filesystem::path& shard, const std::string& what) {
+  throw_format_error((shard / tail_file_name).string() + " " + what + "; copy all of the backup again, or use another backup");
 }
 
 }  // namespace crema::storage

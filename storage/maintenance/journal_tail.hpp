@@ -45,6 +45,6 @@ class journal_tail {
 };
 
 /// Throws storage_error (format). `what`: "is missing".
-[[noreturn]] void refuse_tail(const std::filesystem::path& shard, const std::string& what);
+[[noreturn]] void throw_bad_tail(const std::filesystem::path& shard, const std::string& what);
 
 }  // namespace crema::storage

@@ -95,12 +95,12 @@ void rebuild_views(store& s, const system_declaration& system, const job_options
 /// The same, then verifies.
 verify_report rebuild_and_verify(store& s, const system_declaration& system, const job_options& job = progress_to_stderr);
 
-/// Call before a node serves the store. If the store is in doubt (store::doubt), verifies all of it, and then accepts it or throws
-/// storage_error (corrupt).
-void check_whole(store& s, const system_declaration& system, const job_options& job = progress_to_stderr);
+/// Call before a node serves the store. If the store is in doubt (store::integrity_warning), verifies all of it, and then accepts it or
+/// throws storage_error (corrupt).
+void check_integrity(store& s, const system_declaration& system, const job_options& job = progress_to_stderr);
 
-/// Throws the error of check_whole for a report that is not clean.
-[[noreturn]] void refuse_what_is_not_whole(const std::string& doubt, const verify_report& report);
+/// Throws the error of check_integrity for a report that is not clean.
+[[noreturn]] void throw_integrity_error(const std::string& integrity_warning, const verify_report& report);
 
 std::string to_text(const verify_report& report);
 std::string to_json(const verify_report& report);
@@ -116,7 +116,7 @@ struct restore_report {
   std::uint64_t last_offset = 0;                    ///< of the last event kept
   timestamp last_time;                              ///< of its record
   std::map<std::string, std::uint64_t> records_of;  ///< by context
-  std::size_t respelled = 0;                        ///< spellings of phone numbers that were rewritten
+  std::size_t canonicalized = 0;                    ///< spellings of phone numbers that were rewritten
   std::vector<std::string> stopped;                 ///< contexts that an operator has stopped; they stay so
   std::vector<std::string> paused;                  ///< external services: those in use get no calls at first
   std::vector<std::string> not_kept;                ///< what the restored data lack: one phrase each

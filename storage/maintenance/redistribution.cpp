@@ -93,16 +93,16 @@ class open_sweeps {
 // Takes the records of all shards in the order of their events, and gives them new sequences.
 class joined_shards {
  public:
-  using taker = std::function<void(journal_record)>;
+  using result_callback = std::function<void(journal_record)>;
   joined_shards(shard_id shards, std::uint16_t partitions) : partitions_(partitions), places_(shards, memory_.resource()) {}
 
-  void take(journal_record r, shard_id from, const taker& give) {
+  void take(journal_record r, shard_id from, const result_callback& give) {
     last_ = r.at;
     if (r.arrived_from) {  // it comes from there with its sender's record
       auto& sent = way_[{*r.arrived_from, from, r.subject.context}];
       while (!sent.empty() && sent.front().before <= r.messages.back().first_id) sent.pop_front();
     }
-    std::erase_if(r.consumed, [](const outbox_ref& c) { return leaves_for(c.where).has_value(); });
+    std::erase_if(r.consumed, [](const outbox_ref& c) { return destination_shard(c.where).has_value(); });
     if (says_nothing(r)) return;
     if (!has_no_subject(r)) r.partition = partition_of(r.subject, partitions_);
     places_[from].push_back({r.sequence, next_, r.partition});
@@ -137,7 +137,7 @@ class joined_shards {
         now(m.first_id.sequence);
     };
     for (auto& m : r.messages) {
-      const auto to = leaves_for(m.ref.where);
+      const auto to = destination_shard(m.ref.where);
       const auto before = m.ref.id;
       move(m);
       if (!m.timer_name.empty()) timers_[{from, before}] = m.ref.where;
@@ -154,7 +154,7 @@ class joined_shards {
   }
 
   // After the last record: emits the messages that were in transit between shards.
-  void finish(const taker& give) {
+  void finish(const result_callback& give) {
     for (auto& [lane, sent] : way_) {
       if (sent.empty()) continue;
       journal_record r;
@@ -217,18 +217,18 @@ std::vector<std::uint16_t> families_of(const system_declaration& system) {
 class divided_shards {
  public:
   divided_shards(const system_declaration& system, shard_id shards, std::uint16_t partitions)
-      : system_(system), shards_(shards), partitions_(partitions), families_(families_of(system)), homes_(system.contexts.size()) {}
+      : system_(system), shards_(shards), partitions_(partitions), families_(families_of(system)), shard_map_(system.contexts.size()) {}
 
   // A placed aggregate's shard follows from its first event, or from the dead letter that would create it.
   void place(const journal_record& r) {
     const auto& context = system_.contexts[r.subject.context];
     if (is_dead_creation(r) && !context.key_of)
       remember(r.subject, context.shard_for(0, r.dead_lettered->message.payload, shards_).value_or(shard_of(r.subject.id, shards_)));
-    if (r.events.empty() || (!context.key_of && !context.home_of) || known_home(r.subject)) return;
-    if (!context.home_of) return remember(r.subject, shard_of(crema::home_of(r.subject.key), shards_));
+    if (r.events.empty() || (!context.key_of && !context.placement_hash) || known_home(r.subject)) return;
+    if (!context.placement_hash) return remember(r.subject, shard_of(crema::placement_hash(r.subject.key), shards_));
     auto state = context.state->make();
     fold(context, state.get(), r.events);
-    const auto home = context.home_of(value(*context.state, std::move(state)));
+    const auto home = context.placement_hash(value(*context.state, std::move(state)));
     if (!home)
       throw storage_error(storage_errc::unsupported,
                           "The state of '" + context.name + "' lacks its placement field, so its data cannot be divided among shards.");
@@ -238,13 +238,13 @@ class divided_shards {
   void look(const journal_record& r) {
     note here;
     if (!has_no_subject(r)) {
-      here = {static_cast<std::uint8_t>(home_of(r)), partition_of(r.subject, partitions_, shards_)};
+      here = {static_cast<std::uint8_t>(placement_hash(r)), partition_of(r.subject, partitions_, shards_)};
       if (!r.events.empty() || (returning_in(r) != nullptr && r.subject.key.empty())) remember(r.subject, here.home);
       remember_key(r, here.home);
     } else if (!r.dead_letters_removed.empty()) {
       here.home = notes_[r.dead_letters_removed.front()].home;
     } else if (r.dead_lettered && r.consumed.empty()) {  // it came for an aggregate that does not exist
-      here.home = static_cast<std::uint8_t>(home_of(r.dead_lettered->message, 0));
+      here.home = static_cast<std::uint8_t>(placement_hash(r.dead_lettered->message, 0));
     } else if (r.dead_lettered) {  // a call
       here.home = notes_[r.consumed.front().id.sequence].home;
     }
@@ -260,7 +260,7 @@ class divided_shards {
     }
   }
 
-  void take(journal_record r, const record_taker& give) const {
+  void take(journal_record r, const record_consumer& give) const {
     if (has_no_subject(r) && !r.dead_lettered && r.dead_letters_removed.empty()) return take_without_subject(r, give);
     const auto [home, partition] = notes_[r.sequence];
     const auto is_here = [&, here = home](std::uint64_t sequence) {
@@ -280,7 +280,7 @@ class divided_shards {
     }
     for (auto& timer : r.cancelled) timer.ref.where = timers_.at(timer.ref.id);
     for (auto& m : r.messages) {
-      const auto to = home_of(m, home);
+      const auto to = placement_hash(m, home);
       m.ref.where = lane_here(m);
       if (!is_here(m.causation)) m.causation = r.sequence;
       if (consumed_in_.contains(m.ref.id)) r.consumed.push_back(m.ref);
@@ -294,12 +294,12 @@ class divided_shards {
   }
 
   // Also of aggregates that are not made yet: they will be, beside those that have their number.
-  old_homes all_homes() const {
-    old_homes all{homes_, keys_};
-    for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(homes_.size()); ++context) {
+  restored_placement shard_maps() const {
+    restored_placement all{shard_map_, keys_};
+    for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(shard_map_.size()); ++context) {
       auto& own = all.numbers[context];
-      for (std::size_t other = 0; other < homes_.size(); ++other)
-        if (families_[other] == families_[context]) own.resize(std::max(own.size(), homes_[other].size()));
+      for (std::size_t other = 0; other < shard_map_.size(); ++other)
+        if (families_[other] == families_[context]) own.resize(std::max(own.size(), shard_map_[other].size()));
       for (std::uint64_t id = 1; id < own.size(); ++id)
         if (const auto home = family_home({context, id, {}})) own[id] = static_cast<std::uint8_t>(*home + 1);
     }
@@ -316,12 +316,12 @@ class divided_shards {
   };
 
   // Of a record's subject. A chain records its partners' steps first.
-  shard_id home_of(const journal_record& r) const {
+  shard_id placement_hash(const journal_record& r) const {
     if (!r.dead_letters_removed.empty() && r.events.empty()) return notes_[r.dead_letters_removed.front()].home;
     if (const auto known = known_home(r.subject)) return *known;
     if (!r.confirmed.empty()) return notes_[r.confirmed.front().id.sequence].home;
     const auto by_number = shard_of(r.subject.id, shards_);
-    if (r.dead_lettered) return home_of(r.dead_lettered->message, by_number);  // it is replayed in its own shard
+    if (r.dead_lettered) return placement_hash(r.dead_lettered->message, by_number);  // it is replayed in its own shard
     if (const auto* const m = returning_in(r); m != nullptr && !r.subject.key.empty()) return home_by_key(*m);
     if (const auto beside = family_home(r.subject)) return *beside;
     return r.correlation == r.subject ? by_number : known_home(r.correlation).value_or(by_number);
@@ -330,12 +330,12 @@ class divided_shards {
   // Of an aggregate that has a timer or a call, and no events. Both stay in their sender's shard.
   shard_id home_by_key(const stored_message& sent) const {
     const auto& context = system_.contexts[sent.from.context];
-    const auto placed = context.home_of ? context.home_of(sent.payload) : std::nullopt;
-    return shard_of(placed.value_or(crema::home_of(sent.from.key)), shards_);
+    const auto placed = context.placement_hash ? context.placement_hash(sent.payload) : std::nullopt;
+    return shard_of(placed.value_or(crema::placement_hash(sent.from.key)), shards_);
   }
 
   // Of its receiver.
-  shard_id home_of(const stored_message& m, shard_id sender) const {
+  shard_id placement_hash(const stored_message& m, shard_id sender) const {
     if (m.due_ms > 0 || !m.timer_name.empty() || m.sweep_cursor || is_notification(m.ref)) return sender;
     if (const auto known = family_home(m.to)) return *known;
     return system_.contexts[m.to.context].shard_for(m.to.id, m.payload, shards_).value_or(sender);
@@ -343,8 +343,8 @@ class divided_shards {
 
   std::optional<shard_id> known_home(const address& a) const {
     const auto& context = system_.contexts[a.context];
-    if (a.id > counted_max && !context.key_of && !context.home_of) return shard_of(a.id, shards_);
-    const auto& all = homes_[a.context];
+    if (a.id > counted_max && !context.key_of && !context.placement_hash) return shard_of(a.id, shards_);
+    const auto& all = shard_map_[a.context];
     return a.id < all.size() && all[a.id] != 0 ? std::optional<shard_id>(all[a.id] - 1U) : std::nullopt;
   }
 
@@ -363,7 +363,7 @@ class divided_shards {
     const auto& context = system_.contexts[r.subject.context];
     const auto& key = r.dead_lettered ? r.dead_lettered->idempotency : r.idempotency;
     const bool creates = is_dead_creation(r) || (!r.events.empty() && r.version == r.events.size());
-    if (!key || !creates || context.key_of || context.home_of) return;
+    if (!key || !creates || context.key_of || context.placement_hash) return;
     const std::string bytes(as_bytes(key->key));
     keys_.erase(bytes);  // it may have expired, and was used again
     if (home != shard_of_key(*key, shards_)) keys_.emplace(bytes, home);
@@ -377,7 +377,7 @@ class divided_shards {
           "'" + system_.contexts[a.context].name + "' " + std::to_string(a.id) +
               " would move to another shard, and its number is too large for the shard map; so this data cannot be divided.");
     }
-    auto& all = homes_[a.context];
+    auto& all = shard_map_[a.context];
     if (all.size() <= a.id) all.resize(a.id + 1);
     all[a.id] = static_cast<std::uint8_t>(home + 1);
   }
@@ -386,12 +386,12 @@ class divided_shards {
 
   // Splits the record by shard: each gets what was consumed there, and the messages to its aggregates. These are no longer in transit, so
   // later messages of their sender cannot overtake them.
-  void take_without_subject(const journal_record& r, const record_taker& give) const {
+  void take_without_subject(const journal_record& r, const record_consumer& give) const {
     const auto receives = [&](const stored_message& m) -> std::optional<shard_id> {
       if (std::ranges::find(r.consumed, m.ref) != r.consumed.end()) return std::nullopt;  // another record has it
       if (const auto heard = consumed_in_.find(m.ref.id); heard != consumed_in_.end()) return heard->second;
       const bool is_result = m.is_external_fact && !r.consumed.empty() && is_notification(r.consumed.front());
-      return is_result ? notes_[r.consumed.front().id.sequence].home : home_of(m, known_home(m.from).value_or(0));
+      return is_result ? notes_[r.consumed.front().id.sequence].home : placement_hash(m, known_home(m.from).value_or(0));
     };
     for (shard_id shard = 0; shard < shards_; ++shard) {
       auto own = r;
@@ -415,8 +415,8 @@ class divided_shards {
   const shard_id shards_;
   const std::uint16_t partitions_;
   const std::vector<std::uint16_t> families_;
-  decltype(old_homes::keys) keys_;
-  std::vector<std::vector<std::uint8_t>> homes_;  // by context and number: the shard, + 1; 0: no such aggregate
+  decltype(restored_placement::keys) keys_;
+  std::vector<std::vector<std::uint8_t>> shard_map_;  // by context and number: the shard, + 1; 0: no such aggregate
   spill_memory memory_;
   std::pmr::deque<note> notes_{memory_.resource()};                      // by sequence
   std::pmr::map<message_id, lane> timers_{memory_.resource()};           // the new lanes of those with a name
@@ -426,13 +426,13 @@ class divided_shards {
 
 }  // namespace
 
-old_homes redistribute(const system_declaration& system, shard_change shards, std::uint16_t partitions,
-                       const std::function<void(const record_taker&, bool is_last)>& read, const record_taker& write) {
+restored_placement redistribute(const system_declaration& system, shard_change shards, std::uint16_t partitions,
+                                const std::function<void(const record_consumer&, bool is_last)>& read, const record_consumer& write) {
   open_sweeps sweeps;
   std::uint64_t end = 1;
   timestamp last_time;
-  const auto read_as_one = [&](bool is_last, const joined_shards::taker& take) {
-    const joined_shards::taker noting_end = [&](journal_record r) {
+  const auto read_as_one = [&](bool is_last, const joined_shards::result_callback& take) {
+    const joined_shards::result_callback noting_end = [&](journal_record r) {
       end = r.sequence + r.width();
       last_time = r.at;
       take(std::move(r));
@@ -461,7 +461,7 @@ old_homes redistribute(const system_declaration& system, shard_change shards, st
   read_as_one(false, [&](const journal_record& r) { divided.look(r); });
   read_as_one(true, [&](journal_record r) { divided.take(std::move(r), write); });
   write_sweeps();
-  return divided.all_homes();
+  return divided.shard_maps();
 }
 
 }  // namespace crema::storage

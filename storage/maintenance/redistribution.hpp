@@ -2,15 +2,15 @@
 //
 // Aggregates that interact stay together. If its context declares a placement, an aggregate is placed by its state. Otherwise it follows
 // the aggregates whose steps it confirmed, that share its number, or that began its conversation, so partners stay with their caller.
-// Failing that, its number decides. The first node that starts forwards messages whose receiver has moved. Numbers do not change; homes.hpp
-// locates aggregates whose number no longer gives their shard.
+// Failing that, its number decides. The first node that starts forwards messages whose receiver has moved. Numbers do not change;
+// shard_map.hpp locates aggregates whose number no longer gives their shard.
 #pragma once
 
 #include <functional>
 
 #include <crema/declaration.hpp>
 #include "storage/journal/record.hpp"
-#include "storage/tables/homes.hpp"
+#include "storage/tables/shard_map.hpp"
 
 namespace crema::storage {
 
@@ -21,12 +21,12 @@ struct shard_change {
   bool moves() const noexcept { return before != then || keys_change; }
 };
 
-using record_taker = std::function<void(journal_record, shard_id)>;
+using record_consumer = std::function<void(journal_record, shard_id)>;
 
 /// `read(take, is_last)` gives `take` the records of all shards in the order of their events; it is called up to three times. During the
 /// last, `write` gets them with their new shards. Throws storage_error (unsupported) if aggregates that must stay together would be
 /// separated.
-old_homes redistribute(const system_declaration& system, shard_change shards, std::uint16_t partitions,
-                       const std::function<void(const record_taker&, bool is_last)>& read, const record_taker& write);
+restored_placement redistribute(const system_declaration& system, shard_change shards, std::uint16_t partitions,
+                                const std::function<void(const record_consumer&, bool is_last)>& read, const record_consumer& write);
 
 }  // namespace crema::storage

@@ -72,7 +72,7 @@ replay::aggregate& replay::find(const context_declaration& context, std::uint64_
   const auto [at, fresh] = open_.aggregates.try_emplace({context.index, id});
   auto& a = at->second;
   if (!fresh) return a;
-  if (used_[context.index].may_have(id)) {
+  if (used_[context.index].may_contain(id)) {
     if (const auto recent = committing_.aggregates.find(at->first); recent != committing_.aggregates.end()) return a = recent->second;
     const auto now = to_.read();
     if (auto row = read_row(*now, *context.state, context.resource->id, id))

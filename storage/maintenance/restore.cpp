@@ -69,17 +69,17 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
   }
   const auto asked = "--to " + to_iso_text(time);
   const bool has_records = earliest_ms <= latest_ms;
-  if (!has_records) refuse_format(asked + ": the journal has no records; leave --to out");
+  if (!has_records) throw_format_error(asked + ": the journal has no records; leave --to out");
   const auto range = "the records are from " + to_iso_text({earliest_ms}) + " to " + to_iso_text({latest_ms});
-  if (now.ms < time.ms) refuse_format(asked + " is in the future; " + range);
-  if (ends.empty()) refuse_format(asked + " is before the first record; " + range);
+  if (now.ms < time.ms) throw_format_error(asked + " is in the future; " + range);
+  if (ends.empty()) throw_format_error(asked + " is before the first record; " + range);
   if (ends.size() == 1) return ends.front().first;
   std::string list;
   for (std::size_t i = 0; i < std::min(ends.size(), candidates_shown); ++i)
     list += (i > 0 ? ", " : "") + std::to_string(ends[i].first) + " (" + to_iso_text(ends[i].second) + ")";
   if (ends.size() > candidates_shown) list += ", and " + std::to_string(ends.size() - candidates_shown) + " more";
-  refuse_format(asked + " occurred " + std::to_string(ends.size()) +
-                " times, because the clock was set back in between; choose the last event to keep by its offset: " + list);
+  throw_format_error(asked + " occurred " + std::to_string(ends.size()) +
+                     " times, because the clock was set back in between; choose the last event to keep by its offset: " + list);
 }
 
 std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
@@ -87,20 +87,21 @@ std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
   const auto last = merged_log(from).end_offset() - 1;
   if (offset >= 1 && offset <= last) return offset;
   const auto asked = "--to " + std::to_string(offset);
-  if (last == 0) refuse_format(asked + ": the journal has no records; leave --to out");
+  if (last == 0) throw_format_error(asked + ": the journal has no records; leave --to out");
   std::string hint;
   if (offset >= epoch_s_from && offset < 100 * epoch_ms_from) {
     const auto ms = static_cast<std::int64_t>(offset >= epoch_ms_from ? offset : 1000 * offset);
     hint = "; a time is written as " + to_iso_text({ms});
   }
-  refuse_format(asked + " is not an event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
+  throw_format_error(asked + " is not an event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
 }
 
 void check_empty(const store& to) {
   const auto now = to.read();
-  if (being_made(*now) == making::restored)
-    refuse_format("the data directory to restore into holds a restore that was not finished; remove it, or choose a new one with --data");
-  if (!is_empty(*now)) refuse_format("the data directory to restore into is not empty; choose a new or empty one with --data");
+  if (being_created(*now) == initialization::restored)
+    throw_format_error(
+        "the data directory to restore into holds a restore that was not finished; remove it, or choose a new one with --data");
+  if (!is_empty(*now)) throw_format_error("the data directory to restore into is not empty; choose a new or empty one with --data");
 }
 
 void check_source(const data_source& from, const system_declaration& system) {
@@ -108,9 +109,9 @@ void check_source(const data_source& from, const system_declaration& system) {
   for (shard_id s = 0; s < shards; ++s) {
     const auto now = from[s]->read();
     if (!now->get(table::meta, "format"))
-      refuse_format(with_program_name("there is no crema data to restore from; give the directory that 'crema backup' made"));
+      throw_format_error(with_program_name("there is no crema data to restore from; give the directory that 'crema backup' made"));
     (void)catalog_of_source(*now, system);
-    require_shard_place(*now, {s, shards}, "the data to restore from");
+    require_shard_position(*now, {s, shards}, "the data to restore from");
   }
 }
 
@@ -119,7 +120,7 @@ bool keep_notification_ids(journal_record& r, const history_list& histories) {
   bool changed = false;
   const auto keep = [&](stored_message& m) {
     if (m.ref.where.partition != call_partition || m.first_history != 0) return;
-    m.first_id = m.known_as();
+    m.first_id = m.external_id();
     m.first_history = std::stoull(histories.of(m.first_id.sequence), nullptr, 16);
     changed = true;
   };
@@ -182,7 +183,7 @@ class respelling {
   void look(const value& v, const address& of) {
     if (!v) return;
     for_each_value(v, [&](const field_place& place, const scalar& s) {
-      const auto canonical = system_.formats.respelled(place.field, s);
+      const auto canonical = system_.formats.canonicalized(place.field, s);
       if (!canonical) return;
       const auto old = std::get<std::string_view>(s);
       canonical_.emplace(old, *canonical);
@@ -310,7 +311,7 @@ class conversion {
     check_source(from, system);
     if (forgets != nullptr || may_need_respelling(from, system)) survey();
     change_ = {static_cast<shard_id>(from.size()), shards,
-               spellings_.spellings() > 0 || is_placed_otherwise(*from.front()->read(), system)};
+               spellings_.spellings() > 0 || has_placement_changed(*from.front()->read(), system)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
     for (const auto* const s : from) histories_.emplace_back(*s);
   }
@@ -329,10 +330,10 @@ class conversion {
       write(std::move(one));
     };
     if (change_.moves()) {
-      const auto read_all = [&](const record_taker& take, bool is_last) {
+      const auto read_all = [&](const record_consumer& take, bool is_last) {
         read(is_last ? doing : looking, is_last, [&](const batched_record& one) { take(std::move(*one.record), one.shard); });
       };
-      homes_ = redistribute(system_, change_, partitions_of(*from_.front()), read_all, [&](journal_record r, shard_id shard) {
+      shard_map_ = redistribute(system_, change_, partitions_of(*from_.front()), read_all, [&](journal_record r, shard_id shard) {
         spellings_.merge(r);
         give({std::make_shared<journal_record>(std::move(r)), {}, shard});
       });
@@ -372,9 +373,9 @@ class conversion {
   void write_notes(store& to, shard_id shard, timestamp now) const {
     const auto tx = to.write();
     if (change_.moves())
-      homes::write(*tx, homes_, shard, system_);
+      shard_map::write(*tx, shard_map_, shard, system_);
     else
-      homes::copy(*from_[shard]->read(), types_, *tx, system_);
+      shard_map::copy(*from_[shard]->read(), types_, *tx, system_);
     for (const auto& c : system_.contexts) {
       const auto key = counter_key(c.id);
       const auto own = read_number(*tx, table::meta, key).value_or(0);
@@ -386,7 +387,7 @@ class conversion {
     if (shard == 0) groups_->write(*tx);
     if (shard == 0) keep_schedule_marks(*tx);
     if (!report_.paused.empty() || !system_.schedules.empty())
-      note_restore(*tx, {{std::max(now.ms, report_.last_time.ms + 1)}, report_.last_time});
+      record_restore(*tx, {{std::max(now.ms, report_.last_time.ms + 1)}, report_.last_time});
     tx->commit();
   }
 
@@ -406,7 +407,7 @@ class conversion {
   }
 
   void complete_report() {
-    report_.respelled = spellings_.spellings();
+    report_.canonicalized = spellings_.spellings();
     for (const auto& c : system_.contexts)
       if (std::ranges::any_of(from_, [&](const store* s) { return s->read()->get(table::meta, stopped_key(c)).has_value(); }))
         report_.stopped.push_back(c.name);
@@ -485,7 +486,7 @@ class conversion {
   shard_change change_;
   std::unique_ptr<group_offsets> groups_;
   std::vector<history_list> histories_;  // by shard
-  old_homes homes_;
+  restored_placement shard_map_;
   std::size_t dead_letters_ = 0;
   std::map<std::pair<shard_id, message_id>, std::string> erased_calls_;  // that still wait, with their keys
   restore_report report_;
@@ -497,7 +498,7 @@ void require_nothing_to_change(const data_source& from, const system_declaration
     const auto now = s->read();
     if (!is_backup(*now)) throw needs_replay("this is a node's data directory, not a backup");
     if (stored_digest(*now) != declaration_digest(system)) throw needs_replay("the backup is from another version of the system");
-    if (being_made(*now) || !unfinished_builds(*now).empty()) throw needs_replay("a view or an index was being built");
+    if (being_created(*now) || !unfinished_builds(*now).empty()) throw needs_replay("a view or an index was being built");
     if (next_sequence(*now) != next_sequence(*from.front()->read())) throw needs_replay("the shards end at different offsets");
   }
   if (may_need_respelling(from, system)) throw needs_replay("phone numbers may have to be rewritten");
@@ -618,15 +619,15 @@ restore_report restore(const data_source& from, const data_target& to, const sys
     if (auto failure = shard.finish()) view_failure = std::move(failure);
   for (shard_id s = 0; s < shards; ++s) records.write_notes(*to[s], s, now);
   if (shards > 1) {
-    homes::write_list(to, system);
+    shard_map::write_list(to, system);
     copy_reference_parts(to, system);
   }
   for (auto* const s : to) {
     if (!resolved.sequence && system.formats.parse && !may_need_respelling(from, system))
-      note_country(*s, system.formats.country);  // these are the source's rows, so they need not be read again
+      record_country(*s, system.formats.country);  // these are the source's rows, so they need not be read again
     else
-      note_spellings(*s, system);
-    end_making(*s);
+      record_spellings(*s, system);
+    end_initialization(*s);
   }
   if (view_failure) throw std::runtime_error(*view_failure);
   return report;
@@ -658,7 +659,7 @@ restore_report restore_by_copy(const data_source& from, const std::vector<std::f
     records.write_notes(*copies[s], s, now);
   }
   if (copies.size() > 1) copy_reference_parts(data_target(copies), system);
-  for (const auto& s : copies) end_making(*s);
+  for (const auto& s : copies) end_initialization(*s);
   return report;
 }
 

@@ -26,7 +26,7 @@ constexpr const char* copy_again = "; copy all of it again, or use another backu
 
 // FROZEN.
 std::string manifest_line_of(const snapshot& data, const chain_end& end) {
-  const auto in = read_shard_place(data);
+  const auto in = read_shard_position(data);
   return name_of_shard(in.shard) + " of " + std::to_string(in.shards) + " history " +
          std::string(data.get(table::meta, "history").value_or("")) + " record " + std::to_string(end.sequence) + " checksum " +
          to_hex(number_key(end.checksum));
@@ -68,7 +68,7 @@ std::vector<fs::path> require_shards(const fs::path& directory, std::size_t coun
   for (count = std::max(count, shards_in(directory)); all.size() < count;) {
     const auto& shard = all.emplace_back(directory / name_of_shard(all.size()));
     if (!fs::exists(shard / data_file_name) && !fs::exists(shard / no_replica_file_name))
-      refuse_format(directory.string() + " is not complete: " + shard.filename().string() + " is missing" + copy_again);
+      throw_format_error(directory.string() + " is not complete: " + shard.filename().string() + " is missing" + copy_again);
   }
   return all;
 }
@@ -83,11 +83,11 @@ shard_set::shard_set(const fs::path& directory) {
   }
   directories_ = require_shards(directory, manifest_.size());
   if (lacks_manifest(directory))
-    refuse_format(
+    throw_format_error(
         directory.string() + " is not complete: its manifest is missing" + copy_again +
         with_program_name(". If you are sure that its shards are from one backup, 'crema verify --repair --yes' writes a new manifest"));
   if (!manifest_.empty() && manifest_.size() < directories_.size())
-    refuse_format(directories_.back().string() + " is not in the manifest of this backup" + copy_again);
+    throw_format_error(directories_.back().string() + " is not in the manifest of this backup" + copy_again);
   is_updating_ = !manifest_.empty() && fs::exists(directory / updating_file_name);
   has_shard_directories_ = !directories_.empty();
   if (!has_shard_directories_) directories_ = {directory};
@@ -95,14 +95,15 @@ shard_set::shard_set(const fs::path& directory) {
 
 void shard_set::check(std::size_t shard, const snapshot& data) const {
   const auto name = directories_[shard].string();
-  require_shard_place(data, {static_cast<shard_id>(shard), static_cast<shard_id>(directories_.size())}, name);
+  require_shard_position(data, {static_cast<shard_id>(shard), static_cast<shard_id>(directories_.size())}, name);
   if (manifest_.empty()) return;
   const bool may_be_ahead = is_updating_ && has_passed(data, manifest_[shard]);
   if (const auto found = manifest_line_of(data); !may_be_ahead && found != manifest_[shard])
-    refuse_format(name + " is from another backup: it has '" + found + "', and the manifest has '" + manifest_[shard] + "'" + copy_again);
+    throw_format_error(name + " is from another backup: it has '" + found + "', and the manifest has '" + manifest_[shard] + "'" +
+                       copy_again);
   const auto tail = tail_entry_of(directories_[shard], data);
-  if (tail.empty() && !tails_[shard].empty()) refuse_tail(directories_[shard], "is missing");
-  if (!may_be_ahead && tail != tails_[shard]) refuse_tail(directories_[shard], "is from another backup");
+  if (tail.empty() && !tails_[shard].empty()) throw_bad_tail(directories_[shard], "is missing");
+  if (!may_be_ahead && tail != tails_[shard]) throw_bad_tail(directories_[shard], "is from another backup");
 }
 
 std::unique_ptr<store> shard_set::open_source(std::size_t shard, const node_store_options& options) const {
@@ -127,7 +128,7 @@ void write_tails(const fs::path& backup, const node_store_options& options, cons
   std::uint64_t end = 0;
   for (shard_id s = 0; s < shards.size(); ++s) {
     const auto copy = open_to_read(shards[s], options);
-    require_shard_place(*copy->read(), {s, static_cast<shard_id>(shards.size())}, shards[s].string());
+    require_shard_position(*copy->read(), {s, static_cast<shard_id>(shards.size())}, shards[s].string());
     end = std::max(end, next_sequence(*copy->read()));
   }
   for (shard_id s = 0; s < shards.size(); ++s) {
@@ -149,21 +150,21 @@ void write_manifest(const fs::path& backup, const node_store_options& options) {
   for (shard_id s = 0; s < shards.size(); ++s) {
     const auto copy = open_to_read(shards[s], options);
     const auto data = copy->read();
-    require_shard_place(*data, {s, static_cast<shard_id>(shards.size())}, shards[s].string());
+    require_shard_position(*data, {s, static_cast<shard_id>(shards.size())}, shards[s].string());
     text.append(manifest_line_of(*data)).append(tail_entry_of(shards[s], *data)).append("\n");
   }
   replace_file(backup / manifest_file_name, text);
   remove_file(backup / updating_file_name);
 }
 
-void require_shard_place(const snapshot& data, shard_place expected, const std::string& name) {
+void require_shard_position(const snapshot& data, shard_position expected, const std::string& name) {
   if (!data.get(table::meta, "format")) return;  // check_format says so
-  const auto in = read_shard_place(data);
+  const auto in = read_shard_position(data);
   const auto is = name + " is shard " + std::to_string(in.shard) + " of " + std::to_string(in.shards);
-  if (expected.shards == 1 && in.shards > 1) refuse_format(is + "; give a directory that has all of them");
-  if (in.shards > expected.shards) refuse_format(is + ", and " + name_of_shard(expected.shards) + " is missing" + copy_again);
+  if (expected.shards == 1 && in.shards > 1) throw_format_error(is + "; give a directory that has all of them");
+  if (in.shards > expected.shards) throw_format_error(is + ", and " + name_of_shard(expected.shards) + " is missing" + copy_again);
   if (in.shard != expected.shard || in.shards != expected.shards)
-    refuse_format(is + ", not " + std::to_string(expected.shard) + " of " + std::to_string(expected.shards) + copy_again);
+    throw_format_error(is + ", not " + std::to_string(expected.shard) + " of " + std::to_string(expected.shards) + copy_again);
 }
 
 }  // namespace crema::storage

@@ -55,6 +55,6 @@ void write_tails(const std::filesystem::path& backup, const node_store_options& 
 void write_manifest(const std::filesystem::path& backup, const node_store_options& options);
 
 /// Throws storage_error (format) unless `data` are this shard of so many. `name` is what the message calls them.
-void require_shard_place(const snapshot& data, shard_place expected, const std::string& name);
+void require_shard_position(const snapshot& data, shard_position expected, const std::string& name);
 
 }  // namespace crema::storage

@@ -22,7 +22,7 @@ std::filesystem::path spill_memory::default_directory() {
 
 void* spill_memory::do_allocate(std::size_t bytes, std::size_t alignment) {
   if (bytes <= heap_chunk_bytes_max_) return std::pmr::new_delete_resource()->allocate(bytes, alignment);
-  const auto fail = [&](int why) { refuse_file("create a temporary file (TMPDIR sets the directory) in", directory_, why); };
+  const auto fail = [&](int why) { throw_file_error("create a temporary file (TMPDIR sets the directory) in", directory_, why); };
   auto name = (directory_ / "crema-XXXXXX").string();
   const file_descriptor file(::mkostemp(name.data(), O_CLOEXEC));
   if (file.get() < 0 || ::unlink(name.c_str()) != 0) fail(errno);

@@ -28,7 +28,7 @@ namespace {
 // The chain of checksums.
 class chain_check {
  public:
-  explicit chain_check(const verify_scope& in) : in_(in) {}
+  explicit chain_check(const verify_context& in) : in_(in) {}
 
   void take(const raw_record& r) {
     ++in_.report.records;
@@ -50,14 +50,14 @@ class chain_check {
   }
 
  private:
-  const verify_scope& in_;
+  const verify_context& in_;
   chain_end end_;
 };
 
 // Detects a clock that was set back: either the earlier records are dated too late, or the later ones too early.
 class clock_check {
  public:
-  explicit clock_check(const verify_scope& in) : in_(in) {}
+  explicit clock_check(const verify_context& in) : in_(in) {}
 
   void take(const journal_record& r) {
     constexpr std::int64_t minute_ms = 60'000;  // what is set back by less is no mistake
@@ -79,7 +79,7 @@ class clock_check {
     std::uint64_t sequence = 0;
     std::int64_t ms = 0;
   };
-  const verify_scope& in_;
+  const verify_context& in_;
   std::vector<rise> rises_;  // first records of each minute that are later than all before them, and than none behind them
   std::uint64_t last_ = 0;
 };
@@ -89,7 +89,7 @@ std::string name_of(const outbox_ref& r) { return r.id.index == 0 ? "step " + st
 
 // Whether an entry of the outbox or the timers (a flag, then a hold or a message) is what its record has. It is read and written again, so
 // that what an older crema wrote compares equal when it says the same.
-bool is_as_recorded(const verify_scope& in, const message_id& id, std::string_view entry) {
+bool is_as_recorded(const verify_context& in, const message_id& id, std::string_view entry) {
   const auto r = read_record(in.now, id.sequence, in.types);
   if (!r) return false;
   wire::reader bytes(entry);
@@ -105,7 +105,7 @@ bool is_as_recorded(const verify_scope& in, const message_id& id, std::string_vi
 
 // Walks a table beside what is expected in it. `key_of` and `same` see an expected entry.
 template <class Map, class KeyOf, class Same, class Missing, class Strange>
-void compare_table(const verify_scope& in, table t, const Map& expected, KeyOf key_of, Same same, Missing missing, Strange strange) {
+void compare_table(const verify_context& in, table t, const Map& expected, KeyOf key_of, Same same, Missing missing, Strange strange) {
   const auto c = in.now.open(t);
   bool there = c->seek({});
   for (const auto& e : expected) {
@@ -124,7 +124,7 @@ void compare_table(const verify_scope& in, table t, const Map& expected, KeyOf k
 // The order of the records, and what they leave over: messages, timers, dead letters, counters.
 class log_check {
  public:
-  explicit log_check(const verify_scope& in) : in_(in), is_one_of_several_(read_shard_place(in.now).shards > 1) {}
+  explicit log_check(const verify_context& in) : in_(in), is_one_of_several_(read_shard_position(in.now).shards > 1) {}
 
   void take(const journal_record& r) {
     if (r.sequence != next_ && !(r.sequence > next_ && (is_one_of_several_ || r.skips())))
@@ -253,7 +253,7 @@ class log_check {
         in_.fault("The schedule '" + name + "' differs from the journal: a due time would fire twice, or not at all.");
   }
 
-  const verify_scope& in_;
+  const verify_context& in_;
   const bool is_one_of_several_;  // shards: others may have what lies between two records
   // What is outstanding.
   boost::unordered_flat_set<outbox_ref> outbox_;
@@ -268,7 +268,7 @@ class log_check {
 // Checks that the books balance, unless messages are in flight or were abandoned, and that the node's stored totals match.
 class books_check {
  public:
-  explicit books_check(const verify_scope& in) : in_(in), sums_(in.system, numbers_max) {
+  explicit books_check(const verify_context& in) : in_(in), sums_(in.system, numbers_max) {
     in_.guarded([&] {
       const auto bytes = in_.now.get(table::meta, books_key());
       if (!bytes) return;
@@ -313,7 +313,7 @@ class books_check {
     });
   }
 
-  const verify_scope& in_;
+  const verify_context& in_;
   book_sums sums_;
   std::string stored_;              // as the node has written it; empty: it has not
   std::uint64_t stored_up_to_ = 0;  // (exclusive); 0: compared
@@ -321,7 +321,7 @@ class books_check {
 };
 
 // Passes readable records to `take`. `chain` is set only in the first pass, which alone reports unreadable ones.
-void walk_journal(const verify_scope& in, const job_options& job, const std::string& doing, chain_check* chain,
+void walk_journal(const verify_context& in, const job_options& job, const std::string& doing, chain_check* chain,
                   const std::function<void(const std::shared_ptr<const record_batch>&)>& take) {
   std::uint64_t end = 0;
   try {
@@ -355,7 +355,7 @@ void walk_journal(const verify_scope& in, const job_options& job, const std::str
 // The checks of aggregates, views and the index, spread over pipeline stages.
 class parallel_checks {
  public:
-  parallel_checks(const store& s, const verify_scope& in, const job_options& job, std::size_t aggregates_max) : in_(in) {
+  parallel_checks(const store& s, const verify_context& in, const job_options& job, std::size_t aggregates_max) : in_(in) {
     const auto add_part = [&]() -> part& { return parts_.emplace_back(job.cores > 1 ? s.read() : nullptr, in, job); };
     const auto bits = static_cast<unsigned>(std::countr_zero(std::bit_ceil((job.cores + 1) / 2)));
     for (std::size_t share = 0; share < std::size_t{1} << bits; ++share) {
@@ -421,24 +421,24 @@ class parallel_checks {
 
  private:
   struct part {
-    part(std::unique_ptr<snapshot> own, const verify_scope& all, const job_options& job)
+    part(std::unique_ptr<snapshot> own, const verify_context& all, const job_options& job)
         : now(std::move(own)), in{now ? *now : all.now, all.system, all.types, all.partitions, report, totals, all.builds}, stage(job) {}
 
     const std::unique_ptr<snapshot> now;  // two threads never read one snapshot at the same time
     verify_report report;
     derived_totals totals;
-    const verify_scope in;
+    const verify_context in;
     std::vector<std::unique_ptr<rows_check>> checks;
     pipeline_stage stage;
   };
 
-  const verify_scope& in_;
+  const verify_context& in_;
   std::vector<std::pair<const view_declaration*, std::uint64_t>> positions_;
   std::optional<stored_index> index_;  // nothing: it cannot be read
   std::deque<part> parts_;
 };
 
-void first_walk(const verify_scope& in, const job_options& job, parallel_checks& rows, books_check& books) {
+void first_walk(const verify_context& in, const job_options& job, parallel_checks& rows, books_check& books) {
   chain_check chain(in);
   log_check messages(in);
   clock_check times(in);
@@ -459,7 +459,7 @@ void first_walk(const verify_scope& in, const job_options& job, parallel_checks&
 }
 
 // Of tables that nothing else reads to the end.
-void check_every_value(const verify_scope& in) {
+void check_every_value(const verify_context& in) {
   for (const auto t : {table::meta, table::schemas, table::applied})
     in.guarded([&] {
       const auto at = in.now.open(t);
@@ -519,9 +519,9 @@ verify_report verify(const store& s, const system_declaration& system, const job
   check_format(*now, system);
   const auto types = system.catalog();
   derived_totals totals;
-  verify_scope in{*now, system, types, partitions, report, totals};
-  in.guarded([&] { look_at_builds(in); });
-  if (being_made(*now) == making::views)
+  verify_context in{*now, system, types, partitions, report, totals};
+  in.guarded([&] { inspect_builds(in); });
+  if (being_created(*now) == initialization::views)
     in.fault(with_program_name("A rebuild of the views was not finished; run 'crema verify --rebuild-views'."));
   check_every_value(in);
   parallel_checks rows(s, in, job, aggregates_max);
@@ -541,18 +541,18 @@ verify_report rebuild_and_verify(store& s, const system_declaration& system, con
   return verify(s, system, job);
 }
 
-void refuse_what_is_not_whole(const std::string& doubt, const verify_report& report) {
-  throw storage_error(storage_errc::corrupt, doubt + ", and it is incomplete. The first of " + std::to_string(report.faults_total) +
-                                                 " faults: " + report.faults.front() +
+void throw_integrity_error(const std::string& integrity_warning, const verify_report& report) {
+  throw storage_error(storage_errc::corrupt, integrity_warning + ", and it is incomplete. The first of " +
+                                                 std::to_string(report.faults_total) + " faults: " + report.faults.front() +
                                                  with_program_name(" 'crema verify' lists them; restore a backup, or the readable part of "
                                                                    "the journal, into a new directory with 'crema restore'."));
 }
 
-void check_whole(store& s, const system_declaration& system, const job_options& job) {
-  const auto doubt = s.doubt();
-  if (doubt.empty()) return;
+void check_integrity(store& s, const system_declaration& system, const job_options& job) {
+  const auto integrity_warning = s.integrity_warning();
+  if (integrity_warning.empty()) return;
   const auto report = verify(s, system, job);
-  if (!report.clean()) refuse_what_is_not_whole(doubt, report);
+  if (!report.clean()) throw_integrity_error(integrity_warning, report);
   s.accept();
 }
 

@@ -11,7 +11,7 @@ namespace crema::storage {
 
 namespace {
 
-std::map<collection_id, std::pair<std::string, const resource_declaration*>> compared_collections(const verify_scope& in) {
+std::map<collection_id, std::pair<std::string, const resource_declaration*>> compared_collections(const verify_context& in) {
   std::map<collection_id, std::pair<std::string, const resource_declaration*>> all;
   for (const auto& c : in.system.contexts)
     if (c.resource) all[c.resource->id] = {c.name, &*c.resource};
@@ -21,13 +21,13 @@ std::map<collection_id, std::pair<std::string, const resource_declaration*>> com
 }
 
 // Nothing if the row cannot be read, which its own check reports.
-std::optional<std::vector<std::string>> keys_of_stored_row(const verify_scope& in, const resource_declaration& resource,
+std::optional<std::vector<std::string>> keys_of_stored_row(const verify_context& in, const resource_declaration& resource,
                                                            std::uint64_t id) try {
   const auto row = read_row(in.now, *resource.row, resource.id, id);
   return row ? index_keys(resource, id, row->row) : std::vector<std::string>();
 } catch (const std::runtime_error&) { return std::nullopt; }
 
-void name_missing_entries(const verify_scope& in, const std::string& name, const resource_declaration& resource) {
+void name_missing_entries(const verify_context& in, const std::string& name, const resource_declaration& resource) {
   for_each_row(in, resource, [&](std::uint64_t id, const cursor&) {
     for (const auto& key : keys_of_stored_row(in, resource, id).value_or(std::vector<std::string>()))
       if (const auto owner = owner_of(key); in.is_indexed(finder_of(owner), id) && !in.now.get(table::index, key))
@@ -36,7 +36,7 @@ void name_missing_entries(const verify_scope& in, const std::string& name, const
   });
 }
 
-void name_strange_entries(const verify_scope& in) {
+void name_strange_entries(const verify_context& in) {
   const auto collections = compared_collections(in);
   const auto at = in.now.open(table::index);
   for (bool there = at->seek({}); there; there = at->next()) {
@@ -59,7 +59,7 @@ std::uint64_t index_digest_of(const resource_declaration& resource, std::uint64_
   return sum;
 }
 
-stored_index scan_index(const verify_scope& in) {
+stored_index scan_index(const verify_context& in) {
   stored_index found;
   const auto at = in.now.open(table::index);
   for (bool there = at->seek({}); there; there = at->next(), ++in.report.index_entries) {
@@ -71,7 +71,7 @@ stored_index scan_index(const verify_scope& in) {
   return found;
 }
 
-void check_index(const verify_scope& in, const stored_index& stored) {
+void check_index(const verify_context& in, const stored_index& stored) {
   if (stored.aggregate_keys != in.totals.aggregate_keys)
     in.fault("The index has " + std::to_string(stored.aggregate_keys) + " keys of aggregates, but the journal implies " +
              std::to_string(in.totals.aggregate_keys) + ".");

@@ -20,7 +20,7 @@ struct derived_totals {
   std::map<std::uint16_t, std::uint64_t> collection_rows;  ///< by context
 };
 
-struct verify_scope {
+struct verify_context {
   const snapshot& now;
   const system_declaration& system;
   const type_catalog& types;
@@ -71,7 +71,7 @@ std::string place_of(const Record& r) {
 
 /// Calls visit(number, cursor) for each stored row of the collection, guarded.
 template <class Visit>
-void for_each_row(const verify_scope& in, const resource_declaration& resource, Visit visit) {
+void for_each_row(const verify_context& in, const resource_declaration& resource, Visit visit) {
   const auto prefix = collection_prefix(resource.id);
   const auto at = in.now.open(table_of(resource.id));
   for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
@@ -87,25 +87,25 @@ class rows_check {
   virtual bool finish() = 0;
 };
 /// Of one of 2 ^ `share_bits` shares of the aggregates.
-std::unique_ptr<rows_check> make_aggregates_check(const verify_scope& in, std::size_t aggregates_max, unsigned share_bits,
+std::unique_ptr<rows_check> make_aggregates_check(const verify_context& in, std::size_t aggregates_max, unsigned share_bits,
                                                   std::size_t share);
 /// Records from `position` on are not in the view's rows yet. Beyond `rows_max` decoded rows, it uses spill_memory.
-std::unique_ptr<rows_check> make_view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position,
+std::unique_ptr<rows_check> make_view_check(const verify_context& in, const view_declaration& view, std::uint64_t position,
                                             std::size_t rows_max);
 
 /// Fills `builds`, and notes in the report what is not built yet. Before all other checks.
-void look_at_builds(verify_scope& in);
+void inspect_builds(verify_context& in);
 
 /// Rows and idempotency keys that no record accounts for, and the counts of rows. After the checks of rows.
-void check_totals(const verify_scope& in);
+void check_totals(const verify_context& in);
 
 /// The sum of the hashes of the row's index keys.
 std::uint64_t index_digest_of(const resource_declaration& resource, std::uint64_t id, const value& row);
 struct stored_index {
   std::uint64_t digest = 0, aggregate_keys = 0;
 };
-stored_index scan_index(const verify_scope& in);
+stored_index scan_index(const verify_context& in);
 /// After check_totals().
-void check_index(const verify_scope& in, const stored_index& stored);
+void check_index(const verify_context& in, const stored_index& stored);
 
 }  // namespace crema::storage

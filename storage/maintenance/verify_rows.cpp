@@ -15,7 +15,7 @@ namespace {
 // `aggregates_max` are in memory, half of them, chosen by hash, are deferred to another pass.
 class aggregates_check final : public rows_check {
  public:
-  aggregates_check(const verify_scope& in, std::size_t aggregates_max, unsigned share_bits, std::size_t ending)
+  aggregates_check(const verify_context& in, std::size_t aggregates_max, unsigned share_bits, std::size_t ending)
       : in_(in), aggregates_max_(aggregates_max), now_{share_bits, ending} {}
 
   void take(const std::shared_ptr<const journal_record>& record) override {
@@ -201,7 +201,7 @@ class aggregates_check final : public rows_check {
       in_.fault(in_.name_of(who.first, who.second) + " is not the aggregate that its key refers to.");
   }
 
-  const verify_scope& in_;
+  const verify_context& in_;
   const bool keeps_times_ = keeps_creation_times(in_.now);
   const std::size_t aggregates_max_;
   bool first_walk_ = true;
@@ -211,12 +211,12 @@ class aggregates_check final : public rows_check {
 };
 
 // The row's last record is there and is about it.
-bool has_history(const verify_scope& in, std::uint16_t context, std::uint64_t id, std::string_view row_bytes) {
+bool has_history(const verify_context& in, std::uint16_t context, std::uint64_t id, std::string_view row_bytes) {
   const auto r = read_record(in.now, decode_row_header(row_bytes).sequence, in.types);
   return r && r->subject.context == context && r->subject.id == id;
 }
 
-void name_strange_rows(const verify_scope& in) {
+void name_strange_rows(const verify_context& in) {
   const auto at = in.now.open(table::state);
   for (bool there = at->seek({}); there; there = at->next()) {
     const auto id = tail_number(at->key());
@@ -231,7 +231,7 @@ void name_strange_rows(const verify_scope& in) {
 }
 
 // Nothing reads the rows, keys and answers of a removed context. They stay until a replay, and are not compared.
-void count_leftovers(const verify_scope& in) {
+void count_leftovers(const verify_context& in) {
   const auto count = [&](table t, std::uint64_t& total, const auto& context_of) {
     const auto at = in.now.open(t);
     for (bool there = at->seek({}); there; there = at->next())
@@ -247,7 +247,7 @@ void count_leftovers(const verify_scope& in) {
   });
 }
 
-void check_row_counts(const verify_scope& in) {
+void check_row_counts(const verify_context& in) {
   for (const auto& context : in.system.contexts) {
     const auto rows = in.totals.collection_rows[context.index];
     const auto counted = read_number(in.now, table::meta, row_count_key({false, context.id})).value_or(0);
@@ -259,12 +259,12 @@ void check_row_counts(const verify_scope& in) {
 
 }  // namespace
 
-std::unique_ptr<rows_check> make_aggregates_check(const verify_scope& in, std::size_t aggregates_max, unsigned share_bits,
+std::unique_ptr<rows_check> make_aggregates_check(const verify_context& in, std::size_t aggregates_max, unsigned share_bits,
                                                   std::size_t share) {
   return std::make_unique<aggregates_check>(in, aggregates_max, share_bits, share);
 }
 
-void look_at_builds(verify_scope& in) {
+void inspect_builds(verify_context& in) {
   const derived_catalog catalog(in.system);
   const auto note = [&](const std::string& name, const std::string& what) { in.report.notes.push_back("/" + name + " " + what); };
   for (auto& state : read_build_states(in.now)) {
@@ -284,7 +284,7 @@ void look_at_builds(verify_scope& in) {
     if (!in.builds.contains(what)) note(declared.complete.name, "is new; a node builds it");
 }
 
-void check_totals(const verify_scope& in) {
+void check_totals(const verify_context& in) {
   const auto& totals = in.totals;
   in.guarded([&] { count_leftovers(in); });
   in.guarded([&] { check_row_counts(in); });

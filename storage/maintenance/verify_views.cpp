@@ -23,7 +23,7 @@ namespace {
 // or are spilled.
 class expected_rows final : public row_store {
  public:
-  expected_rows(const verify_scope& in, const view_declaration& view) : in_(in), view_(view), resource_(view.resource) {}
+  expected_rows(const verify_context& in, const view_declaration& view) : in_(in), view_(view), resource_(view.resource) {}
 
   value get(std::uint64_t id) override {
     if (const auto at = unmatched_.find(id); at != unmatched_.end()) return at->second;
@@ -39,7 +39,7 @@ class expected_rows final : public row_store {
       in_.totals.index_digest -= index_digest_of(resource_, id, before);
     }
     for (auto& [finder, index] : searched_) {
-      if (!was_matched && is_found_alike(resource_, finder, before, row)) continue;
+      if (!was_matched && has_same_finder_values(resource_, finder, before, row)) continue;
       for (const auto& key : keys_of(finder, id, before)) index.erase(key);
       for (const auto& key : keys_of(finder, id, row)) index.keys.emplace(key);
     }
@@ -141,7 +141,7 @@ class expected_rows final : public row_store {
   }
 
   std::vector<std::string> keys_of(std::size_t finder, std::uint64_t id, const value& row) const {
-    if (resource_.finders[finder].looks_inside(*resource_.row)) return inner_index_keys(resource_, finder, id, row);
+    if (resource_.finders[finder].has_nested_path(*resource_.row)) return inner_index_keys(resource_, finder, id, row);
     if (!has_index_key(resource_, finder, row)) return {};
     wire::writer key;
     put_index_key(key, resource_, finder, id, row);
@@ -176,10 +176,10 @@ class expected_rows final : public row_store {
     return {};
   }
 
-  const verify_scope& in_;
+  const verify_context& in_;
   const view_declaration& view_;
   const resource_declaration& resource_;
-  const shard_place place_ = read_shard_place(in_.now);
+  const shard_position place_ = read_shard_position(in_.now);
   boost::unordered_flat_map<std::uint64_t, std::bitset<page_bits>> matched_;
   boost::unordered_flat_map<std::uint64_t, value> unmatched_;
   spill_memory memory_;
@@ -192,12 +192,12 @@ class expected_rows final : public row_store {
 
 class view_check final : public rows_check {
  public:
-  view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position, std::size_t rows_max)
+  view_check(const verify_context& in, const view_declaration& view, std::uint64_t position, std::size_t rows_max)
       : in_(in), view_(view), position_(position), rows_max_(rows_max), shown_({&view}), rows_(in, view) {}
 
   void take(const std::shared_ptr<const journal_record>& record) override try {
     if (has_ended_ || record->sequence >= position_) return;
-    for (const auto& r : shown_.take_in(record)) shown_.show(*r, [this](const view_declaration&) -> row_store& { return rows_; });
+    for (const auto& r : shown_.receive_batch(record)) shown_.show(*r, [this](const view_declaration&) -> row_store& { return rows_; });
     if (rows_.changes() >= std::min(changes_per_match, rows_max_)) rows_.match_changed_rows(rows_max_);
   } catch (const std::exception& e) {
     in_.fault("The view '" + view_.name + "' cannot apply " + place_of(*record) + " and was not compared: " + e.what() + ".");
@@ -212,18 +212,18 @@ class view_check final : public rows_check {
  private:
   static constexpr std::size_t changes_per_match = 256;
 
-  const verify_scope& in_;
+  const verify_context& in_;
   const view_declaration& view_;
   const std::uint64_t position_;
   const std::size_t rows_max_;
-  shown_records shown_;
+  visible_records shown_;
   expected_rows rows_;
   bool has_ended_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<rows_check> make_view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position,
+std::unique_ptr<rows_check> make_view_check(const verify_context& in, const view_declaration& view, std::uint64_t position,
                                             std::size_t rows_max) {
   return std::make_unique<view_check>(in, view, position, rows_max);
 }

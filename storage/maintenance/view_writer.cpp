@@ -103,7 +103,7 @@ std::optional<std::string> view_writer::finish() {
 
 void rebuild_views(store& s, const system_declaration& system, const job_options& job) {
   constexpr std::uint64_t records_per_snapshot = 20'000;  // a snapshot keeps in memory what is written meanwhile
-  begin_making(s, making::views);
+  begin_initialization(s, initialization::views);
   forget_views(s, system);
   std::mutex writing;
   view_writer views(s, writing, system, job);
@@ -124,7 +124,7 @@ void rebuild_views(store& s, const system_declaration& system, const job_options
   };
   decode_records(system.catalog(), job, next, [&](const auto& batch) { views.take(batch); });
   const auto failure = views.finish();
-  end_making(s);  // also after a failure: every commit had the rows and the checkpoint up to which they reach
+  end_initialization(s);  // also after a failure: every commit had the rows and the checkpoint up to which they reach
   if (failure) throw std::runtime_error(*failure);
 }
 

@@ -153,7 +153,7 @@ class memory_transaction final : public transaction {
   }
 
   void put(table t, std::string_view key, std::string_view value) override {
-    if (!is_valid_key(key)) refuse_key(key);
+    if (!is_valid_key(key)) throw_invalid_key(key);
     if (!get(t, key)) ++grown_[at(t)];
     changes_[at(t)].insert_or_assign(std::string(key), std::string(value));
   }
@@ -230,8 +230,8 @@ class memory_store final : public store {
     const std::lock_guard guard(committed_->mutex);
     return {committed_->bytes, committed_->bytes_max, shortage::limit, 0};
   }
-  shortage short_of() const noexcept override { return shortage::none; }
-  void make_room() noexcept override {}
+  shortage current_shortage() const noexcept override { return shortage::none; }
+  void reclaim_space() noexcept override {}
 
  private:
   std::shared_ptr<committed> committed_ = std::make_shared<committed>();

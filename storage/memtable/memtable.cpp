@@ -122,7 +122,7 @@ class merged_cursor final : public cursor {
 skip_list::skip_list(arena& memory) : memory_(memory), head_(make_node({}, height_max)) { before_.fill(head_); }
 
 skip_list::node* skip_list::make_node(std::string_view key, std::size_t height) {
-  auto* const at = static_cast<std::byte*>(memory_.allocate(sizeof(node) + height * sizeof(node::level_link) + key.size()));
+  auto* const at = static_cast<std::byte*>(memory_.allocate(sizeof(node) + height * sizeof(node::level_pointer) + key.size()));
   auto* const made = new (at) node;
   made->key_size_ = static_cast<std::uint32_t>(key.size());
   made->height_ = static_cast<std::uint32_t>(height);

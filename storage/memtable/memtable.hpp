@@ -138,11 +138,11 @@ class skip_list {
 
    private:
     friend class skip_list;
-    struct level_link {
+    struct level_pointer {
       std::atomic<node*> to{nullptr};
       key_prefix prefix;  // of the key there; for the writer alone
     };
-    level_link* links() const noexcept { return reinterpret_cast<level_link*>(const_cast<node*>(this) + 1); }
+    level_pointer* links() const noexcept { return reinterpret_cast<level_pointer*>(const_cast<node*>(this) + 1); }
     std::atomic<node*>& link(std::size_t level) const noexcept { return links()[level].to; }
     key_prefix& prefix_behind(std::size_t level) noexcept { return links()[level].prefix; }
 

@@ -283,7 +283,7 @@ class packed_cursor final : public cursor {
   packed_cursor(std::unique_ptr<cursor> rows, block_writer* owner) : rows_(std::move(rows)), owner_(owner) {}
 
   bool seek(std::string_view key) override {
-    if (!is_current() || !holds(key)) return seek_anew(std::string(key));  // may view released memory
+    if (!is_current() || !holds(key)) return reseek(std::string(key));  // may view released memory
     at_ = block_.lower_bound(key);
     return stand();
   }
@@ -292,14 +292,14 @@ class packed_cursor final : public cursor {
     if (place_ == place::begin) return seek({});
     if (alone_ || !is_current()) {
       const std::string from(key());
-      return seek_anew(from) && (key() != from || next());
+      return reseek(from) && (key() != from || next());
     }
     if (++at_ < block_.size()) return true;
     return take(rows_->next()) ? first() : stand_at(place::end);
   }
   bool prev() override {
     if (place_ == place::begin) return false;
-    if (alone_ || !is_current()) (void)seek_anew(place_ == place::end ? std::string(max_key_bytes, '\xFF') : std::string(key()));
+    if (alone_ || !is_current()) (void)reseek(place_ == place::end ? std::string(max_key_bytes, '\xFF') : std::string(key()));
     if (place_ == place::end) return take(rows_->seek_before(std::string(max_key_bytes, '\xFF'))) ? last() : stand_at(place::begin);
     if (at_ > 0) return --at_, true;
     return take(rows_->prev()) ? last() : stand_at(place::begin);
@@ -324,7 +324,7 @@ class packed_cursor final : public cursor {
   bool holds(std::string_view key) const {
     return place_ == place::on && !alone_ && block_.key(0) <= key && key <= block_.key(block_.size() - 1);
   }
-  bool seek_anew(const std::string& wanted) {
+  bool reseek(const std::string& wanted) {
     write_back();
     alone_.reset();
     if (take(seek_block(*rows_, wanted))) {

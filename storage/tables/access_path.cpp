@@ -68,12 +68,12 @@ access_path access_path::of_rows(const resource_declaration& resource) {
 std::optional<access_path> access_path::of_index(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,
                                                  const std::vector<row_condition>& conditions) {
   if (finder.sum_of) return std::nullopt;
-  const bool looks_inside = finder.looks_inside(*resource.row);
+  const bool has_nested_path = finder.has_nested_path(*resource.row);
   access_path path{&resource, &finder, std::vector<key_range>(1)};
   std::size_t i = 0;
   for (; i < finder.fields.size(); ++i) {
     const auto is_equal = [&](const row_condition& c) { return c.filter.field == finder.fields[i] && c.filter.is == comparison::equal; };
-    const auto equal = looks_inside ? conditions.begin() + static_cast<std::ptrdiff_t>(i) : std::ranges::find_if(conditions, is_equal);
+    const auto equal = has_nested_path ? conditions.begin() + static_cast<std::ptrdiff_t>(i) : std::ranges::find_if(conditions, is_equal);
     if (equal == conditions.end()) break;
     const auto operand = equal->filter.operand.view();
     if (i == 0 && !finder.finds(operand)) return std::nullopt;

@@ -82,14 +82,14 @@ std::optional<rejection> derived_catalog::refusal(const snapshot& s, collection_
   const auto* const declared = find(from, finder);
   if (declared == nullptr) return std::nullopt;
   const auto state = state_of(s, declared->complete.of);
-  if (!state) return next_sequence(s) == 1 ? std::nullopt : std::optional(declared_otherwise());
+  if (!state) return next_sequence(s) == 1 ? std::nullopt : std::optional(declaration_mismatch());
   if (state->phase == build_phase::complete) return std::nullopt;
   auto detail = "/" + declared->complete.name + " is being built: " + state->progress() + ".";
   if (state->failed) detail += " The last step failed; the node's log says why.";
   return rejection{rejection_kind::building, std::move(detail), {}, read_again_after_ms};
 }
 
-rejection declared_otherwise() {
+rejection declaration_mismatch() {
   return {rejection_kind::building,
           "The leader declares this view or finder differently, or not at all. It is built when a node of this version leads.",
           {},

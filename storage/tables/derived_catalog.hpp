@@ -53,7 +53,7 @@ class derived_catalog {
 inline derived_ref finder_of(const index_owner& owner) { return {{owner.kind == 'v', owner.collection}, owner.finder}; }
 
 /// For a read that reaches data, or a node, with another declaration of the view or finder.
-rejection declared_otherwise();
+rejection declaration_mismatch();
 
 /// Notes what has to be built or removed (build.hpp). Must be committed before any row is written under this declaration.
 void plan_builds(transaction& tx, const system_declaration& system);

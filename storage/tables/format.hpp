@@ -15,18 +15,18 @@ namespace crema::storage {
 inline constexpr std::uint64_t format_version = 10;
 
 /// Operations that span several commits. The first commit sets a mark and the last clears it, so partial results are recognized.
-enum class making : std::uint8_t { restored, views };
-std::optional<making> being_made(const snapshot& s);
-void begin_making(store& s, making what);
-void end_making(store& s);
+enum class initialization : std::uint8_t { restored, views };
+std::optional<initialization> being_created(const snapshot& s);
+void begin_initialization(store& s, initialization what);
+void end_initialization(store& s);
 
 /// Initializes a new directory, or checks that an existing one matches this system, format and partition count, and that the declaration is
 /// compatible with its data (stored_schema.hpp). Stores the declaration. Throws storage_error: format (names the mismatch and the fix; also
 /// for an unfinished restore or rebuild), corrupt (the initial metadata are missing).
-void prepare(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history, shard_place in = {});
+void prepare(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history, shard_position in = {});
 /// Like prepare(), for an empty restore target. Marks the restore as unfinished.
 void prepare_to_restore(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history,
-                        shard_place in = {});
+                        shard_position in = {});
 
 /// Runs the checks of prepare() without writing. Allows an unfinished rebuild of the views.
 void check_format(const snapshot& s, const system_declaration& system);
@@ -34,8 +34,8 @@ void check_format(const snapshot& s, const system_declaration& system);
 type_catalog catalog_of_source(const snapshot& s, const system_declaration& system);
 
 /// The shard number and shard count of these data.
-shard_place read_shard_place(const snapshot& s);
-void put_shard_place(transaction& tx, shard_place in);
+shard_position read_shard_position(const snapshot& s);
+void put_shard_position(transaction& tx, shard_position in);
 
 /// Whether rows store their creation time. Shards allocate numbers independently, so only times can order rows across shards. Data that
 /// were always in one shard need none.

@@ -21,7 +21,7 @@ constexpr std::string_view ended_history_prefix = "history/";
 }  // namespace
 
 bool is_backup(const snapshot& s) {
-  const auto place = read_place(s);
+  const auto place = read_state_position(s);
   return place && place->copy_of != 0;
 }
 
@@ -39,7 +39,7 @@ void begin_history(transaction& tx, std::uint64_t id, timestamp now) {
   }
   for (const auto& key : dropped) tx.erase(table::meta, key);
   tx.put(table::meta, "history", to_hex(number_key(id)));
-  note_restore(tx, {now, {}});
+  record_restore(tx, {now, {}});
 }
 
 history_list::history_list(const store& s) : by_end_{{std::numeric_limits<std::uint64_t>::max(), history_of(s)}} {

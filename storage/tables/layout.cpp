@@ -248,7 +248,7 @@ std::vector<std::string> inner_index_keys(const resource_declaration& resource, 
 std::vector<std::string> index_keys(const resource_declaration& resource, std::uint64_t id, const value& row) {
   std::vector<std::string> keys;
   for (std::size_t i = 0; i < resource.finders.size(); ++i) {
-    if (resource.finders[i].looks_inside(*resource.row)) {
+    if (resource.finders[i].has_nested_path(*resource.row)) {
       std::ranges::move(inner_index_keys(resource, i, id, row), std::back_inserter(keys));
       continue;
     }
@@ -360,7 +360,7 @@ void put_row(commit_item& item, collection_id where, std::uint64_t id, std::uint
   if (row) item.changes.delimited([&] { encode_row({sequence, version, created}, row, item.changes); });
 }
 
-bool is_found_alike(const resource_declaration& resource, std::size_t finder, const value& a, const value& b) {
+bool has_same_finder_values(const resource_declaration& resource, std::size_t finder, const value& a, const value& b) {
   const auto stays = [&](std::size_t at) { return resource.row->fields[at].get(a.data()) == resource.row->fields[at].get(b.data()); };
   const auto& fields = resource.finders[finder].fields;
   return a && b && std::all_of(fields.begin(), fields.end(), stays);
@@ -368,8 +368,8 @@ bool is_found_alike(const resource_declaration& resource, std::size_t finder, co
 
 void derive_index(commit_item& item, const resource_declaration& resource, std::uint64_t id, const value& before, const value& after) {
   for (std::size_t finder = 0; finder < resource.finders.size(); ++finder) {
-    if (resource.finders[finder].sum_of || is_found_alike(resource, finder, before, after)) continue;
-    if (resource.finders[finder].looks_inside(*resource.row)) {
+    if (resource.finders[finder].sum_of || has_same_finder_values(resource, finder, before, after)) continue;
+    if (resource.finders[finder].has_nested_path(*resource.row)) {
       const auto old_keys = inner_index_keys(resource, finder, id, before), new_keys = inner_index_keys(resource, finder, id, after);
       for (const auto& key : old_keys)
         if (!std::ranges::binary_search(new_keys, key)) append_change(item.changes, {table::index, key, std::nullopt});

@@ -157,7 +157,7 @@ void fold(const context_declaration& context, void* state, const std::vector<val
 /// An empty `row` is erased.
 void put_row(commit_item& item, collection_id where, std::uint64_t id, std::uint64_t version, const value& row, timestamp created = {});
 /// Whether both rows are there, and have the same values in the fields of this finder.
-bool is_found_alike(const resource_declaration& resource, std::size_t finder, const value& a, const value& b);
+bool has_same_finder_values(const resource_declaration& resource, std::size_t finder, const value& a, const value& b);
 /// Adds the index changes for a changed row. Either row may be empty.
 void derive_index(commit_item& item, const resource_declaration& resource, std::uint64_t id, const value& before, const value& after);
 

@@ -97,11 +97,12 @@ class page_reader {
       paths_.insert(place, std::move(*path));
       return is_ideal;
     };
-    if (finder_ != nullptr && (add(access_path::of_index(s_, resource_, *finder_, conditions_)) || finder_->looks_inside(*resource_.row)))
+    if (finder_ != nullptr &&
+        (add(access_path::of_index(s_, resource_, *finder_, conditions_)) || finder_->has_nested_path(*resource_.row)))
       return;
     if (add(access_path::of_rows(resource_))) return;
     for (const auto& other : resource_.finders) {
-      if (&other == finder_ || other.looks_inside(*resource_.row)) continue;
+      if (&other == finder_ || other.has_nested_path(*resource_.row)) continue;
       auto path = access_path::of_index(s_, resource_, other, conditions_);
       const auto is_compared = [&](const row_condition& c) { return c.filter.field == other.fields.front(); };
       if (!path || !(is_ordered(*path) || std::ranges::any_of(conditions_, is_compared))) continue;
@@ -292,7 +293,7 @@ class page_reader {
     if (awaited_index_) return *awaited_index_;
     std::string indexes;
     for (const auto& f : resource_.finders) {
-      if (f.sum_of || !f.among.empty() || f.looks_inside(*resource_.row)) continue;
+      if (f.sum_of || !f.among.empty() || f.has_nested_path(*resource_.row)) continue;
       for (std::size_t i = 0; i < f.fields.size(); ++i) indexes.append(i == 0 ? " (" : ", ").append(f.path(*resource_.row, i));
       indexes += ')';
     }

@@ -18,12 +18,12 @@
 
 namespace crema::storage {
 
-shown_records::shown_records(std::vector<const view_declaration*> views) : views_(std::move(views)) {
+visible_records::visible_records(std::vector<const view_declaration*> views) : views_(std::move(views)) {
   for (const auto* const v : views_)
     for (const auto& p : v->projections) wanted_.push_back(p.event);
 }
 
-shown_records::records shown_records::take_in(const std::shared_ptr<const journal_record>& record) {
+visible_records::records visible_records::receive_batch(const std::shared_ptr<const journal_record>& record) {
   const auto& r = *record;
   if (r.sequence < position_) return {};
   position_ = r.sequence + r.width();
@@ -58,7 +58,7 @@ shown_records::records shown_records::take_in(const std::shared_ptr<const journa
   return ready;
 }
 
-std::string shown_records::checkpoint(const type_catalog& types) const {
+std::string visible_records::checkpoint(const type_catalog& types) const {
   std::string out;
   wire::put_varint(out, position_);
   wire::put_varint(out, pending_.size());
@@ -74,7 +74,7 @@ std::string shown_records::checkpoint(const type_catalog& types) const {
   return out;
 }
 
-void shown_records::resume(std::string_view checkpoint, const snapshot& s, const type_catalog& types) {
+void visible_records::resume(std::string_view checkpoint, const snapshot& s, const type_catalog& types) {
   wire::reader in(checkpoint);
   position_ = in.varint();
   pending_.clear();
@@ -97,7 +97,7 @@ void shown_records::resume(std::string_view checkpoint, const snapshot& s, const
 // Rows changed since the last take, over those on disk.
 class projection::overlay final {
  public:
-  explicit overlay(const store& s) : store_(s), in_(read_shard_place(*s.read())), keeps_times_(keeps_creation_times(*s.read())) {}
+  explicit overlay(const store& s) : store_(s), in_(read_shard_position(*s.read())), keeps_times_(keeps_creation_times(*s.read())) {}
 
   /// One snapshot until the next take(): nothing else writes these views, and what was taken is written before more is shown.
   void begin() {
@@ -169,7 +169,7 @@ class projection::overlay final {
     if (!fresh) return rows_[at->second];
     auto& e = rows_.emplace_back(entry{view.resource.id, id});
     auto& used = used_in(view);
-    if (used.may_have(id))
+    if (used.may_contain(id))
       if (const auto bytes = snapshot_->get(table::views, row_key(e.where, id))) {
         auto stored = decode_row(*view.resource.row, id, *bytes);
         e = {e.where, id, std::move(stored.row), stored.version, true, stored.created};
@@ -194,7 +194,7 @@ class projection::overlay final {
     derive_index(item_, view.resource, id, e.row, row);
     for (const auto& asked : asked_) {
       if (asked.owner.collection != view.resource.id.id) continue;
-      if (!is_found_alike(view.resource, asked.position, e.row, row))
+      if (!has_same_finder_values(view.resource, asked.position, e.row, row))
         if (const auto known = remembered(view, asked.position, e.row); known != last_rows_.end() && known->second.id == id)
           last_rows_.erase(known);
       if (const auto known = remembered(view, asked.position, row); known != last_rows_.end() && known->second.id <= id)
@@ -205,7 +205,7 @@ class projection::overlay final {
   }
 
   last_rows::iterator remembered(const view_declaration& view, std::size_t finder, const value& row) {
-    if (view.resource.finders[finder].looks_inside(*view.resource.row) || !has_index_key(view.resource, finder, row))
+    if (view.resource.finders[finder].has_nested_path(*view.resource.row) || !has_index_key(view.resource, finder, row))
       return last_rows_.end();
     key_.clear();
     put_index_key(key_, view.resource, finder, 0, row);
@@ -273,7 +273,7 @@ class projection::overlay final {
       if (auto row = peek(view, *id); has_implicit_entry(*at, *id, row)) found = {*id, std::move(row)};
     // A Bloom filter miss is cheap to repeat. put() maintains cached results only for lookups with all arguments, and for rows with one
     // key.
-    if (arguments.size() == at->fields.size() && !at->looks_inside(*view.resource.row) && store_.may_have(table::index, prefix)) {
+    if (arguments.size() == at->fields.size() && !at->has_nested_path(*view.resource.row) && store_.may_contain(table::index, prefix)) {
       if (last_rows_.size() == remembered_max) last_rows_.clear();
       last_rows_.emplace(std::move(prefix), found);
     }
@@ -288,7 +288,7 @@ class projection::overlay final {
   }
 
   std::string last_on_disk(const std::string& prefix) const {
-    if (!store_.may_have(table::index, prefix)) return {};
+    if (!store_.may_contain(table::index, prefix)) return {};
     const auto c = snapshot_->open(table::index);
     for (bool there = c->seek_before(after_prefix(prefix)); there && c->key().starts_with(prefix); there = c->prev()) {
       std::string key(c->key());
@@ -298,7 +298,7 @@ class projection::overlay final {
   }
 
   const store& store_;
-  const shard_place in_;
+  const shard_position in_;
   const bool keeps_times_;
   timestamp creation_time_;
   std::unique_ptr<snapshot> snapshot_;
@@ -354,7 +354,7 @@ std::uint64_t projection::changes() const noexcept {
 void projection::apply(const std::shared_ptr<const journal_record>& record) {
   at_ = record->sequence;
   for (auto& group : groups_)
-    for (const auto& r : group.take_in(record)) {
+    for (const auto& r : group.receive_batch(record)) {
       at_ = r->sequence;
       if (skipped_.contains(at_)) continue;
       changes_->begin();

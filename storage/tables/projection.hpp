@@ -26,19 +26,19 @@ namespace crema::storage {
 ///
 /// A step taken for a caller (a record with a hold) is shown only when a later record confirms it; a step that was undone, and what undid
 /// it, are never shown. So a chain that failed leaves no trace in any view.
-class shown_records {
+class visible_records {
  public:
   using records = std::vector<std::shared_ptr<const journal_record>>;
 
   /// The views outlive it.
-  explicit shown_records(std::vector<const view_declaration*> views);
+  explicit visible_records(std::vector<const view_declaration*> views);
 
   const std::vector<const view_declaration*>& views() const noexcept { return views_; }
   /// All records before this sequence have been applied.
   std::uint64_t position() const noexcept { return position_; }
 
   /// Returns the records that become visible with this record, in log order. Ignores records before position().
-  records take_in(const std::shared_ptr<const journal_record>& record);
+  records receive_batch(const std::shared_ptr<const journal_record>& record);
 
   /// Applies the events of a visible record to the views. `rows_of(view)` returns the view's row_store.
   template <class RowsOf>
@@ -94,7 +94,7 @@ class projection {
   /// Where apply() threw: the offset of the record that came, or of one that had waited for it.
   std::uint64_t failed_at() const noexcept { return at_; }
   /// Called with each record whose events were shown just now.
-  void on_shown(std::function<void(const journal_record&)> tell) { tell_ = std::move(tell); }
+  void on_visible(std::function<void(const journal_record&)> tell) { tell_ = std::move(tell); }
   /// Leaves this record's events out of every view: for an event on which a view always throws.
   void skip(std::uint64_t sequence) { skipped_.insert(sequence); }
 
@@ -110,9 +110,9 @@ class projection {
 
   const store& store_;
   const type_catalog& types_;
-  std::vector<shown_records> groups_;  // views with equal checkpoints share one
-  std::uint64_t at_ = 0;               // the record that is shown
-  std::uint64_t changes_written_ = 0;  ///< of groups_
+  std::vector<visible_records> groups_;  // views with equal checkpoints share one
+  std::uint64_t at_ = 0;                 // the record that is shown
+  std::uint64_t changes_written_ = 0;    ///< of groups_
   std::set<std::uint64_t> skipped_;
   std::unique_ptr<overlay> changes_;
   std::function<void(const journal_record&)> tell_;

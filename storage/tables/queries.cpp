@@ -9,7 +9,7 @@
 #include "storage/journal/stored_journal.hpp"
 
 // The paging state for one aggregate's events. Opaque outside this file.
-class crema::history_trail {
+class crema::aggregate_cursor {
  public:
   std::uint64_t at = 0;                // the record that the way back comes to next; 0: it has come to its end
   std::uint32_t since_mark = 0;        // records passed since the last mark
@@ -36,7 +36,7 @@ void gather_spellings(const store& s, const context_declaration& c, const text_f
     next.after = found->end;
     for (const auto& r : found->rows)
       for_each_value(r.row, [&](const field_place& at, const scalar& text) {
-        if (const auto canonical = formats.respelled(at.field, text))
+        if (const auto canonical = formats.canonicalized(at.field, text))
           keys.insert(spellings_prefix(formats.country, *canonical).append(std::get<std::string_view>(text)));
       });
   }
@@ -93,13 +93,13 @@ bool take_events(event_page& page, const event_query& q, const journal_record& r
 }
 
 // Follows one aggregate's records back to where the reading begins, and leaves marks. False: no records are `left` to read.
-bool mark_history(const snapshot& s, const type_catalog& types, std::uint64_t from, history_trail& trail, std::uint32_t& left) {
+bool mark_history(const snapshot& s, const type_catalog& types, std::uint64_t from, aggregate_cursor& trail, std::uint32_t& left) {
   for (; trail.at != 0; --left) {
     if (left == 0) return false;
     const auto record = read_record(s, trail.at, types);
     if (!record || is_before(*record, from)) break;
     if (trail.since_mark == 0) trail.marks.push_back(trail.at);
-    trail.since_mark = (trail.since_mark + 1) % history_stride;
+    trail.since_mark = (trail.since_mark + 1) % aggregate_walk_stride;
     trail.at = record->previous;
   }
   trail.at = 0;
@@ -108,8 +108,9 @@ bool mark_history(const snapshot& s, const type_catalog& types, std::uint64_t fr
 
 // Fills the page from one aggregate's own records. False: the page is full, or the limit came first.
 bool read_history(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
-  page.trail = query.trail ? query.trail
-                           : std::make_shared<history_trail>(history_trail{newest_record(s, types.contexts[*query.context], *query.id)});
+  page.trail = query.trail
+                   ? query.trail
+                   : std::make_shared<aggregate_cursor>(aggregate_cursor{newest_record(s, types.contexts[*query.context], *query.id)});
   std::uint32_t left = query.scan_limit;
   if (!mark_history(s, types, query.from, *page.trail, left)) return false;
   std::uint64_t seen = 0;
@@ -146,13 +147,13 @@ bool has_other_spellings(const snapshot& s) {
   return at->seek(spellings_key) && at->key().starts_with(spellings_key);
 }
 
-void note_country(store& s, std::string_view country) {
+void record_country(store& s, std::string_view country) {
   const auto tx = s.write();
   tx->put(table::meta, country_key, country);
   tx->commit();
 }
 
-std::size_t note_spellings(store& s, const system_declaration& system) {
+std::size_t record_spellings(store& s, const system_declaration& system) {
   if (!system.formats.parse || country_of(*s.read()) == system.formats.country) return 0;
   std::set<std::string> keys;
   for (const auto& c : system.contexts)
@@ -168,7 +169,7 @@ std::size_t note_spellings(store& s, const system_declaration& system) {
 }
 
 std::set<std::string> spellings_of(const snapshot& s, const text_formats& formats, const field_spec& f, std::string_view sent) {
-  const auto canonical = formats.respelled(f, sent).value_or(std::string(sent));
+  const auto canonical = formats.canonicalized(f, sent).value_or(std::string(sent));
   std::set<std::string> all{canonical, std::string(sent)};
   const auto prefix = spellings_prefix(formats.country, canonical);
   const auto at = s.open(table::meta);
@@ -177,8 +178,8 @@ std::set<std::string> spellings_of(const snapshot& s, const text_formats& format
   return all;
 }
 
-bool walk_history(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
-                  const std::function<bool(journal_record)>& visit) {
+bool walk_aggregate_events(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
+                           const std::function<bool(journal_record)>& visit) {
   const auto newest = newest_record(s, types.contexts[context], id);
   walk_back(s, types, newest, visit);
   return newest != 0;

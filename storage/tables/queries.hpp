@@ -1,5 +1,5 @@
 // Queries on committed data: pages of rows, searches and events. They run on the caller's thread, bounded by the request. Only
-// note_spellings writes: at startup or restore, it records old phone number spellings for searches.
+// record_spellings writes: at startup or restore, it records old phone number spellings for searches.
 #pragma once
 
 #include <cstdint>
@@ -37,27 +37,27 @@ result<page> find_rows(const snapshot& s, const resource_declaration& resource, 
 
 /// The country by which the data's phone numbers were read last. Empty: they are as they were sent. Nothing: data of an older version.
 std::optional<std::string> country_of(const snapshot& s);
-/// Whether note_spellings() has ever found one.
+/// Whether record_spellings() has ever found one.
 bool has_other_spellings(const snapshot& s);
-/// In place of note_spellings(), for rows that are known to have none.
-void note_country(store& s, std::string_view country);
+/// In place of record_spellings(), for rows that are known to have none.
+void record_country(store& s, std::string_view country);
 
 /// Where the system's country is another: reads all rows that have a phone number, and notes each spelling that is not canonical. Returns
 /// how many there are. Throws storage_error.
-std::size_t note_spellings(store& s, const system_declaration& system);
+std::size_t record_spellings(store& s, const system_declaration& system);
 
 /// The spellings in which rows may have this phone number.
 std::set<std::string> spellings_of(const snapshot& s, const text_formats& formats, const field_spec& f, std::string_view sent);
 
 /// Visits one aggregate's own records, from its newest back, until `visit` returns false: the state row names the last, and each record the
 /// one before it. However old the aggregate is, nothing else is read. False: the aggregate never recorded anything.
-bool walk_history(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
-                  const std::function<bool(journal_record)>& visit);
+bool walk_aggregate_events(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
+                           const std::function<bool(journal_record)>& visit);
 
 /// Returns the events that match `query`, oldest first. A query for one aggregate reads its events as of the first page. Its records are
 /// chained backwards, so the first pages are empty while the chain is followed to the starting point, `scan_limit` records at a time,
-/// leaving a mark every `history_stride` records. Each later page reads its own records and less than one stride of others.
+/// leaving a mark every `aggregate_walk_stride` records. Each later page reads its own records and less than one stride of others.
 event_page read_events(const snapshot& s, const type_catalog& types, const event_query& query);
-inline constexpr std::uint32_t history_stride = 64;
+inline constexpr std::uint32_t aggregate_walk_stride = 64;
 
 }  // namespace crema::storage

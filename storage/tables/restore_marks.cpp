@@ -37,7 +37,7 @@ meta_entries marks_after_restore(const snapshot& s, const system_declaration& sy
   for (const auto& c : system.contexts)
     if (c.service && (c.is_used(settings) || has_waiting_calls(s, c, types))) all.emplace_back(paused_key(c), "1");
   for (const auto& schedule : system.schedules)
-    if (schedule.fires_after_restore && read_shard_place(s).shard == 0) all.emplace_back(due_after_restore_key(schedule), "1");
+    if (schedule.fires_after_restore && read_shard_position(s).shard == 0) all.emplace_back(due_after_restore_key(schedule), "1");
   return all;
 }
 
@@ -46,7 +46,7 @@ meta_entries marks_after_restore(const snapshot& s, const system_declaration& sy
 std::string paused_key(const context_declaration& service) { return "paused:" + service.stored_name; }
 std::string due_after_restore_key(const schedule_declaration& which) { return "restored/due/" + which.name; }
 
-void note_restore(transaction& tx, const restore_mark& mark) {
+void record_restore(transaction& tx, const restore_mark& mark) {
   tx.put(table::meta, restored_key, encode_restore_mark(mark));
   tx.put(table::meta, not_served_key, "1");
 }
@@ -64,7 +64,7 @@ void begin_serving(store& s, const system_declaration& system, const system_sett
     const auto before = s.read();
     if (before->get(table::meta, not_served_key)) marks = marks_after_restore(*before, system, settings, now);
     for (const auto& schedule : system.schedules)
-      if (schedule.has_calendar && read_shard_place(*before).shard == 0 && !read_schedule_mark(*before, schedule.name))
+      if (schedule.has_calendar && read_shard_position(*before).shard == 0 && !read_schedule_mark(*before, schedule.name))
         marks.emplace_back(schedule_key(schedule.name), schedule_mark{now}.encode());
   }
   if (marks.empty()) return;

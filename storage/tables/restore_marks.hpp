@@ -18,7 +18,7 @@ struct restore_mark {
 };
 
 /// Records that changes after the last record are lost. The caller commits.
-void note_restore(transaction& tx, const restore_mark& mark);
+void record_restore(transaction& tx, const restore_mark& mark);
 /// Of the last restore; nothing: there was none.
 std::optional<restore_mark> read_restore_mark(const snapshot& s);
 

@@ -26,7 +26,7 @@ bool is_deliverable(const system_declaration& system, lane where, const value& p
   if (is_sweep) return system.sweep_of(receiver, payload.type()) != nullptr;
   if (receiver.service) return receiver.service->call_of(payload.type()) != nullptr;
   if (payload.as<notification>() != nullptr) return notifies(system, receiver);
-  return receiver.handler_of(payload.type()) != nullptr && (!leaves_for(where) || system.may_be_told_from_afar(receiver));
+  return receiver.handler_of(payload.type()) != nullptr && (!destination_shard(where) || system.receives_cross_shard(receiver));
 }
 
 void check_waiting_messages(const snapshot& s, const system_declaration& system) {
@@ -54,7 +54,7 @@ void check_waiting_messages(const snapshot& s, const system_declaration& system)
   if (stuck.empty()) return;
   std::string list;
   for (const auto& [what, count] : stuck) list.append(list.empty() ? "" : ", ").append(std::to_string(count)).append(" of ").append(what);
-  refuse_format(
+  throw_format_error(
       "this version could not deliver pending messages or timers: " + list +
       with_program_name(
           ". Keep their context, command, call, policy or notification in the declaration until 'crema outbox' shows none of them"));
@@ -70,7 +70,7 @@ std::uint64_t declaration_digest(const system_declaration& system) {
     if (c.service)
       for (const auto& call : c.service->calls) facts.insert(c.stored_name + " is called with " + std::string(call.type->stored_name));
     if (notifies(system, c)) facts.insert(c.stored_name + " notifies");
-    if (system.may_be_told_from_afar(c)) facts.insert(c.stored_name + " is told from other shards");
+    if (system.receives_cross_shard(c)) facts.insert(c.stored_name + " is told from other shards");
   }
   for (const auto& p : system.policies) facts.insert(std::string(p.event->stored_name) + " tells " + std::string(p.command->stored_name));
   for (const auto& s : system.sweeps) facts.insert(std::string(s.event->stored_name) + " tells all " + std::string(s.command->stored_name));
@@ -85,16 +85,17 @@ std::uint64_t stored_digest(const snapshot& s) { return read_number(s, table::sc
 
 std::string stored_schema(const snapshot& s) { return std::string(s.get(table::schemas, schema_key).value_or("")); }
 
-bool is_placed_otherwise(const snapshot& s, const system_declaration& system) {
-  return read_shard_place(s).shards > 1 && stored_digest(s) != 0 && !contexts_placed_otherwise(stored_schema(s), system).empty();
+bool has_placement_changed(const snapshot& s, const system_declaration& system) {
+  return read_shard_position(s).shards > 1 && stored_digest(s) != 0 && !contexts_with_changed_placement(stored_schema(s), system).empty();
 }
 
 void check_schema(const snapshot& s, const system_declaration& system) {
   check_schema_to_restore(s, system);
-  if (is_placed_otherwise(s, system))
-    refuse_format("context '" + contexts_placed_otherwise(stored_schema(s), system).front() +
-                  with_program_name("' has gained or lost placed_by or lives_with, so its aggregates would be looked for in other shards; "
-                                    "move them with 'crema restore' into a new --data directory"));
+  if (has_placement_changed(s, system))
+    throw_format_error(
+        "context '" + contexts_with_changed_placement(stored_schema(s), system).front() +
+        with_program_name("' has gained or lost placed_by or lives_with, so its aggregates would be looked for in other shards; "
+                          "move them with 'crema restore' into a new --data directory"));
 }
 
 void check_schema_to_restore(const snapshot& s, const system_declaration& system) {
@@ -102,11 +103,11 @@ void check_schema_to_restore(const snapshot& s, const system_declaration& system
   std::string all;
   for (const auto& reason : incompatibilities(stored_schema(s), system)) all.append("\n  ").append(reason);
   if (!all.empty())
-    refuse_format("this version would misread the stored data. Run the version that wrote it, or fix the declaration:" + all);
+    throw_format_error("this version would misread the stored data. Run the version that wrote it, or fix the declaration:" + all);
   check_waiting_messages(s, system);
 }
 
-void note_schema(transaction& tx, const system_declaration& system) {
+void record_schema(transaction& tx, const system_declaration& system) {
   const auto digest = declaration_digest(system);
   if (stored_digest(tx) == digest) return;
   check_schema(tx, system);

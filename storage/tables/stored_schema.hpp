@@ -23,8 +23,8 @@ void check_schema(const snapshot& s, const system_declaration& system);
 /// The same for a restore, which can also move aggregates whose placement has changed.
 void check_schema_to_restore(const snapshot& s, const system_declaration& system);
 /// Whether the data are in several shards, and a context has gained or lost its placement.
-bool is_placed_otherwise(const snapshot& s, const system_declaration& system);
+bool has_placement_changed(const snapshot& s, const system_declaration& system);
 /// Checks, and notes the declaration. Must be committed before anything is written under it.
-void note_schema(transaction& tx, const system_declaration& system);
+void record_schema(transaction& tx, const system_declaration& system);
 
 }  // namespace crema::storage

@@ -19,7 +19,7 @@ class used_numbers {
     for (auto seen = mark.load(); seen < n && !mark.compare_exchange_weak(seen, n);) {}
   }
   /// False: it was never added.
-  bool may_have(std::uint64_t n) const noexcept { return n <= marks_[n % marks_.size()].load(); }
+  bool may_contain(std::uint64_t n) const noexcept { return n <= marks_[n % marks_.size()].load(); }
 
  private:
   std::array<std::atomic<std::uint64_t>, 251> marks_{};  // a prime: the numbers of a shard have gaps of one size

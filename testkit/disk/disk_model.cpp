@@ -67,14 +67,14 @@ void undo(int file, const file_change& c) {
   set_size(file, c.size_before);
 }
 
-void redo_write(int file, const file_change& c, fate& f) {
+void redo_write(int file, const file_change& c, crash_outcome& f) {
   if (c.durable) return write_at(file, c.at, c.after);
   for (const auto& [from, to] : f.kept_parts(c.at, c.after.size()))
     write_at(file, c.at + from, std::string_view(c.after).substr(from, to - from));
   if (size_of(file) < c.size_after && f.keeps_growth()) set_size(file, c.size_after);
 }
 
-void redo(int file, const file_change& c, fate& f) {
+void redo(int file, const file_change& c, crash_outcome& f) {
   if (c.what == file_change::kind::write) return redo_write(file, c, f);
   if (!c.durable && !f.keeps()) return;
   if (c.what == file_change::kind::cut_to || size_of(file) < c.size_after) set_size(file, c.size_after);
@@ -98,22 +98,22 @@ bool is_at_or_below(const std::string& path, const std::string& root) {
 
 }  // namespace
 
-fate::fate(chance random) : random_(random) {
+crash_outcome::crash_outcome(rng random) : random_(random) {
   constexpr std::uint64_t percents[] = {10, 50, 90};
   keep_percent_ = percents[random_->below(std::size(percents))];
 }
 
-std::optional<std::size_t> fate::names_in_order(std::size_t many) {
+std::optional<std::size_t> crash_outcome::names_in_order(std::size_t many) {
   if (!random_) return kept_ ? many : 0;
   if (random_->one_in(2)) return std::nullopt;
   return random_->below(many + 1);
 }
 
-bool fate::keeps() { return random_ ? random_->below(100) < keep_percent_ : kept_; }
+bool crash_outcome::keeps() { return random_ ? random_->below(100) < keep_percent_ : kept_; }
 
-bool fate::keeps_growth() { return random_ ? random_->one_in(2) : kept_; }
+bool crash_outcome::keeps_growth() { return random_ ? random_->one_in(2) : kept_; }
 
-std::vector<std::pair<std::size_t, std::size_t>> fate::kept_parts(std::uint64_t at, std::size_t bytes) {
+std::vector<std::pair<std::size_t, std::size_t>> crash_outcome::kept_parts(std::uint64_t at, std::size_t bytes) {
   if (keeps()) return {{0, bytes}};
   if (!random_ || !random_->one_in(3)) return {};
   // The number of random draws must not depend on the length, which varies with the digits of a process id.
@@ -285,7 +285,7 @@ void disk_model::keep_all_files(const fs::path& directory) {
   }
 }
 
-disk_model::directories disk_model::surviving_names(fate& f) const {
+disk_model::directories disk_model::surviving_names(crash_outcome& f) const {
   auto names = durable_;
   const auto in_order = f.names_in_order(names_.size());
   for (std::size_t i = 0; i < names_.size(); ++i)
@@ -293,7 +293,7 @@ disk_model::directories disk_model::surviving_names(fate& f) const {
   return names;
 }
 
-void disk_model::restart(fate f) {
+void disk_model::restart(crash_outcome f) {
   keep_all_files(root_);
   const auto wanted = surviving_names(f);
   for (const auto& entry : fs::directory_iterator(root_)) fs::remove_all(entry.path());
@@ -303,7 +303,7 @@ void disk_model::restart(fate f) {
 }
 
 // Visits each directory once. It may have two names if renames survived out of order.
-void disk_model::build(node_id id, const fs::path& path, const directories& wanted, fate& f) {
+void disk_model::build(node_id id, const fs::path& path, const directories& wanted, crash_outcome& f) {
   const auto names = wanted.find(id);
   if (names == wanted.end()) return;
   for (const auto& [name, node] : names->second) {
@@ -322,7 +322,7 @@ void disk_model::build(node_id id, const fs::path& path, const directories& want
   }
 }
 
-void disk_model::restore(const fs::path& path, const disk_node& n, fate& f) {
+void disk_model::restore(const fs::path& path, const disk_node& n, crash_outcome& f) {
   if (n.changes.empty()) return;
   const raw::descriptor file(raw::open_at(AT_FDCWD, path.c_str(), O_RDWR | O_CLOEXEC, 0));
   require(static_cast<bool>(file), "open " + path.string());

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 
 namespace crema::testing {
 
@@ -56,10 +56,10 @@ struct name_change {
 };
 
 /// Decides which unsynced changes survive.
-class fate {
+class crash_outcome {
  public:
-  static fate all(bool kept) { return fate(kept); }
-  static fate of_seed(std::uint64_t seed) { return fate(chance(seed)); }
+  static crash_outcome all(bool kept) { return crash_outcome(kept); }
+  static crash_outcome of_seed(std::uint64_t seed) { return crash_outcome(rng(seed)); }
 
   /// How many of the name changes survive, as a prefix. nullopt: each is decided separately.
   std::optional<std::size_t> names_in_order(std::size_t many);
@@ -69,11 +69,11 @@ class fate {
   bool keeps_growth();
 
  private:
-  explicit fate(bool kept) : kept_(kept) {}
-  explicit fate(chance random);
+  explicit crash_outcome(bool kept) : kept_(kept) {}
+  explicit crash_outcome(rng random);
 
   bool kept_ = false;
-  std::optional<chance> random_;
+  std::optional<rng> random_;
   std::uint64_t keep_percent_ = 0;
 };
 
@@ -108,7 +108,7 @@ class disk_model {
 
   /// A file of the disk that is open or mapped in this process; empty: none.
   std::string file_in_use() const;
-  void restart(fate f);
+  void restart(crash_outcome f);
 
  private:
   using directories = std::map<node_id, std::map<std::string, node_id>>;
@@ -119,9 +119,9 @@ class disk_model {
   void forget_unreachable();
   std::filesystem::path kept_file(node_id id) const { return kept_ / std::to_string(id); }
   void keep_all_files(const std::filesystem::path& directory);
-  void build(node_id id, const std::filesystem::path& path, const directories& wanted, fate& f);
-  void restore(const std::filesystem::path& path, const disk_node& n, fate& f);
-  directories surviving_names(fate& f) const;
+  void build(node_id id, const std::filesystem::path& path, const directories& wanted, crash_outcome& f);
+  void restore(const std::filesystem::path& path, const disk_node& n, crash_outcome& f);
+  directories surviving_names(crash_outcome& f) const;
 
   const std::filesystem::path root_, kept_;
   std::map<identity, node_id> by_identity_;

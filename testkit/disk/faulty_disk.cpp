@@ -193,7 +193,7 @@ void faulty_disk::cut_power() {
 namespace {
 
 template <class State>
-void restart_with(State& s, const fate& f) {
+void restart_with(State& s, const crash_outcome& f) {
   const at_work disk;
   if (const auto path = s.model.file_in_use(); !path.empty())
     throw std::logic_error("faulty disk: " + path + " is still open; a restart comes after everything was closed");
@@ -204,9 +204,9 @@ void restart_with(State& s, const fate& f) {
 
 }  // namespace
 
-void faulty_disk::restart(std::uint64_t seed) { restart_with(*state_, fate::of_seed(seed)); }
+void faulty_disk::restart(std::uint64_t seed) { restart_with(*state_, crash_outcome::of_seed(seed)); }
 
-void faulty_disk::restart(unsynced all) { restart_with(*state_, fate::all(all == unsynced::kept)); }
+void faulty_disk::restart(unsynced all) { restart_with(*state_, crash_outcome::all(all == unsynced::kept)); }
 
 void faulty_disk::go_on() {
   const at_work disk;

@@ -13,11 +13,11 @@
 
 namespace crema::testing {
 
-inline std::filesystem::path scratch_place() {
+inline std::filesystem::path scratch_root() {
   constexpr auto in_memory = "/dev/shm";
   // In a container it has 64 MiB, which is less than a store keeps free.
-  const bool will_do = access(in_memory, W_OK | X_OK) == 0 && std::filesystem::space(in_memory).available >= 1ULL << 30U;
-  return will_do ? std::filesystem::path(in_memory) : std::filesystem::temp_directory_path();
+  const bool is_suitable = access(in_memory, W_OK | X_OK) == 0 && std::filesystem::space(in_memory).available >= 1ULL << 30U;
+  return is_suitable ? std::filesystem::path(in_memory) : std::filesystem::temp_directory_path();
 }
 
 /// A file's bytes, read and written by the disk that may fail.
@@ -30,7 +30,7 @@ inline void copy_bytes(const std::filesystem::path& from, const std::filesystem:
 }
 
 struct scratch_disk {
-  scratch_disk() : above(scratch_place()), root(above.path / "disk") {
+  scratch_disk() : above(scratch_root()), root(above.path / "disk") {
     std::filesystem::create_directory(root);
     disk.emplace(root);
   }

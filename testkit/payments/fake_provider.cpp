@@ -24,9 +24,9 @@ std::string checkout_path(const std::string& reference) { return "/checkouts/" +
 
 }  // namespace
 
-fake_makers fake_providers(const standing_orders& standing) {
-  return {{"stripe", [standing](testing::outside_world& world) { return make_fake_stripe(world, standing); }},
-          {"toss", [standing](testing::outside_world& world) { return make_fake_toss(world, standing); }}};
+fake_factories fake_providers(const active_orders& standing) {
+  return {{"stripe", [standing](testing::service_environment& world) { return make_fake_stripe(world, standing); }},
+          {"toss", [standing](testing::service_environment& world) { return make_fake_toss(world, standing); }}};
 }
 
 // A checkout that lasts a second expires while faults fire.
@@ -42,7 +42,7 @@ std::int64_t fake_provider::ledger_payment::refundable() const {
   return left;
 }
 
-fake_provider::fake_provider(testing::outside_world& world, standing_orders standing) : world_(world), standing_(std::move(standing)) {
+fake_provider::fake_provider(testing::service_environment& world, active_orders standing) : world_(world), standing_(std::move(standing)) {
   quiet_days = 2;  // one reconciliation finds what webhooks did not bring, the manager acts on it, and the next finds nothing
 }
 
@@ -65,14 +65,14 @@ void fake_provider::await_page(ledger_payment& p, int tries) {
     world_.visit({"GET", checkout_path(p.reference)}, [this, &p, tries](const std::optional<http_response>& r) {
       const auto checkout = r && r->status == 200 ? json::parse(r->body) : json::object();
       if (checkout.value("pageUrl", "") == p.page())
-        come_to_page(p, parse_time(checkout.at("expiresAt")));
+        arrive_at_page(p, parse_time(checkout.at("expiresAt")));
       else
         await_page(p, tries + 1);
     });
   });
 }
 
-void fake_provider::come_to_page(ledger_payment& p, timestamp shop_expiry) {
+void fake_provider::arrive_at_page(ledger_payment& p, timestamp shop_expiry) {
   auto delay = milliseconds(world_.below(100));
   switch (world_.below(10)) {
     case 0: return world_.count("customer walked away");

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include <crema/testing/fake_service.hpp>
-#include "testkit/sim/story.hpp"
+#include "testkit/sim/workload.hpp"
 
 namespace crema::payments {
 struct checkout;
@@ -23,15 +23,15 @@ struct checkout;
 namespace crema::sim {
 
 /// The price of each order still in effect, in minor units, by the number of its checkout.
-using standing_orders = std::function<std::map<std::uint64_t, std::int64_t>(const testing::system_data&)>;
+using active_orders = std::function<std::map<std::uint64_t, std::int64_t>(const testing::system_data&)>;
 
 /// Of both providers.
-fake_makers fake_providers(const standing_orders& standing);
+fake_factories fake_providers(const active_orders& standing);
 /// The values of the settings payment.* among which a seed chooses.
 std::map<std::string, std::vector<setting_value>> payment_settings();
 
-std::unique_ptr<testing::fake_service> make_fake_stripe(testing::outside_world& world, standing_orders standing);
-std::unique_ptr<testing::fake_service> make_fake_toss(testing::outside_world& world, standing_orders standing);
+std::unique_ptr<testing::fake_service> make_fake_stripe(testing::service_environment& world, active_orders standing);
+std::unique_ptr<testing::fake_service> make_fake_toss(testing::service_environment& world, active_orders standing);
 
 class fake_provider : public testing::fake_service {
  public:
@@ -65,7 +65,7 @@ class fake_provider : public testing::fake_service {
     std::int64_t refundable() const;
   };
 
-  fake_provider(testing::outside_world& world, standing_orders standing);
+  fake_provider(testing::service_environment& world, active_orders standing);
 
   /// Adds it to the ledger. Its customer comes once the system shows its page.
   ledger_payment& open(ledger_payment p);
@@ -87,17 +87,17 @@ class fake_provider : public testing::fake_service {
   virtual void submit(ledger_payment& p) = 0;
   virtual void on_refund_changed(ledger_payment& p, const ledger_refund& r) = 0;
 
-  testing::outside_world& world_;
+  testing::service_environment& world_;
   std::deque<ledger_payment> ledger_;  // oldest first
 
  private:
   void await_page(ledger_payment& p, int tries);
-  void come_to_page(ledger_payment& p, timestamp shop_expiry);
+  void arrive_at_page(ledger_payment& p, timestamp shop_expiry);
   void settle_refund(ledger_payment& p, ledger_refund& r, refund_state to);
   void manage(const std::string& reference, std::chrono::milliseconds delay, const std::string& action, const nlohmann::json& body);
   void check_payment(const ledger_payment& p, const payments::checkout& known, bool stands) const;
 
-  const standing_orders standing_;
+  const active_orders standing_;
   std::uint64_t refunds_ = 0;
   bool is_quiet_ = false;
 };

@@ -15,7 +15,7 @@ using nlohmann::json;
 
 class fake_stripe final : public fake_provider {
  public:
-  fake_stripe(testing::outside_world& world, standing_orders standing) : fake_provider(world, std::move(standing)) {
+  fake_stripe(testing::service_environment& world, active_orders standing) : fake_provider(world, std::move(standing)) {
     secrets = {{"apiKey", "sk_test_simulation"}, {"webhookSecret", "whsec_simulation"}};
     keys = idempotency_keys{24h, "Idempotency-Key", error(409, "idempotency_error", "idempotency_key_in_use"), error(500, "api_error", "")};
   }
@@ -195,7 +195,7 @@ class fake_stripe final : public fake_provider {
 
 }  // namespace
 
-std::unique_ptr<testing::fake_service> make_fake_stripe(testing::outside_world& world, standing_orders standing) {
+std::unique_ptr<testing::fake_service> make_fake_stripe(testing::service_environment& world, active_orders standing) {
   return std::make_unique<fake_stripe>(world, std::move(standing));
 }
 

@@ -15,7 +15,7 @@ using nlohmann::json;
 
 class fake_toss final : public fake_provider {
  public:
-  fake_toss(testing::outside_world& world, standing_orders standing) : fake_provider(world, std::move(standing)) {
+  fake_toss(testing::service_environment& world, active_orders standing) : fake_provider(world, std::move(standing)) {
     secrets = {{"secretKey", "test_sk_simulation"}};
     keys = idempotency_keys{15 * 24h, "Idempotency-Key", error(409, "IDEMPOTENT_REQUEST_PROCESSING"),
                             error(500, "FAILED_INTERNAL_SYSTEM_PROCESSING")};
@@ -170,7 +170,7 @@ class fake_toss final : public fake_provider {
 
 }  // namespace
 
-std::unique_ptr<testing::fake_service> make_fake_toss(testing::outside_world& world, standing_orders standing) {
+std::unique_ptr<testing::fake_service> make_fake_toss(testing::service_environment& world, active_orders standing) {
   return std::make_unique<fake_toss>(world, std::move(standing));
 }
 

@@ -59,7 +59,7 @@ std::string to_string(const result<outcome>& decided) {
   const auto add = [&](const std::string& line) { lines.append(lines.empty() ? "" : "\n  ").append(line); };
   for (const auto& e : decided->events) add("records " + to_string(e));
   for (const auto& a : decided->asks) add(ask_line(a.command, a.undo));
-  for (const auto& e : decided->if_refused) add("if that is refused, records " + to_string(e));
+  for (const auto& e : decided->if_rejected) add("if that is refused, records " + to_string(e));
   for (const auto& t : decided->timers) add(timer_line(t));
   for (const auto& c : decided->calls) add(call_line(c.call, c.service));
   if (decided->answer) add("answers " + to_string(decided->answer));
@@ -122,7 +122,7 @@ const decision& decision::and_answers(const any_record& reply, call_site where) 
 }
 
 const decision& decision::then_nothing(call_site where) const {
-  if (ok() && (*this)->events.empty() && (*this)->asks.empty() && !(*this)->has_effects() && (*this)->if_refused.empty()) return *this;
+  if (ok() && (*this)->events.empty() && (*this)->asks.empty() && !(*this)->has_effects() && (*this)->if_rejected.empty()) return *this;
   fail_decision("does nothing", *this, where);
 }
 
@@ -156,13 +156,13 @@ ask_request asked(const result<outcome>& decided, call_site where) {
 }
 
 // Out of line, so that a test does not compile them.
-detail::circumstances::circumstances() = default;
-detail::circumstances::circumstances(const circumstances&) = default;
-detail::circumstances& detail::circumstances::operator=(const circumstances&) = default;
-detail::circumstances::~circumstances() = default;
+detail::decision_inputs::decision_inputs() = default;
+detail::decision_inputs::decision_inputs(const decision_inputs&) = default;
+detail::decision_inputs& detail::decision_inputs::operator=(const decision_inputs&) = default;
+detail::decision_inputs::~decision_inputs() = default;
 
-decision detail::circumstances::run(result<outcome> (*rule)(const void*, const void*, const given&), const void* state,
-                                    const void* command) const {
+decision detail::decision_inputs::run(result<outcome> (*rule)(const void*, const void*, const given&), const void* state,
+                                      const void* command) const {
   given_lookups known;
   for (const auto& other : references) {
     auto& of_type = known.rows[&other.type()];
@@ -182,8 +182,8 @@ decision detail::circumstances::run(result<outcome> (*rule)(const void*, const v
   return rule(state, command, g);
 }
 
-std::vector<told> told_by(const system_declaration& system, const any_record& event, std::uint64_t id) {
-  std::vector<told> all;
+std::vector<sent_command> policy_commands(const system_declaration& system, const any_record& event, std::uint64_t id) {
+  std::vector<sent_command> all;
   const event_meta meta{id, 1, default_time};
   for (const auto& p : system.policies) {
     if (p.event != &event.type()) continue;
@@ -194,9 +194,9 @@ std::vector<told> told_by(const system_declaration& system, const any_record& ev
   return all;
 }
 
-std::vector<std::string> names_told_by(const system_declaration& system, const any_record& event) {
+std::vector<std::string> policy_command_names(const system_declaration& system, const any_record& event) {
   std::vector<std::string> names;
-  for (const auto& t : told_by(system, event)) names.emplace_back(t.command.type().name);
+  for (const auto& t : policy_commands(system, event)) names.emplace_back(t.command.type().name);
   return names;
 }
 

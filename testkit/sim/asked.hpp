@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "core/ports/front_door.hpp"
+#include "core/ports/system_facade.hpp"
 #include "http/message/message.hpp"
 
 namespace crema::sim {

@@ -65,9 +65,9 @@ class remembering_transaction final : public wrapping_transaction {
   commit_before before_;
 };
 
-class disk_that_answers_too_soon final : public sick_disk {
+class disk_that_answers_too_soon final : public canary_disk {
  public:
-  using sick_disk::sick_disk;
+  using canary_disk::canary_disk;
   std::unique_ptr<transaction> write() override { return std::make_unique<remembering_transaction>(below_->write(), last_); }
   void crash() override {
     const auto t = below_->write();
@@ -99,9 +99,9 @@ class clinging_transaction final : public wrapping_transaction {
   std::uint64_t& erased_;
 };
 
-class disk_that_clings final : public sick_disk {
+class disk_that_clings final : public canary_disk {
  public:
-  using sick_disk::sick_disk;
+  using canary_disk::canary_disk;
   std::unique_ptr<transaction> write() override { return std::make_unique<clinging_transaction>(below_->write(), erased_); }
 
  private:
@@ -111,9 +111,9 @@ class disk_that_clings final : public sick_disk {
 class denying_store final : public storage::wrapping_store {
  public:
   using wrapping_store::wrapping_store;
-  bool may_have(table t, std::string_view prefix) const noexcept override {
+  bool may_contain(table t, std::string_view prefix) const noexcept override {
     constexpr std::uint64_t one_in = 4;
-    return ++asked_ % one_in != 0 && below_->may_have(t, prefix);
+    return ++asked_ % one_in != 0 && below_->may_contain(t, prefix);
   }
 
  private:
@@ -173,13 +173,13 @@ bool concerns(canary c, const system_declaration& system) {
          std::any_of(system.contexts.begin(), system.contexts.end(), [](const auto& context) { return context.key_of != nullptr; });
 }
 
-std::shared_ptr<sick_disk> make_sick_disk(std::shared_ptr<store> below, canary c) {
+std::shared_ptr<canary_disk> make_canary_disk(std::shared_ptr<store> below, canary c) {
   switch (c) {
     case canary::acknowledge_before_commit: return std::make_shared<disk_that_answers_too_soon>(std::move(below));
     case canary::consume_twice: return std::make_shared<disk_that_clings>(std::move(below));
     default: break;
   }
-  return std::make_shared<sick_disk>(std::move(below));
+  return std::make_shared<canary_disk>(std::move(below));
 }
 
 std::shared_ptr<store> make_denying_store(std::shared_ptr<store> below) { return std::make_shared<denying_store>(std::move(below)); }

@@ -42,14 +42,14 @@ bool is_of_services(canary c) noexcept;
 bool concerns(canary c, const system_declaration& system);
 
 /// A store with the canary's bug. `crash` applies the effect of a process crash.
-class sick_disk : public storage::wrapping_store {
+class canary_disk : public storage::wrapping_store {
  public:
   using wrapping_store::wrapping_store;
   virtual void crash() {}
 };
-std::shared_ptr<sick_disk> make_sick_disk(std::shared_ptr<storage::store> below, canary c);
+std::shared_ptr<canary_disk> make_canary_disk(std::shared_ptr<storage::store> below, canary c);
 
-/// A store whose may_have() has false negatives.
+/// A store whose may_contain() has false negatives.
 std::shared_ptr<storage::store> make_denying_store(std::shared_ptr<storage::store> below);
 
 /// Breaks the system's own rules, where the canary is one of those.

@@ -66,7 +66,7 @@ json fields_of(const value& v) {
 /// The resource that the request created or targeted.
 std::string subject_of(const asked& a) { return a.granted->location.empty() ? resource_path(a.path) : a.granted->location; }
 
-/// Whether the record may be what a failed chain leaves (`recording_if_refused`), and not the request's success.
+/// Whether the record may be what a failed chain leaves (`recording_if_rejected`), and not the request's success.
 bool may_be_refusal(const final_state& end, const journal_record& r) {
   if (r.idempotency || !r.confirmed.empty()) return false;
   return r.events.size() != 1 || (end.refusal_may_be_one_event && !end.system.contexts[r.subject.context].asks.empty());
@@ -83,7 +83,7 @@ std::vector<journal_record> read_journal(const storage::store& store, const syst
   return all;
 }
 
-void check_exchanges(const std::vector<exchange_ptr>& all, findings& found) {
+void check_exchanges(const std::vector<exchange_ptr>& all, violations& found) {
   for (const auto& x : all) {
     const auto what = std::string(http::name_of(x->request.verb)) + " " + x->request.target;
     if (x->cut) {
@@ -95,7 +95,7 @@ void check_exchanges(const std::vector<exchange_ptr>& all, findings& found) {
   }
 }
 
-void check_acknowledged(const final_state& end, findings& found) {
+void check_acknowledged(const final_state& end, violations& found) {
   const auto records = by_aggregate(end);
   for (const auto& a : end.requests) {
     if (!a.granted || !a.granted->version) continue;
@@ -116,7 +116,7 @@ void check_acknowledged(const final_state& end, findings& found) {
   }
 }
 
-void check_reads(const final_state& end, findings& found) {
+void check_reads(const final_state& end, violations& found) {
   auto records = by_aggregate(end);
   for (const auto& a : end.requests) {
     const auto* context = a.missed ? context_of(end, collection_of(a.missed->location)) : nullptr;
@@ -140,7 +140,7 @@ void check_reads(const final_state& end, findings& found) {
   }
 }
 
-void check_effects_once(const final_state& end, findings& found) {
+void check_effects_once(const final_state& end, violations& found) {
   std::map<std::size_t, std::vector<const journal_record*>> keyed;
   std::map<std::pair<std::size_t, std::uint16_t>, std::size_t> made, maybe_made;  // by request and context
   for (const auto& r : end.journal) {
@@ -169,7 +169,7 @@ void check_effects_once(const final_state& end, findings& found) {
   }
 }
 
-void check_refusals(const final_state& end, findings& found) {
+void check_refusals(const final_state& end, violations& found) {
   std::set<std::size_t> refused;
   for (const auto& a : end.requests)
     if (a.sent > 0 && a.refused == a.sent) refused.insert(a.number);
@@ -182,7 +182,7 @@ void check_refusals(const final_state& end, findings& found) {
   }
 }
 
-void check_messages_once(const final_state& end, findings& found) {
+void check_messages_once(const final_state& end, violations& found) {
   std::map<storage::outbox_ref, int> completed;  // an entry for every message sent
   std::map<std::pair<std::int64_t, storage::message_id>, int> fired;
   for (const auto& r : end.journal) {
@@ -210,7 +210,7 @@ void check_messages_once(const final_state& end, findings& found) {
                  " went off ", times, " times");
 }
 
-void check_order(const final_state& end, findings& found) {
+void check_order(const final_state& end, violations& found) {
   using party = std::tuple<std::uint16_t, std::uint64_t, std::string>;
   const auto name = [](const storage::address& a) { return party{a.context, a.id, a.key}; };
   struct sent {
@@ -235,7 +235,7 @@ void check_order(const final_state& end, findings& found) {
   }
 }
 
-void check_folds(const final_state& end, findings& found) {
+void check_folds(const final_state& end, violations& found) {
   std::map<std::uint16_t, std::uint64_t> shown;
   for (const auto& [who, records] : by_aggregate(end)) {
     const auto& context = end.system.contexts[who.first];
@@ -243,7 +243,7 @@ void check_folds(const final_state& end, findings& found) {
     std::uint64_t version = 0;
     for (const auto* r : records) version += r->events.size();
     const auto folded = state_at(end, who, records, version);
-    const auto row = end.door.get({false, who.first}, who.second);
+    const auto row = end.facade.get({false, who.first}, who.second);
     const bool there = version > 0 && !(context.archived && context.archived(folded.data()));
     if (there) ++shown[who.first];
     found.expect(row.has_value() == there, place_of(end, who), there ? " is not shown" : " is shown, but gone");
@@ -256,7 +256,7 @@ void check_folds(const final_state& end, findings& found) {
   }
   for (const auto& c : end.system.contexts) {
     if (!c.resource) continue;
-    const auto total = end.door.list({false, c.index}, {})->total;
+    const auto total = end.facade.list({false, c.index}, {})->total;
     found.expect(total == shown[c.index], c.resource->collection, " has ", total, " rows, the journal leads to ", shown[c.index]);
   }
 }
@@ -268,7 +268,7 @@ static std::string place_in_journal(const std::string& id) {
   return sequence == std::string::npos ? id : id.substr(sequence + 1);
 }
 
-void check_letters(const final_state& end, findings& found) {
+void check_delivered_notifications(const final_state& end, violations& found) {
   std::map<std::string, std::string> due, delivered;
   for (const auto& r : end.journal)
     for (const auto& m : r.messages)
@@ -285,7 +285,7 @@ void check_letters(const final_state& end, findings& found) {
   for (const auto& [id, text] : due) found.expect(delivered.contains(id), "notification ", id, " (", text, ") was not delivered");
 }
 
-void check_calls(const final_state& end, findings& found) {
+void check_calls(const final_state& end, violations& found) {
   std::map<std::pair<std::uint16_t, std::string>, std::uint64_t> released_by;  // by service and request: the first record
   std::set<std::string_view> keys;
   for (const auto& r : end.journal)
@@ -304,7 +304,7 @@ void check_calls(const final_state& end, findings& found) {
   }
 }
 
-void check_results(const final_state& end, findings& found) {
+void check_results(const final_state& end, violations& found) {
   std::map<storage::outbox_ref, const storage::stored_message*> calls;
   for (const auto& r : end.journal) {
     for (const auto& ref : r.consumed) {
@@ -319,13 +319,13 @@ void check_results(const final_state& end, findings& found) {
   }
 }
 
-void check_no_dead_letters(const final_state& end, findings& found) {
+void check_no_dead_letters(const final_state& end, violations& found) {
   for (const auto& r : end.journal)
     if (r.dead_lettered)
       found.add("record ", r.sequence, " gives up ", r.dead_lettered->message.payload.type().name, ": ", r.dead_lettered->error);
 }
 
-void check_books(const final_state& end, findings& found) {
+void check_books(const final_state& end, violations& found) {
   constexpr std::size_t enough = 100000;
   book_sums counted(end.system, enough);
   for (const auto& r : end.journal)
@@ -337,7 +337,7 @@ void check_books(const final_state& end, findings& found) {
       found.add("the book '", book.name, "' does not balance: ", place_of(end, {book.context, d.number}), " has ", d.left, " ", book.left,
                 " and ", d.right, " ", book.right);
     }
-  const auto* const only_shard = dynamic_cast<const shard_door*>(&end.door);
+  const auto* const only_shard = dynamic_cast<const shard_facade*>(&end.facade);
   if (only_shard == nullptr) return;
   const auto told = only_shard->inspect("books");
   found.expect(told["behind"] == 0, "the node has not counted ", told["behind"], " events");
@@ -357,19 +357,20 @@ void check_books(const final_state& end, findings& found) {
   found.expect((told["status"] == "balanced") == all_balance, "the node says that its books are ", told["status"]);
 }
 
-void check_verify(const final_state& end, findings& found) {
+void check_verify(const final_state& end, violations& found) {
   for (const auto& fault : storage::verify(end.store, end.system, [](const std::string&, std::uint64_t) {}).faults)
     found.add("verify: ", fault);
 }
 
-void check_system(const final_state& end, findings& found) {
+void check_system(const final_state& end, violations& found) {
   for (const auto check :
        {check_acknowledged, check_reads, check_effects_once, check_refusals, check_folds, check_no_dead_letters, check_books})
     check(end, found);
 }
 
-void check_shard(const final_state& end, findings& found) {
-  for (const auto check : {check_messages_once, check_order, check_letters, check_calls, check_results, check_verify}) check(end, found);
+void check_shard(const final_state& end, violations& found) {
+  for (const auto check : {check_messages_once, check_order, check_delivered_notifications, check_calls, check_results, check_verify})
+    check(end, found);
 }
 
 }  // namespace crema::sim

@@ -12,7 +12,7 @@ class data_at_end final : public testing::system_data {
 
  private:
   testing::virtual_node& source() const override { return *end_.node; }
-  const front_door& door() const override { return end_.door; }
+  const system_facade& facade() const override { return end_.facade; }
   const final_state& end_;
 };
 

@@ -14,7 +14,7 @@ constexpr std::array fault_names{
     std::pair{fault_kind::crash, std::string_view("crash")},
     std::pair{fault_kind::kill_entity, std::string_view("kill-entity")},
     std::pair{fault_kind::kill_partition, std::string_view("kill-partition")},
-    std::pair{fault_kind::kill_gate, std::string_view("kill-gate")},
+    std::pair{fault_kind::kill_bulkhead, std::string_view("kill-bulkhead")},
     std::pair{fault_kind::kill_projector, std::string_view("kill-projector")},
     std::pair{fault_kind::kill_calls, std::string_view("kill-calls")},
     std::pair{fault_kind::kill_timers, std::string_view("kill-timers")},
@@ -42,7 +42,7 @@ constexpr std::array fault_names{
     std::pair{fault_kind::fail_file, std::string_view("fail-file")},
     std::pair{fault_kind::flip_bit, std::string_view("flip-bit")},
     std::pair{fault_kind::cut_node, std::string_view("cut-node")},
-    std::pair{fault_kind::cut_link, std::string_view("cut-link")},
+    std::pair{fault_kind::cut_connection, std::string_view("cut-connection")},
     std::pair{fault_kind::pause_node, std::string_view("pause-node")},
     std::pair{fault_kind::hand_over, std::string_view("hand-over")},
     std::pair{fault_kind::skip_to_timer, std::string_view("skip-to-timer")},
@@ -55,10 +55,10 @@ constexpr std::array fault_names{
     std::pair{fault_kind::service_outage, std::string_view("service-outage")},
 };
 
-fault_kind some_kind(testing::chance& random, place where) {
+fault_kind some_kind(testing::rng& random, place where) {
   constexpr std::array of_files{fault_kind::cut_power, fault_kind::fail_file, fault_kind::flip_bit, fault_kind::disk_full};
-  constexpr std::array of_clusters{fault_kind::crash,    fault_kind::cut_power,  fault_kind::fail_file, fault_kind::cut_node,
-                                   fault_kind::cut_link, fault_kind::pause_node, fault_kind::hand_over};
+  constexpr std::array of_clusters{fault_kind::crash,          fault_kind::cut_power,  fault_kind::fail_file, fault_kind::cut_node,
+                                   fault_kind::cut_connection, fault_kind::pause_node, fault_kind::hand_over};
   if (where == place::on_files && random.one_in(2)) return of_files[random.below(of_files.size())];
   if (where == place::on_cluster && random.one_in(2)) return of_clusters[random.below(of_clusters.size())];
   return fault_names[random.below(static_cast<std::size_t>(fault_kind::cut_power))].first;
@@ -89,7 +89,7 @@ fault parse_fault(std::string_view text) {
 
 std::string_view name_of(fault_kind kind) noexcept { return fault_names[static_cast<std::size_t>(kind)].second; }
 
-std::string_view board_name_of(fault_kind kind) noexcept {
+std::string_view registry_name_of(fault_kind kind) noexcept {
   constexpr std::string_view prefix = "inject-";
   const auto name = name_of(kind);
   return name.starts_with(prefix) ? name.substr(prefix.size()) : std::string_view();
@@ -128,12 +128,14 @@ fault_list parse_faults(std::string_view text) {
 }
 
 bool lasts(fault_kind kind) noexcept {
-  return kind == fault_kind::disk_full || kind == fault_kind::cut_node || kind == fault_kind::cut_link;
+  return kind == fault_kind::disk_full || kind == fault_kind::cut_node || kind == fault_kind::cut_connection;
 }
 
-bool is_service_lie(fault_kind kind) noexcept { return kind >= fault_kind::lose_requests && kind <= fault_kind::shuffle_webhooks; }
+bool is_service_message_fault(fault_kind kind) noexcept {
+  return kind >= fault_kind::lose_requests && kind <= fault_kind::shuffle_webhooks;
+}
 
-fault_list draw_faults(testing::chance& random, std::uint64_t steps, place where) {
+fault_list draw_faults(testing::rng& random, std::uint64_t steps, place where) {
   constexpr std::uint64_t kinds_max = 5, faults_max = 10, pick_max = 10000;
   std::vector<fault_kind> taste;
   for (auto n = 1 + random.below(kinds_max); n > 0; --n) taste.push_back(some_kind(random, where));

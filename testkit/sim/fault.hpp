@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 
 namespace crema::sim {
 
@@ -18,7 +18,7 @@ enum class fault_kind : std::uint8_t {
   crash,        ///< kill -9 of the node
   kill_entity,  ///< an actor of that kind, when it is about to run
   kill_partition,
-  kill_gate,
+  kill_bulkhead,
   kill_projector,
   kill_calls,  ///< the dispatcher of calls or notifications
   kill_timers,
@@ -40,13 +40,13 @@ enum class fault_kind : std::uint8_t {
   inject_delay,
   inject_repeat,
   inject_reorder,
-  inject_full,   ///< a mailbox
-  inject_stall,  ///< a projector
-  cut_power,     ///< during an upcoming file operation, and maybe again during the restart
-  fail_file,     ///< an upcoming file operation fails, for lack of space or spuriously
-  flip_bit,      ///< of the log and of the data file, while no node runs
-  cut_node,      ///< isolates a node for a while
-  cut_link,      ///< from one node to another, but not back
+  inject_full,     ///< a mailbox
+  inject_stall,    ///< a projector
+  cut_power,       ///< during an upcoming file operation, and maybe again during the restart
+  fail_file,       ///< an upcoming file operation fails, for lack of space or spuriously
+  flip_bit,        ///< of the log and of the data file, while no node runs
+  cut_node,        ///< isolates a node for a while
+  cut_connection,  ///< from one node to another, but not back
   pause_node,
   hand_over,         ///< the leader transfers its leadership
   skip_to_timer,     ///< skips to just before a timer fires, so that it races with requests
@@ -74,17 +74,17 @@ std::string to_text(const fault_list& faults);
 fault_list parse_faults(std::string_view text);
 std::string_view name_of(fault_kind kind) noexcept;
 /// The kind's name in the node's fault registry. Empty if it is applied from outside.
-std::string_view board_name_of(fault_kind kind) noexcept;
+std::string_view registry_name_of(fault_kind kind) noexcept;
 const std::vector<fault_kind>& all_fault_kinds();
 /// Whether the fault persists until it is healed.
 bool lasts(fault_kind kind) noexcept;
 
 /// Whether it affects some of the requests or webhooks of external services, from its step on.
-bool is_service_lie(fault_kind kind) noexcept;
+bool is_service_message_fault(fault_kind kind) noexcept;
 
 /// Where a system runs. A single node's store is in memory or in files; a cluster always uses files.
 enum class place : std::uint8_t { in_memory, on_files, on_cluster };
 /// Returns faults in step order. Each run uses a random subset of kinds and a random density, often favoring kinds specific to `where`.
-fault_list draw_faults(testing::chance& random, std::uint64_t steps, place where);
+fault_list draw_faults(testing::rng& random, std::uint64_t steps, place where);
 
 }  // namespace crema::sim

@@ -57,7 +57,7 @@ std::string varied(std::string text, std::int64_t by) {
 class body_generator {
  public:
   // Values that must agree, such as a price and a total, are likely to agree in the examples. So some bodies have nothing else.
-  body_generator(const value_sources& from, testing::chance& random) : from_(from), random_(random), examples_only_(random.one_in(4)) {}
+  body_generator(const value_sources& from, testing::rng& random) : from_(from), random_(random), examples_only_(random.one_in(4)) {}
 
   json object_of(const field_list& fields) {
     auto object = json::object();
@@ -151,7 +151,7 @@ class body_generator {
     constexpr std::array<std::int64_t, 5> offsets_ms{-day_ms, 60'000, 3'600'000, day_ms, 30 * day_ms};
     auto base = run_begins;
     if (example.is_string() && random_.one_in(2)) parse_iso_text(example.get<std::string>(), base);
-    return to_iso_text({base.ms + offsets_ms[random_.below(offsets_ms.size())]}, time_form::rfc3339);
+    return to_iso_text({base.ms + offsets_ms[random_.below(offsets_ms.size())]}, time_format::rfc3339);
   }
   json date_of(const json& example) {
     auto base = run_begins;
@@ -160,13 +160,13 @@ class body_generator {
   }
 
   const value_sources& from_;
-  testing::chance& random_;
+  testing::rng& random_;
   const bool examples_only_;
 };
 
 }  // namespace
 
-json generate_body(const record_type& command, const value_sources& from, testing::chance& random) {
+json generate_body(const record_type& command, const value_sources& from, testing::rng& random) {
   return body_generator(from, random).object_of(command.fields);
 }
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "testkit/sim/story.hpp"
+#include "testkit/sim/workload.hpp"
 
 namespace crema::sim {
 
@@ -18,10 +18,10 @@ using chosen_values = std::map<std::string, std::vector<nlohmann::json>, std::le
 struct value_sources {
   const system_declaration& system;
   const chosen_values& chosen;
-  const knowledge& known;       ///< for a field that holds the number of an aggregate
-  const std::string& currency;  ///< of all money; empty: the field's example
+  const client_knowledge& known;  ///< for a field that holds the number of an aggregate
+  const std::string& currency;    ///< of all money; empty: the field's example
 };
 
-nlohmann::json generate_body(const record_type& command, const value_sources& from, testing::chance& random);
+nlohmann::json generate_body(const record_type& command, const value_sources& from, testing::rng& random);
 
 }  // namespace crema::sim

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
-#include "core/ports/front_door.hpp"
+#include "core/ports/system_facade.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/store.hpp"
 #include "testkit/sim/asked.hpp"
@@ -21,7 +21,7 @@ namespace crema::sim {
 struct final_state {
   const system_declaration& system;
   const system_settings& settings;
-  const front_door& door;
+  const system_facade& facade;
   const storage::store& store;
   std::vector<storage::journal_record>
       journal;  ///< of several shards: one after the other, and `store`, `letters` and `node` are the first one's
@@ -32,7 +32,7 @@ struct final_state {
   std::int64_t timers_end_ms = std::numeric_limits<std::int64_t>::max();  ///< wall clock: timers that are due later still wait
   testing::virtual_node* node = nullptr;
   std::vector<sent_request> sent = {};        ///< to external services
-  std::vector<std::string> of_services = {};  ///< outside::transcript()
+  std::vector<std::string> of_services = {};  ///< external_world::transcript()
 
   template <record Row>
   std::map<std::uint64_t, Row> rows(std::string_view context) const {
@@ -67,7 +67,7 @@ struct final_state {
     std::map<std::uint64_t, Row> all;
     page_request every;
     every.limit = 100000;
-    const auto page = door.list(from, every);
+    const auto page = facade.list(from, every);
     for (const auto& r : page->rows) all.emplace(r.id, *r.row.template as<Row>());
     return all;
   }

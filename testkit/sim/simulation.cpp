@@ -9,16 +9,16 @@
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/data_at_end.hpp"
-#include "testkit/sim/outside.hpp"
-#include "testkit/sim/people.hpp"
+#include "testkit/sim/external_world.hpp"
+#include "testkit/sim/fault_driver.hpp"
+#include "testkit/sim/simulated_clients.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
-#include "testkit/sim/trouble.hpp"
 
 namespace crema::sim {
 
 using std::chrono::milliseconds;
-using testing::chance;
+using testing::rng;
 
 namespace {
 
@@ -31,7 +31,7 @@ constexpr std::chrono::hours service_retry_max{12};  // a call whose error is st
 constexpr std::uint64_t rest_steps_max = 500000;     // also catches a livelock in which time does not advance
 
 // Independent random streams: adding or removing a fault does not change the clients' operations.
-enum class stream : std::uint64_t { composition = 1, faults, people, schedule, disk, transport, skips, limits, services, lies };
+enum class stream : std::uint64_t { composition = 1, faults, simulated_clients, schedule, disk, transport, skips, limits, services, lies };
 std::uint64_t seed_of(std::uint64_t seed, stream s) { return seed * 0x9E3779B97F4A7C15ULL + static_cast<std::uint64_t>(s); }
 
 // A run's configuration. Some seeds use tiny limits, one record per commit, or passivation of every aggregate.
@@ -41,7 +41,7 @@ struct furniture {
 };
 
 // Mostly with short time-outs and pauses, so that calls are repeated while faults fire.
-void furnish_service(actors::context_settings& own, chance& random) {
+void furnish_service(actors::context_settings& own, rng& random) {
   own.bulkhead = actors::service_bulkhead;
   if (!random.one_in(5)) own.bulkhead.call_timeout = milliseconds(random.between(30, 500));
   if (random.one_in(4)) own.bulkhead.concurrent_max = static_cast<std::uint32_t>(random.between(1, 3));
@@ -51,12 +51,12 @@ void furnish_service(actors::context_settings& own, chance& random) {
   own.service.rate_per_second = random.one_in(5) ? 100 : 0;
 }
 
-furniture furnish(const story& s, std::uint64_t seed, const fault_list& faults) {
-  chance random(seed_of(seed, stream::composition));
+furniture configure_system(const workload& s, std::uint64_t seed, const fault_list& faults) {
+  rng random(seed_of(seed, stream::composition));
   furniture f;
   auto& n = f.node;
   n.seed = seed;
-  n.faults_enabled = std::any_of(faults.begin(), faults.end(), [](const auto& one) { return !board_name_of(one.kind).empty(); });
+  n.faults_enabled = std::any_of(faults.begin(), faults.end(), [](const auto& one) { return !registry_name_of(one.kind).empty(); });
   n.poison_attempts = 100;      // a dead letter is a violation
   n.sort_rows_max = 1'000'000;  // checks read all rows of all shards as one page
   n.partitions = static_cast<std::uint16_t>(1U << random.below(3));
@@ -72,12 +72,12 @@ furniture furnish(const story& s, std::uint64_t seed, const fault_list& faults) 
   n.notify_retry_max = milliseconds(500);
   const auto system = s.declare();
   for (const auto& setting : system.settings) n.system[setting.name] = setting.default_value;
-  s.furnish(n.system, random);
+  s.configure_system(n.system, random);
   n.currency = s.currency;
   // Time that is skipped for a timer also passes for a client that will ask again, and for a notification that will be tried again.
   if (s.timers_run_for) n.idempotency_ttl = n.notify_age_max = std::chrono::years(100);
   n.local_time_in = [](timestamp t, const std::string& zone) { return config::local_time_in(zone)(t); };
-  chance limits(seed_of(seed, stream::limits));
+  rng limits(seed_of(seed, stream::limits));
   for (const auto& c : system.contexts) {
     auto& own = n.contexts[c.name];
     if (c.service) {
@@ -101,14 +101,14 @@ furniture furnish(const story& s, std::uint64_t seed, const fault_list& faults) 
 
 class seeded_run {
  public:
-  seeded_run(const story& s, const run_plan& plan)
-      : story_(s),
+  seeded_run(const workload& s, const run_plan& plan)
+      : workload_(s),
         plan_(plan),
-        furniture_(furnish(s, plan.seed, plan.faults)),
+        furniture_(configure_system(s, plan.seed, plan.faults)),
         system_(s.declare()),
         schedule_(seed_of(plan.seed, stream::schedule)),
-        people_(s, system_, seed_of(plan.seed, stream::people), !plan.faults.empty(), out_.found),
-        outside_(
+        simulated_clients_(s, system_, seed_of(plan.seed, stream::simulated_clients), !plan.faults.empty(), out_.found),
+        external_world_(
             s, system_, furniture_.node.system, seed_of(plan.seed, stream::services), plan.broken,
             [this] { return site_ ? site_->now_ms() - began_ms_ : 0; }, out_.found) {}
 
@@ -119,38 +119,38 @@ class seeded_run {
     try {
       site_ = make_site();
       began_ms_ = site_->now_ms();
-      trouble trouble(plan_.faults, *site_, outside_);
-      live(trouble);
-      out_.struck = trouble.struck();
-      out_.cases = outside_.cases();
+      fault_driver fault_driver(plan_.faults, *site_, external_world_);
+      live(fault_driver);
+      out_.fired_faults = fault_driver.fired_faults();
+      out_.cases = external_world_.cases();
     } catch (const storage::storage_error& e) { out_.found.add("the stored data cannot be read: ", e.what()); }
     return std::move(out_);
   }
 
  private:
-  void live(trouble& trouble) {
+  void live(fault_driver& fault_driver) {
     for (std::uint64_t step = 0; step < steps * plan_.stretch; ++step) {
-      if (step % plan_.stretch == 0) trouble.strike(step / plan_.stretch);
-      trouble.start_contexts();
+      if (step % plan_.stretch == 0) fault_driver.fire_fault(step / plan_.stretch);
+      fault_driver.start_contexts();
       if (schedule_.one_in(furniture_.time_one_in)) site_->pass_time(some_time());
       take_step(some_time());
     }
-    trouble.end();
-    people_.wish_nothing_more();
-    if (story_.timers_run_for) timers_end_ms_ = site_->now_ms() + story_.timers_run_for->count();
-    come_to_rest(trouble);
-    outside_.end_faults();
-    for (int day = 0; day < outside_.quiet_days() && out_.found.none(); ++day) {
-      outside_.begin_quiet_day();
-      come_to_rest(trouble);
+    fault_driver.end();
+    simulated_clients_.stop_generating();
+    if (workload_.timers_run_for) timers_end_ms_ = site_->now_ms() + workload_.timers_run_for->count();
+    come_to_rest(fault_driver);
+    external_world_.end_faults();
+    for (int day = 0; day < external_world_.quiet_days() && out_.found.none(); ++day) {
+      external_world_.begin_quiet_day();
+      come_to_rest(fault_driver);
       site_->pass_time(std::chrono::days(1));
       if (timers_end_ms_) *timers_end_ms_ += milliseconds(std::chrono::days(1)).count();
       for (std::uint64_t step = 0; step < steps_of_schedules; ++step) take_step(some_time());
-      come_to_rest(trouble);
+      come_to_rest(fault_driver);
     }
     if (out_.found.none()) {  // the checks must also hold after a recovery
       site_->restart();
-      come_to_rest(trouble);
+      come_to_rest(fault_driver);
     }
     look();
   }
@@ -158,9 +158,9 @@ class seeded_run {
   std::unique_ptr<site> make_site() {
     site_plan p;
     p.declare = [this] {
-      auto system = story_.declare();
+      auto system = workload_.declare();
       if (plan_.broken) break_rules(system, *plan_.broken);
-      if (plan_.broken == canary::call_before_commit) outside_.send_when_recorded(system);
+      if (plan_.broken == canary::call_before_commit) external_world_.send_when_recorded(system);
       return system;
     };
     p.actors = furniture_.node;
@@ -168,9 +168,9 @@ class seeded_run {
     p.disk_seed = seed_of(plan_.seed, stream::disk);
     p.transport_seed = seed_of(plan_.seed, stream::transport);
     p.commit_one_in = furniture_.commit_one_in;
-    p.transport_of = [this](testing::virtual_node& node, shard_id shard) { return outside_.transport_of(node, shard); };
-    p.webhooks = testing::webhook_parts_of(furniture_.node.system, outside_.secrets());
-    if (outside_.has_services()) p.clock_error_max = clock_error_max;
+    p.transport_of = [this](testing::virtual_node& node, shard_id shard) { return external_world_.transport_of(node, shard); };
+    p.webhooks = testing::webhook_dependencies_of(furniture_.node.system, external_world_.secrets());
+    if (external_world_.has_services()) p.clock_error_max = clock_error_max;
     if (plan_.nodes > 1) return make_cluster(p, plan_.nodes, schedule_, out_.found);
     return make_one_node(p, plan_.on_files, plan_.shards, schedule_, out_.found);
   }
@@ -178,31 +178,33 @@ class seeded_run {
   /// If everything is idle, time advances by `pause`.
   void take_step(milliseconds pause) {
     ++out_.steps;
-    people_.lose_patience(site_->now_ms());
-    if (schedule_.one_in(furniture_.ask_one_in)) people_.ask(site_->doors(), site_->now_ms());
-    if (schedule_.one_in(furniture_.hear_one_in)) people_.hear(site_->now_ms());
-    outside_.take_step([this] { return site_->doors(); });
-    site_->take_step(std::clamp(outside_.until_next().value_or(pause), milliseconds(1), pause));
+    simulated_clients_.time_out_requests(site_->now_ms());
+    if (schedule_.one_in(furniture_.ask_one_in)) simulated_clients_.ask(site_->facades(), site_->now_ms());
+    if (schedule_.one_in(furniture_.hear_one_in)) simulated_clients_.hear(site_->now_ms());
+    external_world_.take_step([this] { return site_->facades(); });
+    site_->take_step(std::clamp(external_world_.until_next().value_or(pause), milliseconds(1), pause));
   }
   milliseconds some_time() { return milliseconds(1 + schedule_.below(5)); }
 
-  bool somebody_waits() const { return !people_.content() || outside_.waits_for_a_node(); }
-  std::string rest_lacks() {
-    auto lacks = somebody_waits() ? "a client is still waiting" : site_->rest_lacks();
-    return lacks.empty() && outside_.until_next() ? "a service still has something to do" : lacks;
+  bool somebody_waits() const { return !simulated_clients_.content() || external_world_.waits_for_a_node(); }
+  std::string why_not_converged() {
+    auto lacks = somebody_waits() ? "a client is still waiting" : site_->why_not_converged();
+    return lacks.empty() && external_world_.until_next() ? "a service still has something to do" : lacks;
   }
   // After the faults end, the system must become quiescent within a bound of virtual time. Time steps grow while only timers remain.
-  void come_to_rest(trouble& trouble) {
+  void come_to_rest(fault_driver& fault_driver) {
     constexpr milliseconds shortest{1}, longest{30000};
-    const bool has_calls = outside_.has_services();
-    const milliseconds allowed = has_calls ? 3 * outside_.key_lifetime() + std::chrono::days(3) : rest_limit;
+    const bool has_calls = external_world_.has_services();
+    const milliseconds allowed = has_calls ? 3 * external_world_.key_lifetime() + std::chrono::days(3) : rest_limit;
     auto limit_ms = site_->now_ms() + allowed.count();
-    const auto has_time = [&] { return site_->now_ms() < std::max(limit_ms, began_ms_ + outside_.planned_until_ms() + allowed.count()); };
+    const auto has_time = [&] {
+      return site_->now_ms() < std::max(limit_ms, began_ms_ + external_world_.planned_until_ms() + allowed.count());
+    };
     const auto steps_limit = out_.steps + rest_steps_max;
-    auto lacks = rest_lacks();
+    auto lacks = why_not_converged();
     for (auto pause = shortest; !lacks.empty() && site_->does_not_start().empty() && has_time() && out_.steps < steps_limit;
-         lacks = rest_lacks()) {
-      trouble.start_contexts();
+         lacks = why_not_converged()) {
+      fault_driver.start_contexts();
       if (const auto left = timers_end_ms_ ? only_time_left() : std::nullopt; left && *left > -timer_delay_max) {
         if (*left > shortest && site_->now_ms() + left->count() > *timers_end_ms_) return;
         if (*left > shortest) site_->pass_time(*left);
@@ -219,55 +221,56 @@ class seeded_run {
     if (somebody_waits() || site_->works()) return;
     const auto shards = site_->acting();
     if (const auto next = until_next_try(shards))
-      site_->pass_time(
-          std::max(milliseconds(0), std::min({*next, until_next_timer(shards).value_or(*next), outside_.until_next().value_or(*next)})));
+      site_->pass_time(std::max(milliseconds(0),
+                                std::min({*next, until_next_timer(shards).value_or(*next), external_world_.until_next().value_or(*next)})));
   }
   /// How long until the next timer or the next action of a service, if nothing else is left to do.
   std::optional<milliseconds> only_time_left() {
     if (somebody_waits()) return std::nullopt;
-    const auto lacks = site_->rest_lacks();
-    if (lacks.empty()) return outside_.until_next();
+    const auto lacks = site_->why_not_converged();
+    if (lacks.empty()) return external_world_.until_next();
     if (!lacks.ends_with(timers_wait)) return std::nullopt;
-    return std::min(*until_next_timer(site_->acting()), outside_.until_next().value_or(milliseconds::max()));
+    return std::min(*until_next_timer(site_->acting()), external_world_.until_next().value_or(milliseconds::max()));
   }
 
   void look() {
-    out_.requests = people_.requests().size();
+    out_.requests = simulated_clients_.requests().size();
     out_.lives = site_->lives();
-    for (const auto& a : people_.requests()) out_.granted += a.granted ? 1 : 0;
+    for (const auto& a : simulated_clients_.requests()) out_.granted += a.granted ? 1 : 0;
     const auto shards = site_->acting();
     if (shards.empty()) return;
     if (plan_.tamper) plan_.tamper(*shards.front()->disk());
-    auto end = state_of(*shards.front(), site_->door());
-    end.of_services = outside_.transcript();
+    auto end = state_of(*shards.front(), site_->facade());
+    end.of_services = external_world_.transcript();
     std::vector<final_state> by_shard;
     for (auto* n : shards) {
       auto& own = by_shard.emplace_back(state_of(*n, n->node()));
       own.journal = read_journal(*n->disk(), n->system());
-      std::ranges::copy_if(outside_.sent(), std::back_inserter(own.sent), [&](const auto& s) { return shards[s.shard] == n; });
+      std::ranges::copy_if(external_world_.sent(), std::back_inserter(own.sent), [&](const auto& s) { return shards[s.shard] == n; });
       end.journal.insert(end.journal.end(), own.journal.begin(), own.journal.end());
     }
     if (plan_.show) plan_.show(end);
     out_.records = end.journal.size();
     out_.hash = hash_of(end);
-    check_exchanges(people_.exchanges(), out_.found);
-    outside_.check(data_at_end(end));
+    check_exchanges(simulated_clients_.exchanges(), out_.found);
+    external_world_.check(data_at_end(end));
     check_system(end, out_.found);
     for (const auto& own : by_shard) check_shard(own, out_.found);
-    story_.check(end, out_.found);
+    workload_.check(end, out_.found);
     site_->check(out_.found);
   }
   /// Without its journal.
-  final_state state_of(testing::virtual_node& n, const front_door& door) const {
-    final_state end{n.system(), furniture_.node.system, door, *n.disk(), {}, people_.requests(), n.sink->delivered, plan_.nodes > 1};
-    end.refusal_may_be_one_event = story_.refusal_may_be_one_event;
+  final_state state_of(testing::virtual_node& n, const system_facade& facade) const {
+    final_state end{n.system(),        furniture_.node.system, facade, *n.disk(), {}, simulated_clients_.requests(),
+                    n.sink->delivered, plan_.nodes > 1};
+    end.refusal_may_be_one_event = workload_.refusal_may_be_one_event;
     if (timers_end_ms_) end.timers_end_ms = n.clock().wall().ms;
     end.node = &n;
     return end;
   }
   std::uint64_t hash_of(const final_state& end) const {
     const auto types = end.system.catalog();
-    auto hash = XXH3_64bits(people_.transcript().data(), people_.transcript().size());
+    auto hash = XXH3_64bits(simulated_clients_.transcript().data(), simulated_clients_.transcript().size());
     for (const auto& line : end.of_services) hash = XXH3_64bits_withSeed(line.data(), line.size(), hash);
     for (const auto& r : end.journal) {
       const auto body = storage::encode_body(r, types);
@@ -276,28 +279,28 @@ class seeded_run {
     return hash;
   }
 
-  const story& story_;
+  const workload& workload_;
   const run_plan& plan_;
   run_result out_;
   const furniture furniture_;
   const system_declaration system_;
-  chance schedule_;
-  people people_;
+  rng schedule_;
+  simulated_clients simulated_clients_;
   std::int64_t began_ms_ = 0;                  // by the site's clock
   std::optional<std::int64_t> timers_end_ms_;  // by the site's clock
   std::unique_ptr<site> site_;                 // declared after the clients, whose requests it may still hold
-  outside outside_;                            // after the site, whose clock a fake may read when it is made
+  external_world external_world_;              // after the site, whose clock a fake may read when it is made
 };
 
 }  // namespace
 
 fault_list faults_of(std::uint64_t seed, place where) {
-  chance random(seed_of(seed, stream::faults));
+  rng random(seed_of(seed, stream::faults));
   return draw_faults(random, steps, where);
 }
 
 fault_list with_skips_to_timers(fault_list faults, std::uint64_t seed) {
-  chance random(seed_of(seed, stream::skips));
+  rng random(seed_of(seed, stream::skips));
   for (auto n = random.below(4); n > 0; --n) faults.push_back({fault_kind::skip_to_timer, random.below(steps), random.below(100)});
   std::ranges::stable_sort(faults, {}, &fault::step);
   return faults;
@@ -305,9 +308,9 @@ fault_list with_skips_to_timers(fault_list faults, std::uint64_t seed) {
 
 fault_list with_service_faults(fault_list faults, std::uint64_t seed) {
   constexpr std::uint64_t pick_max = 10000;
-  chance random(seed_of(seed, stream::lies));
+  rng random(seed_of(seed, stream::lies));
   for (const auto kind : all_fault_kinds())
-    if (is_service_lie(kind) && random.one_in(2)) faults.push_back({kind, random.below(steps / 3), random.below(pick_max)});
+    if (is_service_message_fault(kind) && random.one_in(2)) faults.push_back({kind, random.below(steps / 3), random.below(pick_max)});
   for (auto n = random.below(3); n > 0; --n) faults.push_back({fault_kind::service_outage, random.below(steps), random.below(pick_max)});
   std::ranges::stable_sort(faults, {}, &fault::step);
   return faults;
@@ -319,6 +322,6 @@ place place_of_seed(std::uint64_t seed, std::size_t nodes) {
   return nodes > 1 ? place::on_cluster : seed % on_files_one_in == 0 ? place::on_files : place::in_memory;
 }
 
-run_result run(const story& s, const run_plan& plan) { return seeded_run(s, plan).go(); }
+run_result run(const workload& s, const run_plan& plan) { return seeded_run(s, plan).go(); }
 
 }  // namespace crema::sim

@@ -13,8 +13,8 @@
 
 #include "testkit/sim/canary.hpp"
 #include "testkit/sim/fault.hpp"
-#include "testkit/sim/findings.hpp"
-#include "testkit/sim/story.hpp"
+#include "testkit/sim/violations.hpp"
+#include "testkit/sim/workload.hpp"
 
 namespace crema::sim {
 
@@ -33,10 +33,10 @@ struct run_plan {
 };
 
 struct run_result {
-  findings found;
+  violations found;
   std::uint64_t hash = 0;  ///< of every journal record, every request and every answer
   std::uint64_t requests = 0, granted = 0, records = 0, steps = 0, lives = 0;
-  std::vector<fault> struck;
+  std::vector<fault> fired_faults;
   std::map<std::string, std::uint64_t> cases;  ///< counts of the cases that external services saw
 };
 
@@ -48,6 +48,6 @@ fault_list with_skips_to_timers(fault_list faults, std::uint64_t seed);
 fault_list with_service_faults(fault_list faults, std::uint64_t seed);
 /// Where a seed runs by default.
 place place_of_seed(std::uint64_t seed, std::size_t nodes);
-run_result run(const story& s, const run_plan& plan);
+run_result run(const workload& s, const run_plan& plan);
 
 }  // namespace crema::sim

@@ -36,13 +36,16 @@ bool parse(std::string_view bytes, request& into, const server_settings& limits)
 
 }  // namespace
 
-transport::transport(front_door& door, const actors::clock& time, std::uint64_t seed, webhook_parts webhooks)
-    : door_(door), time_(time), systems_(settings_, {{.prefix = "", .door = &door, .webhooks = std::move(webhooks)}}), id_state_(seed) {
-  systems_.answer_other_nodes([](const std::function<void()>& work) { work(); });
+transport::transport(system_facade& facade, const actors::clock& time, std::uint64_t seed, webhook_dependencies webhooks)
+    : facade_(facade),
+      time_(time),
+      systems_(settings_, {{.prefix = "", .facade = &facade, .webhooks = std::move(webhooks)}}),
+      id_state_(seed) {
+  systems_.handle_other_nodes([](const std::function<void()>& work) { work(); });
 }
 
 transport::~transport() {
-  systems_.answer_other_nodes({});
+  systems_.handle_other_nodes({});
   for (const auto& x : open_) x->cut = true;
 }
 
@@ -70,10 +73,10 @@ exchange_ptr transport::send(std::string_view bytes) {
   } else {
     r.trace = new_trace(id_state_);
   }
-  if (!confirms_reads || !door_.may_lag() || !is_reading(r.verb) || !systems_.find(r.target)->reads_data(r))
+  if (!confirms_reads || !facade_.may_lag() || !is_reading(r.verb) || !systems_.find(r.target)->reads_data(r))
     route(x);
   else
-    door_.await_linearizable([this, weak = std::weak_ptr(x)](const std::optional<rejection>& why) {
+    facade_.await_linearizable([this, weak = std::weak_ptr(x)](const std::optional<rejection>& why) {
       const auto waiting = weak.lock();
       if (!waiting || waiting->cut) return;
       waiting->lacked_majority = why.has_value();
@@ -87,8 +90,8 @@ exchange_ptr transport::send(std::string_view bytes) {
 }
 
 void transport::route(const exchange_ptr& x) try {
-  carry_out(x, http::route(*systems_.find(x->request.target), x->request));
-} catch (const query_refused& e) {
+  execute_action(x, http::route(*systems_.find(x->request.target), x->request));
+} catch (const query_rejected& e) {
   answer(
       *x, [&] { return render(e.why(), x->request); }, false);
 } catch (const storage::storage_error& e) {
@@ -100,7 +103,7 @@ void transport::route(const exchange_ptr& x) try {
   if (!x->cut) x->answer = render(failed, x->request);
 }
 
-void transport::carry_out(const exchange_ptr& x, action todo) {
+void transport::execute_action(const exchange_ptr& x, action todo) {
   x->kept = systems_.cache_policy_of(todo.route) != cache_policy::no_store && !std::holds_alternative<stream_plan>(todo.what);
   if (auto* plan = std::get_if<ask_plan>(&todo.what)) return ask(x, std::move(*plan));
   if (auto* plan = std::get_if<operation_plan>(&todo.what)) return operate(x, *plan);
@@ -110,7 +113,7 @@ void transport::carry_out(const exchange_ptr& x, action todo) {
         if (auto* ready = std::get_if<response>(&todo.what)) return std::move(*ready);
         if (auto* plan = std::get_if<background_plan>(&todo.what)) return plan->run();
         if (auto* plan = std::get_if<wait_plan>(&todo.what)) return plan->respond(plan->row);
-        if (auto* plan = std::get_if<pieces_plan>(&todo.what)) return whole_body(std::move(*plan), x->request);
+        if (auto* plan = std::get_if<chunked_plan>(&todo.what)) return whole_body(std::move(*plan), x->request);
         return whole_stream(std::get<stream_plan>(todo.what));
       },
       false);
@@ -120,7 +123,7 @@ void transport::ask(const exchange_ptr& x, ask_plan plan) {
   auto command = plan.command;
   x->plan.emplace(std::move(plan));
   const auto* at = systems_.find(x->request.target);
-  door_.ask(std::move(command), [x, at](const command_answer& a) {
+  facade_.ask(std::move(command), [x, at](const command_response& a) {
     answer(
         *x, [&] { return answered(*at, x->request, *x->plan, a); }, !a.refused);
   });
@@ -133,7 +136,7 @@ void transport::operate(const exchange_ptr& x, const operation_plan& plan) {
   });
 }
 
-response transport::whole_body(pieces_plan plan, const request& r) {
+response transport::whole_body(chunked_plan plan, const request& r) {
   for (auto more = result<bool>(true); *more;)
     if (more = plan.next(plan.head.body); !more) return render(more.why(), r);
   return std::move(plan.head);
@@ -142,10 +145,10 @@ response transport::whole_body(pieces_plan plan, const request& r) {
 // Reads all pages up to the current end, without following the stream.
 response transport::whole_stream(stream_plan plan) const {
   response r{200, plan.sse ? content::sse : content::ndjson, {}, {}, false};
-  if (!plan.lost.empty()) append_feed_reset(r.body, door_, plan.lost);
+  if (!plan.lost.empty()) append_feed_reset(r.body, facade_, plan.lost);
   for (bool at_end = !plan.lost.empty(); !at_end;) {
-    const auto found = door_.events(plan.query);
-    for (const auto& e : found.events) append_feed_entry(r.body, door_, e, plan.sse);
+    const auto found = facade_.events(plan.query);
+    for (const auto& e : found.events) append_feed_entry(r.body, facade_, e, plan.sse);
     plan.query.from = found.next;
     at_end = found.at_end;
   }

@@ -30,7 +30,7 @@ using exchange_ptr = std::shared_ptr<exchange>;
 
 class transport {
  public:
-  transport(front_door& door, const actors::clock& time, std::uint64_t seed, http::webhook_parts webhooks = {});
+  transport(system_facade& facade, const actors::clock& time, std::uint64_t seed, http::webhook_dependencies webhooks = {});
   ~transport();
   transport(const transport&) = delete;
   transport& operator=(const transport&) = delete;
@@ -42,14 +42,14 @@ class transport {
 
  private:
   void route(const exchange_ptr& x);
-  void carry_out(const exchange_ptr& x, http::action todo);
+  void execute_action(const exchange_ptr& x, http::action todo);
   void ask(const exchange_ptr& x, http::ask_plan plan);
   static void operate(const exchange_ptr& x, const http::operation_plan& plan);
   http::response whole_stream(http::stream_plan plan) const;
-  static http::response whole_body(http::pieces_plan plan, const http::request& r);
+  static http::response whole_body(http::chunked_plan plan, const http::request& r);
 
   const http::server_settings settings_;
-  front_door& door_;
+  system_facade& facade_;
   const actors::clock& time_;
   http::router systems_;
   std::uint64_t id_state_;  // of the generator for trace ids

@@ -67,10 +67,10 @@ TEST_CASE("backup: given one under way, when the node is to stop, then it is ref
 
 TEST_CASE("backup: given no room for it, then that is an overload that may pass, and any other failure is the directory's") {
   backup full(storage::storage_errc::full), unsupported(storage::storage_errc::unsupported);
-  const auto no_room = full.refusal(), not_empty = unsupported.refusal();
-  CHECK(no_room->kind == rejection_kind::overloaded);
-  CHECK(no_room->retry_after_ms > 0);
-  CHECK(no_room->detail == "it does not fit; make room.");
+  const auto no_capacity = full.refusal(), not_empty = unsupported.refusal();
+  CHECK(no_capacity->kind == rejection_kind::overloaded);
+  CHECK(no_capacity->retry_after_ms > 0);
+  CHECK(no_capacity->detail == "it does not fit; make room.");
   CHECK(not_empty->kind == rejection_kind::invalid);
   CHECK(not_empty->field == "directory");
 }

@@ -147,7 +147,7 @@ TEST_CASE("builds: given ten orders, when a second view is added to a context, t
     const auto why = n.list("sales").why();
     details.insert(why.detail);
     CHECK(why.retry_after_ms == 1000);
-    CHECK_THROWS_AS(n.node().get(n.collection("sales"), 1), query_refused);
+    CHECK_THROWS_AS(n.node().get(n.collection("sales"), 1), query_rejected);
     REQUIRE(n.round());
   }
   CHECK(eleventh->ok());

@@ -26,8 +26,8 @@ actors::runtime_settings gated(milliseconds slow, std::uint32_t concurrent_max =
   return s;
 }
 
-struct gate_node : stepped_node {
-  explicit gate_node(actors::runtime_settings s) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
+struct bulkhead_node : stepped_node {
+  explicit bulkhead_node(actors::runtime_settings s) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
   actors::bulkhead_status& bulkhead() { return shared().contexts[ledgers].bulkhead; }
 };
 
@@ -42,7 +42,7 @@ std::shared_ptr<stepped_node::pending> transfer_of_a_new_account(stepped_node& n
 
 TEST_CASE(
     "bulkhead: given one place and one waiting, when a third asks, then it is refused at once, the others are served one after the other") {
-  gate_node n(gated(milliseconds(100)));
+  bulkhead_node n(gated(milliseconds(100)));
   const auto a = transfer_of_a_new_account(n, "a"), b = transfer_of_a_new_account(n, "b"), c = transfer_of_a_new_account(n, "c");
   CHECK(n.bulkhead().in_flight == 1);
   CHECK(n.bulkhead().queued == 1);
@@ -63,7 +63,7 @@ TEST_CASE(
 }
 
 TEST_CASE("bulkhead: given a full one, when a waiting ask's time is over, then it is timed out without having been handled") {
-  gate_node n(gated(milliseconds(450), 1, 10));
+  bulkhead_node n(gated(milliseconds(450), 1, 10));
   const auto a = transfer_of_a_new_account(n, "a"), b = transfer_of_a_new_account(n, "b"), c = transfer_of_a_new_account(n, "c");
   const auto hasty = transfer_of_a_new_account(n, "d", milliseconds(100));
   n.advance(milliseconds(110));
@@ -88,7 +88,7 @@ TEST_CASE(
     "and closes") {
   auto s = gated(milliseconds(0), 100, 100);
   s.contexts["ledger"].slow_min = s.contexts["ledger"].slow_max = milliseconds(600);
-  gate_node n(s);
+  bulkhead_node n(s);
   std::vector<std::shared_ptr<stepped_node::pending>> first;
   for (int i = 0; i < 6; ++i) first.push_back(transfer_of_a_new_account(n, "l" + std::to_string(i)));
   n.advance(milliseconds(505));
@@ -122,7 +122,7 @@ TEST_CASE(
 TEST_CASE(
     "bulkhead: given an open circuit, when its partner is well again, then as many good probes as it wants close it, and more than that "
     "wait") {
-  gate_node n(gated(milliseconds(10), 100, 100));
+  bulkhead_node n(gated(milliseconds(10), 100, 100));
   {
     fault always("book:t");
     std::vector<std::shared_ptr<stepped_node::pending>> all;
@@ -151,7 +151,7 @@ TEST_CASE(
     "bulkhead: given an open circuit and all places taken, when somebody asks, then he is refused at once and does not wait for a place") {
   auto s = gated(milliseconds(400), 5, 100);
   s.contexts["ledger"].bulkhead.window_calls_min = 2;
-  gate_node n(s);
+  bulkhead_node n(s);
   // Two have little time: given up before the rest, they open the circuit while the other places are taken.
   std::vector<std::shared_ptr<stepped_node::pending>> slow;
   for (int i = 0; i < 2; ++i) slow.push_back(transfer_of_a_new_account(n, "l", milliseconds(50)));
@@ -171,7 +171,7 @@ TEST_CASE(
 }
 
 TEST_CASE("bulkhead: given a stopped partner, when it is asked often, then each is refused at once and the circuit stays closed") {
-  gate_node n(gated(milliseconds(10), 100, 100));
+  bulkhead_node n(gated(milliseconds(10), 100, 100));
   n.switch_context("ledger", false);
   for (int i = 0; i < 30; ++i) {
     const auto p = transfer_of_a_new_account(n, "l");
@@ -187,7 +187,7 @@ TEST_CASE("bulkhead: given a stopped partner, when it is asked often, then each 
 }
 
 TEST_CASE("bulkhead: given a partner whose rules say no, then that is no failure of its") {
-  gate_node n(gated(milliseconds(0), 100, 100));
+  bulkhead_node n(gated(milliseconds(0), 100, 100));
   for (int i = 0; i < 30; ++i) {
     const auto a = n.ask("account", {}, transfer{-1, "t", "l"});
     CHECK(a.refused->kind == rejection_kind::conflict);
@@ -199,7 +199,7 @@ TEST_CASE("bulkhead: given a partner whose rules say no, then that is no failure
 TEST_CASE(
     "deadlines: given a caller with less time than the chain may take, then the partner's time is cut to the caller's, and nothing late is "
     "kept") {
-  gate_node n(gated(milliseconds(100), 10, 10));
+  bulkhead_node n(gated(milliseconds(100), 10, 10));
   const auto p = n.send("account", {}, transfer{1, "t", "l"}, {}, {}, milliseconds(60));
   n.run_until_idle();
   n.advance(milliseconds(66));
@@ -212,7 +212,7 @@ TEST_CASE(
 }
 
 TEST_CASE("deadlines: given a request whose time is over before its turn, then it is refused and not handled") {
-  gate_node n(gated(milliseconds(200), 10, 10));
+  bulkhead_node n(gated(milliseconds(200), 10, 10));
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "open"}).refused);
   const auto slow = n.send("account", 1, transfer{1, "t", "l"});
   const auto late = n.send("account", 1, deposit{5, "late"}, {}, {}, milliseconds(100));

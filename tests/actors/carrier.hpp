@@ -188,7 +188,7 @@ class shipping_node : public stepped_node {
     run_until_idle();
   }
 
-  command_answer book(std::string text, std::optional<std::uint64_t> id = {}) {
+  command_response book(std::string text, std::optional<std::uint64_t> id = {}) {
     return ask("parcel", id, compose<send_parcel>(label{std::move(text)}));
   }
   std::string results_of(std::uint64_t id) { return row<parcel>("parcel", id).value_or(parcel{}).results; }

@@ -64,7 +64,7 @@ constexpr auto whole_cancel = R"(order/1 request OrderCanceled
 
 struct cafe : stepped_node {
   explicit cafe() : stepped_node(cafeteria::cafeteria()) { run_until_idle(); }
-  command_answer place() { return ask("order", {}, cafeteria::place_order{"01012345679", "coffee", 2, 1000}); }
+  command_response place() { return ask("order", {}, cafeteria::place_order{"01012345679", "coffee", 2, 1000}); }
 };
 
 struct bank : stepped_node {
@@ -180,7 +180,7 @@ TEST_CASE("causal tree: given a dead letter, then it is marked, replayed, what i
     n.run_until_idle();
   };
   SECTION("replayed") {
-    always.mend();
+    always.heal();
     settle_letter(true);
     CHECK(outline(n, "account", 1) == before + letter + "\n    shadow/1 replay:note Noted\n" + after + before);
   }

@@ -40,14 +40,14 @@ TEST_CASE("clock: given a jump that does not last, then nobody notices it") {
   guarded_machine m;
   m.machine.jump(hours(960));
   CHECK(m.passed() == 0);
-  CHECK(m.clock.look().machine_off_ms == milliseconds(hours(960)).count());
+  CHECK(m.clock.look().system_clock_offset_ms == milliseconds(hours(960)).count());
   m.machine.advance(settle - milliseconds(1));
   CHECK(m.passed() == settle.count() - 1);
   m.machine.jump(-hours(960));
   m.machine.advance(settle);
   CHECK(m.passed() == 2 * settle.count() - 1);
   CHECK(m.clock.jumped_ms() == 0);
-  CHECK(m.clock.look().machine_off_ms == 0);
+  CHECK(m.clock.look().system_clock_offset_ms == 0);
 }
 
 TEST_CASE("clock: given a jump that lasts, ahead or back, then it is followed, and told") {

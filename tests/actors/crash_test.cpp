@@ -64,7 +64,7 @@ namespace {
 
 /// False: the exchange was over before that step.
 bool crash_and_ask_again(int step, std::uint64_t seed) {
-  chance random(seed);
+  rng random(seed);
   stepped_node n(rewards::rewards(), lanes_one_by_one());
   (void)begin_exchange(n);
   for (int taken = 0; taken < step; ++taken)

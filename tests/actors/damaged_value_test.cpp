@@ -70,7 +70,7 @@ TEST_CASE("damaged value: given a state row that cannot be read, then requests t
   CHECK(n.event_names().size() == events);
   CHECK_THROWS_AS(n.node().get({false, accounts}, damaged), storage::storage_error);
   CHECK_FALSE(n.ask("account", sound, deposit{1, "fine"}).refused);
-  n.spoilt->mend();
+  n.spoilt->heal();
   n.advance(milliseconds(1000));
   CHECK_FALSE(n.ask("account", damaged, deposit{1, "again"}).refused);
   CHECK(n.row<account>("account", damaged)->tags == "open,again,");
@@ -86,7 +86,7 @@ TEST_CASE("damaged value: given a message to an aggregate whose row cannot be re
   const auto letters = n.node().inspect("deadletters");
   REQUIRE(letters.size() == 1);
   CHECK(letters[0]["error"].get<std::string>().find("a value in 'state' is damaged") != std::string::npos);
-  n.spoilt->mend();
+  n.spoilt->heal();
   CHECK(n.row<shadow>("shadow", id)->tags == "open,");
 }
 
@@ -99,7 +99,7 @@ TEST_CASE("damaged value: given an index that cannot tell who has a key, then no
   CHECK(n.refusal_of(n.send("account", id, transfer{5, "second", "books"})) == rejection_kind::failed);
   CHECK_FALSE(n.ask("account", id, transfer{5, "third", "other books"}).refused);
   CHECK(n.failed_with.empty());
-  n.spoilt->mend();
+  n.spoilt->heal();
   CHECK_FALSE(n.ask("account", id, transfer{5, "fourth", "books"}).refused);
   CHECK(n.row<account>("account", id)->booked == 15);
   CHECK(n.row<ledger>("ledger", 1)->entries == 2);
@@ -112,7 +112,7 @@ TEST_CASE("damaged value: given an answer under an idempotency key that cannot b
   n.spoilt->damage(table::idempotency, key_on_disk(1));
   for (int i = 0; i < 3; ++i) CHECK(n.refusal_of(n.send("account", {}, deposit{100, "open"}, key_of(1))) == rejection_kind::internal);
   CHECK(n.event_names().size() == 2);  // Deposited, Noted
-  n.spoilt->mend();
+  n.spoilt->heal();
   const auto again = n.ask("account", {}, deposit{100, "open"}, key_of(1));
   CHECK(again.replayed);
   CHECK(again.resource.id == id);
@@ -152,7 +152,7 @@ TEST_CASE("damaged value: given an outbox entry that cannot be read, then a star
   REQUIRE(at->seek({}));
   spoilt->damage(table::outbox, at->key());
   CHECK_THROWS_WITH(n.start(), Catch::Contains("a value in 'outbox' is damaged"));
-  spoilt->mend();
+  spoilt->heal();
   n.start();
   n.run_until_idle();
   CHECK(n.node().ready());

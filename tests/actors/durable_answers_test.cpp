@@ -130,7 +130,7 @@ TEST_CASE("durable answers: given a node that others may replace, when it refuse
   const auto id = n.ask("account", {}, deposit{1, "a"}).resource.id;
   bool leads = true;
   int asked = 0;
-  n.confirm_lead = [&] {
+  n.confirm_leadership = [&] {
     ++asked;
     if (!leads) throw storage::storage_error(storage::storage_errc::io, "another node leads");
   };

@@ -225,7 +225,7 @@ TEST_CASE(
   plain_node n(few_partitions(), storage::make_faulty_store(storage::make_memory_store(), plan));
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
   const auto under_way = n.send("account", 1, transfer{1, "t", "l"});
-  plan->leave_room(false);
+  plan->set_space_available(false);
   const auto beyond = n.send("account", {}, deposit{1, "a"});
   REQUIRE(beyond->answers == 1);
   CHECK(beyond->answer->refused->kind == rejection_kind::overloaded);
@@ -235,7 +235,7 @@ TEST_CASE(
   CHECK(n.node().health()["storage"]["status"] == "DOWN");
   n.run_until_idle();
   CHECK(under_way->ok());
-  plan->leave_room(true);
+  plan->set_space_available(true);
   CHECK(n.node().ready());
   CHECK(n.node().health()["storage"]["status"] == "UP");
   CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);

@@ -58,7 +58,7 @@ struct node_on_impatience : stepped_node {
 };
 
 // As a follower reads them, a few at a time.
-std::vector<std::uint64_t> offsets(const front_door& n, event_query q) {
+std::vector<std::uint64_t> offsets(const system_facade& n, event_query q) {
   std::vector<std::uint64_t> all;
   for (bool at_end = false; !at_end;) {
     auto page = n.events(q);
@@ -80,7 +80,7 @@ TEST_CASE("expired snapshot: given a query that takes too long, then its caller 
     n.kept->expire(table::state, 1);
     try {
       query();
-    } catch (const query_refused& e) { return e.why(); }
+    } catch (const query_rejected& e) { return e.why(); }
     FAIL("it was answered");
     return rejection{};
   };

@@ -35,8 +35,8 @@ bool fail_at(const scenario& story, std::uint64_t nth, const kind_of_failure& ho
   const bool timers_run = story.name == "accounts";
   n.run_until_idle();
   if (timers_run) n.advance(milliseconds(20));
-  const bool struck = plan->operations() - before >= nth;
-  if (!struck) return false;
+  const bool fired_faults = plan->operations() - before >= nth;
+  if (!fired_faults) return false;
   CHECK_FALSE(n.failed_with.empty());
   CHECK_FALSE(n.node().ready());
   CHECK_FALSE(n.node().live());
@@ -47,7 +47,7 @@ bool fail_at(const scenario& story, std::uint64_t nth, const kind_of_failure& ho
   const auto late = n.send(n.system().contexts[0].name, 1, cafeteria::cancel_order{});
   CHECK(late->answers == 1);
   CHECK(late->answer->refused->kind == rejection_kind::stopped);
-  n.crash_onto(disk);
+  n.crash_and_replace_store(disk);
   n.run_until_idle();
   CHECK(n.node().ready());
   n.advance(milliseconds(1300));
@@ -108,7 +108,7 @@ TEST_CASE("failing disk: given a batch that failed, then nobody of it was answer
     const auto commits = plan->operations(storage::write_operation::commit);
     n.run_until_idle();
     CHECK(plan->operations(storage::write_operation::commit) == commits);  // a sync is never tried again
-    n.crash_onto(disk);
+    n.crash_and_replace_store(disk);
     n.run_until_idle();
     CHECK(all_rows<account>(n, "account").size() == (how.after == failed_commit::kept ? 2U : 0U));
     check_accounts(n);

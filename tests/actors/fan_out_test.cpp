@@ -98,7 +98,7 @@ TEST_CASE("fan-out: given parties that want the same seat, in any order of the a
     const std::vector<numbers> wanted{{7, 3, 5}, {5, 9}, {1, 2}};
     const answers all{n.send("party", {}, party_at(wanted[0])), n.send("party", {}, party_at(wanted[1])),
                       n.send("party", {}, seat_couple{1})};
-    chance random(seed);
+    rng random(seed);
     settle_in_any_order(n, random);
 
     numbers promised;
@@ -124,8 +124,8 @@ TEST_CASE("fan-out: given one refusal while another ask is open, when the caller
     first.context = n.system().context_named("party").index;
     first.command = value::of(party_at({2, 1}));
     std::shared_ptr<stepped_node::pending> second;
-    n.node().ask(first, [&](const command_answer& a) { second = a.refused ? n.send("party", {}, party_at({1})) : nullptr; });
-    chance random(seed);
+    n.node().ask(first, [&](const command_response& a) { second = a.refused ? n.send("party", {}, party_at({1})) : nullptr; });
+    rng random(seed);
     settle_in_any_order(n, random);
     REQUIRE(second);
     CHECK(second->ok());

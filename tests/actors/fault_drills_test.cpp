@@ -265,7 +265,7 @@ TEST_CASE("faults: given what keeps the faults is killed while it holds messages
   open_accounts(n, 1);
   (void)add(n, {{"target", "account->shadow"}, {"kind", "drop"}});
   for (const auto* tag : {"a", "b", "c"}) REQUIRE_FALSE(n.ask("account", 1, deposit{5, tag}).refused);
-  caf::anon_send_exit(n.shared().directory.fault_keeper.get(), caf::exit_reason::kill);
+  caf::anon_send_exit(n.shared().directory.fault_injector.get(), caf::exit_reason::kill);
   n.run_until_idle();
   n.advance(milliseconds(100));
   CHECK(n.shared().board.all().at("faults").restarts == 1);

@@ -9,7 +9,7 @@
 namespace crema::actors::faults_test {
 
 using nlohmann::json;
-using scope = fault_target::scope;
+using target_kind = fault_target::target_kind;
 
 namespace {
 
@@ -32,9 +32,9 @@ rejection bad(const json& fields) {
   return f.why();
 }
 
-std::string strikes_of(fault_board& board, int asked) {
+std::string strikes_of(fault_registry& board, int asked) {
   std::string pattern;
-  for (int i = 0; i < asked; ++i) pattern += board.at_link(account_context, shadow_context, i) ? 'x' : '.';
+  for (int i = 0; i < asked; ++i) pattern += board.at_route(account_context, shadow_context, i) ? 'x' : '.';
   return pattern;
 }
 
@@ -46,18 +46,18 @@ TEST_CASE("fault target: each form names what it says") {
     REQUIRE(t);
     return *t;
   };
-  CHECK(target("ledger").is == scope::context);
+  CHECK(target("ledger").is == target_kind::context);
   CHECK(target("ledger").context == ledger_context);
-  CHECK(target("account/17").is == scope::aggregate);
+  CHECK(target("account/17").is == target_kind::aggregate);
   CHECK(target("account/17").id == 17);
-  CHECK(target("account->shadow").is == scope::link);
+  CHECK(target("account->shadow").is == target_kind::message_route);
   CHECK(target("account->shadow").from == account_context);
   CHECK(target("account->shadow").context == shadow_context);
-  CHECK(target("journal").is == scope::journal);
-  CHECK(target("node").is == scope::node);
+  CHECK(target("journal").is == target_kind::journal);
+  CHECK(target("node").is == target_kind::node);
   for (const auto* child : {"account/partition-0", "account/partition-1", "account/supervisor", "account/bulkhead", "desk/projector",
                             "desk/calls", "timers", "housekeeper", "root"}) {
-    CHECK(target(child).is == scope::child);
+    CHECK(target(child).is == target_kind::child);
     CHECK(target(child).child == child);
   }
 }
@@ -125,24 +125,24 @@ TEST_CASE("fault: what is taken is listed as it was said, with what was filled i
 }
 
 TEST_CASE("fault board: given no fault, then nothing watches, and one that is removed leaves it so") {
-  fault_board board;
+  fault_registry board;
   CHECK_FALSE(board.watching());
   const auto id = board.add(good({{"target", "account->shadow"}, {"kind", "drop"}}), 0);
   CHECK(board.watching());
-  CHECK(board.watching_links());
-  CHECK(board.at_link(account_context, shadow_context, 0)->fault == id);
-  CHECK_FALSE(board.at_link(shadow_context, account_context, 0));
+  CHECK(board.watching_routes());
+  CHECK(board.at_route(account_context, shadow_context, 0)->fault == id);
+  CHECK_FALSE(board.at_route(shadow_context, account_context, 0));
   CHECK_FALSE(board.at_handler(shadow_context, 1, 0));
   CHECK(board.remove(id));
   CHECK_FALSE(board.remove(id));
   CHECK_FALSE(board.watching());
-  CHECK_FALSE(board.watching_links());
-  CHECK_FALSE(board.at_link(account_context, shadow_context, 0));
+  CHECK_FALSE(board.watching_routes());
+  CHECK_FALSE(board.at_route(account_context, shadow_context, 0));
 }
 
 TEST_CASE("fault board: given a rate and a seed, then the same occasions are struck each time, about as many as the rate says") {
   const json fields = {{"target", "account->shadow"}, {"kind", "drop"}, {"rate", 0.3}, {"seed", 42}};
-  fault_board one, two, other;
+  fault_registry one, two, other;
   (void)one.add(good(fields), 0);
   (void)two.add(good(fields), 0);
   auto third = fields;
@@ -151,14 +151,14 @@ TEST_CASE("fault board: given a rate and a seed, then the same occasions are str
   const auto pattern = strikes_of(one, 1000);
   CHECK(pattern == strikes_of(two, 1000));
   CHECK(pattern != strikes_of(other, 1000));
-  const auto struck = std::count(pattern.begin(), pattern.end(), 'x');
-  CHECK(struck > 250);
-  CHECK(struck < 350);
-  CHECK(one.all(0).at(0).fired == static_cast<std::uint64_t>(struck));
+  const auto fired_faults = std::count(pattern.begin(), pattern.end(), 'x');
+  CHECK(fired_faults > 250);
+  CHECK(fired_faults < 350);
+  CHECK(one.all(0).at(0).fired == static_cast<std::uint64_t>(fired_faults));
 }
 
 TEST_CASE("fault board: given a count, then it strikes so often, given a duration, then so long") {
-  fault_board board;
+  fault_registry board;
   (void)board.add(good({{"target", "account->shadow"}, {"kind", "drop"}, {"count", 2}}), 0);
   CHECK(strikes_of(board, 4) == "xx..");
   CHECK(board.all(0).at(0).over);
@@ -174,7 +174,7 @@ TEST_CASE("fault board: given a count, then it strikes so often, given a duratio
 }
 
 TEST_CASE("fault board: who asks is struck by what names him") {
-  fault_board board;
+  fault_registry board;
   (void)board.add(good({{"target", "account/7"}, {"kind", "crash"}}), 0);
   (void)board.add(good({{"target", "ledger"}, {"kind", "full"}}), 0);
   (void)board.add(good({{"target", "desk/projector"}, {"kind", "stall"}}), 0);
@@ -196,7 +196,7 @@ TEST_CASE("fault board: who asks is struck by what names him") {
 TEST_CASE("fault board: given several on the same occasion, then the rarest strikes, and none changes where another does") {
   const json often = {{"target", "account"}, {"kind", "slow"}, {"delayMaxMs", 5}},
              seldom = {{"target", "account"}, {"kind", "crash"}, {"rate", 0.2}, {"seed", 9}};
-  fault_board together, alone;
+  fault_registry together, alone;
   (void)together.add(good(often), 0);
   (void)together.add(good(seldom), 0);
   (void)alone.add(good(seldom), 0);
@@ -210,18 +210,18 @@ TEST_CASE("fault board: given several on the same occasion, then the rarest stri
 }
 
 TEST_CASE("fault board: each strike is told with how often it struck, and is worth a line once a second") {
-  fault_board board;
+  fault_registry board;
   std::vector<std::pair<std::uint64_t, bool>> told;
-  board.on_strike([&](const fault& f, bool line) { told.emplace_back(f.fired, line); });
+  board.on_fired([&](const fault& f, bool line) { told.emplace_back(f.fired, line); });
   (void)board.add(good({{"target", "account"}, {"kind", "throw"}}), 0);
   for (const auto now : {0, 10, 999, 1000, 1001}) (void)board.at_handler(account_context, 1, now);
   CHECK(told == std::vector<std::pair<std::uint64_t, bool>>{{1, true}, {2, false}, {3, false}, {4, true}, {5, false}});
 }
 
 TEST_CASE("fault board: a state of the node strikes at once and lasts as long as it may") {
-  fault_board board;
+  fault_registry board;
   int told = 0;
-  board.on_strike([&](const fault&, bool) { ++told; });
+  board.on_fired([&](const fault&, bool) { ++told; });
   const auto zombie = board.add(good({{"target", "node"}, {"kind", "zombie"}, {"durationMs", 100}}), 0);
   (void)board.add(good({{"target", "node"}, {"kind", "jump"}, {"byMs", 5000}}), 0);
   (void)board.add(good({{"target", "node"}, {"kind", "jump"}, {"byMs", -1000}, {"durationMs", 50}}), 0);
@@ -230,20 +230,20 @@ TEST_CASE("fault board: a state of the node strikes at once and lasts as long as
   CHECK_FALSE(board.zombie(100));
   CHECK(board.lasts(zombie, 99));
   CHECK_FALSE(board.lasts(zombie, 100));
-  CHECK(board.clock_is_off_by_ms(49) == 4000);
-  CHECK(board.clock_is_off_by_ms(50) == 5000);
+  CHECK(board.clock_offset_ms(49) == 4000);
+  CHECK(board.clock_offset_ms(50) == 5000);
 }
 
 TEST_CASE("fault board: what is on the detour keeps others on it after the fault is gone") {
-  fault_board board;
+  fault_registry board;
   const auto id = board.add(good({{"target", "account->shadow"}, {"kind", "delay"}, {"delayMaxMs", 5}}), 0);
-  auto watch = board.keep_watching_links();
+  auto watch = board.keep_watching_routes();
   board.remove(id);
   CHECK(board.watching());
-  CHECK(board.watching_links());
+  CHECK(board.watching_routes());
   watch.reset();
   CHECK_FALSE(board.watching());
-  CHECK_FALSE(board.watching_links());
+  CHECK_FALSE(board.watching_routes());
 }
 
 }  // namespace crema::actors::faults_test

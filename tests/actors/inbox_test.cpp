@@ -54,7 +54,7 @@ using list = std::vector<std::uint64_t>;
 
 TEST_CASE("inbox: given one that is closed, when a message comes, then it is let go: it is on disk") {
   inbox in(here, 1);
-  CHECK(in.judge(ref(5)) == inbox::verdict::never);
+  CHECK(in.classify(ref(5)) == inbox::verdict::never);
 }
 
 TEST_CASE("inbox: given messages on disk around the barrier, when it reads, then it gets those up to the barrier, in order, and is live") {
@@ -64,16 +64,16 @@ TEST_CASE("inbox: given messages on disk around the barrier, when it reads, then
   d.put_message(ref(15, 1, {2, 2}));
   inbox in(here, 1);
   in.open();
-  CHECK(in.judge(ref(10)) == inbox::verdict::later);  // where the barrier will be is not known yet
+  CHECK(in.classify(ref(10)) == inbox::verdict::later);  // where the barrier will be is not known yet
   in.barrier_passed(30);
-  CHECK(in.judge(ref(30)) == inbox::verdict::never);
-  CHECK(in.judge(ref(31)) == inbox::verdict::later);
+  CHECK(in.classify(ref(30)) == inbox::verdict::never);
+  CHECK(in.classify(ref(31)) == inbox::verdict::later);
   CHECK(d.read(in) == list{10, 20, 30});
   CHECK(in.state() == inbox::phase::reading);
   CHECK(d.read(in).empty());
   CHECK(in.state() == inbox::phase::live);
-  CHECK(in.judge(ref(30)) == inbox::verdict::never);
-  CHECK(in.judge(ref(31)) == inbox::verdict::now);
+  CHECK(in.classify(ref(30)) == inbox::verdict::never);
+  CHECK(in.classify(ref(31)) == inbox::verdict::now);
   CHECK(in.was_read(ref(30)));
   CHECK_FALSE(in.was_read(ref(31)));
 }
@@ -99,18 +99,18 @@ TEST_CASE("inbox: given too many kept, when they are let go, then a further barr
   inbox in(here, 1);
   in.open();
   in.barrier_passed(2);
-  CHECK(in.judge(ref(3)) == inbox::verdict::later);
+  CHECK(in.classify(ref(3)) == inbox::verdict::later);
   in.overflow();
-  CHECK(in.judge(ref(4)) == inbox::verdict::never);
+  CHECK(in.classify(ref(4)) == inbox::verdict::never);
   CHECK(d.read(in) == list{1, 2});
   CHECK(d.read(in).empty());
   CHECK(in.state() == inbox::phase::needs_barrier);
-  CHECK(in.judge(ref(5)) == inbox::verdict::later);
+  CHECK(in.classify(ref(5)) == inbox::verdict::later);
   in.barrier_passed(4);
   CHECK(d.read(in) == list{3, 4});
   CHECK(d.read(in).empty());
   CHECK(in.state() == inbox::phase::live);
-  CHECK(in.judge(ref(5)) == inbox::verdict::now);
+  CHECK(in.classify(ref(5)) == inbox::verdict::now);
 }
 
 TEST_CASE("inbox: given holds on disk, then those of an earlier run are left steps, and none is read as a message") {

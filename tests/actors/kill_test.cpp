@@ -56,7 +56,7 @@ bool cut(const scenario& story, const victim& who, int step, bool with_disk) {
 
 /// False: the exchange was over before that step.
 bool cut_and_ask_again(const victim& who, int step, std::uint64_t seed) {
-  chance random(seed);
+  rng random(seed);
   stepped_node n(rewards::rewards(), lanes_one_by_one());
   const auto first = begin_exchange(n);
   for (int taken = 0; taken < step; ++taken)

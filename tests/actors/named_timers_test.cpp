@@ -10,11 +10,12 @@ namespace crema::named_timers_test {
 using namespace crema::testing;
 using namespace std::chrono_literals;
 
-struct wish {
+struct client_operation {
   std::string name, tag;  ///< an empty tag cancels
   std::int64_t after_ms = 0;
   static field_list fields() {
-    return {field<&wish::name>("name"), field<&wish::tag>("tag").length(0, 20), field<&wish::after_ms>("afterMs")};
+    return {field<&client_operation::name>("name"), field<&client_operation::tag>("tag").length(0, 20),
+            field<&client_operation::after_ms>("afterMs")};
   }
 };
 struct history {
@@ -23,19 +24,19 @@ struct history {
 };
 struct alarm_clock : state<"alarm_clock", history> {};
 struct stepped : event<"Stepped", history> {};
-struct set_alarm : command<"set_alarm", wish> {};
-struct ring : command<"ring", wish> {};
+struct set_alarm : command<"set_alarm", client_operation> {};
+struct ring : command<"ring", client_operation> {};
 
 result<outcome> decide(const alarm_clock& s, const set_alarm& c, const given&) {
   auto noted = record_event<stepped>(history{s.steps + "(" + c.tag + ")"});
   if (c.tag.empty()) return std::move(noted).cancelling_timer(c.name);
-  if (c.tag == "twice") noted = std::move(noted).then_after(c.name, 1ms, compose<ring>(wish{c.name, "first"}));
+  if (c.tag == "twice") noted = std::move(noted).then_after(c.name, 1ms, compose<ring>(client_operation{c.name, "first"}));
   return std::move(noted).then_after(c.name, std::chrono::milliseconds(c.after_ms), compose<ring>(c));
 }
 result<outcome> decide(const alarm_clock& s, const ring& c, const given&) {
   if (c.tag == "poison") throw std::runtime_error("it is poison");
   auto noted = record_event<stepped>(history{s.steps + c.tag});
-  return c.tag == "snooze" ? std::move(noted).then_after(c.name, 100ms, compose<ring>(wish{c.name, "!"})) : std::move(noted);
+  return c.tag == "snooze" ? std::move(noted).then_after(c.name, 100ms, compose<ring>(client_operation{c.name, "!"})) : std::move(noted);
 }
 
 // Asks clock 1, and then a waiter, which takes a second and refuses if the verdict is "no".
@@ -46,7 +47,7 @@ struct verdict {
 struct guest : state<"guest"> {};
 struct asked : event<"Asked"> {};
 void evolve(guest&, const asked&) {}
-struct ask_for_alarm : command<"ask_for_alarm", wish, verdict> {};
+struct ask_for_alarm : command<"ask_for_alarm", client_operation, verdict> {};
 struct waiter : state<"waiter"> {};
 struct call_waiter : command<"call_waiter", verdict> {};
 
@@ -81,10 +82,10 @@ actors::runtime_settings slow_waiters() {
 // Clock 1 has the timer "x" with the tag "a", due in 200 ms.
 struct inn_shards : stepped_shards {
   explicit inn_shards(const std::string& tag = "a") : stepped_shards(inn(), slow_waiters(), 1) {
-    REQUIRE_FALSE((*this)[0].ask("clock", {}, compose<set_alarm>(wish{"x", tag, 200})).refused);
+    REQUIRE_FALSE((*this)[0].ask("clock", {}, compose<set_alarm>(client_operation{"x", tag, 200})).refused);
   }
-  void set(const wish& w) { REQUIRE_FALSE(home_of("clock", 1).ask("clock", 1, compose<set_alarm>(w)).refused); }
-  void ask_through_guest(const wish& w, const char* says) {
+  void set(const client_operation& w) { REQUIRE_FALSE(owning_shard("clock", 1).ask("clock", 1, compose<set_alarm>(w)).refused); }
+  void ask_through_guest(const client_operation& w, const char* says) {
     (void)(*this)[0].send("guest", {}, compose<ask_for_alarm>(w, verdict{says}));
     run_until_idle();
   }
@@ -100,7 +101,7 @@ TEST_CASE("named timers: a timer replaces the one with its name, and no other") 
   inn_shards n;
   n.set({"y", "b", 300});
   n.set({"x", "c", 400});
-  REQUIRE_FALSE(n[0].ask("clock", {}, compose<set_alarm>(wish{"y", ""})).refused);
+  REQUIRE_FALSE(n[0].ask("clock", {}, compose<set_alarm>(client_operation{"y", ""})).refused);
   CHECK(n.rows_in(storage::table::timers) == 2);
   CHECK(n.steps_at_rest() == "(a)(b)(c)bc");
 }
@@ -127,7 +128,7 @@ TEST_CASE("named timers: a timer that is on its way when it is cancelled is not 
     CAPTURE(trouble, steps);
     inn_shards n;
     n[0].pass_time(200ms);
-    (void)n[0].send("clock", 1, compose<set_alarm>(wish{"x", ""}));
+    (void)n[0].send("clock", 1, compose<set_alarm>(client_operation{"x", ""}));
     for (int i = 0; i < steps && left > 0; ++i) left = n.step() ? 1 : 0;
     auto& actors = n[0].shared().directory;
     if (trouble == "crash") n.crash();

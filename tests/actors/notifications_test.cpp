@@ -304,7 +304,7 @@ TEST_CASE("notifications: given tries that fail, are refused or given up at rand
     settings.notify_tries_max = 2;
     stepped_node n(test_system(), settings);
     n.run_until_idle();
-    chance random(seed);
+    rng random(seed);
     n.sink->answers = [&](const outgoing_notification&) {
       return delivery_report{random.one_in(3) ? verdict::try_again : random.one_in(10) ? verdict::refused : verdict::delivered, "no"};
     };

@@ -80,7 +80,7 @@ TEST_CASE(
     letters = n.node().inspect("deadletters");
     REQUIRE(letters.size() == 1);
     CHECK(letters[0]["id"] != first);
-    always.mend();
+    always.heal();
     n.settle_letter(letters[0]["id"].get<std::uint64_t>(), true);
     n.advance(milliseconds(100));
     CHECK(n.row<shadow>("shadow", id)->tags == "open,b,");
@@ -95,7 +95,7 @@ TEST_CASE("poison: given a dead letter, when two people replay it at the same mo
   fault always("note:b");
   (void)n.ask("account", id, deposit{1, "b"});
   n.advance(milliseconds(2000));
-  always.mend();
+  always.heal();
   const auto letter = n.node().inspect("deadletters")[0]["id"].get<std::uint64_t>();
   int told = 0, refused = 0;
   for (int i = 0; i < 2; ++i) {
@@ -118,7 +118,7 @@ TEST_CASE("poison: given a dead letter, when it is dropped, then it is gone and 
   fault always("note:b");
   (void)n.ask("account", id, deposit{1, "b"});
   n.advance(milliseconds(2000));
-  always.mend();
+  always.heal();
   n.settle_letter(n.node().inspect("deadletters")[0]["id"].get<std::uint64_t>(), false);
   n.advance(milliseconds(2000));
   CHECK(n.node().inspect("deadletters").empty());
@@ -268,7 +268,7 @@ TEST_CASE(
   n.crash();
   n.advance(milliseconds(2000));
   CHECK_FALSE(n.node().ready());
-  always.mend();
+  always.heal();
   n.advance(std::chrono::minutes(1));
   CHECK(n.row<ledger>("ledger", 1)->sum == 3);
   CHECK_FALSE(ledger_of().contains("undos"));

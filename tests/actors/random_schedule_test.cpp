@@ -42,7 +42,7 @@ class player {
   std::mt19937_64 random_;
 };
 
-void kill_somebody(stepped_node& n, player& p) {
+void kill_random_actor(stepped_node& n, player& p) {
   const auto context = static_cast<std::uint16_t>(p.below(n.system().contexts.size()));
   caf::actor victim;
   switch (p.below(4)) {
@@ -162,7 +162,7 @@ void accounts_in_trouble(bool faults, const trouble& meanwhile) {
 }
 
 void kills_stops_and_crashes(stepped_node& n, player& p) {
-  if (p.below(12) == 0) kill_somebody(n, p);
+  if (p.below(12) == 0) kill_random_actor(n, p);
   if (p.below(30) == 0) {
     const auto context = n.system().contexts[p.below(4)].name;
     n.node().switch_context(context, false, [](std::optional<rejection>) {});
@@ -213,7 +213,7 @@ TEST_CASE("random schedule: given orders, cancels and baristas at once, then ord
         default: placed.push_back(n.send("order", {}, place_order{p.below(2) == 0 ? "010" : "011", "coffee", 1, 10})); break;
       }
       for (auto steps = p.below(40); steps > 0; --steps) p.step();
-      if (p.below(15) == 0) kill_somebody(n, p);
+      if (p.below(15) == 0) kill_random_actor(n, p);
       if (p.below(40) == 0) n.crash();
     }
     settle_everything(n);

@@ -8,7 +8,7 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/menu.hpp"
 #include "behaviors/cafeteria/shop.hpp"
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 #include "testkit/seeds.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
@@ -76,7 +76,7 @@ struct tills : stepped_shards {
       return true;
     };
   }
-  void deliver(const actors::message_batch& b) { (*this)[b.to].node().take_in(b, {}); }
+  void deliver(const actors::message_batch& b) { (*this)[b.to].node().receive_batch(b, {}); }
   void fail_over(shard_id shard) {
     (*this)[shard].pass_time(1ms);
     (*this)[shard].crash();
@@ -240,7 +240,7 @@ TEST_CASE(
   std::size_t named = 0, confirmed = 0;
   for (auto seed = first; seed <= last; ++seed) {
     CAPTURE(seed);
-    chance random(seed);
+    rng random(seed);
     tills all;
     all.cut_off({0, 1, 2});
     std::int64_t price = 100;

@@ -161,7 +161,7 @@ TEST_CASE("restored calls: a comparison after the restore resumes them in all sh
   n.run_until_idle();
   for (const auto at : {earlier, n.now()}) {
     for (shard_id s = 0; s < 3; ++s) CHECK(n.is_paused(s));
-    REQUIRE_FALSE(n.home_of("letter", 1).ask("letter", 1, compose<compare>(moment{at})).refused);
+    REQUIRE_FALSE(n.owning_shard("letter", 1).ask("letter", 1, compose<compare>(moment{at})).refused);
     n.run_until_idle();
   }
   CHECK(n.results() == "done,done,done,");
@@ -257,7 +257,7 @@ TEST_CASE("restored calls: webhooks move to their receivers' shards, and a dead 
   n.run_until_idle();
   CHECK(n.results() == "done!,");
   CHECK(n.rows_in(storage::table::deadletters) == 1);
-  CHECK(n.home_of("letter", 8).rows_in(storage::table::deadletters) == 1);
+  CHECK(n.owning_shard("letter", 8).rows_in(storage::table::deadletters) == 1);
   n.check_at_rest();
 }
 

@@ -72,7 +72,7 @@ void check_exchange(stepped_node& n) {
   check_at_rest(n);
 }
 
-void settle_in_any_order(stepped_node& n, chance& random) {
+void settle_in_any_order(stepped_node& n, rng& random) {
   for (auto& jobs = n.coordinator().jobs; !jobs.empty() || n.commit();) {
     if (jobs.empty() || (random.one_in(5) && n.commit())) continue;
     std::swap(jobs.front(), jobs[random.below(jobs.size())]);

@@ -15,7 +15,7 @@
 #include "behaviors/rewards/mission.hpp"
 #include "behaviors/rewards/rewards.hpp"
 #include "behaviors/rewards/wallet.hpp"
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/test_system.hpp"
 
@@ -57,7 +57,7 @@ std::shared_ptr<stepped_node::pending> begin_exchange(stepped_node& n);
 void check_exchange(stepped_node& n);
 
 /// As n.run_until_idle(), but the seed picks which actor goes next, and when the disk does.
-void settle_in_any_order(stepped_node& n, chance& random);
+void settle_in_any_order(stepped_node& n, rng& random);
 
 void check_accounts(stepped_node& n);
 

@@ -45,7 +45,7 @@ struct traced_node : stepped_node {
     r.command = value::of(std::move(c));
     r.trace = t;
     const auto ok = std::make_shared<std::optional<bool>>();
-    node().ask(std::move(r), [ok](const command_answer& a) { *ok = !a.refused; });
+    node().ask(std::move(r), [ok](const command_response& a) { *ok = !a.refused; });
     for (int i = 0; i < 5000 && !*ok; ++i) advance(milliseconds(1));
     REQUIRE(ok->has_value());
     advance(milliseconds(100));

@@ -22,8 +22,8 @@ class stepped_node : public virtual_node {
   }
 
   struct pending {
-    std::optional<command_answer> answer;  // the first one
-    int answers = 0;                       // checked by whoever waits: nothing may be thrown from within an answer
+    std::optional<command_response> answer;  // the first one
+    int answers = 0;                         // checked by whoever waits: nothing may be thrown from within an answer
     bool done() const { return answer.has_value(); }
     bool ok() const { return done() && !answer->refused; }
   };
@@ -43,14 +43,14 @@ class stepped_node : public virtual_node {
   }
   std::shared_ptr<pending> send(command_request r) {
     auto p = std::make_shared<pending>();
-    node().ask(std::move(r), [p](command_answer a) {
+    node().ask(std::move(r), [p](command_response a) {
       if (++p->answers == 1) p->answer = std::move(a);
     });
     return p;
   }
   /// Sends and settles; the answer must be there.
   template <record Command>
-  command_answer ask(std::string_view context, std::optional<std::uint64_t> id, Command c, std::optional<idempotency_key> key = {}) {
+  command_response ask(std::string_view context, std::optional<std::uint64_t> id, Command c, std::optional<idempotency_key> key = {}) {
     const auto p = send(context, id, std::move(c), key);
     run_until_idle();
     REQUIRE(p->answers == 1);

@@ -34,9 +34,9 @@ class stepped_shards {
   bool step() {
     for (auto& n : nodes_)
       if (n->step()) return true;
-    if (link_.empty()) return false;
-    const auto next = std::move(link_.front());
-    link_.pop_front();
+    if (message_route_.empty()) return false;
+    const auto next = std::move(message_route_.front());
+    message_route_.pop_front();
     next();
     return true;
   }
@@ -51,7 +51,7 @@ class stepped_shards {
   }
   /// All nodes lose what is not committed, and are down for `time`.
   void crash(std::chrono::milliseconds time = {}) {
-    link_.clear();
+    message_route_.clear();
     for (auto& n : nodes_) {
       n->stop();
       n->clock().advance(time);
@@ -72,7 +72,7 @@ class stepped_shards {
       n->commit();
     }
     const auto time = now();
-    link_.clear();
+    message_route_.clear();
     nodes_.clear();
     auto to = empty_stores(shards);
     storage::eraser forgets(system_, forget, 1);
@@ -97,8 +97,8 @@ class stepped_shards {
     for (auto& n : nodes_)
       for (const auto& c : n->shared().contexts) CHECK(c.all_waiting() == 0);
   }
-  stepped_node& home_of(std::string_view context, std::uint64_t id) {
-    return *nodes_[homes_->of(system_.context_named(context).index, id)];
+  stepped_node& owning_shard(std::string_view context, std::uint64_t id) {
+    return *nodes_[shard_map_->of(system_.context_named(context).index, id)];
   }
   /// Of all shards, by number.
   template <record Row>
@@ -124,7 +124,7 @@ class stepped_shards {
   void start(stores data, timestamp time) {
     stores_ = std::move(data);
     const auto shards = static_cast<shard_id>(stores_.size());
-    homes_ = std::make_unique<storage::homes>([this](shard_id s) -> const storage::store& { return *stores_[s]; }, shards, system_);
+    shard_map_ = std::make_unique<storage::shard_map>([this](shard_id s) -> const storage::store& { return *stores_[s]; }, shards, system_);
     for (shard_id s = 0; s < shards; ++s) {
       settings_.place = {s, shards};
       const std::shared_ptr<storage::store> disk(stores_[s].get(), [](storage::store*) {});
@@ -132,11 +132,11 @@ class stepped_shards {
       n.stop();
       if (time.ms != 0) n.clock().advance(std::chrono::milliseconds(time.ms - n.clock().wall().ms));
       n.transport = transport_;
-      n.homes = homes_.get();
+      n.shard_map = shard_map_.get();
       n.send_to_shard = [this](const actors::message_batch& b) {
         if (intercepts && intercepts(b)) return;
-        link_.emplace_back([this, b] {
-          nodes_[b.to]->node().take_in(b, [this](const actors::batch_receipt& r) { nodes_[r.from]->node().take_receipt(r); });
+        message_route_.emplace_back([this, b] {
+          nodes_[b.to]->node().receive_batch(b, [this](const actors::batch_receipt& r) { nodes_[r.from]->node().receive_receipt(r); });
         });
       };
       n.start();
@@ -147,8 +147,8 @@ class stepped_shards {
   actors::runtime_settings settings_;
   const std::shared_ptr<service_transport> transport_;
   stores stores_;
-  std::unique_ptr<storage::homes> homes_;
-  std::deque<std::function<void()>> link_;
+  std::unique_ptr<storage::shard_map> shard_map_;
+  std::deque<std::function<void()>> message_route_;
   std::vector<std::unique_ptr<stepped_node>> nodes_;
   std::uint64_t restores_ = 0;
 };

@@ -82,7 +82,7 @@ struct toy_tree {
     node.run_until_idle();
   }
   diary take() { return std::exchange(seen, {}); }
-  actors::supervision_board::entry shown(const std::string& name) { return node.shared().board.all().at("toy/" + name); }
+  actors::supervision_registry::entry shown(const std::string& name) { return node.shared().board.all().at("toy/" + name); }
 
   diary seen;
   std::vector<caf::actor> handles;

@@ -14,7 +14,7 @@ result<outcome> decide(const account&, const transfer& c, const given& g) {
   if (c.tag == "by number") return ask(book{c.ledger, c.tag, c.amt}).at(7);
   if (!g.reply<booked>()) {
     auto o = ask(book{c.ledger, c.tag, c.amt}).undone_by(unbook{c.ledger, c.tag, c.amt});
-    return c.keep_refusal ? std::move(o).recording_if_refused(transfer_refused{c.tag}) : std::move(o);
+    return c.keep_refusal ? std::move(o).recording_if_rejected(transfer_refused{c.tag}) : std::move(o);
   }
   trip("replied", c.tag);
   if (c.tag == "only a look") return nothing();

@@ -30,7 +30,7 @@ class fault {
   fault(const fault&) = delete;
   fault& operator=(const fault&) = delete;
   ~fault() { armed_faults().erase(name_); }
-  void mend() { armed_faults().erase(name_); }
+  void heal() { armed_faults().erase(name_); }
 
  private:
   std::string name_;

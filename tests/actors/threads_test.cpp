@@ -127,14 +127,14 @@ struct running_node {
   }
 
   template <record Command>
-  command_answer ask(std::string_view context, std::optional<std::uint64_t> id, Command c) {
+  command_response ask(std::string_view context, std::optional<std::uint64_t> id, Command c) {
     command_request r;
     r.context = system.context_named(context).index;
     r.id = id;
     r.command = value::of(std::move(c));
     r.time_limit = patience;
-    const auto answered = std::make_shared<std::promise<command_answer>>();
-    node->ask(std::move(r), [answered](command_answer a) { answered->set_value(std::move(a)); });
+    const auto answered = std::make_shared<std::promise<command_response>>();
+    node->ask(std::move(r), [answered](command_response a) { answered->set_value(std::move(a)); });
     return answered->get_future().get();
   }
 

@@ -44,7 +44,7 @@ TEST_CASE(
   n.advance(milliseconds(10));
   CHECK(n.view_row<statement>(0, 2)->sum == 10);
   CHECK(n.failed_with.empty());
-  always.mend();
+  always.heal();
   const auto copy = copy_of(*n.disk());
   const auto report = storage::rebuild_and_verify(*copy, n.system(), [](const std::string&, std::uint64_t) {});
   CHECK(report.faults == std::vector<std::string>{});
@@ -53,7 +53,7 @@ TEST_CASE(
   for (const auto* tag : {"a", "b", "c"}) (void)whole.ask("account", {}, deposit{1, tag});
   (void)whole.ask("account", 2, deposit{5, "d"});
   (void)whole.ask("account", 2, deposit{5, "e"});
-  n.crash_onto(std::shared_ptr<storage::store>(copy_of(*copy)));
+  n.crash_and_replace_store(std::shared_ptr<storage::store>(copy_of(*copy)));
   n.run_until_idle();
   for (std::uint64_t id = 1; id <= 3; ++id) CHECK(n.view_row<statement>(0, id)->sum == whole.view_row<statement>(0, id)->sum);
   check_at_rest(n);

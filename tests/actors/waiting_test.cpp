@@ -143,7 +143,7 @@ TEST_CASE("holds: given an undo that keeps throwing, then its step is listed wit
     CHECK(all[0]["nextTryInMs"] > 0);
     CHECK(all[0].contains("asker") == !restarted);
   }
-  always.mend();
+  always.heal();
   n.advance(std::chrono::minutes(1));
   CHECK(n.holds().empty());
 }

@@ -6,7 +6,7 @@
 // Start here:
 //   under_seeds(300, [](chance& random) {
 //     board b(hotel());
-//     trouble(b, random);                                   // lost answers, messages that arrive while a chain is open
+//     run_with_faults(b, random);                                   // lost answers, messages that arrive while a chain is open
 //     (void)b.tell(in_book, 1, value::of(place_booking{…}));
 //     b.deliver_all(random);
 //   });
@@ -35,7 +35,7 @@
 #include <crema/testing/given_when_then.hpp>
 #include "core/book_sums.hpp"
 #include "core/codec.hpp"
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 #include "testkit/rules/given_lookups.hpp"
 #include "testkit/rules/map_rows.hpp"
 
@@ -51,7 +51,7 @@ bool under_seeds(std::uint64_t count, Run run) {
   const std::uint64_t last = chosen != nullptr ? first : count;
   for (std::uint64_t seed = first; seed <= last; ++seed) {
     INFO("CREMA_SEED=" << seed);
-    chance random(seed);
+    rng random(seed);
     run(random);
   }
   return chosen == nullptr;
@@ -104,7 +104,7 @@ class board {
   void reply(const called& c, value command) { post({{c.from, c.from, false}, c.id, std::move(command), false, ++serial_, 0}); }
 
   /// The number of a new aggregate that this command makes, as a cluster deals it.
-  std::uint64_t deal(std::uint16_t context, const value& command, chance& random) {
+  std::uint64_t deal(std::uint16_t context, const value& command, rng& random) {
     const auto placed = system_.contexts[context].shard_for(0, command, shards_);
     const auto shard = placed.value_or(static_cast<shard_id>(random.below(shards_)));
     auto& last = dealt_[{context, shard}];
@@ -155,7 +155,7 @@ class board {
   }
 
   /// Delivers one waiting message, or lets one timer go off, where the receiver runs and is free; `random` chooses.
-  bool deliver_one(chance& random) {
+  bool deliver_one(rng& random) {
     std::vector<route> routes;
     for (const auto& [r, queue] : waiting_)
       if (!queue.empty() && is_free(r.to)) routes.push_back(r);
@@ -170,10 +170,10 @@ class board {
       go_off(due[chosen - routes.size()]);
     return true;
   }
-  void deliver_some(chance& random, std::uint64_t at_most) {
+  void deliver_some(rng& random, std::uint64_t at_most) {
     for (auto n = random.below(at_most + 1); n > 0; --n) deliver_one(random);
   }
-  void deliver_all(chance& random) {
+  void deliver_all(rng& random) {
     while (deliver_one(random)) {}
   }
 
@@ -316,13 +316,13 @@ class board {
 
   // A command that nobody's chain waits for: what it causes goes out at once.
   std::optional<rejection> take_on(std::uint16_t context, std::uint64_t id, const value& command, bool compensating) {
-    auto result = carry_out(context, id, command, compensating);
+    auto result = execute_action(context, id, command, compensating);
     if (result.recorded) release(std::move(*result.recorded));
     return std::move(result.refused);
   }
 
   // Decides, asking partners on the way, and records. The partners' steps are confirmed by that record, or undone.
-  came_to carry_out(std::uint16_t context, std::uint64_t id, const value& command, bool compensating) {
+  came_to execute_action(std::uint16_t context, std::uint64_t id, const value& command, bool compensating) {
     const auto& c = system_.contexts[context];
     const auto shard = shard_of(context, id, command);
     const auto self = address_of(context, id, command);
@@ -392,7 +392,7 @@ class board {
         if (step.refused) {
           undo_all();
           // History all the same, for nobody's answer.
-          if (!decided->if_refused.empty()) release(record(self, g.id, shard, decided->if_refused, compensating));
+          if (!decided->if_rejected.empty()) release(record(self, g.id, shard, decided->if_rejected, compensating));
           return {{}, std::move(step.refused), {}};
         }
         replies.push_back(std::move(step.answer));
@@ -415,7 +415,7 @@ class board {
       step.refused = no_answer(*partner);
     } else {
       while (!waiting_[{self, there, true}].empty()) deliver_next_of({self, there, true});
-      step = carry_out(partner->index, to, asked.command, compensating);
+      step = execute_action(partner->index, to, asked.command, compensating);
       if (!step.refused) {
         meanwhile();
         if (answer_is_lost(asked.command)) step.refused = no_answer(*partner);
@@ -485,8 +485,8 @@ class board {
 };
 
 /// Answers get lost; while a chain is open, messages arrive and `others` (a command from outside, say) happens.
-inline void trouble(
-    board& b, chance& random, std::function<void()> others = [] {}) {
+inline void run_with_faults(
+    board& b, rng& random, std::function<void()> others = [] {}) {
   const auto lost_one_in = 2 + random.below(12);
   b.answer_is_lost = [&random, lost_one_in](const value&) { return random.one_in(lost_one_in); };
   b.meanwhile = [&b, &random, others = std::move(others), open = std::make_shared<int>(0)] {
@@ -500,7 +500,7 @@ inline void trouble(
 }
 
 /// Stops one context, or starts them all.
-inline void stop_or_start(board& b, chance& random) {
+inline void stop_or_start(board& b, rng& random) {
   if (random.one_in(3))
     b.stopped = {static_cast<std::uint16_t>(random.below(b.system().contexts.size()))};
   else
@@ -508,7 +508,7 @@ inline void stop_or_start(board& b, chance& random) {
 }
 
 /// Everything runs and everything arrives.
-inline void drain(board& b, chance& random) {
+inline void drain(board& b, rng& random) {
   b.stopped.clear();
   b.deliver_all(random);
   CHECK(b.dead_letters.empty());
@@ -519,12 +519,12 @@ inline void drain(board& b, chance& random) {
 /// Runs `live(board&, chance&)` with one shard, with two, and with up to sixteen.
 template <class Live>
 void in_shards(system_declaration (*system)(), Live live) {
-  CHECK(system().why_not_in_shards().empty());
+  CHECK(system().sharding_error().empty());
   for (const shard_id shards : {1U, 2U, 3U, 16U}) {
     INFO(shards << " shards");
-    under_seeds(20, [&](chance& random) {
+    under_seeds(20, [&](rng& random) {
       board b(system(), shards);
-      trouble(b, random);
+      run_with_faults(b, random);
       live(b, random);
       drain(b, random);
     });
@@ -533,8 +533,8 @@ void in_shards(system_declaration (*system)(), Live live) {
 
 /// `something` happens again and again while messages travel, answers get lost and contexts stop; `always` is true after each step.
 template <class Something, class Always>
-void live_through(board& b, chance& random, Something something, Always always) {
-  trouble(b, random, something);
+void live_through(board& b, rng& random, Something something, Always always) {
+  run_with_faults(b, random, something);
   for (int step = 0; step < 80; ++step) {
     something();
     b.deliver_some(random, 4);

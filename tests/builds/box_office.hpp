@@ -13,7 +13,7 @@ namespace crema::box_office {
 
 struct buyer {
   std::string buyer;
-  static field_list fields() { return {field<&buyer::buyer>("buyer").must()}; }
+  static field_list fields() { return {field<&buyer::buyer>("buyer").mandatory()}; }
 };
 struct payer {
   std::optional<std::string> buyer;  // so that a sum can leave it out
@@ -21,7 +21,7 @@ struct payer {
 };
 struct price {
   std::int64_t price = 0;
-  static field_list fields() { return {field<&price::price>("price").must()}; }
+  static field_list fields() { return {field<&price::price>("price").mandatory()}; }
 };
 struct total {
   std::int64_t total = 0;

@@ -1,16 +1,16 @@
 // Nodes of two versions talk to each other during an upgrade, and read what the older one has stored. So these bytes never change:
-// docs/formats/links.md and docs/formats/log.md.
+// docs/formats/peer-protocol.md and docs/formats/log.md.
 #include "cluster/byte_layout.hpp"
 
 #include <catch2/catch.hpp>
 
 #include "base/text/text.hpp"
-#include "cluster/door/forwarded.hpp"
+#include "cluster/facade/forwarded.hpp"
 #include "cluster/host/host_messages.hpp"
 #include "cluster/host/membership.hpp"
 #include "cluster/host/state_comparison.hpp"
-#include "cluster/links/frame.hpp"
 #include "cluster/replica.hpp"
+#include "cluster/transport/frame.hpp"
 #include "core/codec.hpp"
 #include "storage/write_set.hpp"
 
@@ -42,25 +42,25 @@ std::string change_of(std::string_view key, std::optional<std::string_view> valu
 
 TEST_CASE("layout: given a message between nodes, then it has the bytes that earlier versions wrote") {
   const node_row row{7, "a"};
-  check_bytes(hello{1, "c", "s", "n", "t", link_purpose::file, 300, 7}, "01 0163 0173 016e 0174 01 ac02 0700000000000000");
+  check_bytes(hello{1, "c", "s", "n", "t", connection_purpose::file, 300, 7}, "01 0163 0173 016e 0174 01 ac02 0700000000000000");
   check_bytes(welcome{"n", 7}, "016e 0700000000000000");
   check_bytes(announcement{"n", row, 300}, "016e 0700000000000000 0161 ac02");
-  check_bytes(founding_message{"n", row, {{"m", "n"}, true}}, "016e 0700000000000000 0161 01 02 016d 016e");
-  check_bytes(renewal{7, renewal::reason::moved}, "0700000000000000 02");
+  check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}}, "016e 0700000000000000 0161 01 02 016d 016e");
+  check_bytes(replica_reset{7, replica_reset::reason::moved}, "0700000000000000 02");
   check_bytes(node_report{"1", 2, 3, 4, 5, {6, 7}, false, 8, {"n"}}, "0131 02 03 04 05 06 0700000000000000 00 08 01 016e");
   check_bytes(relayed_message{"a", "b", 2, "c"}, "0161 0162 02 63");
-  check_bytes(lead_probe{1, 2, 3}, "01 02 03");
-  check_bytes(probe_answer{7, 1, 2, true}, "0700000000000000 01 02 01");
+  check_bytes(transfer_probe{1, 2, 3}, "01 02 03");
+  check_bytes(probe_reply{7, 1, 2, true}, "0700000000000000 01 02 01");
   check_bytes(envelope{row, 300, "raft"}, "0700000000000000 0161 ac02 72616674");
-  check_bytes(shard_news{1, 2, 3, 4, 5, "h", {{7}}, {{"n", row}}, {"n"}, 3},
+  check_bytes(shard_metadata{1, 2, 3, 4, 5, "h", {{7}}, {{"n", row}}, {"n"}, 3},
               "01 02 03 04 05 0168 01 0700000000000000 00 01 016e 0700000000000000 0161 01 03");
   check_hex(encode(actors::message_batch{1, 2, stored_id{3}, {4, 5}, "m"}), "01 01 02 03 04 05 6d");
   check_hex(encode(actors::batch_receipt{1, 2, stored_id{3}, {4, 5}, 6}), "02 01 02 03 04 05 06");
   const rejection shed{rejection_kind::overloaded, "d", "f", 1000};
-  check_hex(encode(forwarded_answer{300, 9, true, {shed, {}, false}}), "02 ac02 09 03 05 0164 0166 e807");
-  const auto pending = encode(forwarded_answer{300, 9, false, {{}, {}, false, {0, 3}}});
+  check_hex(encode(forwarded_response{300, 9, true, {shed, {}, false}}), "02 ac02 09 03 05 0164 0166 e807");
+  const auto pending = encode(forwarded_response{300, 9, false, {{}, {}, false, {0, 3}}});
   check_hex(pending, "02 ac02 09 10 02 00 03");
-  CHECK(std::get<forwarded_answer>(decode_forwarded(pending, {})).answer.pending_shards == std::vector<shard_id>{0, 3});
+  CHECK(std::get<forwarded_response>(decode_forwarded(pending, {})).answer.pending_shards == std::vector<shard_id>{0, 3});
 }
 
 TEST_CASE("layout: given what a replica keeps about itself, then it has the bytes that earlier versions stored") {
@@ -76,15 +76,15 @@ TEST_CASE("layout: given a row that all replicas have, then it has the key and t
   CHECK(put_node("n", {7, "a"}) == change_of("node.n", "\7\0\0\0\0\0\0\0\1a"sv));
   CHECK(put_drained("n", true) == change_of("drained.n", "1"));
   CHECK(erase_node("n") == change_of("drained.n", std::nullopt) + change_of("node.n", std::nullopt));
-  CHECK(put_piece({300, {storage::table::index, "k"}}) == change_of("piece", "\xac\2\2\1k"));
+  CHECK(put_state_chunk({300, {storage::table::index, "k"}}) == change_of("piece", "\xac\2\2\1k"));
 }
 
 TEST_CASE("layout: given a message that ends early, then only what later versions added may be missing") {
-  auto bytes = encode(renewal{7, renewal::reason::moved});
+  auto bytes = encode(replica_reset{7, replica_reset::reason::moved});
   bytes.pop_back();
-  CHECK(decode<renewal>(bytes).why == renewal::reason::differs);
+  CHECK(decode<replica_reset>(bytes).why == replica_reset::reason::differs);
   bytes.pop_back();
-  CHECK_THROWS_AS(decode<renewal>(bytes), decode_error);
+  CHECK_THROWS_AS(decode<replica_reset>(bytes), decode_error);
 }
 
 }  // namespace crema::cluster::byte_layout_test

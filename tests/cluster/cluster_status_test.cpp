@@ -25,7 +25,7 @@ cluster_view three_nodes() {
     const auto name = "n" + std::to_string(id);
     v.nodes[name] = {id, "10.0.0." + std::to_string(id) + ":7000"};
     v.reports[name] = healthy();
-    if (id != 1) v.links[name].up = true;
+    if (id != 1) v.peer_connections[name].up = true;
   }
   return v;
 }
@@ -47,10 +47,10 @@ TEST_CASE("a cluster that is well has a leader and no problems") {
 
 TEST_CASE("it says what a further loss would mean, before the node that is lost") {
   auto v = three_nodes();
-  v.links["n3"].up = false;
+  v.peer_connections["n3"].up = false;
   CHECK(problems(v) == strings{"If one more node is lost, nothing can be changed until it is back.", "n3 cannot be reached from n1."});
 
-  v.links["n2"].up = false;
+  v.peer_connections["n2"].up = false;
   v.agreement.leader = 0;
   CHECK(problems(v).front().starts_with("There is no leader"));
   CHECK(show(v).at("status") == "DOWN");
@@ -62,16 +62,16 @@ TEST_CASE("it says what a further loss would mean, before the node that is lost"
 
 TEST_CASE("it says whose disk has no room, also to nodes that know of that from a report only") {
   auto v = three_nodes();
-  v.reports["n3"].has_room = false;
+  v.reports["n3"].has_capacity = false;
   v.reports["n3"] = decode<node_report>(encode(v.reports["n3"]));
   CHECK(problems(v) == strings{"n3 has a full disk, and leads only if no other node can. Free disk space."});
 }
 
 TEST_CASE("it names a link between two other nodes that is down, unless one of them has just started") {
   auto v = three_nodes();
-  v.reports["n3"].reaches.erase("n2");
+  v.reports["n3"].reachable_peers.erase("n2");
   CHECK(problems(v) == strings{"The connection from n3 to n2 is down."});
-  v.reports["n2"].reaches.erase("n3");
+  v.reports["n2"].reachable_peers.erase("n3");
   CHECK(problems(v) == strings{"The connection between n2 and n3 is down."});
   v.reports["n2"].up_ms = 2999;
   CHECK(problems(v).empty());
@@ -82,9 +82,9 @@ TEST_CASE("one node of five may be lost without a word about the next") {
   for (replica_id id = 4; id <= 5; ++id) {
     v.who.voters.push_back(id);
     v.nodes["n" + std::to_string(id)] = {id, ""};
-    v.links["n" + std::to_string(id)].up = true;
+    v.peer_connections["n" + std::to_string(id)].up = true;
   }
-  v.links["n3"].up = false;
+  v.peer_connections["n3"].up = false;
   CHECK(problems(v) == strings{"n3 cannot be reached from n1."});
 }
 
@@ -117,34 +117,34 @@ TEST_CASE("it names who is far behind, has a full disk or another version, or le
 
 TEST_CASE("drain: a node that keeps its replica can be stopped once a current majority leads without it") {
   auto v = three_nodes();
-  CHECK(judge_stop(v, "n3").state == stop_state::pending);
+  CHECK(evaluate_stop(v, "n3").state == stop_state::pending);
   v.drained = {"n3"};
   v.replicas = GENERATE(0U, 3U);
-  CHECK(judge_stop(v, "n3").state == stop_state::safe);
+  CHECK(evaluate_stop(v, "n3").state == stop_state::safe);
   SECTION("it leads") { v.agreement.leader = 3; }
   SECTION("nobody leads") { v.agreement.leader = 0; }
   SECTION("the others are behind") { v.agreement.committed = 20'000; }
   SECTION("another is silent") { v.reports.erase("n2"); }
   SECTION("another has no vote yet") { v.who = {{2, 3}, {1}}; }
   SECTION("the voters change") { v.who.voters_outgoing = {2, 3}; }
-  CHECK(judge_stop(v, "n3").state == stop_state::pending);
+  CHECK(evaluate_stop(v, "n3").state == stop_state::pending);
 }
 
 TEST_CASE("drain: a node that the majority needs cannot be stopped") {
   auto v = three_nodes();
   v.drained = {"n1", "n3"};
-  CHECK(judge_stop(v, "n1").reason == "Without n1, 1 of 3 voters would remain, which is not a majority. n3 is drained, too.");
+  CHECK(evaluate_stop(v, "n1").reason == "Without n1, 1 of 3 voters would remain, which is not a majority. n3 is drained, too.");
   v.drained = {"n1"};
-  v.links["n3"].up = false;
-  CHECK(judge_stop(v, "n1").state == stop_state::unsafe);
-  CHECK(judge_stop(v, "n1").reason.ends_with("n3 cannot be reached from n1."));
+  v.peer_connections["n3"].up = false;
+  CHECK(evaluate_stop(v, "n1").state == stop_state::unsafe);
+  CHECK(evaluate_stop(v, "n1").reason.ends_with("n3 cannot be reached from n1."));
 }
 
 TEST_CASE("drain: a node whose replicas move can be stopped once the last one has moved") {
   auto v = three_nodes();
   v.replicas = 3;
   v.nodes["n4"] = {4, ""};
-  v.links["n4"].up = true;
+  v.peer_connections["n4"].up = true;
   const auto before = show(v);
   v.drained = {"n3"};
   v.who.learners = {4};

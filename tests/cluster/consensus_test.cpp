@@ -49,7 +49,7 @@ class group {
   }
 
   std::map<replica_id, std::string> applied;
-  std::map<replica_id, state_mark> marks;
+  std::map<replica_id, snapshot_metadata> marks;
   std::map<replica_id, stored_replica> disks;   // with the first state that each had, and all entries since
   std::map<replica_id, std::set<heard>> found;  // by receiver
 
@@ -124,8 +124,8 @@ TEST_CASE("consensus: given a replica that gives way, when nobody leads, then an
   for (const bool other_is_there : {true, false}) {
     CAPTURE(other_is_there);
     group g({1, 2, 3});
-    g[1].give_way(true);
-    if (!other_is_there) g[2].give_way(true), g[3].give_way(true);
+    g[1].defer_elections(true);
+    if (!other_is_there) g[2].defer_elections(true), g[3].defer_elections(true);
     const auto somebody_leads = [&] { return g[1].status().leader != 0; };
     int ticks = 0;
     for (; ticks < 200 && !somebody_leads(); ++ticks)
@@ -219,11 +219,11 @@ TEST_CASE("consensus: given a follower that lost what was durable, when its lead
 
 TEST_CASE("consensus: given bytes that are no message, or one for another replica, when they come, then they are of no use") {
   group g({1, 2});
-  CHECK(g[1].step("\x01\x02 no message") == heard::of_no_use);
+  CHECK(g[1].step("\x01\x02 no message") == heard::discarded);
   g[1].campaign();
   const auto w = g[1].take_work();
   REQUIRE((w && !w->send_when_durable.empty()));
-  CHECK(g[1].step(w->send_when_durable.front().payload) == heard::of_no_use);
+  CHECK(g[1].step(w->send_when_durable.front().payload) == heard::discarded);
 }
 
 TEST_CASE("consensus: given a leader and a follower, when a read is asked for, then it is answered with an index that has all writes") {

@@ -43,10 +43,10 @@ TEST_CASE("leader pacing: news of a change are told each 20 ms at the most, each
   leader_pacing p;
   p.applied(entry_bytes, true);
   p.end_round();
-  CHECK(p.take_turn_for_news(1, start));
-  CHECK_FALSE(p.take_turn_for_news(2, start + every - 1ms));
-  CHECK(p.take_turn_for_news(2, start + every));
-  CHECK_FALSE(p.take_turn_for_news(2, start + 1h));  // nothing has changed
+  CHECK(p.claim_metadata_send(1, start));
+  CHECK_FALSE(p.claim_metadata_send(2, start + every - 1ms));
+  CHECK(p.claim_metadata_send(2, start + every));
+  CHECK_FALSE(p.claim_metadata_send(2, start + 1h));  // nothing has changed
 }
 
 }  // namespace crema::cluster::leader_pacing_test

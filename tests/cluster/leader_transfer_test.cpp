@@ -13,7 +13,7 @@ namespace {
 struct probing {
   probing() { REQUIRE(step() == action::probe); }
   action step(std::chrono::milliseconds later = {}) { return transfer.step(raft, has_actors, now += later); }
-  void answer(replica_id from, bool accepts = true) { transfer.take_answer({from, 7, transfer.probe(), accepts}, now); }
+  void answer(replica_id from, bool accepts = true) { transfer.receive_response({from, 7, transfer.probe(), accepts}, now); }
 
   instant now{10s};
   consensus_status raft{7, 1, role::leader};
@@ -49,8 +49,8 @@ TEST_CASE_METHOD(probing, "hand-over: an answer that is late, of another term or
   now += 1001ms;
   answer(2);
   CHECK(step() == action::probe);
-  transfer.take_answer({2, 7, first, true}, now);
-  transfer.take_answer({2, 6, transfer.probe(), true}, now);
+  transfer.receive_response({2, 7, first, true}, now);
+  transfer.receive_response({2, 6, transfer.probe(), true}, now);
   answer(4);
   CHECK(step(999ms) == action::finish);
   CHECK(transfer.successor() == 0);

@@ -31,8 +31,8 @@ class leading_replica {
   bool knows(const std::string& name) const { return read_nodes(*here_->state().read()).contains(name); }
 
  private:
-  replica_parts parts() const {
-    replica_parts p;
+  replica_dependencies parts() const {
+    replica_dependencies p;
     p.consensus.id = 1;
     p.directory = directory_.path;
     p.storage = storage::log_options_of(testing::small_store());
@@ -55,10 +55,10 @@ TEST_CASE("membership: given a voter whose disk has no room, then the lead does 
   const membership::time now{seconds(100)};
   membership m;
   m.hear(2, now);
-  m.note_room("n2", false);
-  CHECK(m.heir(*leader, "n2", now).why().detail.find("free disk space") != std::string::npos);
-  m.note_room("n2", true);
-  CHECK(*m.heir(*leader, "n2", now) == 2U);
+  m.set_has_disk_space("n2", false);
+  CHECK(m.transfer_target(*leader, "n2", now).why().detail.find("free disk space") != std::string::npos);
+  m.set_has_disk_space("n2", true);
+  CHECK(*m.transfer_target(*leader, "n2", now) == 2U);
 }
 
 TEST_CASE("membership: given fewer replicas than nodes, then only who is placed is let in, and the others count as running") {

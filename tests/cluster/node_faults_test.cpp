@@ -1,5 +1,5 @@
 // Faults between the nodes of a cluster: each node does its own part, and every fault ends.
-#include "cluster/door/node_faults.hpp"
+#include "cluster/facade/node_faults.hpp"
 
 #include <catch2/catch.hpp>
 #include <map>
@@ -18,7 +18,7 @@ namespace {
 /// Nodes n1 to n3, which hear each other at once.
 struct three_nodes {
   struct done {
-    std::map<std::string, link_fault> links;  // the latest to each
+    std::map<std::string, connection_fault> peer_connections;  // the latest to each
     std::vector<milliseconds> pauses;
     int steps_down = 0;
   };
@@ -27,7 +27,7 @@ struct three_nodes {
     for (const std::string name : {"n1", "n2", "n3"}) {
       node_faults::parts p{time, name, true, [] { return std::vector<std::string>{"n1", "n2", "n3"}; }, {}, {}, {}, {}};
       p.send = [this](const std::string& to, const std::string& message) { nodes.at(to)->receive(message); };
-      p.strike_link = [this, name](const std::string& to, const link_fault& f) { did[name].links[to] = f; };
+      p.inject_connection_fault = [this, name](const std::string& to, const connection_fault& f) { did[name].peer_connections[to] = f; };
       p.pause = [this, name](milliseconds d) { did[name].pauses.push_back(d); };
       p.step_down = [this, name] { ++did[name].steps_down; };
       p.kill = [this, name] { killed.push_back(name); };
@@ -53,30 +53,30 @@ TEST_CASE("a link is struck by the node that it begins at, whichever is asked") 
   three_nodes t;
   const auto added = t.at("n3").add({{"target", "n1->n2"}, {"kind", "cut"}, {"durationMs", 5000}});
   REQUIRE(added);
-  CHECK(t.did["n1"].links.at("n2").cut);
-  CHECK(t.did["n2"].links.empty());
+  CHECK(t.did["n1"].peer_connections.at("n2").cut);
+  CHECK(t.did["n2"].peer_connections.empty());
   for (const auto& [name, node] : t.nodes) CHECK(node->all().size() == 1);
 
   SECTION("it ends by itself") {
     t.time.ms += 4999;
     t.at("n1").tick();
-    CHECK(t.did["n1"].links.at("n2").cut);
+    CHECK(t.did["n1"].peer_connections.at("n2").cut);
     t.time.ms += 1;
     t.at("n1").tick();
-    CHECK_FALSE(t.did["n1"].links.at("n2").cut);
+    CHECK_FALSE(t.did["n1"].peer_connections.at("n2").cut);
     CHECK(t.at("n2").all().empty());
   }
   SECTION("any node ends it, by its id") {
     CHECK(t.at("n2").remove(added->at("id").get<std::uint64_t>() + 1) == 0);
     CHECK(t.at("n2").remove(added->at("id").get<std::uint64_t>()) == 1);
-    CHECK_FALSE(t.did["n1"].links.at("n2").cut);
+    CHECK_FALSE(t.did["n1"].peer_connections.at("n2").cut);
     CHECK(t.at("n3").all().empty());
   }
   SECTION("or all of them") {
     REQUIRE(t.at("n1").add({{"target", "n2->n3"}, {"kind", "drop"}, {"rate", 0.5}, {"durationMs", 5000}}));
-    CHECK(t.did["n2"].links.at("n3").lost == 0.5);
+    CHECK(t.did["n2"].peer_connections.at("n3").lost == 0.5);
     CHECK(t.at("n3").remove({}) == 2);
-    CHECK(t.did["n2"].links.at("n3").lost == 0);
+    CHECK(t.did["n2"].peer_connections.at("n3").lost == 0);
   }
 }
 

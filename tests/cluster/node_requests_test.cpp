@@ -1,5 +1,5 @@
 // What operators ask of one node, and another one answers.
-#include "cluster/door/node_requests.hpp"
+#include "cluster/facade/node_requests.hpp"
 
 #include <catch2/catch.hpp>
 #include <deque>
@@ -20,7 +20,7 @@ struct three_nodes {
   };
   struct told {
     int times = 0;
-    std::optional<node_answer> answer;
+    std::optional<node_response> answer;
     std::string refused;
   };
 
@@ -38,7 +38,7 @@ struct three_nodes {
         return to != cut_off;
       };
       nodes[name] = std::make_shared<node_requests>(std::move(p));
-      nodes[name]->answer_by([name](const node_request& r, const std::function<void(node_answer)>& done) {
+      nodes[name]->answer_by([name](const node_request& r, const std::function<void(node_response)>& done) {
         done({200, "application/json", "", name + " did " + r.method + " " + r.target + r.body});
       });
     }
@@ -52,7 +52,7 @@ struct three_nodes {
   }
   std::shared_ptr<told> ask_leader(const std::string& at, const std::string& method = "POST") {
     const auto t = std::make_shared<told>();
-    nodes.at(at)->ask_leader({method, "/x", "!", ""}, [t](result<node_answer> a) {
+    nodes.at(at)->ask_leader({method, "/x", "!", ""}, [t](result<node_response> a) {
       ++t->times;
       if (a)
         t->answer = std::move(*a);
@@ -152,7 +152,7 @@ TEST_CASE("node requests: given a question for all, then who does not answer in 
   int times = 0;
   const auto ask = [&] {
     answers.clear();
-    all.nodes["n1"]->ask_all({"GET", "/x", "", ""}, [&](const std::vector<node_answer>& found) {
+    all.nodes["n1"]->ask_all({"GET", "/x", "", ""}, [&](const std::vector<node_response>& found) {
       ++times;
       for (const auto& a : found) answers.push_back(a.body);
     });
@@ -185,7 +185,7 @@ TEST_CASE("a shard is unavailable from a wait in vain until it has a leader, and
   auto& n1 = *t.nodes.at("n1");
   t.leader.clear();
   CHECK_FALSE(n1.is_unavailable());
-  n1.note_unavailable();
+  n1.mark_unavailable();
   n1.tick();
   CHECK(n1.is_unavailable());
   t.leader = "n3";

@@ -22,11 +22,11 @@
 #include "storage/directory/data_directory.hpp"
 #include "storage/faulty/faulty_store.hpp"
 #include "storage/write_set.hpp"
-#include "testkit/chance.hpp"
 #include "testkit/disk/temporary_directory.hpp"
-#include "tests/cluster/links/linked_node.hpp"
+#include "testkit/rng.hpp"
 #include "tests/cluster/small_store.hpp"
-#include "tests/http/fake_front_door.hpp"
+#include "tests/cluster/transport/connected_node.hpp"
+#include "tests/http/fake_facade.hpp"
 #include "tests/support/hand_clock.hpp"
 
 namespace crema::cluster::shard_host_test {
@@ -39,7 +39,7 @@ namespace {
 const system_declaration no_system{};
 
 std::string incompressible(std::size_t bytes) {
-  static testing::chance random(1);
+  static testing::rng random(1);
   std::string text(bytes, 0);
   for (auto& c : text) c = static_cast<char>(random.below(256));
   return text;
@@ -48,20 +48,20 @@ std::string incompressible(std::size_t bytes) {
 struct hosted_node {
   hosted_node(const std::string& name, const std::string& address, const std::vector<std::string>& join, std::uint64_t seed,
               const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks, std::uint32_t replicas,
-              const std::function<host_parts(host_parts)>& adjust = std::identity())
+              const std::function<host_dependencies(host_dependencies)>& adjust = std::identity())
       : host(adjust(parts(name, address, join, seed, directory, actors, election_ticks, replicas, disk))) {
-    const auto desk = std::make_shared<command_desk>(no_system, time, seed, [](const std::string&, const std::string&) {});
+    const auto forwarder = std::make_shared<command_forwarder>(no_system, time, seed, [](const std::string&, const std::string&) {});
     const auto requests = std::make_shared<node_requests>(node_requests::parts{time, seed, name, {}, {}, {}});
-    host.start({desk, requests, std::make_shared<node_faults>(node_faults::parts{time, name, false})}, metrics);
+    host.start({forwarder, requests, std::make_shared<node_faults>(node_faults::parts{time, name, false})}, metrics);
   }
-  static host_parts parts(const std::string& name, const std::string& address, const std::vector<std::string>& join, std::uint64_t seed,
-                          const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks,
-                          std::uint32_t replicas, const std::shared_ptr<storage::fault_plan>& disk) {
-    host_parts p;
-    auto links = in_plain_text();
-    p.listen = links.listen = address;
+  static host_dependencies parts(const std::string& name, const std::string& address, const std::vector<std::string>& join,
+                                 std::uint64_t seed, const std::filesystem::path& directory, const running_actors& actors,
+                                 std::uint32_t election_ticks, std::uint32_t replicas, const std::shared_ptr<storage::fault_plan>& disk) {
+    host_dependencies p;
+    auto peer_connections = in_plain_text();
+    p.listen = peer_connections.listen = address;
     p.env = make_system_environment();
-    p.connect = std::bind_front(open_links, links, link_owner{"ours", "cafeteria", name, directory / "arriving"});
+    p.connect = std::bind_front(open_transport, peer_connections, local_peer{"ours", "cafeteria", name, directory / "arriving"});
     p.node = name;
     p.join = join;
     p.seed = seed;
@@ -143,14 +143,14 @@ class three_nodes {
     return eventually([&] { return leader() == name; });
   }
 
-  void leave_room(const std::string& name, bool yes) { nodes_.at(name)->disk->leave_room(yes); }
+  void set_space_available(const std::string& name, bool yes) { nodes_.at(name)->disk->set_space_available(yes); }
 
   /// No link of this node carries anything, in either direction; or all do again.
   void cut_off(const std::string& name, bool cut) {
     for (const auto& [other, node] : nodes_) {
       if (other == name) continue;
-      node->host.strike_link(name, {cut});
-      at(name).strike_link(other, {cut});
+      node->host.inject_connection_fault(name, {cut});
+      at(name).inject_connection_fault(other, {cut});
     }
   }
   /// What the leader says to this: empty where it is done. Whoever does not lead yet, or any more, is asked again, as the door does.
@@ -202,22 +202,22 @@ struct link_calls {
 };
 
 /// The links of n1, which reach no other node.
-class scripted_links final : public link_port {
+class scripted_transport final : public peer_transport {
  public:
-  explicit scripted_links(link_calls calls) : calls_(std::move(calls)) {}
+  explicit scripted_transport(link_calls calls) : calls_(std::move(calls)) {}
 
   std::string address() const override { return "here"; }
   void set_cluster(std::uint64_t) override {}
   void set_peer(const std::string&, const std::string&) override {}
   void remove_peer(const std::string&) override {}
-  void strike(const std::string&, const link_fault&) override {}
+  void fire_fault(const std::string&, const connection_fault&) override {}
   bool send(const std::string&, std::uint32_t channel, std::string message) override {
     calls_.send(channel, message);
     return true;
   }
   void send_file(const std::string&, const std::filesystem::path&, const std::string&, std::function<void(const std::string&)>) override {}
   void reload_certificates() override {}
-  std::vector<link_state> state() const override { return {{.node = "here", .address = "here", .answers_as = "n1"}}; }
+  std::vector<peer_status> state() const override { return {{.node = "here", .address = "here", .reported_name = "n1"}}; }
   refusals refused() const override { return {}; }
 
  private:
@@ -228,10 +228,10 @@ class scripted_links final : public link_port {
 struct lone_leader {
   /// `may_grow`: it has begun without cluster.join.
   explicit lone_leader(const link_calls& calls, bool may_grow = true)
-      : node("n1", "here", {"here"}, 1000, directory.path / "n1", {}, 10, 0, [&](host_parts p) {
-          p.connect = [this, calls](link_events told) {
+      : node("n1", "here", {"here"}, 1000, directory.path / "n1", {}, 10, 0, [&](host_dependencies p) {
+          p.connect = [this, calls](transport_events told) {
             events = std::move(told);
-            return std::make_unique<scripted_links>(calls);
+            return std::make_unique<scripted_transport>(calls);
           };
           if (may_grow) {
             p.join.clear();
@@ -239,7 +239,7 @@ struct lone_leader {
             make_replica(p.replica, {{1}});
           }
           p.remove_after = {};
-          p.replica.storage.flush_beside = false;
+          p.replica.storage.flush_in_background = false;
           p.replica.storage.flush_bytes = 0;
           return p;
         }) {
@@ -255,7 +255,7 @@ struct lone_leader {
   }
 
   const tests::temporary_directory directory;
-  link_events events;
+  transport_events events;
   hosted_node node;
 };
 
@@ -289,7 +289,7 @@ TEST_CASE("a new cluster takes requests only when all its first nodes vote") {
   const tests::temporary_directory directory;
   const std::vector<std::string> join{raw_listener().address, raw_listener().address, raw_listener().address};
   std::promise<std::size_t> voters;  // when the first actors start
-  const auto count_voters = [&](host_parts p) {
+  const auto count_voters = [&](host_dependencies p) {
     p.start_actors = [&, once = std::make_shared<std::once_flag>()](storage::store& state, const auto&) {
       const auto row = decode<replica_row>(state.read()->get(table::applied, "replica").value());
       std::call_once(*once, [&] { voters.set_value(row.who.voters.size()); });
@@ -323,7 +323,7 @@ TEST_CASE("a node whose disk has no room gives up the lead, and gets it back onl
   three_nodes t;
   t.put("a", "1");
   const auto full = t.leader();
-  t.leave_room(full, false);
+  t.set_space_available(full, false);
   REQUIRE(eventually([&] { return t.leader() != full; }));
   t.put("a", "2");
   CHECK(eventually([&] { return t.get(full, "a") == "2"; }));  // it follows
@@ -336,7 +336,7 @@ TEST_CASE("a node whose disk has no room gives up the lead, and gets it back onl
   CHECK(eventually([&] { return t.at(third).status().at("leader") == third; }));
   t.put_at(third, "a", "3");
 
-  t.leave_room(full, true);
+  t.set_space_available(full, true);
   t.start(second);
   t.await_members();
   CHECK(eventually([&] { return t.change(full, node_change::lead).empty(); }));
@@ -346,7 +346,7 @@ TEST_CASE("a node whose disk has no room gives up the lead, and gets it back onl
 TEST_CASE("where no node has room, the leader stays, so that the data can be read") {
   three_nodes t;
   const auto leader = t.leader();
-  for (const auto* name : {"n1", "n2", "n3"}) t.leave_room(name, false);
+  for (const auto* name : {"n1", "n2", "n3"}) t.set_space_available(name, false);
   t.stop(leader);
   const std::string left = leader == "n1" ? "n2" : "n1";
   REQUIRE(eventually([&] { return t.at(left).status().at("leader") != "" && t.at(left).status().at("leader") != leader; }));
@@ -372,7 +372,7 @@ TEST_CASE("a leader that hears nobody for a while leads on, where nobody else ca
   const auto leader = t.leader();
   t.put("a", "1");
   t.cut_off(leader, true);
-  auto confirmed = std::async(std::launch::async, [&] { t.at(leader).confirm_lead(); });
+  auto confirmed = std::async(std::launch::async, [&] { t.at(leader).confirm_leadership(); });
   std::promise<bool> refused;
   t.at(leader).await_linearizable([&](const std::optional<rejection>& why) { refused.set_value(why.has_value()); });
   CHECK(refused.get_future().get());
@@ -514,7 +514,7 @@ TEST_CASE("a node that was removed while it was stopped joins again as a new rep
 TEST_CASE("a node that lost its lead and is far behind takes another state only once its actors have ended") {
   std::promise<void> ended;
   const auto may_end = ended.get_future().share();
-  three_nodes t({std::make_shared<fake::door>(), [may_end] { may_end.wait(); }});
+  three_nodes t({std::make_shared<fake::facade>(), [may_end] { may_end.wait(); }});
   t.put("a", "old");
   const auto behind = t.leader();
   t.cut_off(behind, true);
@@ -566,7 +566,7 @@ TEST_CASE("a leader that is asked for a read index while it applies an entry tel
     std::promise<void> has_lease;
     host.await_linearizable([&](const std::optional<rejection>&) { has_lease.set_value(); });
     has_lease.get_future().wait();
-    applied_before = storage::read_place(*host.state().read()).value().index;
+    applied_before = storage::read_state_position(*host.state().read()).value().index;
     n1.node.disk->advise(ask_during_flush);
     n1.commit(changes);
     n1.node.disk->advise({});

@@ -1,5 +1,5 @@
 // A node without a replica reads what the leader has, as if it were here.
-#include "cluster/door/shard_reader.hpp"
+#include "cluster/facade/shard_reader.hpp"
 
 #include <atomic>
 #include <catch2/catch.hpp>
@@ -13,9 +13,9 @@
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
-#include "testkit/chance.hpp"
 #include "testkit/disk/temporary_directory.hpp"
-#include "tests/http/fake_front_door.hpp"
+#include "testkit/rng.hpp"
+#include "tests/http/fake_facade.hpp"
 #include "tests/support/hand_clock.hpp"
 
 namespace crema::cluster::shard_reader_test {
@@ -201,7 +201,7 @@ TEST_CASE("shard reader: a node whose replica goes while it is asked does not sa
 
 TEST_CASE("shard reader: given any steps, a cursor over there does what one here does") {
   three_readers t;
-  testing::chance random(7);
+  testing::rng random(7);
   const auto any_key = [&] { return "k" + std::to_string(100 + random.below(300)); };
   for (int i = 0; i < 100; ++i) t.put("leader", table::journal, any_key(), std::string(random.below(3000), 'v'));
   const auto here = t.nodes["leader"].state->read(), there = t.asker().read();
@@ -257,7 +257,7 @@ TEST_CASE("shard reader: a view that is being built over there, or is declared o
   };
   note(storage::build_phase::filling);
   CHECK(refusals() == 3);
-  CHECK_THROWS_AS(t.asker().get(view, 1), query_refused);
+  CHECK_THROWS_AS(t.asker().get(view, 1), query_rejected);
   note(storage::build_phase::complete);
   CHECK(refusals() == 0);
 
@@ -306,7 +306,7 @@ TEST_CASE("incremental backup of a replica: only committed entries reach the cop
   const tests::temporary_directory directory;
   storage::logged_options options;
   options.log.segment_bytes = 1U << 16U;
-  options.log.ahead = options.flush_beside = false;
+  options.log.ahead = options.flush_in_background = false;
   storage::make_log(directory.path / "log", 7, options.log);
   const std::shared_ptr log = storage::open_log(directory.path / "log", options.log, [](const auto&) {});
   struct : storage::commit_order {
@@ -339,13 +339,13 @@ TEST_CASE("incremental backup of a replica: only committed entries reach the cop
   {
     const auto tx = copy->write();
     tx->put(table::meta, "first", "1");
-    storage::put_place(*tx, {0, 1, true, 9});
+    storage::put_state_position(*tx, {0, 1, true, 9});
     tx->commit();
   }
   CHECK_FALSE(storage::apply_commits(*copy, {put("of another past"), put("second")}));
   CHECK(storage::apply_commits(*copy, state->read_commits(1, 1000)));
   CHECK(copy->read()->count(table::meta) == 3);
-  CHECK(storage::read_place(*copy->read())->index == 3);
+  CHECK(storage::read_state_position(*copy->read())->index == 3);
 }
 
 }  // namespace crema::cluster::shard_reader_test

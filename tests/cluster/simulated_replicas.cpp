@@ -16,10 +16,10 @@
 #include "storage/node_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
-#include "tests/cluster/small_store.hpp"
-#include "testkit/chance.hpp"
 #include "testkit/disk/scratch_disk.hpp"
+#include "testkit/rng.hpp"
 #include "testkit/simulated_network.hpp"
+#include "tests/cluster/small_store.hpp"
 
 namespace crema::testing {
 
@@ -55,11 +55,11 @@ class replicated_shard {
   replicas_run run() {
     constexpr std::uint64_t troubled_ticks = 300, quiet_ticks = 600;
     while (now_ < troubled_ticks && result_.fault.empty()) {
-      make_trouble();
+      inject_faults();
       use();
       step();
     }
-    mend();
+    heal();
     for (const auto end = now_ + quiet_ticks; now_ < end && result_.fault.empty() && !is_settled();) {
       if (result_.acknowledged < enough_) use();
       step();
@@ -78,9 +78,9 @@ class replicated_shard {
 
   fs::path directory_of(replica_id id) const { return scratch_.root / std::to_string(id); }
 
-  replica_parts parts_of(replica_id id) {
+  replica_dependencies parts_of(replica_id id) {
     const auto o = small_store();
-    replica_parts p;
+    replica_dependencies p;
     p.consensus.id = id;
     p.consensus.seed = random_.below(~std::uint64_t{0});
     p.consensus.heartbeat_ticks = 3;
@@ -88,7 +88,7 @@ class replicated_shard {
     p.directory = directory_of(id);
     p.storage.log.segment_bytes = 4096;
     p.storage.log.kept_bytes = random_.one_in(2) ? 0 : 20'000;
-    p.storage.log.ahead = p.storage.flush_beside = false;
+    p.storage.log.ahead = p.storage.flush_in_background = false;
     p.storage.new_log_id = random_.below(~std::uint64_t{0});
     p.storage.flush_bytes = id % 2 == 1 ? 10'000 : 1'000'000;  // some keep most changes in their logs only
     p.storage.open_copy = [o](const fs::path& copy) {
@@ -98,10 +98,10 @@ class replicated_shard {
     };
     p.open_state = [o, this](const fs::path& d) {
       // LMDB trusts its pages, and reads behind the end of the file where a disk that lied has lost some.
-      if (disks_lie_ && fs::exists(d / storage::data_file_name)) storage::require_sound_pages(d, "The disk lies");
+      if (disks_lie_ && fs::exists(d / storage::data_file_name)) storage::require_intact_pages(d, "The disk lies");
       return storage::open_state_store(d, o);
     };
-    p.copy_beside = false;
+    p.copy_in_background = false;
     p.order = &no_transactions_;
     p.send = [this, id](outgoing out) { send(id, std::move(out)); };
     p.on_read = [](const read_state&) {};
@@ -215,7 +215,7 @@ class replicated_shard {
     for (auto& [id, n] : nodes_) with(n, [](replica& r) { r.tick(); });
   }
 
-  void make_trouble() {
+  void inject_faults() {
     auto& n = any();
     switch (random_.below(150)) {
       case 0:
@@ -232,7 +232,7 @@ class replicated_shard {
         break;
       case 5: network_.cut(n.id, any().id); break;
       case 6:
-      case 7: network_.mend_cuts(); break;
+      case 7: network_.heal_partitions(); break;
       case 8: replace_one(); break;
       default: break;
     }
@@ -254,9 +254,9 @@ class replicated_shard {
     ++result_.replaced;
   }
 
-  void mend() {
+  void heal() {
     is_troubled_ = false;
-    network_.mend();
+    network_.heal();
     disk().forget_faults();
     for (auto& [id, n] : nodes_)
       if (!n.there) start(n);
@@ -312,7 +312,7 @@ class replicated_shard {
     }
   }
 
-  chance random_;
+  rng random_;
   simulated_network network_;
   const bool disks_lie_;
   scratch_disk scratch_;

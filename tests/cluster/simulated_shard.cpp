@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cluster/consensus.hpp"
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 #include "testkit/simulated_network.hpp"
 
 namespace crema::testing {
@@ -21,7 +21,7 @@ using namespace cluster;
 
 /// What entries up to `mark` made: their payloads, one behind the other.
 struct state {
-  state_mark mark;
+  snapshot_metadata mark;
   std::string values;
 };
 
@@ -85,12 +85,12 @@ class shard {
   shard_run run() {
     constexpr std::uint64_t troubled_ticks = 600, quiet_ticks = 400;
     while (now_ < troubled_ticks && result_.fault.empty()) {
-      make_trouble();
+      inject_faults();
       use();
       step();
     }
     if (result_.fault.empty()) come_back_without_some();
-    mend();
+    heal();
     for (const auto end = now_ + quiet_ticks; now_ < end && result_.fault.empty() && !is_settled();) {
       use();
       step();
@@ -239,7 +239,7 @@ class shard {
     }
   }
 
-  void make_trouble() {
+  void inject_faults() {
     auto& r = any();
     switch (random_.below(250)) {
       case 0:
@@ -252,7 +252,7 @@ class shard {
       case 5: cut_off(r); break;
       case 6: network_.cut(r.id, any().id); break;
       case 7:
-      case 8: network_.mend_cuts(); break;
+      case 8: network_.heal_partitions(); break;
       case 9:
         if (is_running(r)) r.core->transfer_to(any().id);
         break;
@@ -286,7 +286,7 @@ class shard {
   // ones.
   void come_back_without_some() {
     constexpr std::uint64_t ticks_max = 1000;
-    network_.mend();
+    network_.heal();
     for (auto& [id, r] : replicas_) {
       if (r.core) crash(r);
       r.paused_until = 0;
@@ -307,8 +307,8 @@ class shard {
     if (result_.acknowledged == before) fail("a majority is back after a power cut, and writes do not go on");
   }
 
-  void mend() {
-    network_.mend();
+  void heal() {
+    network_.heal();
     for (auto& [id, r] : replicas_) {
       r.paused_until = 0;
       if (!r.core) start(r);
@@ -329,7 +329,7 @@ class shard {
     });
   }
 
-  chance random_;
+  rng random_;
   simulated_network network_;
   const std::optional<shard_canary> broken_;
   shard_run result_;

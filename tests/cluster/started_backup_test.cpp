@@ -10,7 +10,7 @@ namespace crema::cluster::started_backup_test {
 // If each shard took the time of its first election, a comparison could begin before it, and would not resume that shard's calls.
 TEST_CASE("replica: given a backup, when a cluster is started on it, then the start of the process is the time of its restore") {
   const tests::temporary_directory directory;
-  replica_parts parts;
+  replica_dependencies parts;
   parts.consensus.id = 1;
   parts.directory = directory.path;
   parts.storage = storage::log_options_of(testing::small_store());
@@ -20,7 +20,7 @@ TEST_CASE("replica: given a backup, when a cluster is started on it, then the st
     const auto backup = parts.open_state(parts.directory);
     const auto tx = backup->write();
     tx->put(storage::table::meta, "history", "0000000000000001");
-    storage::put_place(*tx, {.log_id = 1, .index = 1, .closed = true, .copy_of = 1});
+    storage::put_state_position(*tx, {.log_id = 1, .index = 1, .closed = true, .copy_of = 1});
     tx->commit();
   }
   make_replica(parts, {{1}, {}});

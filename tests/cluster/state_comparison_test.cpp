@@ -26,9 +26,9 @@ std::shared_ptr<storage::store> with_rows(int count, const std::string& last) {
 std::vector<std::uint64_t> digests(const storage::store& s, std::uint64_t bytes) {
   std::vector<std::uint64_t> all;
   const auto now = s.read();
-  auto piece = read_piece(*now);
+  auto piece = read_state_chunk(*now);
   do {
-    const auto h = hash_piece(*now, piece, bytes);
+    const auto h = hash_chunk(*now, piece, bytes);
     CHECK(h.digest.number == all.size() + 1);
     all.push_back(h.digest.digest);
     piece = h.next;
@@ -58,7 +58,7 @@ TEST_CASE("what a replica keeps about itself is not compared") {
 }
 
 TEST_CASE("an entry that asks for a digest is told from all others") {
-  const auto asked = put_piece({5, {table::views, "k7"}});
+  const auto asked = put_state_chunk({5, {table::views, "k7"}});
   CHECK(asks_for_digest(asked));
   CHECK_FALSE(asks_for_digest(asked.substr(0, 4)));
   CHECK_FALSE(asks_for_digest(""));

@@ -9,8 +9,8 @@
 #include "behaviors/cafeteria/order.hpp"
 #include "cluster/member/member.hpp"
 #include "cluster/member/system_environment.hpp"
-#include "tests/cluster/links/linked_node.hpp"
 #include "tests/cluster/small_store.hpp"
+#include "tests/cluster/transport/connected_node.hpp"
 
 namespace crema::cluster::threads_test {
 
@@ -24,10 +24,10 @@ class silent_sink final : public notification_sink {
 struct running_node {
   running_node(const system_declaration& system, std::size_t index, const std::vector<std::string>& join,
                const std::filesystem::path& root) {
-    member_parts p;
+    member_dependencies p;
     p.env = env;
-    p.cluster = {.node = "n" + std::to_string(index + 1), .shards = 2, .replicas = 3, .join = join, .links = in_plain_text()};
-    p.cluster.links.listen = join[index];
+    p.cluster = {.node = "n" + std::to_string(index + 1), .shards = 2, .replicas = 3, .join = join, .peer_connections = in_plain_text()};
+    p.cluster.peer_connections.listen = join[index];
     p.directory = root / p.cluster.node;
     p.store = testing::small_store();
     p.store.filter_bytes = p.store.log.flush_bytes = p.store.log.log.segment_bytes = 1U << 16U;
@@ -72,50 +72,50 @@ TEST_CASE("threads: given orders and readers during a hand-over, a cut link, a b
   std::vector<std::string> join;
   for (const auto& free_port : std::array<raw_listener, 4>()) join.push_back(free_port.address);
   for (std::size_t n = 0; n < nodes.size(); ++n) nodes[n].emplace(system, n, join, root.path);
-  const auto door = [&](std::size_t n) -> front_door& { return nodes[n]->runs->door(); };
+  const auto facade = [&](std::size_t n) -> system_facade& { return nodes[n]->runs->facade(); };
   const auto host = [&](std::size_t n, shard_id shard) -> shard_host& { return nodes[n]->runs->host(shard); };
   auto& env = *nodes[0]->env;
   const auto succeeds = [&](const auto& start) {
     return at_last([&] { return !wait_for_value<std::optional<rejection>>(env, patience, start).value(); });
   };
-  REQUIRE(at_last([&] { return door(0).ready() && door(3).ready() && host(0, 0).leads() && host(1, 1).leads(); }));
+  REQUIRE(at_last([&] { return facade(0).ready() && facade(3).ready() && host(0, 0).leads() && host(1, 1).leads(); }));
 
   std::atomic<std::uint64_t> sent{0}, granted{0};
-  const auto customer = [&](const std::stop_token& stop, front_door& at) {
+  const auto customer = [&](const std::stop_token& stop, system_facade& at) {
     while (!stop.stop_requested()) {
       command_request r;
       r.context = orders.index;
       r.command = value::of(cafeteria::place_order{"0" + std::to_string(++sent), "coffee", 1, 10});
-      const auto answer = wait_for_value<command_answer>(env, patience, [&](auto done) { at.ask(r, done); });
+      const auto answer = wait_for_value<command_response>(env, patience, [&](auto done) { at.ask(r, done); });
       if (answer && !answer->refused) ++granted;
       (void)wait_for_value<std::optional<rejection>>(env, patience, [&](auto go) { at.await_linearizable(go); });
       try {
         (void)at.list(orders, {});
         (void)at.health();
         (void)at.metrics();
-      } catch (const query_refused&) {}  // during an election
+      } catch (const query_rejected&) {}  // during an election
     }
   };
   const auto orders_go_on = [&] { return at_last([&, before = granted.load()] { return granted >= before + 10; }); };
   {
-    const std::jthread first(customer, std::ref(door(0))), second(customer, std::ref(door(3)));
+    const std::jthread first(customer, std::ref(facade(0))), second(customer, std::ref(facade(3)));
     CHECK(orders_go_on());
     CHECK(succeeds([&](auto done) { host(0, 0).change_node("n3", node_change::lead, done); }));
     CHECK(orders_go_on());
 
-    host(0, 0).strike_link("n2", {true});
+    host(0, 0).inject_connection_fault("n2", {true});
     CHECK(at_last([&] { return host(0, 1).view().relays.contains("n2"); }));
     CHECK(orders_go_on());
-    host(0, 0).strike_link("n2", {});
+    host(0, 0).inject_connection_fault("n2", {});
 
-    CHECK(succeeds([&](auto done) { door(3).backup({root.path / "backup", false}, done); }));
+    CHECK(succeeds([&](auto done) { facade(3).backup({root.path / "backup", false}, done); }));
     nodes[1].emplace(system, 1, join, root.path);
     CHECK(succeeds([&](auto done) { host(0, 0).change_node("n3", node_change::drain, done); }));
     CHECK(at_last([&] { return host(3, 0).has_replica() && !host(2, 0).has_replica(); }));
     CHECK(orders_go_on());
   }
-  REQUIRE(succeeds([&](auto go) { door(1).await_linearizable(go); }));
-  const auto listed = door(1).list(orders, {});
+  REQUIRE(succeeds([&](auto go) { facade(1).await_linearizable(go); }));
+  const auto listed = facade(1).list(orders, {});
   REQUIRE(listed);
   CHECK(listed->total >= granted);
   CHECK(listed->total <= sent);

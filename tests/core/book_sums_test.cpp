@@ -6,7 +6,7 @@
 
 #include <crema/system_builder.hpp>
 #include "core/codec.hpp"
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 
 namespace crema::book_sums_test {
 
@@ -28,7 +28,7 @@ system_declaration harbour() {
   s.context<quay>("quay", "quay", "quays").records<landed>();
   s.book("cargo", "What is loaded is landed.")
       .sums(&tons::tons)
-      .left("loaded", adds<loaded>, takes<thrown_off>)
+      .left("loaded", adds<loaded>, subtracts<thrown_off>)
       .right("landed", adds<landed>);
   s.book("ships", "Each ship that is loaded lands.").left("loaded", adds<loaded>).right("landed", adds<landed>);
   return std::move(s).build();
@@ -129,7 +129,7 @@ TEST_CASE("books: given more open numbers than are kept, then the others are cou
 
 TEST_CASE("books: whatever happens, what was written down is read again, and goes on as if nothing had been") {
   const auto system = harbour::harbour();
-  crema::testing::chance random(1);
+  crema::testing::rng random(1);
   for (int run = 0; run < 200; ++run) {
     const std::size_t open_max = random.below(8);
     book_sums whole(system, open_max), generous(system, 100000);

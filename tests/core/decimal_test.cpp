@@ -4,7 +4,7 @@
 #include <string>
 
 #include <crema/decimal.hpp>
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 
 namespace crema::decimal_test {
 
@@ -87,7 +87,7 @@ TEST_CASE("decimal: a product is exact, or the one who multiplies hears of it") 
 }
 
 TEST_CASE("decimal: in every order of size, what is shown is read back, and sorts as its value") {
-  testing::chance random(20261128);
+  testing::rng random(20261128);
   for (int i = 0; i < 20'000; ++i) {
     const auto some = [&] {
       return decimal{static_cast<std::int64_t>(random.below(~0ULL)) >> random.below(64),

@@ -49,7 +49,7 @@ struct kettle : state<"kettle", status<heat>> {};
 
 struct leaves {
   std::int64_t leaves = 0;
-  static field_list fields() { return {field<&leaves::leaves>("leaves").must()}; }
+  static field_list fields() { return {field<&leaves::leaves>("leaves").mandatory()}; }
 };
 struct blend : command<"blend", size, price, leaves> {};
 
@@ -275,7 +275,7 @@ TEST_CASE("declaration: a book has what its events add and take on both sides, u
   b.book("bills", "Each cup is charged.")
       .sums(&size::size)
       .left("cups", adds<poured>)
-      .right("bills", numbered_by(&sum::sum), takes<charged>(&sum::sum));
+      .right("bills", numbered_by(&sum::sum), subtracts<charged>(&sum::sum));
   const auto system = std::move(b).build();
   const auto& book = system.books.at(0);
   CHECK(book.context == 0);
@@ -303,8 +303,9 @@ TEST_CASE("declaration: a book that cannot balance is refused") {
                       b.book("cups", "").left("cups", adds<poured>).right("bills", adds<charged>);
                     }),
                     Contains("two books are called 'cups'"));
-  CHECK_THROWS_WITH(built_with([](auto& b) { b.book("cups", "").left("cups", adds<poured>, takes<poured>).right("bills", adds<charged>); }),
-                    Contains("the book 'cups' counts 'poured' twice on one side"));
+  CHECK_THROWS_WITH(
+      built_with([](auto& b) { b.book("cups", "").left("cups", adds<poured>, subtracts<poured>).right("bills", adds<charged>); }),
+      Contains("the book 'cups' counts 'poured' twice on one side"));
   CHECK_THROWS_WITH(built_with([](auto& b) { b.book("cups", "").left("cups", adds<poured>); }),
                     Contains("the book 'cups' needs events on its left and on its right side"));
   CHECK_THROWS_WITH(built_with([](auto& b) { b.book("cups", "").right("cups", adds<poured>); }),

@@ -32,7 +32,7 @@ struct cup {
   std::int32_t shelf = 0;
 
   static std::vector<field_spec> fields() {
-    return {field<&cup::phone_number>("phoneNumber").must().length(1, 20).alias("phone").means("Whom to call."),
+    return {field<&cup::phone_number>("phoneNumber").mandatory().length(1, 20).alias("phone").described_as("Whom to call."),
             field<&cup::qty>("qty").at_least(1).at_most(100),
             field<&cup::amt>("amt").at_least(0),
             field<&cup::hot>("hot"),
@@ -96,7 +96,7 @@ const field_spec& spec(std::string_view name) { return *type_of<cup>().find(name
 TEST_CASE("json: a time is written in UTC with milliseconds") {
   CHECK(to_iso_text({1614227304716}) == "2021-02-25T04:28:24.716+0000");
   CHECK(to_iso_text({0}) == "1970-01-01T00:00:00.000+0000");
-  CHECK(to_iso_text({0}, time_form::rfc3339) == "1970-01-01T00:00:00.000Z");
+  CHECK(to_iso_text({0}, time_format::rfc3339) == "1970-01-01T00:00:00.000Z");
   CHECK(to_iso_text({-1}) == "1969-12-31T23:59:59.999+0000");
   CHECK(to_compact_text({1611064919000}) == "20210119140159");
   CHECK(to_month_text({1614227304716}) == "202102");

@@ -175,10 +175,10 @@ TEST_CASE("nested: texts get their canonical spelling at any depth") {
 
 TEST_CASE("nested: a list may not grow beyond its bound, and one that is beyond it may shrink") {
   const auto with_seats = [](std::size_t count) { return value::of(compose<basket>(basket{}, seats{std::vector<std::int64_t>(count)})); };
-  CHECK_FALSE(outgrows_bounds(with_seats(2), with_seats(3)));
-  CHECK(outgrows_bounds(with_seats(3), with_seats(4)).value().field == "seats");
-  CHECK_FALSE(outgrows_bounds(with_seats(6), with_seats(5)));
-  CHECK(outgrows_bounds(with_seats(5), with_seats(6)));
+  CHECK_FALSE(exceeds_bounds(with_seats(2), with_seats(3)));
+  CHECK(exceeds_bounds(with_seats(3), with_seats(4)).value().field == "seats");
+  CHECK_FALSE(exceeds_bounds(with_seats(6), with_seats(5)));
+  CHECK(exceeds_bounds(with_seats(5), with_seats(6)));
 }
 
 TEST_CASE("nested: a finder finds a row by each distinct item") {
@@ -242,7 +242,7 @@ TEST_CASE("nested: a declaration that cannot work is refused with the fix") {
                     Contains("a finder for each"));
   CHECK_THROWS_WITH(build([](auto& c) { c.finder_up_to("f", &shelf::seats); }), Contains("only finder()"));
   CHECK_THROWS_WITH(build([](auto& c) { c.finder("f", &shelf::seats).sum("s", "f"); }), Contains("make it optional"));
-  CHECK_THROWS_WITH(build([](auto& c) { c.lets_own("guest", &shelf::seats, {"read"}); }), Contains("name a plain field"));
+  CHECK_THROWS_WITH(build([](auto& c) { c.permits_own("guest", &shelf::seats, {"read"}); }), Contains("name a plain field"));
 }
 
 }  // namespace crema::nested_test

@@ -37,7 +37,7 @@ system_declaration jobs() {
   return std::move(s).build();
 }
 
-// The builders that may follow, by their first letters: also, then_after, answering (r), undone_by, at (n), recording_if_refused (i).
+// The builders that may follow, by their first letters: also, then_after, answering (r), undone_by, at (n), recording_if_rejected (i).
 template <class Outcome>
 std::string builders_after(Outcome&& o) {
   std::string all;
@@ -46,7 +46,7 @@ std::string builders_after(Outcome&& o) {
   if constexpr (requires { std::forward<Outcome>(o).answering(job_ran{}); }) all += 'r';
   if constexpr (requires { std::forward<Outcome>(o).undone_by(run_job{}); }) all += 'u';
   if constexpr (requires { std::forward<Outcome>(o).at(1); }) all += 'n';
-  if constexpr (requires { std::forward<Outcome>(o).recording_if_refused(job_ran{}); }) all += 'i';
+  if constexpr (requires { std::forward<Outcome>(o).recording_if_rejected(job_ran{}); }) all += 'i';
   return all;
 }
 
@@ -57,12 +57,12 @@ TEST_CASE("outcome: what the runtime could not carry out does not compile") {
   CHECK(builders_after(ask(run_job{})) == "uni");
   CHECK(builders_after(ask(run_job{}).undone_by(run_job{})) == "ni");
   CHECK(builders_after(ask(run_job{}).at(1)) == "ui");
-  CHECK(builders_after(ask(run_job{}).at(1).recording_if_refused(job_ran{}).undone_by(run_job{})) == "i");
+  CHECK(builders_after(ask(run_job{}).at(1).recording_if_rejected(job_ran{}).undone_by(run_job{})) == "i");
 }
 
 TEST_CASE("outcome: given a job that skips two nights, then it runs in the third") {
   board b(jobs());
-  chance random(1);
+  rng random(1);
   REQUIRE_FALSE(b.tell(0, 1, value::of(run_job{2})));
   drain(b, random);
   CHECK(b.recorded<job_ran>().size() == 1);
@@ -72,7 +72,7 @@ TEST_CASE("outcome: given a job that skips two nights, then it runs in the third
 TEST_CASE("outcome: given a partner that only sets a timer, then it goes off if the asker records, and nothing is undone if not") {
   const bool fails = GENERATE(false, true);
   board b(jobs());
-  chance random(1);
+  rng random(1);
   b.answer_is_lost = [=](const value&) { return fails; };
   CHECK(b.tell(1, 1, value::of(plan{1})).has_value() == fails);
   drain(b, random);

@@ -51,10 +51,10 @@ TEST_CASE("next_number: 1, 2, 3 with one shard, and each shard deals its own, be
   CHECK(next_number(7, {0, 3}) == 9);  // behind numbers that were dealt when there was one shard
 }
 
-TEST_CASE("home_of: where data lie that were placed by a value never changes") {
-  CHECK(home_of("01033132570") == 13492191777608798485ULL);
-  CHECK(home_of(7) == home_of(std::int64_t{7}));
-  CHECK(home_of(7) != home_of("7"));
+TEST_CASE("placement_hash: where data lie that were placed by a value never changes") {
+  CHECK(placement_hash("01033132570") == 13492191777608798485ULL);
+  CHECK(placement_hash(7) == placement_hash(std::int64_t{7}));
+  CHECK(placement_hash(7) != placement_hash("7"));
 }
 
 TEST_CASE("placement: what is found by a key is placed by what its context says, or else by the key") {
@@ -67,8 +67,8 @@ TEST_CASE("placement: what is found by a key is placed by what its context says,
 }
 
 TEST_CASE("placement: who asks somebody that may live elsewhere is told which line is missing") {
-  CHECK(shop(true).why_not_in_shards().empty());
-  const auto why = shop(false).why_not_in_shards();
+  CHECK(shop(true).sharding_error().empty());
+  const auto why = shop(false).sharding_error();
   CHECK(why.find("'till' asks 'day'") != std::string::npos);
   CHECK(why.find(".placed_by<count_day>(…)") != std::string::npos);
 }

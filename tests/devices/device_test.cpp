@@ -12,10 +12,10 @@ using namespace testing;
 
 namespace {
 
-history<device> none() {
+aggregate_fixture<device> none() {
   system_builder s("shop");
   declare(s, {"clerk", "manager"});
-  return history<device>().under(defaults_of(std::move(s).build()));
+  return aggregate_fixture<device>().with_settings(defaults_of(std::move(s).build()));
 }
 
 invite_device invitation(const std::string& role = "clerk", const std::string& of_history = "first", bool is_for_owner = false) {
@@ -27,14 +27,16 @@ sign_in_device use_of(const std::string& link, const std::string& of_history = "
 }
 
 template <class Event, class Command>
-history<device> after(const history<device>& before, const Command& command) {
+aggregate_fixture<device> after(const aggregate_fixture<device>& before, const Command& command) {
   const auto decided = before.when(command);
   REQUIRE((decided && decided->events.size() == 1));
   return before.followed_by(as<Event>(decided->events.front()));
 }
 
-history<device> invited(bool is_for_owner = false) { return after<device_invited>(none(), invitation("clerk", "first", is_for_owner)); }
-history<device> active(bool is_for_owner = false) { return after<device_signed_in>(invited(is_for_owner), use_of("link")); }
+aggregate_fixture<device> invited(bool is_for_owner = false) {
+  return after<device_invited>(none(), invitation("clerk", "first", is_for_owner));
+}
+aggregate_fixture<device> active(bool is_for_owner = false) { return after<device_signed_in>(invited(is_for_owner), use_of("link")); }
 
 }  // namespace
 

@@ -21,7 +21,7 @@ member newcomer(const std::vector<std::string>& protocols = {"range"}) {
 
 struct billing {
   feed_settings settings;
-  std::map<std::string, join_answer> joined;
+  std::map<std::string, join_response> joined;
   std::map<std::string, std::pair<group_error, std::string>> synced;
   std::optional<group_error> outcome;
   testing::listed_source store;
@@ -39,7 +39,7 @@ struct billing {
   void pass(std::int64_t ms) { groups.tick(now += ms); }
   void join(const std::string& id, const member& m = newcomer(), bool confirms_id = false) {
     joined.erase(id);
-    g().join(m, id, confirms_id, now, [this, id](const join_answer& a) { joined[id] = a; });
+    g().join(m, id, confirms_id, now, [this, id](const join_response& a) { joined[id] = a; });
   }
   void rejoin(const std::string& id) {
     auto m = newcomer();

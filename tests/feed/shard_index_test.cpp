@@ -4,22 +4,22 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 #include "testkit/seeds.hpp"
 #include "tests/feed/listed_source.hpp"
 
 namespace crema::shard_index_test {
 
 using namespace feed;
-using testing::chance;
 using testing::listed_source;
+using testing::rng;
 
 constexpr std::uint32_t contexts = 3, shard = 1, shards = 3, stride = 10;
 const std::vector ids{stored_id{300}, stored_id{100}, stored_id{200}};
 using positions_and_times = std::vector<std::pair<std::uint64_t, std::int64_t>>;
 
 // With gaps, records without events, a context that seldom has one, and a clock that also goes back.
-void grow(listed_source& s, chance& dice, std::uint64_t count) {
+void grow(listed_source& s, rng& dice, std::uint64_t count) {
   while (count-- > 0) {
     record_head r;
     r.sequence = (s.records.empty() ? 1 : s.records.back().sequence + std::max(s.records.back().events, 1U)) + dice.below(2);
@@ -40,7 +40,7 @@ positions_and_times expected_of(const listed_source& s, const selection& of) {
   return all;
 }
 
-void read_from_anywhere(shard_index& index, const listed_source& source, chance& dice) {
+void read_from_anywhere(shard_index& index, const listed_source& source, rng& dice) {
   std::vector<partition_read> reads;
   std::uint64_t left = 0;
   for (auto n = dice.between(1, 8); n > 0; --n) {
@@ -71,7 +71,7 @@ void read_from_anywhere(shard_index& index, const listed_source& source, chance&
 TEST_CASE("index: an offset is the same event from wherever it is read, over restarts and lost checkpoints") {
   for (auto [seed, last] = testing::seeds(60); seed <= last; ++seed) {
     CAPTURE(seed);
-    chance dice(seed);
+    rng dice(seed);
     listed_source source;
     std::optional<shard_index> index;
     for (int round = 0; round < 10; ++round) {
@@ -85,7 +85,7 @@ TEST_CASE("index: an offset is the same event from wherever it is read, over res
 }
 
 TEST_CASE("index: a start and a read look at one stride, however long the journal is") {
-  chance dice(1);
+  rng dice(1);
   listed_source source;
   grow(source, dice, 2005);
   for (shard_index first(source, ids, shard, shards, stride); !first.count();) {}

@@ -25,5 +25,5 @@ crema_fuzz(tokens)
 set(kafka_options -entropic=0)  # one input reaches so much code that weighing it takes ten times as long as running it
 crema_fuzz(kafka)
 target_link_libraries(kafka_fuzz PRIVATE feed_kafka)
-crema_fuzz(links)
-target_link_libraries(links_fuzz PRIVATE cluster_links)
+crema_fuzz(transport)
+target_link_libraries(transport_fuzz PRIVATE cluster_transport)

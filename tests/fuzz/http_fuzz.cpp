@@ -4,21 +4,21 @@
 #include <string_view>
 
 #include "http/message/representation.hpp"
-#include "tests/fuzz/require.hpp"
-#include "tests/http/fake_front_door.hpp"
 #include "testkit/sim/transport.hpp"
+#include "tests/fuzz/require.hpp"
+#include "tests/http/fake_facade.hpp"
 #include "tests/support/hand_clock.hpp"
 
 using namespace crema;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  static fake::door door;
+  static fake::facade facade;
   static const hand_clock time;
-  static sim::transport transport(door, time, 1);
-  door.rows.clear();
-  door.log.clear();
-  door.asked.clear();
-  door.put("010", 2);
+  static sim::transport transport(facade, time, 1);
+  facade.rows.clear();
+  facade.log.clear();
+  facade.asked.clear();
+  facade.put("010", 2);
   const auto x = transport.send({reinterpret_cast<const char*>(data), size});
   fuzz::require(x->answers == 1 && x->answer.has_value(), "there is one answer");
   const auto& r = *x->answer;

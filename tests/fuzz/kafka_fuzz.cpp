@@ -7,7 +7,7 @@
 #include "feed/kafka/requests.hpp"
 #include "tests/feed/listed_source.hpp"
 #include "tests/fuzz/require.hpp"
-#include "tests/http/fake_front_door.hpp"
+#include "tests/http/fake_facade.hpp"
 
 using namespace crema;
 
@@ -30,23 +30,23 @@ void join_member(feed::event_feed& events) {
   feed::member m;
   m.session_ms = events.settings().session_ms_min;
   m.protocols.emplace_back("range", "");
-  events.groups().open("g", 0, why)->members.join(m, "m", false, 0, [](const feed::join_answer&) {});
+  events.groups().open("g", 0, why)->members.join(m, "m", false, 0, [](const feed::join_response&) {});
 }
 
 void send_all(std::string_view bytes, std::size_t& open) {
-  static fake::door door;
-  static const http::doorkeeper people{http::server_settings{}};
-  door.wakes.clear();
+  static fake::facade facade;
+  static const http::authenticator auth{http::server_settings{}};
+  facade.wakes.clear();
   testing::listed_source source;
   source.event = value::of(fake::cup_placed{});
   for (std::uint64_t n = 1; n <= 20; ++n) source.records.push_back({n, 1, 0, n, {static_cast<std::int64_t>(n)}, {}, n - 1, {}});
   feed::feed_settings settings;
-  settings.aliases = {"t=" + door.system().name + "/2"};
+  settings.aliases = {"t=" + facade.system().name + "/2"};
   settings.join_delay_ms = settings.wait_ms_max = 0;
   telemetry::metrics metrics;
-  feed::event_feed events(settings, {{&door, {&source}}}, metrics, [] { return std::int64_t{0}; });
+  feed::event_feed events(settings, {{&facade, {&source}}}, metrics, [] { return std::int64_t{0}; });
   events.set_kafka_address("127.0.0.1:9092");
-  kafka::broker broker{{}, events, people, nullptr, [] { return timestamp{}; }, INT64_MAX};
+  kafka::broker broker{{}, events, auth, nullptr, [] { return timestamp{}; }, INT64_MAX};
   const auto client = std::make_shared<kafka::client>();
   const auto take = [&open](const kafka::reply& r) {
     const std::string_view frame(r.bytes.data.get(), r.bytes.size);

@@ -4,8 +4,8 @@
 
 #include "http/identity/development_tokens.hpp"
 #include "http/identity/tokens.hpp"
-#include "tests/fuzz/require.hpp"
 #include "testkit/disk/temporary_directory.hpp"
+#include "tests/fuzz/require.hpp"
 
 using namespace crema;
 
@@ -15,7 +15,7 @@ constexpr std::int64_t now_s = 1'800'000'000;
 
 struct issuer {
   const tests::temporary_directory directory;
-  const identity::token_judge judge{[this] {
+  const identity::token_verifier jwt_verifier{[this] {
     (void)identity::make_development_token(directory.path, {});  // makes the keys
     identity::token_settings s;
     s.keys_file = directory.path / "tokens.json";
@@ -33,8 +33,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     (void)identity::has_keys(text);
     return 0;
   }
-  const auto v = ours.judge.judge(text, now_s);
-  fuzz::require(!v.who, "nobody gets in without a signature of the issuer");
+  const auto v = ours.jwt_verifier.verify_credential(text, now_s);
+  fuzz::require(!v.requester, "nobody gets in without a signature of the issuer");
   fuzz::require(!v.refused.empty(), "a refusal says why");
   return 0;
 }

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "http/access/doorkeeper.hpp"
+#include "http/access/authenticator.hpp"
 #include "http/access/limits.hpp"
 
 namespace crema::http::access_test {

@@ -1,5 +1,5 @@
 // Which pages of other origins are told that they may read an answer.
-#include "http/access/doorkeeper.hpp"
+#include "http/access/authenticator.hpp"
 
 #include <catch2/catch.hpp>
 

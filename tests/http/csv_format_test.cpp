@@ -80,7 +80,7 @@ TEST_CASE("csv: times are the shop's, also in summer") {
   const visit winter{{1798761540123}}, summer{{1782864000000}};
   CHECK(cells(winter, {"", "Europe/Berlin"}) == "2027-01-01T00:59:00");
   CHECK(cells(summer, {"", "Europe/Berlin"}) == "2026-07-01T02:00:00");
-  CHECK(cells(winter, {"", "Europe/Berlin", time_form::rfc3339}) == "2026-12-31T23:59:00.123Z");
+  CHECK(cells(winter, {"", "Europe/Berlin", time_format::rfc3339}) == "2026-12-31T23:59:00.123Z");
 }
 
 }  // namespace crema::http::csv_format_test

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "http/handlers/webhooks.hpp"
-#include "tests/http/fake_front_door.hpp"
+#include "tests/http/fake_facade.hpp"
 
 namespace fake {
 
@@ -19,7 +19,7 @@ inline webhook_verdict read_return(const webhook_context& x) {
 }
 
 /// A cup is pending until it is canceled.
-inline void add_service(door& d) {
+inline void add_service(facade& d) {
   d.declared.contexts[0].is_pending = [](const void* s) { return static_cast<const cup*>(s)->status == cup_status::ordered; };
   auto& added = d.declared.contexts.emplace_back();
   added.name = "till";
@@ -31,17 +31,17 @@ inline void add_service(door& d) {
       .return_url("/webhooks/till/return", read_return);
 }
 
-inline http::webhook_parts with_secret(telemetry::metrics& metrics) {
+inline http::webhook_dependencies with_secret(telemetry::metrics& metrics) {
   const auto secrets = std::make_shared<const service_secrets>(service_secrets{{"signing", "key"}});
   return {nullptr, [secrets](const context_declaration&) { return secrets; }, &metrics};
 }
 
 /// As a commit does.
-inline void cancel(door& d, std::uint64_t id) {
+inline void cancel(facade& d, std::uint64_t id) {
   command_request r;
   r.id = id;
   r.command = value::of(cancel_cup{});
-  d.ask(r, [](const command_answer&) {});
+  d.ask(r, [](const command_response&) {});
   d.commit_event_of(id);
 }
 

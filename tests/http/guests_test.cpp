@@ -5,7 +5,7 @@
 #include <crema/sender.hpp>
 #include "http/handlers/router.hpp"
 #include "http/identity/digest.hpp"
-#include "tests/http/fake_front_door.hpp"
+#include "tests/http/fake_facade.hpp"
 
 namespace crema::http::guests_test {
 
@@ -26,29 +26,29 @@ system_declaration visits() {
   b.context<visit>("visit", "visit", "visits")
       .template handles<Create>()
       .template on_create<Create>()
-      .lets_own(anonymous_role, &visit::guest_digest, {"create", "read"});
-  b.view<visit_page>("visit", "page", "pages").lets_own(anonymous_role, &visit_page::guest_digest, {"read"});
+      .permits_own(anonymous_role, &visit::guest_digest, {"create", "read"});
+  b.view<visit_page>("visit", "page", "pages").permits_own(anonymous_role, &visit_page::guest_digest, {"read"});
   return std::move(b).build();
 }
 
 struct setup {
-  fake::door door;
+  fake::facade facade;
   server_settings settings;
-  doorkeeper people{settings};
+  authenticator auth{settings};
   std::optional<site> served;
   request r;
 
   setup() {
-    door.declared = visits<begin_visit>();
-    door.rows[1] = {1, 1, value::of(compose<visit>(guest_digest{identity::digest_of(her_key)}))};
-    door.rows[2] = {2, 1, value::of(visit{})};
+    facade.declared = visits<begin_visit>();
+    facade.rows[1] = {1, 1, value::of(compose<visit>(guest_digest{identity::digest_of(her_key)}))};
+    facade.rows[2] = {2, 1, value::of(visit{})};
     r.host = "localhost";
     r.remote_address = "127.0.0.1";
     r.content_type = "application/json";
     r.has_guest_key = true;
   }
   action send(const std::string& key, const std::string& target, const std::string& body = {}) {
-    if (!served) served.emplace(settings, mounted{"", &door}, people);
+    if (!served) served.emplace(settings, mounted{"", &facade}, auth);
     r.verb = body.empty() ? method::get : method::post;
     r.guest_key = key;
     r.target = target;
@@ -80,8 +80,8 @@ TEST_CASE("guests: a malformed key is refused only where a grant names guests") 
   setup s, without;
   for (const auto& key : {std::string(), std::string(31, 'a'), std::string(32, 'g'), std::string(129, 'a')})
     CHECK(s.status(key, "/visits/1") == 400);
-  without.door.declared.contexts[0].resource->grants.clear();
-  without.door.declared.views[0].resource.grants.clear();
+  without.facade.declared.contexts[0].resource->grants.clear();
+  without.facade.declared.views[0].resource.grants.clear();
   CHECK(without.status("x", "/visits/2") == 200);
 }
 
@@ -93,7 +93,7 @@ TEST_CASE("guests: the hidden parts come from the request and never from its bod
   CHECK(made.guest_network == 7);
   CHECK(made.acts_as(anonymous_role));
   CHECK(s.status(her_key, "/visits", R"({"guestNetwork":1})") / 100 == 4);
-  plain.door.declared = visits<announce_visit>();
+  plain.facade.declared = visits<announce_visit>();
   CHECK(plain.status(her_key, "/visits", "{}") == 403);
 }
 

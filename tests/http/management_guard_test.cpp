@@ -1,5 +1,5 @@
 // Who may manage: with a token whoever sends it, without one a program on this machine.
-#include "http/access/doorkeeper.hpp"
+#include "http/access/authenticator.hpp"
 
 #include <catch2/catch.hpp>
 #include <string>
@@ -71,15 +71,15 @@ TEST_CASE("management: without a token, only a page of this very origin may") {
 
 TEST_CASE("management: what acts on a node says that it brings JSON") {
   auto r = local_post();
-  CHECK_FALSE(refuse_form(r));
+  CHECK_FALSE(reject_form(r));
   for (const auto* type : {"", "text/plain", "application/x-www-form-urlencoded", "multipart/form-data"}) {
     CAPTURE(type);
     r.content_type = type;
     r.verb = method::post;
-    REQUIRE(refuse_form(r));
-    CHECK(kind_of(refuse_form(r)->code).status == 415);
+    REQUIRE(reject_form(r));
+    CHECK(kind_of(reject_form(r)->code).status == 415);
     r.verb = method::get;
-    CHECK_FALSE(refuse_form(r));
+    CHECK_FALSE(reject_form(r));
   }
 }
 

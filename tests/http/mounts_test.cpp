@@ -5,7 +5,7 @@
 
 #include "http/connection/request_telemetry.hpp"
 #include "http/handlers/router.hpp"
-#include "tests/http/fake_front_door.hpp"
+#include "tests/http/fake_facade.hpp"
 
 namespace crema::http::mounts_test {
 
@@ -14,7 +14,7 @@ using nlohmann::json;
 namespace {
 
 struct house {
-  fake::door cafe, hotel;
+  fake::facade cafe, hotel;
   server_settings settings;
   router systems{settings, {{"/cafe", &cafe}, {"/hotel", &hotel}}};
 
@@ -27,22 +27,22 @@ struct house {
   route_id route(const std::string& target) const {
     const auto r = get(target);
     const auto* const at = systems.find(target);
-    return at == nullptr ? systems.route_above(r).route : static_cast<route_id>(at->first_route + http::route(*at, r).route);
+    return at == nullptr ? systems.route_server_wide(r).route : static_cast<route_id>(at->first_route + http::route(*at, r).route);
   }
   response above(const std::string& target, method m = method::get) const {
     auto r = get(target);
     r.verb = m;
     REQUIRE(systems.find(r.target) == nullptr);
-    return std::get<response>(systems.route_above(r).what);
+    return std::get<response>(systems.route_server_wide(r).what);
   }
 };
 
 }  // namespace
 
 TEST_CASE("mounts: one system without a prefix has every path") {
-  fake::door door;
+  fake::facade facade;
   const server_settings settings;
-  const router one(settings, {{"", &door}});
+  const router one(settings, {{"", &facade}});
   REQUIRE(one.find("/cups/1") != nullptr);
   CHECK(one.find("/cups/1") == one.find("*"));
   CHECK(one.find("/")->first_route == 0);
@@ -64,7 +64,7 @@ TEST_CASE("mounts: each system's routes have names of their own") {
   const auto& names = h.systems.templates();
   CHECK(names[h.route("/hotel/events")] == "/hotel/events");
   CHECK(names[hotel->first_route] == "unmatched");
-  CHECK(names[h.systems.route_above(house::get("/")).route] == "/");
+  CHECK(names[h.systems.route_server_wide(house::get("/")).route] == "/");
 }
 
 TEST_CASE("mounts: who may keep an answer is said in the row of its path, below a prefix or not") {
@@ -117,7 +117,7 @@ TEST_CASE("mounts: health above the systems is UP only if each is") {
 }
 
 TEST_CASE("mounts: what cannot be served is refused at the start") {
-  fake::door a, b;
+  fake::facade a, b;
   const server_settings settings;
   CHECK_THROWS_AS(router(settings, {}), std::invalid_argument);
   CHECK_THROWS_AS(router(settings, {{"", &a}, {"/b", &b}}), std::invalid_argument);

@@ -6,7 +6,7 @@
 
 #include "http/handlers/router.hpp"
 #include "http/message/representation.hpp"
-#include "tests/http/fake_front_door.hpp"
+#include "tests/http/fake_facade.hpp"
 
 namespace crema::http::pages_test {
 
@@ -29,13 +29,13 @@ request get(std::string target, std::string_view accept = "*/*") {
 }
 
 struct shop {
-  fake::door door, other;
+  fake::facade facade, other;
   server_settings settings;
 
   shop() { settings.pages = files; }
   response answer(const request& r, const std::string& prefix = {}) {
-    doorkeeper people(settings);
-    const site served(settings, {prefix, &door}, people);
+    authenticator auth(settings);
+    const site served(settings, {prefix, &facade}, auth);
     return std::get<response>(route(served, r).what);
   }
 };
@@ -113,8 +113,8 @@ TEST_CASE("pages: a browser at the root is led to them, a program gets links") {
 
 TEST_CASE("pages: above several systems a browser is led to the first one's") {
   shop s;
-  const router systems(s.settings, {{"/cafe", &s.door}, {"/hotel", &s.other}});
-  const auto at_root = [&](std::string_view accept) { return std::get<response>(systems.route_above(get("/", accept)).what); };
+  const router systems(s.settings, {{"/cafe", &s.facade}, {"/hotel", &s.other}});
+  const auto at_root = [&](std::string_view accept) { return std::get<response>(systems.route_server_wide(get("/", accept)).what); };
   CHECK(has(at_root(firefox), "Location: /cafe/ui/"));
   CHECK(at_root("*/*").status == 200);
 }
@@ -130,15 +130,15 @@ TEST_CASE("pages: a build without them says so, and leads nobody there") {
 
 TEST_CASE("pages: what has a hash in its name is kept for a year, the rest is asked about") {
   shop s;
-  const router systems(s.settings, {{"/cafe", &s.door}});
+  const router systems(s.settings, {{"/cafe", &s.facade}});
   const auto* const at = systems.find("/cafe/ui/");
-  const auto never_changes = [&](const char* path) {
+  const auto has_immutable_content = [&](const char* path) {
     const auto todo = route(*at, get(path));
     CHECK(systems.cache_policy_of(static_cast<route_id>(at->first_route + todo.route)) == cache_policy::shared_cache);
-    return std::get<response>(todo.what).never_changes;
+    return std::get<response>(todo.what).has_immutable_content;
   };
-  CHECK(never_changes("/cafe/ui/app-5QZ3K2AB.js"));
-  for (const auto* path : {"/cafe/ui/", "/cafe/ui/icon.svg", "/cafe/ui/two-colours.png"}) CHECK_FALSE(never_changes(path));
+  CHECK(has_immutable_content("/cafe/ui/app-5QZ3K2AB.js"));
+  for (const auto* path : {"/cafe/ui/", "/cafe/ui/icon.svg", "/cafe/ui/two-colours.png"}) CHECK_FALSE(has_immutable_content(path));
 }
 
 }  // namespace crema::http::pages_test

@@ -6,12 +6,12 @@ namespace crema::http::partial_change_test {
 
 namespace {
 
-result<node_answer> carried_out() { return node_answer{204, {}, {}, {}}; }
-result<node_answer> refused(const rejection& why) {
+result<node_response> carried_out() { return node_response{204, {}, {}, {}}; }
+result<node_response> refused(const rejection& why) {
   request r;
   r.verb = method::remove;
   const auto answer = render(why, r);
-  return node_answer{answer.status, {}, {}, answer.body};
+  return node_response{answer.status, {}, {}, answer.body};
 }
 
 }  // namespace
@@ -30,7 +30,7 @@ TEST_CASE("partial change: given one shard that refused, then the answer names t
 
 TEST_CASE("partial change: given a refusal beside an unknown outcome, then the outcome is unknown") {
   const auto lost = rejection::outcome_unknown("No answer came");
-  for (const auto& unknown : {result<node_answer>(lost), refused(lost), refused(rejection::internal("A bug."))})
+  for (const auto& unknown : {result<node_response>(lost), refused(lost), refused(rejection::internal("A bug."))})
     CHECK(partial_change({refused(rejection::conflict("It runs.")), unknown}).value().code == problem_code::outcome_unknown);
 }
 

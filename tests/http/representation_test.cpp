@@ -131,9 +131,9 @@ TEST_CASE("conditions: only a successful reading of what may be kept has any") {
 }
 
 TEST_CASE("append_cache_lines: who may keep an answer, and for whom it is") {
-  const auto lines = [](cache_policy by, bool never_changes, bool is_compressed) {
+  const auto lines = [](cache_policy by, bool has_immutable_content, bool is_compressed) {
     std::string head;
-    append_cache_lines(head, by, never_changes, is_compressed);
+    append_cache_lines(head, by, has_immutable_content, is_compressed);
     return head;
   };
   CHECK(lines(cache_policy::no_store, false, true) == "Cache-Control: no-store\r\n");

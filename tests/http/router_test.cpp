@@ -6,7 +6,7 @@
 
 #include "http/handlers/router.hpp"
 #include "http/resources/feed.hpp"
-#include "tests/http/fake_front_door.hpp"
+#include "tests/http/fake_facade.hpp"
 #include "tests/support/source_directory.hpp"
 
 namespace crema::http::router_test {
@@ -16,14 +16,14 @@ using nlohmann::json;
 namespace {
 
 struct setup {
-  fake::door door;
+  fake::facade facade;
   server_settings settings;
   std::string prefix;
-  std::optional<doorkeeper> people;
+  std::optional<authenticator> auth;
   std::optional<site> served;
 
   site& get() {
-    if (!served) served.emplace(settings, mounted{prefix, &door}, people.emplace(settings));
+    if (!served) served.emplace(settings, mounted{prefix, &facade}, auth.emplace(settings));
     return *served;
   }
   request make(method m, std::string target, std::string body = {}) {
@@ -48,7 +48,7 @@ struct setup {
     }
     auto& plan = std::get<ask_plan>(a.what);
     response answer;
-    door.ask(plan.command, [&](const command_answer& got) { answer = answered(get(), r, plan, got); });
+    facade.ask(plan.command, [&](const command_response& got) { answer = answered(get(), r, plan, got); });
     return answer;
   }
   response run(method m, std::string target, std::string body = {}) { return run(make(m, std::move(target), std::move(body))); }
@@ -57,7 +57,7 @@ struct setup {
 struct fill_tray {
   static constexpr std::string_view type_name = "fill_tray";
   std::int64_t cups = 0;
-  static field_list fields() { return {field<&fill_tray::cups>("cups").must().at_least(1).such_as("4")}; }
+  static field_list fields() { return {field<&fill_tray::cups>("cups").mandatory().at_least(1).with_example("4")}; }
 };
 
 const std::string order = R"({"phoneNumber":"010","qty":"2"})";
@@ -77,13 +77,13 @@ TEST_CASE("router: POST answers 201 with Location, ETag and links") {
 
 TEST_CASE("router: POST chooses the form of a create by a member") {
   setup s;
-  s.door.how = fake::door::mode::refuse;
-  s.door.declared.contexts[0].resource->verbs.push_back({verb::create, {}, &type_of<fill_tray>(), {}, {}, "cups"});
+  s.facade.how = fake::facade::mode::refuse;
+  s.facade.declared.contexts[0].resource->verbs.push_back({verb::create, {}, &type_of<fill_tray>(), {}, {}, "cups"});
   s.run(method::post, "/cups", R"({"cups":2})");
   s.run(method::post, "/cups", order);
-  REQUIRE(s.door.asked.size() == 2);
-  CHECK(s.door.asked[0].command.type().name == "fill_tray");
-  CHECK(s.door.asked[1].command.type().name == "place_cup");
+  REQUIRE(s.facade.asked.size() == 2);
+  CHECK(s.facade.asked[0].command.type().name == "fill_tray");
+  CHECK(s.facade.asked[1].command.type().name == "place_cup");
   CHECK(json::parse(s.run(method::post, "/cups", R"({"cups":0})").body)["field"] == "cups");
   CHECK(json::parse(s.run(method::post, "/cups", "{}").body)["field"] == "phoneNumber");
 
@@ -113,7 +113,7 @@ TEST_CASE("router: bodies that cannot be read") {
 
 TEST_CASE("router: a JSON Patch is not taken for a document, and PATCH says what it takes") {
   setup s;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   const std::string accept_patch = "Accept-Patch: application/merge-patch+json, application/json\r\n";
   auto r = s.make(method::patch, "/cups/1", R"([{"op":"replace","path":"/status","value":"OrderCanceled"}])");
   r.content_type = "application/json-patch+json";
@@ -122,7 +122,7 @@ TEST_CASE("router: a JSON Patch is not taken for a document, and PATCH says what
   CHECK(s.run(method::options, "/cups/1").headers == "Allow: GET, HEAD, OPTIONS, PATCH, DELETE\r\n" + accept_patch);
   r.body = R"({"status":"OrderCanceled"})";
   CHECK(s.run(r).status == 415);
-  CHECK(s.door.asked.empty());
+  CHECK(s.facade.asked.empty());
   r.content_type = "application/merge-patch+json";
   CHECK(s.run(r).status == 200);
 }
@@ -134,12 +134,12 @@ TEST_CASE("router: values that are not acceptable name their field") {
   CHECK(unknown.status == 422);
   CHECK(json::parse(unknown.body)["detail"].get<std::string>().find("phoneNumber") != std::string::npos);
   CHECK(s.run(method::post, "/cups", R"({"phoneNumber":"010","qty":0})").status == 422);
-  CHECK(s.door.asked.empty());
+  CHECK(s.facade.asked.empty());
 }
 
 TEST_CASE("router: PATCH chooses the command by status") {
   setup s;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   const auto done = s.run(method::patch, "/cups/1", R"({"status":"OrderCanceled"})");
   CHECK(done.status == 200);
   CHECK(json::parse(done.body)["status"] == "OrderCanceled");
@@ -156,7 +156,7 @@ TEST_CASE("router: PATCH chooses the command by status") {
 
 TEST_CASE("router: an action has a path, and a link while it is possible") {
   setup s;
-  context_builder<fake::cup>(s.door.declared, 0).on_action<fake::cancel_cup>("cancel", [](const fake::cup& c) {
+  context_builder<fake::cup>(s.facade.declared, 0).on_action<fake::cancel_cup>("cancel", [](const fake::cup& c) {
     return c.status == fake::cup_status::ordered;
   });
   CHECK(json::parse(s.run(method::post, "/cups", order).body)["_links"]["cancel"] == json{{"href", "http://h:1/cups/1/cancel"}});
@@ -165,7 +165,7 @@ TEST_CASE("router: an action has a path, and a link while it is possible") {
     const auto r = s.run(method::post, "/cups/1/cancel", R"({"reason":"cold"})");
     CHECK(r.status == 200);
     CHECK(r.headers.empty());
-    CHECK(s.door.asked.back().command.as<fake::cancel_cup>()->reason == "cold");
+    CHECK(s.facade.asked.back().command.as<fake::cancel_cup>()->reason == "cold");
     CHECK(json::parse(r.body)["status"] == "OrderCanceled");
     CHECK_FALSE(json::parse(r.body)["_links"].contains("cancel"));
   }
@@ -174,7 +174,7 @@ TEST_CASE("router: an action has a path, and a link while it is possible") {
     form.content_type = GENERATE(as<std::string>(), "", "text/plain");
     form.origin = "https://elsewhere.example";
     CHECK(s.run(form).status == 415);
-    CHECK(s.door.asked.size() == 1);
+    CHECK(s.facade.asked.size() == 1);
     form.origin.clear();
     CHECK(s.run(form).status == 200);
   }
@@ -198,7 +198,7 @@ TEST_CASE("router: an action has a path, and a link while it is possible") {
 
 TEST_CASE("router: methods, and what a resource does not take") {
   setup s;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   const auto put = s.run(method::put, "/cups/1", order);
   CHECK(put.status == 405);
   CHECK(put.headers == "Allow: GET, HEAD, OPTIONS, PATCH, DELETE\r\nAccept-Patch: application/merge-patch+json, application/json\r\n");
@@ -219,7 +219,7 @@ TEST_CASE("router: paths that are not there") {
 
 TEST_CASE("router: versions as conditions") {
   setup s;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   CHECK(s.run(method::get, "/cups/1").version == 1);
   CHECK_FALSE(s.run(method::get, "/mycups/1").version);  // those of a view are counted anew when it is rebuilt
   CHECK_FALSE(s.run(method::get, "/cups").version);
@@ -230,14 +230,14 @@ TEST_CASE("router: versions as conditions") {
   CHECK(s.run(change).status == 412);
   change.if_match = "\"7\", \"1\"";
   CHECK(s.run(change).status == 200);
-  CHECK(s.door.asked.back().expected_version == 1);
+  CHECK(s.facade.asked.back().expected_version == 1);
   change.if_match = "W/\"2\"";  // a weak one never matches
   CHECK(s.run(change).status == 412);
   change.if_match = "\"2-00000000000feed2-h0123456789abcde\"";  // read before a restore: that was another version 2
   CHECK(s.run(change).status == 412);
   change.if_match = "\"2-00000000000feed1-h0123456789abcde-gzip\"";  // whichever representation was read: its version counts
   CHECK(s.run(change).status == 200);
-  CHECK(s.door.asked.back().expected_version == 2);
+  CHECK(s.facade.asked.back().expected_version == 2);
   change.if_match = "*";
   CHECK(s.run(change).status == 200);
   change.if_match = "1";
@@ -246,7 +246,7 @@ TEST_CASE("router: versions as conditions") {
 
 TEST_CASE("router: who is refused by a condition is told the true reason, and what helps") {
   setup s;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   auto change = s.make(method::patch, "/cups/1", R"({"status":"OrderCanceled"})");
   const auto detail = [&](std::string if_match, std::string if_none_match = "") {
     change.if_match = std::move(if_match);
@@ -272,18 +272,18 @@ TEST_CASE("router: who is refused by a condition is told the true reason, and wh
 
 TEST_CASE("router: If-None-Match on what changes something") {
   setup s;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   auto change = s.make(method::patch, "/cups/1", R"({"status":"OrderCanceled"})");
   change.if_none_match = "*";
   CHECK(s.run(change).status == 412);
-  CHECK(s.door.asked.empty());
+  CHECK(s.facade.asked.empty());
   for (const auto* own : {"\"1\"", "W/\"1-h0123456789abcde\"", "\"7\", \"1\""}) {
     change.if_none_match = own;
     CHECK(s.run(change).status == 412);
   }
   change.if_none_match = "\"7\"";
   CHECK(s.run(change).status == 200);
-  CHECK(s.door.asked.back().expected_version == 1);  // it was not 7, and must not become 7 meanwhile
+  CHECK(s.facade.asked.back().expected_version == 1);  // it was not 7, and must not become 7 meanwhile
   change.if_match = "\"2\"";
   CHECK(s.run(change).status == 200);
   change.if_none_match = "7";
@@ -296,40 +296,40 @@ TEST_CASE("router: If-None-Match on what changes something") {
 
 TEST_CASE("router: who repeats a request under its key gets its answer though the version has moved on") {
   setup s;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   auto change = s.make(method::patch, "/cups/1", R"({"status":"OrderCanceled"})");
   change.has_idempotency_key = true;
   change.idempotency_key = "k";
   change.if_match = "\"7\", \"8\"";
   (void)s.run(change);
-  CHECK(s.door.asked.size() == 1);  // asked, not refused here: only who knows the key can tell
+  CHECK(s.facade.asked.size() == 1);  // asked, not refused here: only who knows the key can tell
   change.if_match.clear();
   change.if_none_match = "\"1\"";
   (void)s.run(change);
-  CHECK(s.door.asked.size() == 2);
+  CHECK(s.facade.asked.size() == 2);
 }
 
 TEST_CASE("router: an idempotency key goes along with every method that changes something") {
   setup s;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   for (auto change : {s.make(method::post, "/cups", order), s.make(method::patch, "/cups/1", R"({"status":"OrderCanceled"})"),
                       s.make(method::remove, "/cups/1")}) {
     CAPTURE(name_of(change.verb));
     change.has_idempotency_key = true;
     change.idempotency_key = "k";
     (void)s.run(change);
-    CHECK(s.door.asked.back().idempotency.has_value());
+    CHECK(s.facade.asked.back().idempotency.has_value());
     change.idempotency_key = "";
-    const auto before = s.door.asked.size();
+    const auto before = s.facade.asked.size();
     CHECK(s.run(change).status == 400);
-    CHECK(s.door.asked.size() == before);
+    CHECK(s.facade.asked.size() == before);
   }
 }
 
 TEST_CASE("router: with http.requireIdempotencyKey, what changes something needs a key, and what reads does not") {
   setup s;
   s.settings.require_idempotency_key = true;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   for (auto change : {s.make(method::post, "/cups", order), s.make(method::patch, "/cups/1", R"({"status":"OrderCanceled"})"),
                       s.make(method::remove, "/cups/1")}) {
     CAPTURE(name_of(change.verb));
@@ -340,7 +340,7 @@ TEST_CASE("router: with http.requireIdempotencyKey, what changes something needs
     change.idempotency_key = "k";
     CHECK(s.run(change).status < 300);
   }
-  CHECK(s.door.asked.size() == 3);
+  CHECK(s.facade.asked.size() == 3);
   CHECK(s.run(method::get, "/cups/1").status == 200);
   CHECK(s.run(method::put, "/cups/1", order).status == 405);
   CHECK(s.run(method::post, "/actuator/contexts/cup/stop").status == 200);
@@ -355,7 +355,7 @@ TEST_CASE("router: idempotency keys are hashed with what they stand for") {
   other.has_idempotency_key = true;
   other.idempotency_key = "k";
   s.run(first), s.run(first), s.run(other);
-  const auto& asked = s.door.asked;
+  const auto& asked = s.facade.asked;
   CHECK(asked[0].idempotency->key == asked[1].idempotency->key);
   CHECK(asked[0].idempotency->fingerprint == asked[1].idempotency->fingerprint);
   CHECK(asked[0].idempotency->key == asked[2].idempotency->key);
@@ -372,19 +372,19 @@ TEST_CASE("router: idempotency keys are hashed with what they stand for") {
     CHECK(s.run(first).status == 400);
   }
   first.idempotency_key = "k";
-  s.door.replayed = true;
+  s.facade.replayed = true;
   CHECK(s.run(first).headers.find("Idempotency-Replayed: true") != std::string::npos);
 }
 
 TEST_CASE("router: a rejection's kind gives the status") {
   setup s;
-  s.door.how = fake::door::mode::refuse;
+  s.facade.how = fake::facade::mode::refuse;
   const std::pair<rejection_kind, unsigned> expected[] = {
       {rejection_kind::malformed, 400}, {rejection_kind::invalid, 422},   {rejection_kind::not_found, 404},
       {rejection_kind::conflict, 409},  {rejection_kind::stale, 412},     {rejection_kind::overloaded, 503},
       {rejection_kind::stopped, 503},   {rejection_kind::timed_out, 504}, {rejection_kind::failed, 500}};
   for (const auto& [kind, status] : expected) {
-    s.door.refusal = {kind, "because", {}, 0};
+    s.facade.refusal = {kind, "because", {}, 0};
     const auto r = s.run(method::post, "/cups", order);
     CHECK(r.status == status);
     const auto body = json::parse(r.body);
@@ -395,17 +395,17 @@ TEST_CASE("router: a rejection's kind gives the status") {
     CHECK(body["traceId"].get<std::string>().size() == 32);
     CHECK(s.run(method::get, body["type"].get<std::string>()).status == 200);  // each type has its page
   }
-  s.door.refusal = {rejection_kind::overloaded, "busy", {}, 1200};
+  s.facade.refusal = {rejection_kind::overloaded, "busy", {}, 1200};
   CHECK(s.run(method::post, "/cups", order).headers == "Retry-After: 2\r\n");
-  s.door.refusal = {rejection_kind::overloaded, "busy", {}, 0};
+  s.facade.refusal = {rejection_kind::overloaded, "busy", {}, 0};
   CHECK(s.run(method::post, "/cups", order).headers == "Retry-After: 1\r\n");
-  s.door.refusal = {rejection_kind::invalid, "used", "Idempotency-Key", 0};
+  s.facade.refusal = {rejection_kind::invalid, "used", "Idempotency-Key", 0};
   CHECK(json::parse(s.run(method::post, "/cups", order).body)["type"] == "/problems/idempotency-key-reused");
 }
 
 TEST_CASE("router: a collection in pages") {
   setup s;
-  for (int i = 0; i < 45; ++i) s.door.put("010", i);
+  for (int i = 0; i < 45; ++i) s.facade.put("010", i);
   auto body = json::parse(s.run(method::get, "/cups").body);
   CHECK(body["_embedded"]["cups"].size() == 20);
   CHECK(body["page"] == json{{"size", 20}, {"totalElements", 45}, {"totalPages", 3}, {"number", 0}});
@@ -417,18 +417,18 @@ TEST_CASE("router: a collection in pages") {
   CHECK(body["page"]["size"] == 1000);
   CHECK(body["_embedded"]["cups"].empty());
   CHECK(s.run(method::get, "/cups?sort=id,desc").status == 200);
-  CHECK(s.door.last_page.sort == std::vector<sort_key>{{{}, true}});
+  CHECK(s.facade.last_page.sort == std::vector<sort_key>{{{}, true}});
   for (const auto* bad : {"page=-1", "page=x", "size=0", "sort=qyt", "sort=qty,up", "sort=qty&sort=nothing"})
     CHECK(s.run(method::get, std::string("/cups?") + bad).status == 400);
 }
 
 TEST_CASE("router: a list is filtered by its fields, and refuses any other parameter") {
   setup s;
-  s.door.declared.contexts[0].resource->finders.push_back(crema::detail::index_on(*s.door.declared.contexts[0].resource, {1}));
-  for (int i = 0; i < 1010; ++i) s.door.put(i % 2 == 0 ? "010" : "020", i);
+  s.facade.declared.contexts[0].resource->finders.push_back(crema::detail::index_on(*s.facade.declared.contexts[0].resource, {1}));
+  for (int i = 0; i < 1010; ++i) s.facade.put(i % 2 == 0 ? "010" : "020", i);
   const auto get = [&](const std::string& rest) { return json::parse(s.run(method::get, "/cups" + rest).body); };
   CHECK(get("?qty[gt]=2&qty%5Blte%5D=8&&phoneNumber=010")["page"]["totalElements"] == 3);
-  CHECK(s.door.last_page.sort == std::vector<sort_key>{{1, false}});
+  CHECK(s.facade.last_page.sort == std::vector<sort_key>{{1, false}});
   CHECK(get("/search/findByPhoneNumber?phoneNumber=020&qty[gte]=1&qty[lt]=5")["page"]["totalElements"] == 2);
   CHECK(get("?status=Ordered")["page"] == json{{"size", 20}, {"number", 0}});
   CHECK_FALSE(get("?status=Ordered")["_links"].contains("last"));
@@ -442,7 +442,7 @@ TEST_CASE("router: a list is filtered by its fields, and refuses any other param
 
 TEST_CASE("router: cursors lead both ways, and only in their own list") {
   setup s;
-  for (int i = 0; i < 1005; ++i) s.door.put(std::string(1000, 'x'), i / 3);
+  for (int i = 0; i < 1005; ++i) s.facade.put(std::string(1000, 'x'), i / 3);
   const auto get = [&](const std::string& target) { return json::parse(s.run(method::get, target).body); };
   const auto link = [](const json& from, const char* name) {
     return from.at("_links").at(name).at("href").get<std::string>().substr(std::string_view("http://h:1").size());
@@ -468,7 +468,7 @@ TEST_CASE("router: several sort parameters count in order, in any case, and an e
   setup s;
   const auto keys = [&](const std::string& query) {
     CHECK(s.run(method::get, "/cups?" + query).status == 200);
-    return s.door.last_page.sort;
+    return s.facade.last_page.sort;
   };
   using list = std::vector<sort_key>;
   CHECK(keys("sort=qty,desc") == list{{1, true}});
@@ -495,7 +495,7 @@ TEST_CASE("router: slow queries leave the io thread, others do not") {
   CHECK(kept((finder + "&sort=id,desc").c_str()));
   CHECK_FALSE(kept((finder + "&sort=qty").c_str()));
   CHECK_FALSE(kept((finder + "&size=20&page=501").c_str()));
-  for (int i = 0; i < 12; ++i) s.door.put("010", i);
+  for (int i = 0; i < 12; ++i) s.facade.put("010", i);
   s.settings.deep_offset = 10;
   CHECK(kept((finder + "&size=2").c_str()));
   CHECK_FALSE(kept((finder + "&size=1").c_str()));  // more matches than it may count here
@@ -504,7 +504,7 @@ TEST_CASE("router: slow queries leave the io thread, others do not") {
 
 TEST_CASE("router: finders") {
   setup s;
-  for (int i = 1; i <= 5; ++i) s.door.put("010", i);
+  for (int i = 1; i <= 5; ++i) s.facade.put("010", i);
   auto body = json::parse(s.run(method::get, "/cups/search/findByPhoneNumber?phoneNumber=010").body);
   CHECK(body["_embedded"]["cups"].size() == 5);
   CHECK(body["_links"] == json{{"self", {{"href", "http://h:1/cups/search/findByPhoneNumber?phoneNumber=010"}}}});
@@ -541,7 +541,7 @@ TEST_CASE("router: finders") {
 
 TEST_CASE("router: what was read can be written back") {
   setup s;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   const auto read = [&] { return json::parse(s.run(method::get, "/cups/1").body); };
   const auto whole = [&](json change) {
     auto body = read();
@@ -549,7 +549,7 @@ TEST_CASE("router: what was read can be written back") {
     return s.run(method::patch, "/cups/1", body.dump());
   };
   CHECK(whole({{"status", "OrderCanceled"}}).status == 200);
-  CHECK(s.door.asked.back().read_only.fields.size() == 2);
+  CHECK(s.facade.asked.back().read_only.fields.size() == 2);
   CHECK(whole({{"status", "OrderCanceled"}, {"phoneNumber", nullptr}, {"id", 1}, {"_embedded", json::object()}}).status == 200);
   CHECK(whole({{"status", "OrderCanceled"}, {"id", "1"}}).status == 200);
   const auto refused = [&](json change, const char* field) {
@@ -594,7 +594,7 @@ TEST_CASE("router: root, profile, OpenAPI") {
 TEST_CASE("router: the OpenAPI document has every path, with the methods that it takes") {
   setup s;
   s.settings.faults_enabled = true;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   const auto paths = json::parse(s.run(method::get, "/openapi.json").body)["paths"];
   for (auto path : s.get().table.templates()) {
     if (path == "unmatched" || path.starts_with("/ui/")) continue;  // what a browser shows is no part of the API
@@ -665,7 +665,7 @@ TEST_CASE("router: the schemas say what is answered and what is taken") {
 TEST_CASE("router: a prefix is stripped from paths and carried by links") {
   setup s;
   s.prefix = "/cafe";
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   CHECK(json::parse(s.run(method::get, "/cafe/cups/1").body)["_links"]["self"]["href"] == "http://h:1/cafe/cups/1");
 }
 
@@ -687,7 +687,7 @@ TEST_CASE("router: behind a proxy's prefix, problems and the document's server c
 
 TEST_CASE("router: plain JSON by Accept") {
   setup s;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   auto r = s.make(method::get, "/cups/1");
   r.accept = "application/json, */*;q=0.5";
   CHECK(s.run(r).content_type == content::json);
@@ -706,9 +706,9 @@ TEST_CASE("router: a call is resolved with a response, or as unknown only where 
   for (const auto& [body, field] : refused) CHECK(json::parse(resolve(body).body)["field"] == field);
   CHECK(resolve(R"({"result": "unknown"})").status == 204);
   CHECK(resolve(R"({"response": {"status": 599, "body": "b", "headers": {"a": "1"}}})").status == 204);
-  REQUIRE(s.door.resolved_with.size() == 2);
-  CHECK_FALSE(s.door.resolved_with[0]);
-  const auto given = s.door.resolved_with[1].value();
+  REQUIRE(s.facade.resolved_with.size() == 2);
+  CHECK_FALSE(s.facade.resolved_with[0]);
+  const auto given = s.facade.resolved_with[1].value();
   CHECK((given.status == 599 && given.body == "b" && given.header("A") == "1"));
   for (const std::string id : {"7", "7-", "-1", "7-1x"}) CHECK(s.run(method::post, "/actuator/calls/" + id + "/retry", "{}").status == 404);
   CHECK(s.run(method::get, "/actuator/calls?service=cup").status == 400);
@@ -740,9 +740,9 @@ TEST_CASE("router: operations and their token") {
   CHECK(s.run(method::post, "/actuator/deadletters/1/replay").status == 200);
   CHECK(s.run(method::post, "/actuator/deadletters/2/replay").status == 404);
   CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"/tmp/x"})").status == 200);
-  CHECK_FALSE(s.door.wanted_backup.incremental);
+  CHECK_FALSE(s.facade.wanted_backup.incremental);
   CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"/tmp/y","incremental":true})").status == 200);
-  CHECK((s.door.wanted_backup.incremental && s.door.wanted_backup.directory == "/tmp/y"));
+  CHECK((s.facade.wanted_backup.incremental && s.facade.wanted_backup.directory == "/tmp/y"));
   CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"/tmp/x","incremental":"yes"})").status == 422);
   CHECK(s.run(method::post, "/actuator/backup", R"({})").status == 422);
   s.get().is_draining = true;
@@ -757,7 +757,7 @@ TEST_CASE("router: operations and their token") {
   CHECK(guarded.run(r).status == 401);
   r.authorization = "bearer secret";
   CHECK(guarded.run(r).status == 200);
-  guarded.get().people.management.set_token("another");
+  guarded.get().auth.management.set_token("another");
   CHECK(guarded.run(r).status == 401);
   r.authorization = "Bearer another";
   CHECK(guarded.run(r).status == 200);
@@ -780,7 +780,7 @@ TEST_CASE("router: the zombie drill exists only with fault injection, and is for
   CHECK(s.run(method::get, "/isHealthy").status == 500);
   CHECK(s.run(method::get, "/actuator/health/liveness").status == 503);
   CHECK(s.run(method::get, "/makeZombie").status == 200);
-  CHECK(s.door.injected.size() == 1);  // one is enough
+  CHECK(s.facade.injected.size() == 1);  // one is enough
   CHECK(s.run(method::remove, "/actuator/faults/1").status == 204);
   CHECK(s.run(method::get, "/isHealthy").status == 200);
 }
@@ -855,7 +855,7 @@ TEST_CASE("router: faults are listed, added and removed where they are enabled, 
 
 TEST_CASE("router: where an event stream begins and what it filters") {
   setup s;
-  for (int i = 0; i < 10; ++i) s.door.put("010", 1);
+  for (int i = 0; i < 10; ++i) s.facade.put("010", 1);
   auto r = s.make(method::get, "/events?from=5&type=CupPlaced&context=cup&id=1");
   auto plan = std::get<stream_plan>(route(s.get(), r).what);
   CHECK(plan.query.from == 5);
@@ -877,7 +877,7 @@ TEST_CASE("router: where an event stream begins and what it filters") {
 
 TEST_CASE("router: a place of another history, or ahead of this one's end, is lost, and said to be") {
   setup s;
-  s.door.put("010", 1);  // the history 00000000000feed1 has one event
+  s.facade.put("010", 1);  // the history 00000000000feed1 has one event
   const auto routed = [&](const std::string& from, const std::string& last_event_id, const char* accept) {
     auto r = s.make(method::get, "/events" + (from.empty() ? "" : "?from=" + from));
     r.last_event_id = last_event_id;
@@ -891,7 +891,7 @@ TEST_CASE("router: a place of another history, or ahead of this one's end, is lo
   }
   CHECK(std::get<stream_plan>(routed("", "00000000000feed1-1", "text/event-stream").what).query.from == 2);
   CHECK(std::get<stream_plan>(routed("", "00000000000feed1-1", "text/event-stream").what).lost.empty());
-  CHECK(std::get<stream_plan>(routed("", "", "text/event-stream;times=rfc3339").what).times == time_form::rfc3339);
+  CHECK(std::get<stream_plan>(routed("", "", "text/event-stream;times=rfc3339").what).times == time_format::rfc3339);
   for (const auto& [from, last_event_id] : std::vector<std::pair<std::string, std::string>>{
            {"3", ""}, {"00000000000feed1-3", ""}, {"00000000000feed2-1", ""}, {"1", "2"}, {"1", "00000000000feed2-1"}}) {
     CAPTURE(from, last_event_id);
@@ -911,11 +911,11 @@ TEST_CASE("router: a place of another history, or ahead of this one's end, is lo
 
 TEST_CASE("router: given shards that have come differently far, then a place is lost only beyond the furthest") {
   setup s;
-  fake::door slow, fast;
+  fake::facade slow, fast;
   for (int i = 0; i < 3; ++i) fast.put("010", 1);  // the offsets 3, 5 and 7 of the whole
-  s.door.parts = {&slow, &fast};
-  s.door.put("010", 1);
-  s.door.lags = true;
+  s.facade.parts = {&slow, &fast};
+  s.facade.put("010", 1);
+  s.facade.lags = true;
   const auto status_after = [&](const char* target, const char* last_event_id, const char* read = "") {
     auto r = s.make(method::get, target);
     r.last_event_id = last_event_id;
@@ -932,14 +932,14 @@ TEST_CASE("router: given shards that have come differently far, then a place is 
 }
 
 TEST_CASE("feed: an event as a console consumer showed it") {
-  fake::door door;
-  door.put("010", 1);
+  fake::facade facade;
+  facade.put("010", 1);
   std::string out;
-  append_event(out, door.system(), door.log[0]);
+  append_event(out, facade.system(), facade.log[0]);
   CHECK(out == R"({"eventType":"CupPlaced","timestamp":"20210119030159","phoneNumber":"010","id":1,"offset":1,)"
                R"("traceId":"00000000000000000000000000000000","context":"cup"})");
   out.clear();
-  append_event(out, door.system(), door.log[0], time_form::rfc3339);
+  append_event(out, facade.system(), facade.log[0], time_format::rfc3339);
   CHECK(json::parse(out)["timestamp"] == "2021-01-19T03:01:59.000Z");
 }
 
@@ -958,10 +958,10 @@ TEST_CASE("problems: what an answer repeats of a request cannot act on a termina
 
 TEST_CASE("problems: docs/errors/README.md is the table", "[handbook]") {
   const auto path = source_directory() / "docs/errors/README.md";
-  if (std::getenv("CREMA_WRITE_DOCS") != nullptr) std::ofstream(path) << problem_handbook();
+  if (std::getenv("CREMA_WRITE_DOCS") != nullptr) std::ofstream(path) << problem_reference();
   std::ostringstream written;
   written << std::ifstream(path).rdbuf();
-  CHECK(written.str() == problem_handbook());
+  CHECK(written.str() == problem_reference());
 }
 
 }  // namespace crema::http::router_test

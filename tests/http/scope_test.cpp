@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "tests/http/fake_front_door.hpp"
+#include "tests/http/fake_facade.hpp"
 
 namespace crema::http::scope_test {
 
@@ -17,14 +17,14 @@ resource_declaration cups() {
   return r;
 }
 
-identity::person somebody(std::vector<std::string> roles, nlohmann::json claims = nlohmann::json::object()) {
+identity::principal somebody(std::vector<std::string> roles, nlohmann::json claims = nlohmann::json::object()) {
   return {"", std::move(roles), std::move(claims), 0};
 }
 
-bool reads(const identity::person& who, const std::string& phone_number) {
+bool reads(const identity::principal& requester, const std::string& phone_number) {
   const fake::cup cup{phone_number, 1, fake::cup_status::ordered};
   const auto r = cups();
-  return in_scope(scope_of(who, r, "read"), who, *r.row, *r.row, &cup);
+  return in_scope(scope_of(requester, r, "read"), requester, *r.row, *r.row, &cup);
 }
 
 }  // namespace
@@ -49,13 +49,13 @@ TEST_CASE("scope: what is somebody's own is told by the claim that is called lik
 
 TEST_CASE("scope: a command is somebody's own by the field of the same name, and without it nobody's") {
   const auto r = cups();
-  const auto who = somebody({"customer"}, {{"phoneNumber", "010"}});
-  const auto within = scope_of(who, r, "create");
+  const auto requester = somebody({"customer"}, {{"phoneNumber", "010"}});
+  const auto within = scope_of(requester, r, "create");
   const fake::place_cup mine{"010", 1}, other{"011", 1};
-  CHECK(in_scope(within, who, *r.row, type_of<fake::place_cup>(), &mine));
-  CHECK_FALSE(in_scope(within, who, *r.row, type_of<fake::place_cup>(), &other));
+  CHECK(in_scope(within, requester, *r.row, type_of<fake::place_cup>(), &mine));
+  CHECK_FALSE(in_scope(within, requester, *r.row, type_of<fake::place_cup>(), &other));
   const fake::cancel_cup nobodys{};
-  CHECK_FALSE(in_scope(within, who, *r.row, type_of<fake::cancel_cup>(), &nobodys));
+  CHECK_FALSE(in_scope(within, requester, *r.row, type_of<fake::cancel_cup>(), &nobodys));
 }
 
 }  // namespace crema::http::scope_test

@@ -71,7 +71,7 @@ class client {
 
 struct running {
   telemetry::metrics metrics;  // before the door, whose threads may hold a session for a moment longer than the server does
-  fake::door door;
+  fake::facade facade;
   server_settings settings;
   std::optional<server> it;
 
@@ -81,7 +81,7 @@ struct running {
     settings.drain_idle_ms = 50;
   }
   std::uint16_t start(std::optional<int> inherited = {}) {
-    it.emplace(settings, std::vector<mounted>{{.prefix = "", .door = &door, .webhooks = fake::with_secret(metrics)}}, metrics);
+    it.emplace(settings, std::vector<mounted>{{.prefix = "", .facade = &facade, .webhooks = fake::with_secret(metrics)}}, metrics);
     it->start(inherited);
     return it->port();
   }
@@ -106,10 +106,10 @@ std::string webhook(const std::string& verdict, std::size_t length = 2) {
          "\r\nContent-Length: " + std::to_string(length) + "\r\n\r\n{}" + std::string(length - 2, ' ');
 }
 // A request that begins to wait reads its row once more.
-bool await_reads(const fake::door& door, int count) {
+bool await_reads(const fake::facade& facade, int count) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
-  while (door.rows_read < count && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
-  return door.rows_read >= count;
+  while (facade.rows_read < count && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
+  return facade.rows_read >= count;
 }
 constexpr std::string_view order = R"({"phoneNumber":"010","qty":2})";
 
@@ -117,7 +117,7 @@ constexpr std::string_view order = R"({"phoneNumber":"010","qty":2})";
 
 TEST_CASE("server: pipelined requests are answered in their order") {
   running s;
-  s.door.how = fake::door::mode::on_thread;
+  s.facade.how = fake::facade::mode::on_thread;
   client c(s.start());
   c.send(post(order) + get("/cups/1") + get("/nothing") + get("/cups", "Connection: close\r\n"));
   REQUIRE(c.until_closed());
@@ -193,7 +193,7 @@ TEST_CASE("server: a page's file is sent as it lies in the binary, and not again
 TEST_CASE("server: a large answer is compressed elsewhere, in its order, and a client that leaves meanwhile harms nobody") {
   running s;
   s.settings.page_size_max = 2000;
-  for (int i = 0; i < 2000; ++i) s.door.put("010", i);
+  for (int i = 0; i < 2000; ++i) s.facade.put("010", i);
   client c(s.start());
   const std::string gzip = "Accept-Encoding: gzip\r\n";
   c.send(get("/cups?size=2000", gzip) + get("/cups/1", gzip) + get("/cups?size=20", gzip) + get("/nothing", "Connection: close\r\n"));
@@ -231,7 +231,7 @@ TEST_CASE("server: a listed origin's page may read what it gets, streams and ref
 TEST_CASE("server: HEAD of a stream is its head and nothing else, and takes up no place of a stream") {
   running s;
   s.settings.event_streams_max = 1;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   client c(s.start());
   const std::string head = "HEAD /events HTTP/1.1\r\nHost: h\r\n";
   c.send(head + "\r\n" + head + "Accept: text/event-stream\r\n\r\n" + get("/events", "Connection: close\r\n"));
@@ -256,7 +256,7 @@ TEST_CASE("server: a silent stream shows signs of life, an NDJSON one by empty l
   live.send(get("/events", "Accept: text/event-stream\r\n"));
   CHECK(lines.until("1\r\n\n\r\n", 2));
   CHECK(live.until(": heartbeat\n\n", 2));
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   CHECK(lines.until("CupPlaced"));
 }
 
@@ -266,14 +266,14 @@ TEST_CASE("server: a filtered stream gets heartbeats while other events keep wak
   client c(s.start());
   c.send(get("/events?follow=true&id=999999"));
   const std::jthread others([&s](const std::stop_token& stop) {
-    for (; !stop.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(5))) s.door.put("010", 1);
+    for (; !stop.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(5))) s.facade.put("010", 1);
   });
   CHECK(c.until("1\r\n\n\r\n", 2));
 }
 
 TEST_CASE("server: a node that is cut off from its cluster ends its streams instead of sending heartbeats") {
   running s;
-  s.door.lags = true;
+  s.facade.lags = true;
   s.settings.event_heartbeat_ms = 20;
   s.settings.request_time_limit_ms = 300;
   const auto port = s.start();
@@ -282,7 +282,7 @@ TEST_CASE("server: a node that is cut off from its cluster ends its streams inst
   live.send(get("/events", "Accept: text/event-stream\r\n"));
   REQUIRE(lines.until("1\r\n\n\r\n", 2));
   REQUIRE(live.until(": heartbeat\n\n", 2));
-  s.door.has_majority = false;
+  s.facade.has_majority = false;
   for (auto* const reader : {&lines, &live}) {
     CHECK(reader->until_closed());
     CHECK(reader->seen.ends_with("0\r\n\r\n"));
@@ -291,7 +291,7 @@ TEST_CASE("server: a node that is cut off from its cluster ends its streams inst
 
 TEST_CASE("server: given a query that took too long, then it is refused as an overload that passes") {
   running s;
-  s.door.too_slow = true;
+  s.facade.too_slow = true;
   client c(s.start());
   c.send(get("/cups", "Connection: close\r\n"));
   REQUIRE(c.until_closed());
@@ -347,38 +347,38 @@ TEST_CASE("server: chunked bodies, 100-continue, half-closed clients") {
 TEST_CASE("server: an answer that does not come is an unknown outcome, and a late one is dropped") {
   running s;
   s.settings.request_time_limit_ms = 1;
-  s.door.how = fake::door::mode::hold;
+  s.facade.how = fake::facade::mode::hold;
   client c(s.start());
   c.send(post(order));
   REQUIRE(c.until("outcome-unknown"));
   CHECK(c.seen.find("503 Service Unavailable") != std::string::npos);
-  s.door.release();
+  s.facade.release();
   c.half_close();
   CHECK(c.until_closed());
   CHECK(c.count("HTTP/1.1") == 1);
   {
     running gone;
-    gone.door.how = fake::door::mode::hold;
+    gone.facade.how = fake::facade::mode::hold;
     client late(gone.start());
     late.send(post(order));
-    REQUIRE(gone.door.wait_held(1));
+    REQUIRE(gone.facade.wait_held(1));
     gone.it.reset();
-    gone.door.release();  // the server is no more
+    gone.facade.release();  // the server is no more
   }
 }
 
 TEST_CASE("server: what looks at a row waits until the rows here are current, and no other command does") {
   running s;
-  s.door.lags = true;
-  for (int i = 0; i < 3; ++i) s.door.put("010", 1);
+  s.facade.lags = true;
+  for (int i = 0; i < 3; ++i) s.facade.put("010", 1);
   client c(s.start());
   const auto asked = [&](const std::string& request, std::string_view answer) {
-    const int before = s.door.awaited, answers = c.count("HTTP/1.1 ");
+    const int before = s.facade.awaited, answers = c.count("HTTP/1.1 ");
     c.send(request);
     REQUIRE(c.until("HTTP/1.1 ", answers + 1));
     INFO(c.seen.substr(c.seen.rfind("HTTP/1.1 ")));
     CHECK(c.seen.substr(c.seen.rfind("HTTP/1.1 ")).starts_with("HTTP/1.1 " + std::string(answer)));
-    return s.door.awaited > before;
+    return s.facade.awaited > before;
   };
   const auto remove = [](int id, const std::string& headers) {
     return "DELETE /cups/" + std::to_string(id) + " HTTP/1.1\r\nHost: h\r\n" + headers + "\r\n";
@@ -392,16 +392,16 @@ TEST_CASE("server: what looks at a row waits until the rows here are current, an
 
 TEST_CASE("server: given a cluster without a majority, when somebody reads what is not among its data, then it is answered at once") {
   running s;
-  s.door.lags = true;
-  s.door.has_majority = false;
+  s.facade.lags = true;
+  s.facade.has_majority = false;
   s.settings.request_time_limit_ms = 50;
   const auto port = s.start();
   const auto waits = [&](const std::string& path) {
-    const int before = s.door.awaited;
+    const int before = s.facade.awaited;
     client c(port);
     c.send(get(path));
     REQUIRE(c.until("HTTP/1.1 "));
-    return s.door.awaited > before;
+    return s.facade.awaited > before;
   };
   for (const auto* path : {"/", "/problems", "/problems/overloaded", "/profile", "/profile/cups", "/cups/search", "/openapi.json", "/ui/",
                            "/session", "/actuator/health", "/isHealthy", "/nowhere", "/%70roblems"}) {
@@ -417,7 +417,7 @@ TEST_CASE("server: given a cluster without a majority, when somebody reads what 
 
 TEST_CASE("server: given a local read, when the next request on its connection is refused, then that answer tells of no lag") {
   running s;
-  s.door.lags = true;
+  s.facade.lags = true;
   client c(s.start());
   c.send(get("/cups", "Crema-Read: local\r\n") + "GET /cups HTTP/1.1\r\n\r\n");  // the second has no Host
   REQUIRE(c.until_closed());
@@ -427,21 +427,21 @@ TEST_CASE("server: given a local read, when the next request on its connection i
 
 TEST_CASE("server: a change that waits for current rows in vain is refused as not done") {
   running s;
-  s.door.lags = true;
-  s.door.has_majority = false;
+  s.facade.lags = true;
+  s.facade.has_majority = false;
   s.settings.request_time_limit_ms = 50;
   client c(s.start());
   c.send("DELETE /cups/1 HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer x\r\n\r\n");
   REQUIRE(c.until_closed());
   CHECK(c.seen.starts_with("HTTP/1.1 503"));
   CHECK(c.seen.find("Nothing was done") != std::string::npos);
-  CHECK(s.door.asked.empty());
+  CHECK(s.facade.asked.empty());
 }
 
 TEST_CASE("server: an answer that nobody reads is given up in time, and counted as given") {
   running s;
   s.settings.write_timeout_ms = 100;
-  for (int i = 0; i < 10; ++i) s.door.put(std::string(1U << 20U, '0'), 1);
+  for (int i = 0; i < 10; ++i) s.facade.put(std::string(1U << 20U, '0'), 1);
   client c(s.start());
   c.send(get("/cups", "Accept-Encoding: identity\r\n"));
   const auto counted = [&] { return s.metrics.text().find("\ncrema_http_requests_total{") != std::string::npos; };
@@ -486,11 +486,11 @@ TEST_CASE("server: in-flight and rate limits refuse at once") {
   s.settings.in_flight_max = 1;
   s.settings.rate_requests_per_s = 0.001;
   s.settings.rate_burst = 3;
-  s.door.how = fake::door::mode::hold;
+  s.facade.how = fake::facade::mode::hold;
   const auto port = s.start();
   client a(port), b(port), c(port);
   a.send(post(order));
-  REQUIRE(s.door.wait_held(1));
+  REQUIRE(s.facade.wait_held(1));
   b.send(post(order));
   REQUIRE(b.until("Retry-After: 1\r\n"));
   CHECK(b.seen.find("503") != std::string::npos);
@@ -501,13 +501,13 @@ TEST_CASE("server: in-flight and rate limits refuse at once") {
   const auto refused = c.count("HTTP/1.1 429");
   c.send(get("/actuator/health", "Authorization: Bearer guess\r\n"));
   CHECK(c.until("HTTP/1.1 429", refused + 1));
-  s.door.release();
+  s.facade.release();
   CHECK(a.until("201 Created"));
 }
 
 TEST_CASE("server: a drain answers what is in flight, closes what is idle, and says when it is done") {
   running s;
-  s.door.how = fake::door::mode::hold;
+  s.facade.how = fake::facade::mode::hold;
   s.settings.request_read_timeout_ms = 3000;
   const auto port = s.start();
   client waiting(port), idle(port), half_sent(port);
@@ -515,12 +515,12 @@ TEST_CASE("server: a drain answers what is in flight, closes what is idle, and s
   REQUIRE(idle.until("200 OK"));
   half_sent.send("GET /cups HTTP/1.1\r\nHo");
   waiting.send(post(order) + get("/cups/1"));  // the second is pipelined behind the one in flight
-  REQUIRE(s.door.wait_held(1));
+  REQUIRE(s.facade.wait_held(1));
   const auto done = drain(s);
   REQUIRE(idle.until_closed());
   CHECK(done.wait_for(std::chrono::milliseconds(0)) == std::future_status::timeout);
   CHECK_FALSE(client(port).connected());
-  s.door.release();
+  s.facade.release();
   REQUIRE(waiting.until_closed());
   CHECK(waiting.count("HTTP/1.1 20") == 2);
   CHECK(waiting.count("Connection: close") == 1);
@@ -534,11 +534,11 @@ TEST_CASE("server: a drain answers what is in flight, closes what is idle, and s
 
 TEST_CASE("server: a drain that cannot end in time ends at its limit") {
   running s;
-  s.door.how = fake::door::mode::hold;
+  s.facade.how = fake::facade::mode::hold;
   s.settings.drain_limit_ms = 100;
   client c(s.start());
   c.send(post(order));
-  REQUIRE(s.door.wait_held(1));
+  REQUIRE(s.facade.wait_held(1));
   CHECK(drain(s).wait_for(std::chrono::seconds(5)) == std::future_status::ready);
 }
 
@@ -569,7 +569,7 @@ TEST_CASE("server: an inherited socket keeps its queue for the successor") {
 
 TEST_CASE("server: NDJSON ends at the end, SSE follows and resumes") {
   running s;
-  for (int i = 0; i < 250; ++i) s.door.put("010", i);  // three pages
+  for (int i = 0; i < 250; ++i) s.facade.put("010", i);  // three pages
   const auto port = s.start();
   client lines(port);
   lines.send(get("/events") + get("/cups/3/events", "Connection: close\r\n"));
@@ -583,7 +583,7 @@ TEST_CASE("server: NDJSON ends at the end, SSE follows and resumes") {
   CHECK(live.count("-249\n") == 1);
   CHECK(live.count("Crema-History: 00000000000feed1\r\n") == 1);
   CHECK(live.count("X-Accel-Buffering: no\r\n") == 1);
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   REQUIRE(live.until("id: 00000000000feed1-251\ndata: {\"eventType\""));
   client lost(port);
   lost.send(get("/events", "Accept: text/event-stream\r\nLast-Event-ID: 5170\r\n"));
@@ -602,7 +602,7 @@ TEST_CASE("server: stopped while connections wait to be let in, it lets go of ev
   constexpr std::chrono::seconds patience{5};
   running s;
   std::promise<void> asked, go_on;
-  s.door.on_ask = [&] {
+  s.facade.on_ask = [&] {
     asked.set_value();
     go_on.get_future().wait_for(patience);
   };
@@ -627,9 +627,9 @@ class held_readers {
  public:
   explicit held_readers(running& s) {
     s.settings.threads = 1;
-    const auto id = s.door.put("010", 1);
-    for (int i = 0; i < 500; ++i) s.door.log.push_back({s.door.log.size() + 1, 0, id, timestamp{}, {}, s.door.log[0].event});
-    s.door.on_events = [this](const event_query& q) {
+    const auto id = s.facade.put("010", 1);
+    for (int i = 0; i < 500; ++i) s.facade.log.push_back({s.facade.log.size() + 1, 0, id, timestamp{}, {}, s.facade.log[0].event});
+    s.facade.on_events = [this](const event_query& q) {
       if (q.from < 2) return;
       ++pages_;
       arrived_.set();
@@ -746,8 +746,8 @@ TEST_CASE("server: given http.remoteQueryThreads queries that wait for other nod
   s.settings.threads = 1;
   s.settings.remote_query_threads = 2;
   s.settings.request_read_timeout_ms = 20'000;
-  s.door.lags = s.door.is_elsewhere = true;
-  s.door.on_list = [&pages] { pages.wait_for_other_node(); };
+  s.facade.lags = s.facade.is_remote = true;
+  s.facade.on_list = [&pages] { pages.wait_for_other_node(); };
   const auto port = s.start();
   client first(port), second(port), one_more(port), probe(port);
   first.send(get("/cups"));
@@ -761,8 +761,8 @@ TEST_CASE("server: given http.remoteQueryThreads queries that wait for other nod
     probe.send(get("/actuator/health/liveness"));
     return probe.until("HTTP/1.1 200", ++probes);
   };
-  while (s.door.awaited < 3 && probes < 500) REQUIRE(is_alive());
-  REQUIRE(s.door.awaited == 3);
+  while (s.facade.awaited < 3 && probes < 500) REQUIRE(is_alive());
+  REQUIRE(s.facade.awaited == 3);
   REQUIRE((is_alive() && is_alive()));
   CHECK(pages.begun(2) == 2);
 
@@ -775,15 +775,15 @@ TEST_CASE("server: given http.remoteQueryThreads queries that wait for other nod
 
 TEST_CASE("server: a change and a read with Prefer: wait are answered when the resource is no longer pending") {
   running s;
-  fake::add_service(s.door);
-  s.door.replayed = true;
+  fake::add_service(s.facade);
+  s.facade.replayed = true;
   const auto port = s.start();
   client changer(port), reader(port);
   changer.send(post(order, "Prefer: wait=20\r\n"));
-  REQUIRE(await_reads(s.door, 1));
+  REQUIRE(await_reads(s.facade, 1));
   reader.send(get("/cups/1", "Prefer: wait=999\r\n"));
-  REQUIRE(await_reads(s.door, 3));
-  fake::cancel(s.door, 1);
+  REQUIRE(await_reads(s.facade, 3));
+  fake::cancel(s.facade, 1);
   REQUIRE((changer.until("OrderCanceled") && reader.until("OrderCanceled")));
   for (const auto* part : {"201 Created", "Location: ", "Preference-Applied: wait=20\r\n", "Idempotency-Replayed", "ETag: \"2-"})
     CHECK(changer.count(part) == 1);
@@ -793,12 +793,12 @@ TEST_CASE("server: a change and a read with Prefer: wait are answered when the r
 TEST_CASE("server: a wait ends with the pending state when its time is over, or the server drains") {
   const bool drains = GENERATE(false, true);
   running s;
-  fake::add_service(s.door);
+  fake::add_service(s.facade);
   s.settings.prefer_wait_max_s = drains ? 60 : 1;
   client c(s.start());
   const auto began = std::chrono::steady_clock::now();
   c.send(post(order, "Prefer: wait=60\r\n"));
-  REQUIRE(await_reads(s.door, 1));
+  REQUIRE(await_reads(s.facade, 1));
   if (drains) drain(s);
   REQUIRE(c.until(R"("status":"Ordered")"));
   CHECK(c.count("201 Created") == 1);
@@ -807,7 +807,7 @@ TEST_CASE("server: a wait ends with the pending state when its time is over, or 
 
 TEST_CASE("server: webhooks have a body limit of their own") {
   running s;
-  fake::add_service(s.door);
+  fake::add_service(s.facade);
   s.settings.body_bytes_max = 10;
   s.settings.webhook_body_bytes_max = 100;
   client c(s.start());
@@ -818,8 +818,8 @@ TEST_CASE("server: webhooks have a body limit of their own") {
 
 TEST_CASE("server: authentic webhooks do not count against the rate limit, and hints do") {
   running s;
-  fake::add_service(s.door);
-  s.door.put("010", 1);
+  fake::add_service(s.facade);
+  s.facade.put("010", 1);
   s.settings.rate_requests_per_s = 0.01;
   s.settings.rate_burst = 1;
   client c(s.start());
@@ -831,8 +831,8 @@ TEST_CASE("server: authentic webhooks do not count against the rate limit, and h
 
 TEST_CASE("server: a browser that returns is sent on also when the node does not answer") {
   running s;
-  fake::add_service(s.door);
-  s.door.how = fake::door::mode::hold;
+  fake::add_service(s.facade);
+  s.facade.how = fake::facade::mode::hold;
   s.settings.request_time_limit_ms = 1;
   client c(s.start());
   c.send(get("/webhooks/till/return?reason=a"));

@@ -11,10 +11,10 @@ namespace {
 
 struct setup {
   explicit setup(bool has_secret = true) {
-    fake::add_service(door);
+    fake::add_service(facade);
     auto parts = fake::with_secret(metrics);
     if (!has_secret) parts.secrets = {};
-    served.emplace(settings, mounted{.prefix = "/cafe", .door = &door, .webhooks = parts}, people);
+    served.emplace(settings, mounted{.prefix = "/cafe", .facade = &facade, .webhooks = parts}, auth);
   }
 
   response run(method verb, std::string target, std::vector<http_header> headers = {}) {
@@ -28,7 +28,7 @@ struct setup {
     if (auto* ready = std::get_if<response>(&todo.what)) return *ready;
     const auto& plan = std::get<ask_plan>(todo.what);
     response answer;
-    door.ask(plan.command, [&](const command_answer& a) { answer = answered(*served, r, plan, a); });
+    facade.ask(plan.command, [&](const command_response& a) { answer = answered(*served, r, plan, a); });
     return answer;
   }
   response post(std::string verdict) {
@@ -44,27 +44,27 @@ struct setup {
   }
 
   telemetry::metrics metrics;
-  fake::door door;
+  fake::facade facade;
   server_settings settings;
-  doorkeeper people{settings};
+  authenticator auth{settings};
   std::optional<site> served;
 };
 
 struct waiting {
-  waiting() { fake::add_service(door); }
+  waiting() { fake::add_service(facade); }
 
   auto wait_for(stored_row known, bool is_readable = true) {
     const auto run = [this](std::function<void()> work, bool) { queued.push_back(std::move(work)); };
-    return rows.wait(door, door.declared.contexts[0], std::move(known), is_readable, run,
+    return rows.wait(facade, facade.declared.contexts[0], std::move(known), is_readable, run,
                      [this](const std::optional<stored_row>& row) { told.push_back(row ? row->id : 0); });
   }
-  auto wait_for_new_cup() { return wait_for(door.rows.at(door.put("010", 1))); }
+  auto wait_for_new_cup() { return wait_for(facade.rows.at(facade.put("010", 1))); }
   void run_queued() {
     while (!queued.empty())
       for (const auto& work : std::exchange(queued, {})) work();
   }
 
-  fake::door door;
+  fake::facade facade;
   pending_rows rows;
   std::vector<std::function<void()>> queued;
   std::vector<std::uint64_t> told;
@@ -74,10 +74,10 @@ struct waiting {
 
 TEST_CASE("webhooks: an authentic one becomes a fact, and its reader sees the raw request without the prefix") {
   setup s;
-  s.door.put("010", 1);
+  s.facade.put("010", 1);
   CHECK(s.post("accepted").status == 200);
-  CHECK(s.door.asked.at(0).is_external_fact);
-  CHECK(s.door.asked.at(0).command.as<fake::cancel_cup>()->reason == "/webhooks/till?x=1");
+  CHECK(s.facade.asked.at(0).is_external_fact);
+  CHECK(s.facade.asked.at(0).command.as<fake::cancel_cup>()->reason == "/webhooks/till?x=1");
   CHECK(s.counted() == "accepted");
 }
 
@@ -91,7 +91,7 @@ TEST_CASE("webhooks: what is refused or ignored is counted, and reaches no aggre
   CHECK(other.counted() == "ignored");
   CHECK(s.run(method::get, "/webhooks/till").status == 405);
   CHECK(s.run(method::post, "/webhooks/other").status == 404);
-  CHECK((s.door.asked.empty() && other.door.asked.empty()));
+  CHECK((s.facade.asked.empty() && other.facade.asked.empty()));
 }
 
 TEST_CASE("webhooks: without the secret a POST gets 503, and a browser is still sent on") {
@@ -107,11 +107,11 @@ TEST_CASE("webhooks: only the rules' refusal of a hint is answered with 200") {
   using enum rejection_kind;
   const auto kind = GENERATE(invalid, not_found, conflict, overloaded, stopped, timed_out, failed, outcome_unknown, internal);
   setup s;
-  s.door.how = fake::door::mode::refuse;
-  s.door.refusal = {kind, "no", {}};
+  s.facade.how = fake::facade::mode::refuse;
+  s.facade.refusal = {kind, "no", {}};
   const bool by_rules = kind <= conflict;
   CHECK(s.post("hint").status == (by_rules ? 200 : 503));
-  CHECK_FALSE(s.door.asked.at(0).is_external_fact);
+  CHECK_FALSE(s.facade.asked.at(0).is_external_fact);
   CHECK(s.counted() == (by_rules ? "declined" : "unavailable"));
   CHECK(s.post("accepted").status == 503);
   const auto browser = s.run(method::get, "/webhooks/till/return?reason=a");
@@ -124,7 +124,7 @@ TEST_CASE("webhooks: the texts of a hint are held to their fields") {
   const auto longest = type_of<fake::cancel_cup>().fields[0].max_length;
   for (const auto& reason : {std::string(longest + 1, 'a'), std::string("%FF"), std::string(longest, 'a')})
     CHECK(s.run(method::get, "/webhooks/till/return?reason=" + reason).status == 303);
-  CHECK(s.door.asked.size() == 1);
+  CHECK(s.facade.asked.size() == 1);
 }
 
 TEST_CASE("webhooks: logs and spans do not get the values of the query") {
@@ -143,50 +143,50 @@ TEST_CASE("pending rows: a commit has only the rows read that it changed, howeve
   std::vector<std::unique_ptr<pending_rows::waiter>> all(100);
   for (auto& one : all) one = w.wait_for_new_cup();
   w.run_queued();
-  w.door.rows_read = 0;
-  fake::cancel(w.door, 7);
-  fake::cancel(w.door, 9);
+  w.facade.rows_read = 0;
+  fake::cancel(w.facade, 7);
+  fake::cancel(w.facade, 9);
   CHECK(w.queued.size() == 1);
   w.run_queued();
   CHECK(w.told == std::vector<std::uint64_t>{7, 9});
-  CHECK(w.door.rows_read == 2);
-  CHECK(w.door.wakes.size() == 1);
+  CHECK(w.facade.rows_read == 2);
+  CHECK(w.facade.wakes.size() == 1);
 }
 
 TEST_CASE("pending rows: with few waiters no events are read, and with none nothing is") {
   waiting w;
-  w.door.on_events = [](const event_query&) { FAIL_CHECK("events were read"); };
+  w.facade.on_events = [](const event_query&) { FAIL_CHECK("events were read"); };
   auto one = w.wait_for_new_cup(), gone = w.wait_for_new_cup();
   gone.reset();
-  for (const auto id : {2U, 1U}) fake::cancel(w.door, id);
+  for (const auto id : {2U, 1U}) fake::cancel(w.facade, id);
   w.run_queued();
   CHECK(w.told == std::vector<std::uint64_t>{1});
-  w.door.put("010", 1);
+  w.facade.put("010", 1);
   CHECK(w.queued.empty());
 }
 
 TEST_CASE("pending rows: a result that came before the wait began is not missed") {
   waiting w;
-  const auto known = w.door.rows.at(w.door.put("010", 1));
-  fake::cancel(w.door, 1);
+  const auto known = w.facade.rows.at(w.facade.put("010", 1));
+  fake::cancel(w.facade, 1);
   const auto one = w.wait_for(known);
   CHECK(w.told == std::vector<std::uint64_t>{1});
 }
 
 TEST_CASE("pending rows: a replica that is behind does not end the wait, but a row that has gone does") {
   waiting w;
-  w.door.lags = true;
+  w.facade.lags = true;
   const stored_row known{1, 3, value::of(fake::cup{})};
   const auto one = w.wait_for(known, false);
-  fake::cancel(w.door, w.door.put("010", 1));  // version 2, not pending
+  fake::cancel(w.facade, w.facade.put("010", 1));  // version 2, not pending
   w.run_queued();
-  w.door.rows[1] = {1, 4, known.row};
-  w.door.commit_event_of(1);
+  w.facade.rows[1] = {1, 4, known.row};
+  w.facade.commit_event_of(1);
   w.run_queued();
   CHECK(w.told.empty());
   CHECK(one->latest().version == 4);
-  w.door.rows.clear();
-  w.door.commit_event_of(1);
+  w.facade.rows.clear();
+  w.facade.commit_event_of(1);
   w.run_queued();
   CHECK(w.told == std::vector<std::uint64_t>{0});
 }

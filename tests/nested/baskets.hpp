@@ -15,8 +15,9 @@ struct line {
   money price{};
   std::int64_t position = 0;
   static field_list fields() {
-    return {field<&line::name>("name").must().length(1, 20).such_as("\"tea\""), field<&line::qty>("qty").at_least(0).alias("quantity"),
-            field<&line::price>("price").must().at_least(0), field<&line::position>("position").hide()};
+    return {field<&line::name>("name").mandatory().length(1, 20).with_example("\"tea\""),
+            field<&line::qty>("qty").at_least(0).alias("quantity"), field<&line::price>("price").mandatory().at_least(0),
+            field<&line::position>("position").hide()};
   }
 };
 
@@ -28,8 +29,8 @@ struct contact {
   std::string phone;
   std::optional<std::string> card{};
   static field_list fields() {
-    return {field<&contact::phone>("phone").must().is_a(text_format::phone_number).is_personal(),
-            field<&contact::card>("card").kept_as(last_four, "have four digits or more", "^[0-9]{4,19}$").is_personal()};
+    return {field<&contact::phone>("phone").mandatory().with_format(text_format::phone_number).is_personal(),
+            field<&contact::card>("card").sanitized_by(last_four, "have four digits or more", "^[0-9]{4,19}$").is_personal()};
   }
 };
 
@@ -47,7 +48,7 @@ struct address {
 
 struct lines {
   std::vector<line> lines{};
-  static field_list fields() { return {field<&lines::lines>("lines").must().items(1, 3)}; }
+  static field_list fields() { return {field<&lines::lines>("lines").mandatory().items(1, 3)}; }
 };
 struct seats {
   std::vector<std::int64_t> seats{};
@@ -68,11 +69,11 @@ struct total {
 };
 struct seat {
   std::int64_t seat = 0;
-  static field_list fields() { return {field<&seat::seat>("seat").must()}; }
+  static field_list fields() { return {field<&seat::seat>("seat").mandatory()}; }
 };
 struct other_seats {
   std::optional<std::vector<std::int64_t>> seats{};
-  static field_list fields() { return {field<&other_seats::seats>("seats").items(0, 3).at_least(1).may_be_left_out()}; }
+  static field_list fields() { return {field<&other_seats::seats>("seats").items(0, 3).at_least(1).allow_omitted()}; }
 };
 
 using basket_facts = facts<lines, seats, extras, total>;

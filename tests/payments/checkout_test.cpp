@@ -195,7 +195,7 @@ TEST_CASE("checkout: other money is never taken for its own") {
     running<checkout> none;
     CHECK(none.tell(compose<note_statement>(statement{told})) == "PaymentUnmatched");
     CHECK(!none.exists);
-    CHECK(testing::told_by(declared(), none.events.back()).at(0).to == unmatched_number(told));
+    CHECK(testing::policy_commands(declared(), none.events.back()).at(0).to == unmatched_number(told));
   }
   SECTION("another amount") {
     told.price.amount = 4400;
@@ -383,7 +383,7 @@ TEST_CASE("reconciliation: it pages, ignores a run that was replaced, and leaves
   CHECK(page(1, "").empty());
   CHECK(page(2, "next") == "PaymentsPageListed list_payments");
   CHECK(r.called<list_payments>().cursor == "next");
-  CHECK(testing::told_by(declared(), r.events.back(), 1).at(0).to == 11U);
+  CHECK(testing::policy_commands(declared(), r.events.back(), 1).at(0).to == 11U);
   CHECK(page(2, "") == "PaymentsPageListed ReconciliationCompleted");
 
   const auto resumes = [&](const char* service, std::int64_t restored_ms) {

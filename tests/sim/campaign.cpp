@@ -25,7 +25,7 @@ struct tally {
     requests += r.requests;
     granted += r.granted;
     records += r.records;
-    faults += r.struck.size();
+    faults += r.fired_faults.size();
     steps += r.steps;
     lives += r.lives;
     for (const auto& [what, times] : r.cases) cases[what] += times;
@@ -40,7 +40,7 @@ void tell(std::ostream& out, const tally& all, double seconds) {
 }
 
 // What a failing run is told with: why, with which faults, and how to see it again.
-void tell_failure(std::ostream& out, const story& s, const run_plan& plan, const run_result& r) {
+void tell_failure(std::ostream& out, const workload& s, const run_plan& plan, const run_result& r) {
   out << "seed " << plan.seed << " of " << s.system << " fails:\n";
   for (const auto& text : r.found.all()) out << "  " << text << '\n';
   out << "faults: " << to_text(plan.faults) << '\n' << "again:  " << replay_command(s, plan) << std::endl;
@@ -134,7 +134,7 @@ std::optional<std::uint64_t> run_liveness_campaign(const campaign& c, std::ostre
     orders += r.requests;
     required += r.required;
     if (c.verbose || !r.found.none())
-      out << "seed " << seed << ": " << r.story << ": " << r.granted << " of " << r.requests << " orders taken" << std::endl;
+      out << "seed " << seed << ": " << r.workload << ": " << r.granted << " of " << r.requests << " orders taken" << std::endl;
     if (r.found.none()) continue;
     for (const auto& text : std::set(r.found.all().begin(), r.found.all().end())) out << "  " << text << '\n';
     out << "again:  crema-sim --liveness --replay " << seed << std::endl;
@@ -147,12 +147,12 @@ std::optional<std::uint64_t> run_liveness_campaign(const campaign& c, std::ostre
 
 }  // namespace
 
-story story_of(const campaign& c, std::uint64_t seed) {
-  std::vector<story> stories;
-  for (auto& s : all_stories())
-    if (!c.payments || s.with_payments != nullptr) stories.push_back(c.payments ? s.with_payments() : std::move(s));
-  if (c.system.empty()) return stories[seed % stories.size()];
-  for (const auto& s : stories)
+workload workload_of(const campaign& c, std::uint64_t seed) {
+  std::vector<workload> workloads;
+  for (auto& s : all_workloads())
+    if (!c.payments || s.with_payments != nullptr) workloads.push_back(c.payments ? s.with_payments() : std::move(s));
+  if (c.system.empty()) return workloads[seed % workloads.size()];
+  for (const auto& s : workloads)
     if (s.system == c.system) return s;
   throw std::invalid_argument("there is no system '" + c.system + (c.payments ? "' with payments" : "'"));
 }
@@ -167,7 +167,7 @@ run_plan plan_of(const campaign& c, std::uint64_t seed) {
   return plan;
 }
 
-std::string replay_command(const story& s, const run_plan& plan) {
+std::string replay_command(const workload& s, const run_plan& plan) {
   auto command = "crema-sim --system " + std::string(s.system) + " --replay " + std::to_string(plan.seed);
   if (!s.services.empty()) command += " --payments";
   if (plan.shards > 1) command += " --shards " + std::to_string(plan.shards);
@@ -184,7 +184,7 @@ std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out) 
   const stretch time(c);
   tally all;
   for (auto seed = c.first; time.has(seed); ++seed) {
-    const auto s = story_of(c, seed);
+    const auto s = workload_of(c, seed);
     const auto plan = plan_of(c, seed);
     auto shown = plan;
     if (c.journal) shown.show = [&](const final_state& end) { tell_journal(out, end); };
@@ -196,7 +196,7 @@ std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out) 
     all.add(r);
     if (c.verbose)
       out << s.system << " seed " << seed << (plan.on_files ? " on files: " : ": ") << r.requests << " requests, " << r.records
-          << " records, hash " << std::hex << r.hash << std::dec << ", struck by " << to_text(r.struck) << std::endl;
+          << " records, hash " << std::hex << r.hash << std::dec << ", struck by " << to_text(r.fired_faults) << std::endl;
     if (r.found.none()) continue;
     tell_failure(out, s, plan, r);
     return seed;

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "testkit/sim/simulation.hpp"
-#include "tests/sim/stories.hpp"
+#include "tests/sim/workloads.hpp"
 
 namespace crema::sim {
 
@@ -29,13 +29,13 @@ struct campaign {
 };
 
 /// Whose turn a seed is. Throws std::invalid_argument where there is no such system.
-story story_of(const campaign& c, std::uint64_t seed);
+workload workload_of(const campaign& c, std::uint64_t seed);
 
 /// The run of a seed.
 run_plan plan_of(const campaign& c, std::uint64_t seed);
 
 /// The command that makes a run again.
-std::string replay_command(const story& s, const run_plan& plan);
+std::string replay_command(const workload& s, const run_plan& plan);
 
 /// The first seed that fails, with its findings, told to `out`; nothing: all is well.
 std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out);

@@ -7,7 +7,7 @@
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/payment.hpp"
 #include "storage/memory/memory_store.hpp"
-#include "tests/http/fake_front_door.hpp"
+#include "tests/http/fake_facade.hpp"
 
 namespace crema::sim::checks_test {
 
@@ -23,7 +23,7 @@ struct made_up {
   system_declaration system = cafeteria::cafeteria();
   system_settings settings;
   std::unique_ptr<storage::store> store = storage::make_memory_store();
-  std::unique_ptr<shard_door> door;
+  std::unique_ptr<shard_facade> facade;
   std::vector<journal_record> journal;
   std::vector<asked> requests;
   std::vector<testing::recording_sink::letter> letters;
@@ -72,9 +72,9 @@ struct made_up {
   }
   template <class Check>
   std::vector<std::string> look(Check check) {
-    door = std::make_unique<fake::door>();
-    const final_state end{system, settings, *door, *store, journal, requests, letters};
-    findings found;
+    facade = std::make_unique<fake::facade>();
+    const final_state end{system, settings, *facade, *store, journal, requests, letters};
+    violations found;
     check(end, found);
     return found.all();
   }
@@ -166,14 +166,14 @@ TEST_CASE("checks: a notification that was not delivered, differs, or is in no r
   made_up m;
   auto& sent = m.sends(m.order_record(1), {in_payment, 1, {}});
   sent.payload = value::of(notification{"010", "Your Order is Ordered"});
-  CHECK(says(m.look(check_letters), "was not delivered"));
+  CHECK(says(m.look(check_delivered_notifications), "was not delivered"));
   m.letters = {{"cafeteria-00c0ffee-1-1", "010", "Your Order is Ordered", {}}};
-  CHECK(m.look(check_letters).empty());
+  CHECK(m.look(check_delivered_notifications).empty());
   m.letters[0].text = "something else";
-  CHECK(says(m.look(check_letters), "was delivered as"));
+  CHECK(says(m.look(check_delivered_notifications), "was delivered as"));
   m.letters = {{"cafeteria-00c0ffee-1-1", "010", "Your Order is Ordered", {}},
                {"cafeteria-00c0ffee-9-1", "010", "What a crash has undone", {}}};
-  CHECK(says(m.look(check_letters), "is not in the journal"));
+  CHECK(says(m.look(check_delivered_notifications), "is not in the journal"));
 }
 
 TEST_CASE("checks: a message that was given up is found") {
@@ -191,7 +191,7 @@ TEST_CASE("checks: a request that was answered twice, not at all, or after its n
     x->answers = answers;
     x->cut = cut;
     x->granted_after_cut = granted_after_cut;
-    findings found;
+    violations found;
     check_exchanges({x}, found);
     return found.all();
   };

@@ -7,7 +7,7 @@
 
 #include "config/text_formats.hpp"
 #include "testkit/sim/cluster/simulated_cluster.hpp"
-#include "tests/sim/stories.hpp"
+#include "tests/sim/workloads.hpp"
 
 namespace crema::sim {
 
@@ -25,11 +25,11 @@ constexpr std::array<cluster_shape, 4> cluster_shapes{{{5, 5, 3}, {3, 3, 0}, {4,
 
 simulated_cluster::plan cafeteria_on(const cluster_shape& shape, std::uint64_t seed) {
   simulated_cluster::plan p{
-      std::make_shared<const system_declaration>(story_of("cafeteria").declare()), {}, seed, shape.nodes, shape.shards, shape.replicas};
+      std::make_shared<const system_declaration>(workload_of("cafeteria").declare()), {}, seed, shape.nodes, shape.shards, shape.replicas};
   for (const auto& setting : p.system->settings) p.actors.system[setting.name] = setting.default_value;
   p.actors.partitions = 1;
   p.actors.local_time_in = [](timestamp t, const std::string& zone) { return config::local_time_in(zone)(t); };
-  p.before_start = [](const auto&, cluster::member_parts& parts) {
+  p.before_start = [](const auto&, cluster::member_dependencies& parts) {
     parts.store.log.flush_bytes = parts.store.log.log.segment_bytes = 1U << 18U;
     parts.store.log.memory_bytes_max = 1U << 22U;
     parts.store.log.log.kept_bytes = 1U << 26U;  // as on a real node, the log covers a short absence
@@ -48,9 +48,9 @@ class liveness_check {
 
   void run() {
     static constexpr std::array<void (liveness_check::*)(), liveness_troubles> troubles{
-        &liveness_check::cut_at_random,   &liveness_check::cut_one_link,     &liveness_check::slow_links_down,
-        &liveness_check::kill_a_leader,   &liveness_check::kill_a_majority,  &liveness_check::deafen_a_leader,
-        &liveness_check::hand_leads_over, &liveness_check::restart_a_leader, &liveness_check::drain_and_stop,
+        &liveness_check::cut_at_random,   &liveness_check::cut_one_connection, &liveness_check::slow_connections_down,
+        &liveness_check::kill_a_leader,   &liveness_check::kill_a_majority,    &liveness_check::deafen_a_leader,
+        &liveness_check::hand_leads_over, &liveness_check::restart_a_leader,   &liveness_check::drain_and_stop,
         &liveness_check::back_up,         &liveness_check::pause_a_leader};
     tell(std::to_string(shape_.nodes) + " nodes, " + std::to_string(shape_.shards) +
          " shards, replicas=" + std::to_string(shape_.replicas));
@@ -60,7 +60,7 @@ class liveness_check {
     live(1s + moment * random_.below(200));
     (this->*troubles[seed_ % troubles.size()])();
     end_requests();
-    cluster_.links().repair();
+    cluster_.peer_connections().repair();
     for (auto& m : machines_) {
       m.starts_at = 0;
       if (m.is_up()) m.life->resume();
@@ -102,7 +102,7 @@ class liveness_check {
     tell("it starts again");
     endure();
   }
-  void cut_one_link() {
+  void cut_one_connection() {
     const auto a = some_leader().index, b = (a + 1 + random_.below(shape_.nodes - 1)) % shape_.nodes;
     cut(a, b);
     cut(b, a);
@@ -114,7 +114,7 @@ class liveness_check {
     tell("it starts with an empty disk");
     std::filesystem::remove_all(cluster_.directory_of(machines_[b]));
     machines_[b].starts_at = 0;
-    await("its readiness", [&] { return machines_[b].is_up() && machines_[b].member->door().ready(); });
+    await("its readiness", [&] { return machines_[b].is_up() && machines_[b].member->facade().ready(); });
     endure();
   }
   void deafen_a_leader() {
@@ -137,11 +137,11 @@ class liveness_check {
     });
   }
   // By degrees, so that it keeps the lead. No link is down, so its requests are as slow as the links.
-  void slow_links_down() {
+  void slow_connections_down() {
     const auto leader = slow_leader_.emplace(some_leader().index);
     tell("half of the nodes answer " + name_of_node(leader) + " late");
     for (auto delay = 100ms; delay <= 1s; delay += 100ms, live(200ms))
-      for (std::size_t i = 1; i <= shape_.nodes / 2; ++i) cluster_.links().delay((leader + i) % shape_.nodes, leader, delay);
+      for (std::size_t i = 1; i <= shape_.nodes / 2; ++i) cluster_.peer_connections().delay((leader + i) % shape_.nodes, leader, delay);
     endure();
   }
   void hand_leads_over() {
@@ -160,13 +160,13 @@ class liveness_check {
     demand_ = demand::success;
     stop(m);
     m.starts_at = 0;
-    await("its readiness", [&] { return m.is_up() && m.member->door().ready(); });
+    await("its readiness", [&] { return m.is_up() && m.member->facade().ready(); });
     out_of_service_.clear();
     live(4s);
   }
   // Down to three nodes, or to two of three.
   void drain_and_stop() {
-    cluster_.links().file_time = 3s;
+    cluster_.peer_connections().file_time = 3s;
     demand_ = demand::success;
     for (auto index = shape_.nodes == 3 ? std::size_t{2} : 3; index < shape_.nodes; ++index) {
       const auto name = name_of_node(index);
@@ -178,7 +178,7 @@ class liveness_check {
           return leader != nullptr && !operate([&](auto done) { leader->member->host(shard).change_node(name, node_change::drain, done); });
         });
       await("the word that it can be stopped", [&] {
-        const auto status = machines_.front().member->door().cluster_status();
+        const auto status = machines_.front().member->facade().cluster_status();
         return status.at("nodes").at(index).value(nlohmann::json::json_pointer("/stop/state"), "") == "safe";
       });
       stop(machines_[index]);
@@ -190,7 +190,7 @@ class liveness_check {
     tell(name_of_node(m.index) + " makes a backup, and updates it");
     demand_ = demand::success;
     for (const bool incremental : {false, true, true}) {
-      const auto refused = operate([&](auto done) { m.member->door().backup({backups_.path / "daily", incremental}, done); });
+      const auto refused = operate([&](auto done) { m.member->facade().backup({backups_.path / "daily", incremental}, done); });
       if (refused) return out_.found.add(incremental ? "an incremental" : "a", " backup is refused: ", refused->detail);
       live(1s);
     }
@@ -215,7 +215,7 @@ class liveness_check {
   void cut(std::size_t from, std::size_t to) {
     if (from == to) return;
     tell(name_of_node(from) + "->" + name_of_node(to) + " is cut");
-    cluster_.links().cut(from, to);
+    cluster_.peer_connections().cut(from, to);
   }
   std::optional<rejection> operate(const std::function<void(cluster::read_handler)>& start) {
     const auto answer = std::make_shared<std::optional<std::optional<rejection>>>();
@@ -238,11 +238,11 @@ class liveness_check {
     for (auto& m : machines_)
       if (m.runs()) check_status(m);
   }
-  void endure_loss_of_a_leader(const std::function<void(machine&)>& strike) {
+  void endure_loss_of_a_leader(const std::function<void(machine&)>& fire_fault) {
     auto& victim = some_leader();
     const auto lost = std::ranges::count_if(victim.seats, &simulated_cluster::seat::runs);
     const auto before = cluster_.counted().leads;
-    strike(victim);
+    fire_fault(victim);
     endure();
     const auto begun = cluster_.counted().leads - before;
     out_.found.expect(std::cmp_equal(begun, lost), begun, " leads began where ", lost, " were lost");
@@ -250,7 +250,7 @@ class liveness_check {
   void check_status(machine& m) {
     const auto name = name_of_node(m.index);
     out_.found.expect(!reports(m, "different data"), name, " says that nodes have different data");
-    const auto problems = m.member->door().cluster_status().at("problems");
+    const auto problems = m.member->facade().cluster_status().at("problems");
     for (shard_id shard = 0; shard < shape_.shards; ++shard) {
       if (2 * std::ranges::count_if(voters_[shard], [&](auto n) { return machines_[n].runs(); }) > std::ssize(voters_[shard])) continue;
       const auto expected = shape_.shards > 1 ? "Shard " + std::to_string(shard) + " has no leader" : "There is no leader";
@@ -259,20 +259,20 @@ class liveness_check {
     }
   }
   static bool reports(machine& m, const std::string& text) {
-    return m.member->door().cluster_status().at("problems").dump().find(text) != std::string::npos;
+    return m.member->facade().cluster_status().at("problems").dump().find(text) != std::string::npos;
   }
 
   // Some majority of the shard can talk to each other and to this door.
-  bool must_serve(const machine& door, shard_id shard) {
+  bool must_serve(const machine& facade, shard_id shard) {
     if (demand_ != demand::success || is_planned_) return demand_ == demand::success;
-    if (slow_leader_ && (door.index == slow_leader_ || machines_[*slow_leader_].seats[shard].runs)) return false;
+    if (slow_leader_ && (facade.index == slow_leader_ || machines_[*slow_leader_].seats[shard].runs)) return false;
     const auto& voters = voters_[shard];
     for (unsigned chosen = 1; chosen < 1U << voters.size(); ++chosen) {
-      std::vector group{door.index};
+      std::vector group{facade.index};
       for (std::size_t i = 0; i < voters.size(); ++i)
         if ((chosen >> i & 1U) != 0) group.push_back(voters[i]);
       const auto reaches_all = [&](auto a) {
-        return machines_[a].runs() && std::ranges::all_of(group, [&](auto b) { return cluster_.links().is_sound(a, b); });
+        return machines_[a].runs() && std::ranges::all_of(group, [&](auto b) { return cluster_.peer_connections().is_sound(a, b); });
       };
       if (2 * std::popcount(chosen) > std::ssize(voters) && std::ranges::all_of(group, reaches_all)) return true;
     }
@@ -299,29 +299,29 @@ class liveness_check {
     }
     demand_ = demand::any_answer;
   }
-  static exchange_ptr send_order(machine& door, const std::string& phone) {
+  static exchange_ptr send_order(machine& facade, const std::string& phone) {
     const auto body = R"({"productName":"coffee","qty":1,"amt":10,"phoneNumber":")" + phone + "\"}";
-    return door.http->send("POST /orders HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: " +
-                           std::to_string(body.size()) + "\r\n\r\n" + body);
+    return facade.http->send("POST /orders HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: " +
+                             std::to_string(body.size()) + "\r\n\r\n" + body);
   }
-  static std::string place(const machine& door, shard_id shard) {
-    return "of shard " + std::to_string(shard) + " at " + name_of_node(door.index);
+  static std::string place(const machine& facade, shard_id shard) {
+    return "of shard " + std::to_string(shard) + " at " + name_of_node(facade.index);
   }
-  void place_order(machine& door, shard_id shard, bool is_required) {
-    orders_.push_back({send_order(door, customers_.at(shard).phone), place(door, shard), is_required});
+  void place_order(machine& facade, shard_id shard, bool is_required) {
+    orders_.push_back({send_order(facade, customers_.at(shard).phone), place(facade, shard), is_required});
     ++out_.requests;
     out_.required += is_required ? 1 : 0;
   }
   void visit() {
-    auto& door = some_machine();
-    if (out_of_service_.contains(door.index)) return;
+    auto& facade = some_machine();
+    if (out_of_service_.contains(facade.index)) return;
     const auto shard = some_shard();
-    const bool is_required = must_serve(door, shard);
-    if (is_required || random_.one_in(3)) place_order(door, shard, is_required);
+    const bool is_required = must_serve(facade, shard);
+    if (is_required || random_.one_in(3)) place_order(facade, shard, is_required);
     if (!is_required) return;
-    out_.found.expect(door.member->door().ready(), name_of_node(door.index), " is not ready, though it can serve shard ", shard);
+    out_.found.expect(facade.member->facade().ready(), name_of_node(facade.index), " is not ready, though it can serve shard ", shard);
     ++open_reads_;
-    door.member->door().fetch(orders_collection_, customers_.at(shard).order, [this, where = place(door, shard)](const auto& row) {
+    facade.member->facade().fetch(orders_collection_, customers_.at(shard).order, [this, where = place(facade, shard)](const auto& row) {
       --open_reads_;
       out_.found.expect(row && *row, "a read ", where, " fails: ", row ? "the order is gone" : row.why().detail);
     });
@@ -344,20 +344,20 @@ class liveness_check {
     for (auto left = time / moment; left > 0; --left) {
       if (demand_ != demand::none && random_.one_in(visit_one_in)) visit();
       while (cluster_.take_step(random_, commit_one_in)) {}
-      cluster_.live_a_moment();
+      cluster_.run_briefly();
       std::erase_if(orders_, [this](const order& o) { return is_over(o); });
     }
   }
   void await(const std::string& what, const std::function<bool()>& is_there) {
     for (auto left = 1min / (5 * moment); !is_there(); live(5 * moment))
-      if (--left == 0) throw std::runtime_error("a minute has passed without " + what + ". " + cluster_.rest_lacks());
+      if (--left == 0) throw std::runtime_error("a minute has passed without " + what + ". " + cluster_.why_not_converged());
   }
   void come_to_rest() {
-    const auto is_ready = [this](const machine& m) { return out_of_service_.contains(m.index) || m.member->door().ready(); };
-    await("rest", [&] { return !cluster_.has_work() && cluster_.rest_lacks().empty() && std::ranges::all_of(machines_, is_ready); });
+    const auto is_ready = [this](const machine& m) { return out_of_service_.contains(m.index) || m.member->facade().ready(); };
+    await("rest", [&] { return !cluster_.has_work() && cluster_.why_not_converged().empty() && std::ranges::all_of(machines_, is_ready); });
   }
 
-  void tell(const std::string& what) { out_.story.append(out_.story.empty() ? "" : "; ").append(what); }
+  void tell(const std::string& what) { out_.workload.append(out_.workload.empty() ? "" : "; ").append(what); }
   shard_id some_shard() { return static_cast<shard_id>(random_.below(shape_.shards)); }
   machine& some_leader() {
     if (auto* const leader = cluster_.leader(some_shard())) return *leader;
@@ -370,10 +370,10 @@ class liveness_check {
   }
 
   const std::uint64_t seed_;
-  testing::chance random_;
+  testing::rng random_;
   const cluster_shape shape_;
   liveness_run& out_;
-  const tests::temporary_directory backups_{testing::scratch_place()};
+  const tests::temporary_directory backups_{testing::scratch_root()};
   std::map<shard_id, customer> customers_;
   std::map<shard_id, std::vector<std::size_t>> voters_;  // before the trouble
   collection_ref orders_collection_;

@@ -14,7 +14,7 @@
 #include <cstdint>
 #include <string>
 
-#include "testkit/sim/findings.hpp"
+#include "testkit/sim/violations.hpp"
 
 namespace crema::sim {
 
@@ -23,8 +23,8 @@ inline constexpr std::chrono::seconds recovery_max{6};
 inline constexpr std::uint64_t liveness_troubles = 11;
 
 struct liveness_run {
-  findings found;
-  std::string story;  ///< for people: the cluster, and what struck it
+  violations found;
+  std::string workload;  ///< for people: the cluster, and what struck it
   std::uint64_t requests = 0, required = 0, granted = 0;
 };
 

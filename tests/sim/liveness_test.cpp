@@ -8,11 +8,11 @@ namespace crema::sim::liveness_test {
 namespace {
 
 /// That seed, and the next with the same trouble in another cluster.
-void check_trouble(std::uint64_t first_seed, const std::string& story) {
+void check_trouble(std::uint64_t first_seed, const std::string& workload) {
   for (const auto seed : {first_seed, first_seed + liveness_troubles}) {
     const auto run = run_liveness(seed);
     CAPTURE(seed);
-    CHECK_THAT(run.story, Catch::Contains(story));
+    CHECK_THAT(run.workload, Catch::Contains(workload));
     CHECK(run.found.all() == std::vector<std::string>{});
     CHECK(run.granted > 0);
   }

@@ -73,7 +73,7 @@ int main(int argc, char** argv) {
   std::uint64_t replay = 0;
   bool log = false;
   std::vector<std::string> systems;
-  for (const auto& s : all_stories()) systems.emplace_back(s.system);
+  for (const auto& s : all_workloads()) systems.emplace_back(s.system);
   auto canaries = canary_names();
   for (const auto& [name, rule] : shards_canaries) canaries.push_back(name);
   app.add_option("--system", c.system, "One system; without it the seeds take them in turn")->check(CLI::IsMember(systems));

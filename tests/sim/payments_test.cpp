@@ -15,12 +15,12 @@ campaign with_payments() {
   return c;
 }
 
-run_result run_seed(const campaign& c, std::uint64_t seed) { return run(story_of(c, seed), plan_of(c, seed)); }
+run_result run_seed(const campaign& c, std::uint64_t seed) { return run(workload_of(c, seed), plan_of(c, seed)); }
 
 std::map<std::string, std::uint64_t> cases_of_sound_runs(const campaign& c, std::uint64_t seeds) {
   std::map<std::string, std::uint64_t> all;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    INFO(replay_command(story_of(c, seed), plan_of(c, seed)));
+    INFO(replay_command(workload_of(c, seed), plan_of(c, seed)));
     const auto r = run_seed(c, seed);
     REQUIRE(r.found.all() == std::vector<std::string>{});
     if (seed == 1) CHECK(run_seed(c, seed).hash == r.hash);
@@ -55,16 +55,17 @@ TEST_CASE("payments: given providers that lie and three shards, then the money i
 }
 
 TEST_CASE("payments: given a rule of calls is broken on purpose, when few seeds run, then its check finds it") {
-  const auto [broken, finding] = GENERATE(table<canary, std::string>({{canary::call_before_commit, "no record has released a call"},
-                                                                      {canary::change_key, "no record has released a call"},
-                                                                      {canary::change_request, "has other bytes than the first"},
-                                                                      {canary::outlive_key, "had forgotten the key"},
-                                                                      {canary::drop_late_success, "belongs to no order that stands"}}));
+  const auto [broken, violation] = GENERATE(table<canary, std::string>({{canary::call_before_commit, "no record has released a call"},
+                                                                        {canary::change_key, "no record has released a call"},
+                                                                        {canary::change_request, "has other bytes than the first"},
+                                                                        {canary::outlive_key, "had forgotten the key"},
+                                                                        {canary::drop_late_success, "belongs to no order that stands"}}));
   auto c = with_payments();
   c.broken = broken;
   bool is_found = false;
   for (std::uint64_t seed = 1; seed <= 20 && !is_found; ++seed)
-    for (const auto r = run_seed(c, seed); const auto& text : r.found.all()) is_found = is_found || text.find(finding) != std::string::npos;
+    for (const auto r = run_seed(c, seed); const auto& text : r.found.all())
+      is_found = is_found || text.find(violation) != std::string::npos;
   CAPTURE(name_of(broken));
   CHECK(is_found);
 }

@@ -5,7 +5,7 @@
 #include "storage/tables/reference_part.hpp"
 #include "testkit/seeds.hpp"
 #include "testkit/sim/simulation.hpp"
-#include "tests/sim/stories.hpp"
+#include "tests/sim/workloads.hpp"
 
 namespace crema::sim::reference_data_test {
 
@@ -17,9 +17,9 @@ constexpr shard_id shards = 3;
 constexpr std::size_t first_products = 3;
 constexpr int price = 100;
 
-wish new_product(std::size_t n) { return {method::post, "/products", {{"productName", std::to_string(n)}, {"price", price}}}; }
+client_operation new_product(std::size_t n) { return {method::post, "/products", {{"productName", std::to_string(n)}, {"price", price}}}; }
 
-wish next(testing::chance& random, const knowledge& known) {
+client_operation next(testing::rng& random, const client_knowledge& known) {
   if (random.one_in(6)) return new_product(known.asked);
   if (random.one_in(6))
     return {method::patch, "/products/" + std::to_string(known.some("products", random)), {{"soldOut", random.one_in(3)}}};
@@ -32,14 +32,14 @@ wish next(testing::chance& random, const knowledge& known) {
 }
 
 // The first products were answered before any order was sent.
-void check_orders(const final_state& end, findings& found) {
+void check_orders(const final_state& end, violations& found) {
   for (const auto& a : end.requests) {
     if (a.verb != method::post || a.path != "/orders" || !end.requests[std::stoul(a.body.value("productName", ""))].granted) continue;
     found.expect(a.body.at("amt") == price ? a.last_status != 422 : !a.granted, "request ", a.number, " has not met the menu");
   }
 }
 
-void check_copy(const final_state& end, findings& found) {
+void check_copy(const final_state& end, violations& found) {
   storage::reference_tables copy;
   for (shard_id owner = 0; owner < shards; ++owner)
     storage::add_reference_rows(copy, storage::reference_part::read(*end.store.read(), owner).rows, end.system);
@@ -52,11 +52,11 @@ void check_copy(const final_state& end, findings& found) {
 }  // namespace
 
 TEST_CASE("simulated menu: given shards and faults, then orders meet the menu, and the copy ends as the original") {
-  auto s = story_of("cafeteria");
+  auto s = workload_of("cafeteria");
   for (std::size_t n = 0; n < first_products; ++n) s.opening.push_back(new_product(n));
   s.next = next;
   std::size_t orders = 0;
-  s.check = [&](const final_state& end, findings& found) {
+  s.check = [&](const final_state& end, violations& found) {
     check_orders(end, found);
     check_copy(end, found);
     orders += end.granted(method::post, "orders").size();

@@ -8,7 +8,7 @@
 #include <deque>
 #include <set>
 
-#include "cluster/door/sharded_door.hpp"
+#include "cluster/facade/shard_router.hpp"
 #include "core/json.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/memory/memory_store.hpp"
@@ -16,14 +16,14 @@
 #include "testkit/seeds.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/transport.hpp"
-#include "tests/sim/stories.hpp"
+#include "tests/sim/workloads.hpp"
 
 namespace crema::sim::restore_test {
 
 namespace {
 
 using std::chrono::milliseconds;
-using testing::chance;
+using testing::rng;
 using disks = std::vector<std::unique_ptr<storage::store>>;
 
 const storage::progress_handler quiet = [](const std::string&, std::uint64_t) {};
@@ -34,7 +34,7 @@ disks empty_disks(std::size_t count) {
   return all;
 }
 
-std::string bytes_of(const wish& w, std::size_t key) {
+std::string bytes_of(const client_operation& w, std::size_t key) {
   auto out = std::string(http::name_of(w.verb)) + " " + w.path + " HTTP/1.1\r\nHost: localhost\r\n";
   if (w.verb != http::method::get) out += "Idempotency-Key: " + std::to_string(key) + "\r\n";
   if (w.body.is_null()) return out + "\r\n";
@@ -53,9 +53,10 @@ std::string location_of(const http::response& r) {
 // The shards of one system behind their door, from one start to one stop.
 class running_system {
  public:
-  running_system(const story& s, actors::runtime_settings settings, disks data, milliseconds age, bool learns_homes)
-      : disks_(std::move(data)), homes_([this](shard_id shard) -> const storage::store& { return *disks_[shard]; }, count(), s.declare()) {
-    std::vector<shard_door*> doors;
+  running_system(const workload& s, actors::runtime_settings settings, disks data, milliseconds age, bool loads_shard_map)
+      : disks_(std::move(data)),
+        shard_map_([this](shard_id shard) -> const storage::store& { return *disks_[shard]; }, count(), s.declare()) {
+    std::vector<shard_facade*> facades;
     for (shard_id shard = 0; shard < count(); ++shard) {
       settings.place = {shard, count()};
       auto& n = nodes_.emplace_back(s.declare(), settings, std::shared_ptr<storage::store>(std::shared_ptr<void>(), disks_[shard].get()));
@@ -63,11 +64,11 @@ class running_system {
       n.sink = sink;
       if (count() > 1) connect(n);
       n.start();
-      doors.push_back(&n.node());
+      facades.push_back(&n.node());
     }
-    if (learns_homes) homes_.learn(storage::homes::list_old(*disks_.back()->read(), system()));
-    if (count() > 1) sharded_.emplace(cluster::sharded_door::parts{doors, settings.sort_rows_max, settings.seed, &homes_});
-    transport_.emplace(door(), nodes_.front().clock(), settings.seed);
+    if (loads_shard_map) shard_map_.learn(storage::shard_map::list_old(*disks_.back()->read(), system()));
+    if (count() > 1) sharded_.emplace(cluster::shard_router::parts{facades, settings.sort_rows_max, settings.seed, &shard_map_});
+    transport_.emplace(facade(), nodes_.front().clock(), settings.seed);
     for (const auto& c : system().contexts) {
       if (std::ranges::any_of(nodes_, [&](auto& n) -> bool { return n.shared().contexts[c.index].stopped; })) found_stopped.insert(c.name);
       switch_context(c.name, true);
@@ -76,7 +77,7 @@ class running_system {
   }
 
   const system_declaration& system() const { return nodes_.front().system(); }
-  front_door& door() { return sharded_ ? static_cast<front_door&>(*sharded_) : nodes_.front().node(); }
+  system_facade& facade() { return sharded_ ? static_cast<system_facade&>(*sharded_) : nodes_.front().node(); }
 
   exchange_ptr send(const std::string& request) { return transport_->send(request); }
   http::response ask(const std::string& request) {
@@ -86,11 +87,11 @@ class running_system {
     return *x->answer;
   }
 
-  void take_step(chance& random) {
+  void take_step(rng& random) {
     auto& n = nodes_[random.below(count())];
     if (random.one_in(8)) carry();
     if (random.one_in(60)) pass_time(milliseconds(5));
-    if (random.one_in(6) || !run_somebody(n, random)) n.commit();
+    if (random.one_in(6) || !run_random_actor(n, random)) n.commit();
   }
   void advance(milliseconds time) {
     constexpr milliseconds step{100};
@@ -172,14 +173,15 @@ class running_system {
   shard_id count() const noexcept { return static_cast<shard_id>(disks_.size()); }
 
   void connect(testing::virtual_node& n) {
-    n.homes = &homes_;
+    n.shard_map = &shard_map_;
     n.read = [this](collection_ref from, std::uint64_t id, auto done) {
-      if (transport_) door().fetch(from, id, std::move(done));  // not while the shards stop
+      if (transport_) facade().fetch(from, id, std::move(done));  // not while the shards stop
     };
     n.send_to_shard = [this](const actors::message_batch& b) {
       under_way_.emplace_back([this, b] {
-        nodes_[b.to].node().take_in(
-            b, [this](const actors::batch_receipt& r) { under_way_.emplace_back([this, r] { nodes_[r.from].node().take_receipt(r); }); });
+        nodes_[b.to].node().receive_batch(b, [this](const actors::batch_receipt& r) {
+          under_way_.emplace_back([this, r] { nodes_[r.from].node().receive_receipt(r); });
+        });
       });
     };
   }
@@ -199,7 +201,7 @@ class running_system {
 
   void for_each_row(const std::function<void(const resource_declaration&, const stored_row&, bool has_own_number)>& visit) {
     const auto of = [&](collection_ref from, const resource_declaration& r, bool has_own_number) {
-      const auto found = door().list(from, {0, 1000, {}});
+      const auto found = facade().list(from, {0, 1000, {}});
       for (const auto& row : found->rows) visit(r, row, has_own_number);
     };
     for (const auto& c : system().contexts)
@@ -212,14 +214,14 @@ class running_system {
   }
 
   disks disks_;
-  storage::homes homes_;
+  storage::shard_map shard_map_;
   std::vector<std::function<void()>> under_way_;  // between shards
   std::deque<testing::virtual_node> nodes_;
-  std::optional<cluster::sharded_door> sharded_;
+  std::optional<cluster::shard_router> sharded_;
   std::optional<transport> transport_;
 };
 
-actors::runtime_settings settings_for(const story& s) {
+actors::runtime_settings settings_for(const workload& s) {
   actors::runtime_settings settings;
   settings.faults_enabled = true;
   settings.poison_attempts = 1;
@@ -236,12 +238,12 @@ struct carried {
 
 class twins {
  public:
-  twins(story s, std::uint64_t seed, carried& out) : story_(std::move(s)), random_(seed), out_(out) {
+  twins(workload s, std::uint64_t seed, carried& out) : workload_(std::move(s)), random_(seed), out_(out) {
     settings_.seed = seed;
     settings_.partitions = static_cast<std::uint16_t>(1 + random_.below(2));
-    story_.furnish(settings_.system, random_);
+    workload_.configure_system(settings_.system, random_);
     restored_ = start(empty_disks(1));
-    for (const auto& w : story_.opening) ask_at_rest(w);
+    for (const auto& w : workload_.opening) ask_at_rest(w);
   }
 
   void run_round() {
@@ -267,26 +269,26 @@ class twins {
 
   std::unique_ptr<running_system> start(disks data) {
     ++settings_.seed;
-    return std::make_unique<running_system>(story_, settings_, std::move(data), age_, random_.one_in(2));
+    return std::make_unique<running_system>(workload_, settings_, std::move(data), age_, random_.one_in(2));
   }
 
-  static void learn(knowledge& known, const http::response& r) {
+  static void learn(client_knowledge& known, const http::response& r) {
     if (const auto at = location_of(r); !at.empty()) known.made[collection_of(at)].push_back(number_at_end(at));
   }
 
-  void send(const wish& w) {
+  void send(const client_operation& w) {
     auto bytes = bytes_of(w, ++known_.asked);
     requests_.push_back({bytes, restored_->send(bytes)});
   }
-  void ask_at_rest(const wish& w) {
+  void ask_at_rest(const client_operation& w) {
     send(w);
     restored_->advance({});
     learn(known_, requests_.back().first->answer.value());
   }
 
   void work_in_trouble() {
-    if (!story_.opening.empty()) ask_at_rest(story_.opening[random_.below(story_.opening.size())]);
-    for (int n = 0; n < 8; ++n) ask_at_rest(story_.next(random_, known_));
+    if (!workload_.opening.empty()) ask_at_rest(workload_.opening[random_.below(workload_.opening.size())]);
+    for (int n = 0; n < 8; ++n) ask_at_rest(workload_.next(random_, known_));
     std::vector<std::string> contexts;
     for (const auto& c : restored_->system().contexts)
       if (c.resource && !c.is_reference_data) contexts.push_back(c.name);
@@ -298,7 +300,7 @@ class twins {
     for (int n = 0; n < 12; ++n) {
       if (n == 3 && !random_.one_in(4)) restored_->switch_context(contexts[random_.below(contexts.size())], false);
       if (n == 6 && random_.one_in(2)) restored_->let_throw(contexts[random_.below(contexts.size())]);
-      send(story_.next(random_, known_));
+      send(workload_.next(random_, known_));
       for (auto steps = random_.below(120); steps > 0; --steps) restored_->take_step(random_);
     }
     for (auto r = first; r < requests_.size(); ++r)
@@ -365,10 +367,10 @@ class twins {
     for (int n = 0; n < 16; ++n) {
       known_to_original_.asked = ++known_.asked;
       const auto seed = random_.below(1ULL << 60U);
-      chance one(seed), other(seed);
-      const auto w = story_.next(one, known_);
+      rng one(seed), other(seed);
+      const auto w = workload_.next(one, known_);
       if (may_create || w.verb != http::method::post)
-        expect_same_status(bytes_of(story_.next(other, known_to_original_), known_.asked), bytes_of(w, known_.asked));
+        expect_same_status(bytes_of(workload_.next(other, known_to_original_), known_.asked), bytes_of(w, known_.asked));
     }
   }
 
@@ -380,12 +382,12 @@ class twins {
     learn(known_, found);
   }
 
-  const story story_;
-  chance random_;
+  const workload workload_;
+  rng random_;
   carried& out_;
-  actors::runtime_settings settings_ = settings_for(story_);
+  actors::runtime_settings settings_ = settings_for(workload_);
   milliseconds age_{0};
-  knowledge known_, known_to_original_;
+  client_knowledge known_, known_to_original_;
   std::vector<request> requests_;
   std::set<std::string> undelivered_;  // ids of notifications that were tried
   std::unique_ptr<running_system> original_, restored_;
@@ -397,7 +399,7 @@ TEST_CASE(
     "restored: given a system in the middle of its work, when it is restored into any number of shards, then it behaves as its twin") {
   const auto seeds = testing::seeds(4);
   carried all;
-  for (const auto& s : all_stories())
+  for (const auto& s : all_workloads())
     for (auto seed = seeds.first; seed <= seeds.second; ++seed) {
       twins both(s, seed, all);
       for (int round = 1; round <= 3; ++round) {
@@ -409,7 +411,7 @@ TEST_CASE(
 }
 
 TEST_CASE("restored: given a dead request that its caller has repeated, when they come into different shards, then it is not replayed") {
-  const auto hotel = story_of("hotel");
+  const auto hotel = workload_of("hotel");
   const auto start = [&](disks data) {
     return std::make_unique<running_system>(hotel, settings_for(hotel), std::move(data), milliseconds(0), false);
   };

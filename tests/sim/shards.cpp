@@ -14,12 +14,12 @@
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 #include "testkit/sim/canary.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/virtual_node.hpp"
-#include "tests/sim/troubled_cluster.hpp"
+#include "tests/sim/faulty_cluster.hpp"
 
 namespace crema::sim {
 
@@ -132,7 +132,7 @@ class shard_site {
   virtual void take_step() = 0;
   /// Null: it has no leader.
   virtual testing::virtual_node* actors_of(shard_id shard) = 0;
-  virtual void ask(command_request r, answer_handler on_answer) = 0;
+  virtual void ask(command_request r, response_handler on_answer) = 0;
   /// The shards are copied while they work. What was answered before is in it, whatever comes after.
   virtual shard_stores back_up(const std::function<void()>& meanwhile) = 0;
   /// Nothing fails any more. Returns at rest.
@@ -167,16 +167,16 @@ class unreplicated_shards final : public shard_site {
         random_(plan.seed),
         broken_(plan.broken),
         out_(out),
-        homes_([this](shard_id s) -> const storage::store& { return *machines_[s].disk; }, shards_, people_who_call()) {
+        shard_map_([this](shard_id s) -> const storage::store& { return *machines_[s].disk; }, shards_, people_who_call()) {
     for (shard_id shard = 0; shard < shards_; ++shard) {
       auto& m = machines_.emplace_back();
       m.disk = disks.empty() ? storage::make_memory_store() : std::move(disks[shard]);
-      if (broken_ == shards_canary::send_before_durable) m.disk = m.sick = make_sick_disk(m.disk, canary::acknowledge_before_commit);
+      if (broken_ == shards_canary::send_before_durable) m.disk = m.sick = make_canary_disk(m.disk, canary::acknowledge_before_commit);
       settings.place = {shard, shards_};
       settings.seed = plan.seed + shard;
       m.node = std::make_unique<testing::virtual_node>(people_who_call(), settings, m.disk);
       m.node->send_to_shard = [this](const actors::message_batch& b) { carry_batch(b); };
-      m.node->homes = &homes_;
+      m.node->shard_map = &shard_map_;
     }
     for (auto& m : machines_) m.node->start();
   }
@@ -187,14 +187,14 @@ class unreplicated_shards final : public shard_site {
   void take_step() override {
     auto& m = machines_[random_.below(shards_)];
     if (is_troubled_ && random_.one_in(600)) crash(m);
-    if ((!random_.one_in(10) && run_somebody(*m.node, random_)) || m.node->commit()) return;
+    if ((!random_.one_in(10) && run_random_actor(*m.node, random_)) || m.node->commit()) return;
     ++now_;
     for (auto& each : machines_) each.node->pass_time(milliseconds(1));
     while (!under_way_.empty() && under_way_.begin()->first <= now_) under_way_.extract(under_way_.begin()).mapped()();
   }
   testing::virtual_node* actors_of(shard_id shard) override { return machines_[shard].node.get(); }
-  void ask(command_request r, answer_handler on_answer) override {
-    auto& at = machines_[r.id ? homes_.of(0, *r.id) : random_.below(shards_)];
+  void ask(command_request r, response_handler on_answer) override {
+    auto& at = machines_[r.id ? shard_map_.of(0, *r.id) : random_.below(shards_)];
     at.node->node().ask(std::move(r), std::move(on_answer));
   }
   shard_stores back_up(const std::function<void()>& meanwhile) override {
@@ -219,7 +219,7 @@ class unreplicated_shards final : public shard_site {
  private:
   struct machine {
     std::shared_ptr<storage::store> disk;
-    std::shared_ptr<sick_disk> sick;  // null: the disk is sound
+    std::shared_ptr<canary_disk> sick;  // null: the disk is sound
     std::unique_ptr<testing::virtual_node> node;
   };
 
@@ -244,14 +244,15 @@ class unreplicated_shards final : public shard_site {
   }
   void carry_batch(const actors::message_batch& b) {
     carry(b.to, [this, b](actors::node& receiver) {
-      receiver.take_in(b, [this](const actors::batch_receipt& r) { carry(r.from, [r](actors::node& sender) { sender.take_receipt(r); }); });
+      receiver.receive_batch(
+          b, [this](const actors::batch_receipt& r) { carry(r.from, [r](actors::node& sender) { sender.receive_receipt(r); }); });
     });
   }
 
-  testing::chance random_;
+  testing::rng random_;
   const std::optional<shards_canary> broken_;
   shards_run& out_;
-  storage::homes homes_;
+  storage::shard_map shard_map_;
   std::vector<machine> machines_;
   std::multimap<milliseconds, std::function<void()>> under_way_;  // by when it arrives
   bool is_troubled_ = true;
@@ -276,11 +277,11 @@ class replicated_shards final : public shard_site {
   void take_step() override {
     if (cluster_->take_step(random_, 10)) return;
     now_ += moment;
-    cluster_.live_a_moment();
+    cluster_.run_briefly();
   }
   testing::virtual_node* actors_of(shard_id shard) override { return cluster_->actors_of(shard); }
-  void ask(command_request r, answer_handler on_answer) override {
-    if (auto& m = any(); m.runs()) m.member->door().ask(std::move(r), std::move(on_answer));
+  void ask(command_request r, response_handler on_answer) override {
+    if (auto& m = any(); m.runs()) m.member->facade().ask(std::move(r), std::move(on_answer));
   }
   // Again and again, until one gets through the trouble.
   shard_stores back_up(const std::function<void()>& meanwhile) override {
@@ -291,11 +292,11 @@ class replicated_shards final : public shard_site {
       if (auto& m = any(); made->empty() && now_ >= asks_at && m.runs() && !m.stopping.valid()) {
         asks_at = now_ + std::chrono::seconds(3);
         const auto directory = backups_.path / std::to_string(now_.count());
-        auto& door = m.member->door();
-        const auto begin = [&door, made, directory](const std::optional<rejection>& stale) {
-          if (!stale) door.backup({directory, false}, [=](const std::optional<rejection>& why) { *made = why ? *made : directory; });
+        auto& facade = m.member->facade();
+        const auto begin = [&facade, made, directory](const std::optional<rejection>& stale) {
+          if (!stale) facade.backup({directory, false}, [=](const std::optional<rejection>& why) { *made = why ? *made : directory; });
         };
-        shards_ > 1 ? begin(std::nullopt) : door.await_linearizable(begin);  // of one shard, a backup is what the node has
+        shards_ > 1 ? begin(std::nullopt) : facade.await_linearizable(begin);  // of one shard, a backup is what the node has
       }
       return made->empty() ? "no backup was made" : "";
     };
@@ -305,10 +306,10 @@ class replicated_shards final : public shard_site {
     return copies;
   }
   void settle() override {
-    cluster_.mend();
+    cluster_.heal();
     await([this] {
       const auto lacks = actors_lack();
-      return lacks.empty() ? cluster_->rest_lacks() : lacks;
+      return lacks.empty() ? cluster_->why_not_converged() : lacks;
     });
     cluster_.check();
   }
@@ -321,7 +322,7 @@ class replicated_shards final : public shard_site {
   }
 
   // The first node begins a cluster on restored data, as docs/cluster.md has it.
-  void before_start(simulated_cluster::machine& m, cluster::member_parts& p) {
+  void before_start(simulated_cluster::machine& m, cluster::member_dependencies& p) {
     if (!restored_.empty()) p.cluster.join.clear();
     for (shard_id shard = 0; const auto& data : std::exchange(restored_, {})) copy_rows(*data, *open_shard(p.directory, shard++));
     p.start_actors = [this, &m, start = p.start_actors](std::shared_ptr<storage::store> state, auto parts, const auto& settings) {
@@ -335,11 +336,11 @@ class replicated_shards final : public shard_site {
     };
   }
 
-  testing::chance random_;
+  testing::rng random_;
   const std::optional<shards_canary> broken_;
   shard_stores restored_;
-  const tests::temporary_directory backups_{testing::scratch_place()};
-  troubled_cluster cluster_;
+  const tests::temporary_directory backups_{testing::scratch_root()};
+  faulty_cluster cluster_;
 };
 
 class world {
@@ -412,7 +413,7 @@ class world {
     command_request r;
     if (people_.size() >= std::size_t{2} * plan_.shards) r.id = people_[random_.below(people_.size())];
     r.command = value::of(compose<call>(peer{static_cast<std::int64_t>(whom)}, serial{static_cast<std::int64_t>(number)}));
-    site_->ask(std::move(r), [this, number, whom](const command_answer& a) {
+    site_->ask(std::move(r), [this, number, whom](const command_response& a) {
       if (a.refused) return;
       answered_[{a.resource.id, whom}].push_back({static_cast<std::int64_t>(number), 0});
       if (a.resource.version == 1) people_.push_back(a.resource.id);
@@ -465,7 +466,7 @@ class world {
       out_.found.expect(causes.contains(who), who.second, " has ", all.size(), " calls of ", who.first, ", who never called");
   }
 
-  testing::chance random_;
+  testing::rng random_;
   shards_plan plan_;  // of the present site
   actors::runtime_settings settings_;
   shards_run& out_;

@@ -1,6 +1,6 @@
 // Shards of a system whose every policy leads to another one: nodes that are killed, links between them that lose, double and delay, and
 // now and then a backup of all that is restored into another number of shards. A shard is one store in memory, or replicas on
-// several nodes (troubled_cluster.hpp).
+// several nodes (faulty_cluster.hpp).
 //
 // What must hold: whoever was called has heard it once, and each caller's calls in their order; the caller has his thanks once; no effect
 // comes before its cause in the events of all shards; what was answered is there.
@@ -12,7 +12,7 @@
 #include <string>
 
 #include <crema/placement.hpp>
-#include "testkit/sim/findings.hpp"
+#include "testkit/sim/violations.hpp"
 
 namespace crema::sim {
 
@@ -36,7 +36,7 @@ struct shards_plan {
 };
 
 struct shards_run {
-  findings found;
+  violations found;
   std::uint64_t calls = 0, kills = 0, lost = 0, doubled = 0, restored = 0;
   std::uint64_t leased_reads = 0, moves = 0, power_cuts = 0, lost_disks = 0;  ///< of several nodes; moves: while faults strike
 };

@@ -24,12 +24,12 @@ void check_moving_replicas(std::size_t nodes) {
   CHECK(std::min({all.restored, all.power_cuts, all.lost_disks}) > 0);
 }
 
-bool is_found(shards_canary broken, std::size_t nodes, std::string_view finding) {
+bool is_found(shards_canary broken, std::size_t nodes, std::string_view violation) {
   for (std::uint64_t seed = 1; seed <= (nodes == 1 ? 200 : 20); ++seed) {
     shards_run run;
     run_shards({seed, 3, nodes, broken}, run);
     for (const auto& text : run.found.all())
-      if (text.find(finding) != std::string::npos) return true;
+      if (text.find(violation) != std::string::npos) return true;
   }
   return false;
 }

@@ -11,13 +11,13 @@ namespace crema::sim::simulation_test {
 namespace {
 
 /// A run without a fault, whose disk is tampered with in the end.
-findings found_after(const story& s, std::function<void(storage::store&)> tamper) {
+violations found_after(const workload& s, std::function<void(storage::store&)> tamper) {
   run_plan plan{1, {}, {}};
   plan.tamper = std::move(tamper);
   return run(s, plan).found;
 }
 
-bool mentions(const findings& found, const std::string& text) {
+bool mentions(const violations& found, const std::string& text) {
   for (const auto& one : found.all())
     if (one.find(text) != std::string::npos) return true;
   return false;
@@ -38,7 +38,7 @@ std::uint64_t order_after(std::uint64_t number, const storage::snapshot& data) {
 }  // namespace
 
 TEST_CASE("simulation: given a seed and its faults, when it runs again, then it comes to the same hash, another seed comes to another") {
-  for (const auto& s : all_stories()) {
+  for (const auto& s : all_workloads()) {
     const auto faults = faults_of(11);
     const auto first = run(s, {11, faults, {}});
     CAPTURE(s.system);
@@ -50,7 +50,7 @@ TEST_CASE("simulation: given a seed and its faults, when it runs again, then it 
 }
 
 TEST_CASE("simulation: given a seed on files, when it runs again, then it comes to the same hash") {
-  for (const auto& s : all_stories()) {
+  for (const auto& s : all_workloads()) {
     const run_plan plan{11, faults_of(11, place::on_files), {}, true};
     const auto first = run(s, plan);
     CAPTURE(s.system);
@@ -61,7 +61,7 @@ TEST_CASE("simulation: given a seed on files, when it runs again, then it comes 
 }
 
 TEST_CASE("simulation: given a seed of a cluster, when it runs again, then it comes to the same hash") {
-  for (const auto& s : all_stories()) {
+  for (const auto& s : all_workloads()) {
     run_plan plan{11, faults_of(11, place::on_cluster), {}};
     plan.nodes = 3;
     const auto first = run(s, plan);
@@ -75,7 +75,7 @@ TEST_CASE("simulation: given a seed of a cluster, when it runs again, then it co
 TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, then it is found in every system that has it") {
   int broken = 0;
   for (const auto& name : canary_names())
-    for (const auto& s : all_stories()) {
+    for (const auto& s : all_workloads()) {
       const auto rule = *find_canary(name);
       if (is_of_services(rule) || !concerns(rule, s.declare()) || (is_of_clusters(rule) && s.system != "cafeteria"))
         continue;  // nodes agree alike in all systems
@@ -95,7 +95,7 @@ TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, th
 
 TEST_CASE("simulation: given a state row is changed behind its journal, then the fold and verify notice") {
   std::uint64_t first = 0;
-  const auto found = found_after(story_of("cafeteria"), [&](storage::store& disk) {
+  const auto found = found_after(workload_of("cafeteria"), [&](storage::store& disk) {
     change(disk, [&](storage::transaction& t) {
       first = order_after(0, t);
       const std::string other(*t.get(storage::table::state, storage::row_key({false, stored_id_of("order")}, order_after(first, t))));
@@ -108,7 +108,7 @@ TEST_CASE("simulation: given a state row is changed behind its journal, then the
 
 TEST_CASE("simulation: given a view row is gone, then the story and verify notice") {
   std::uint64_t first = 0;
-  const auto found = found_after(story_of("cafeteria"), [&](storage::store& disk) {
+  const auto found = found_after(workload_of("cafeteria"), [&](storage::store& disk) {
     change(disk, [&](storage::transaction& t) {
       first = order_after(0, t);
       t.erase(storage::table::views, storage::row_key({true, stored_id_of("mypage")}, first));
@@ -119,7 +119,7 @@ TEST_CASE("simulation: given a view row is gone, then the story and verify notic
 }
 
 TEST_CASE("simulation: given a message stays in the outbox, then verify notices") {
-  const auto found = found_after(story_of("cafeteria"), [](storage::store& disk) {
+  const auto found = found_after(workload_of("cafeteria"), [](storage::store& disk) {
     change(disk, [](storage::transaction& t) {
       t.put(storage::table::outbox, storage::outbox_key({{1, 0}, {3, 1}}, {{}, {stored_id_of("order"), stored_id_of("payment")}}),
             std::string(1, '\0'));

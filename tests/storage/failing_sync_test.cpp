@@ -4,8 +4,8 @@
 #include <cerrno>
 
 #include "storage/lmdb/lmdb_store.hpp"
-#include "testkit/disk/temporary_directory.hpp"
 #include "testkit/disk/scratch_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::failing_sync_test {
 
@@ -49,7 +49,7 @@ TEST_CASE("lmdb: given no room at any operation of a commit, then the store goes
   bool refused = true;
   for (std::uint64_t n = 1; refused; ++n) {
     CAPTURE(n);
-    const tests::temporary_directory directory(testing::scratch_place());
+    const tests::temporary_directory directory(testing::scratch_root());
     testing::faulty_disk disk(directory.path);
     const auto store = open_lmdb(directory.path, {});
     const auto commit = [&](const char* key) {

@@ -46,7 +46,7 @@ std::unique_ptr<store> open_store(const fs::path& directory, const lmdb_options&
   o.log.log.segment_bytes = 1024;
   o.log.log.kept_bytes = log_kept;
   o.log.log.compress_from_bytes = ~std::size_t{0};
-  o.log.log.ahead = o.log.flush_beside = false;
+  o.log.log.ahead = o.log.flush_in_background = false;
   o.log.new_log_id = 7;
   o.log.flush_bytes = 30'000;  // some commits are flushed, some are not
   return open_node_store(directory, o);
@@ -180,7 +180,7 @@ std::string fault_after(const fs::path& directory, faulty_disk& disk, const outc
     found = contents(*s);
     const bool with_the_one_under_way = o.acknowledged < commits().size() && found == after(o.acknowledged + 1);
     if (found != after(o.acknowledged) && !with_the_one_under_way) return told(found, o);
-    if (!s->doubt().empty()) return s->doubt();
+    if (!s->integrity_warning().empty()) return s->integrity_warning();
     commit(*s, {{{table::meta, "more"}, "1"}});
   }
   found[{table::meta, "more"}] = "1";
@@ -211,7 +211,7 @@ bool is_whole(const fs::path& directory) {
   } catch (const storage_error&) { return false; }
   CHECK(contents(*s) == after(commits().size()));
   s.reset();
-  CHECK(open_store(directory)->doubt().empty());
+  CHECK(open_store(directory)->integrity_warning().empty());
   return true;
 }
 

@@ -44,7 +44,7 @@ logged_options small_log() {
   o.log.compress_from_bytes = ~std::size_t{0};  // so that usage is what was put
   o.log.ahead = false;
   o.new_log_id = 7;
-  o.flush_beside = false;
+  o.flush_in_background = false;
   return o;
 }
 
@@ -92,7 +92,7 @@ struct whole_bed {
   std::unique_ptr<store> open() const {
     node_store_options o;
     o.log = small_log();
-    o.log.flush_beside = o.log.log.ahead = true;
+    o.log.flush_in_background = o.log.log.ahead = true;
     o.log.flush_bytes = 1;  // as often as the flushing thread can
     o.filter_bytes = 4096;
     return open_node_store(directory.path, o);

@@ -17,7 +17,7 @@ class damaged_store final : public storage::wrapping_store {
   using storage::wrapping_store::wrapping_store;
 
   void damage(storage::table t, std::string_view key) { spoilt_->emplace(t, key); }
-  void mend() { spoilt_->clear(); }
+  void heal() { spoilt_->clear(); }
 
   std::unique_ptr<storage::snapshot> read() const override { return std::make_unique<reads>(below_->read(), spoilt_); }
 

@@ -54,8 +54,8 @@ system_declaration declare(bug planted, bool with_view) {
   s.whenever<placed>().notify("order", [](const placed& e) { return notification{e.buyer, "Your seats are held.", "order"}; });
   s.book("payments", "Each order that has not expired is paid.")
       .sums(&total::total)
-      .left("ordered", adds<placed>, takes<expired>)
-      .right("paid", adds<charged>, takes<refunded>);
+      .left("ordered", adds<placed>, subtracts<expired>)
+      .right("paid", adds<charged>, subtracts<refunded>);
   if (with_view)
     s.view<takings>("order", "taking", "takings")
         .finder("findByTill", &takings::till)

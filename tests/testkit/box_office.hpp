@@ -20,14 +20,15 @@ struct seat {
   std::int64_t number = 0;
   money price;
   static field_list fields() {
-    return {field<&seat::number>("number").must().at_least(1).at_most(50), field<&seat::price>("price").must().at_least(1).at_most(9000)};
+    return {field<&seat::number>("number").mandatory().at_least(1).at_most(50),
+            field<&seat::price>("price").mandatory().at_least(1).at_most(9000)};
   }
 };
 struct booking {
   std::vector<seat> seats;
   std::string buyer;
   static field_list fields() {
-    return {field<&booking::seats>("seats").must().items(1, 4), field<&booking::buyer>("buyer").must().length(2, 20)};
+    return {field<&booking::seats>("seats").mandatory().items(1, 4), field<&booking::buyer>("buyer").mandatory().length(2, 20)};
   }
 };
 struct total {

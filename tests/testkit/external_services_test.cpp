@@ -92,7 +92,7 @@ http_request webhook(const std::string& body, const std::string& key = "w") {
 }
 
 struct fake_carrier : fake_service {
-  explicit fake_carrier(outside_world& w) : world(w) {
+  explicit fake_carrier(service_environment& w) : world(w) {
     secrets = carrier_secrets;
     keys = idempotency_keys{70min};
   }
@@ -109,7 +109,7 @@ struct fake_carrier : fake_service {
     for (const auto& [id, p] : all) expect(p.status == parcel_status::booked && bookings.at(p.label) == 1, p.label + " is not booked once");
   }
 
-  outside_world& world;
+  service_environment& world;
   std::map<std::string, int> bookings;
 };
 
@@ -121,7 +121,7 @@ simulation_report simulate(bug planted) {
 
 TEST_CASE("kit: given a decision with a call and a named timer, then each check passes on it and fails on what differs") {
   const label made{"11-" + random_token()};
-  const auto handed = history<parcel>().when(hand_in{});
+  const auto handed = aggregate_fixture<parcel>().when(hand_in{});
   handed.then(compose<handed_in>(made, status{parcel_status::booking})).calls(book{made}).and_after("reminder", 1h, remind{});
   CHECK(only_call<book>(handed).label == made.label);
   CHECK_THROWS_WITH(handed.calls(book{{"x"}}), Contains("label is \"" + made.label + "\", not \"x\""));
@@ -129,8 +129,8 @@ TEST_CASE("kit: given a decision with a call and a named timer, then each check 
   CHECK_THROWS_WITH(handed.calls({}), Contains("makes no call"));
   CHECK_THROWS_WITH(handed.and_after(1h, remind{}), Contains("by the timer 'reminder'"));
   CHECK_THROWS_WITH(handed.and_cancels_timer("reminder"), Contains("cancels the timer 'reminder'"));
-  history<parcel>().when(note_booked{}).and_cancels_timer("reminder").calls({});
-  CHECK_THROWS_WITH(history<parcel>().when(book_again{}).then_nothing(), Contains("calls book"));
+  aggregate_fixture<parcel>().when(note_booked{}).and_cancels_timer("reminder").calls({});
+  CHECK_THROWS_WITH(aggregate_fixture<parcel>().when(book_again{}).then_nothing(), Contains("calls book"));
 }
 
 TEST_CASE("kit: given a service that does not respond at first, when the call is repeated after a crash, then it gets the same request") {

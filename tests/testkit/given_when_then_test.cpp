@@ -17,7 +17,7 @@ const auto was_placed = compose<placed>(two_seats, total{250}, status{order_stat
 const auto was_confirmed = compose<confirmed>(status{order_status::confirmed});
 const auto was_expired = compose<expired>(total{250}, status{order_status::expired});
 
-history<order> no_order() { return history<order>().under(defaults_of(declare())); }
+aggregate_fixture<order> no_order() { return aggregate_fixture<order>().with_settings(defaults_of(declare())); }
 
 }  // namespace
 
@@ -29,7 +29,7 @@ TEST_CASE("kit: given a decision, when it is what the test expects, then each ch
   held.followed_by(was_confirmed).when(confirm{}).then_nothing();
   held.followed_by(was_expired).when(confirm{}).then_rejected(rejection_kind::conflict);
   CHECK(only<expired>(held.when(expire{})).total == 250);
-  CHECK(names_told_by(declare(), was_expired) == std::vector<std::string>{"refund"});
+  CHECK(policy_command_names(declare(), was_expired) == std::vector<std::string>{"refund"});
   CHECK(projection<takings>(declare(), "taking").take(was_placed).take(was_placed).row(1).total == 500);
 }
 

@@ -81,7 +81,7 @@ TEST_CASE("kit: given a book that does not balance, then one request without a f
 TEST_CASE("kit: given an ask without its undo, then a seed finds it, on one node and on a cluster") {
   simulation s(with(bug::no_undo));
   s.nodes(GENERATE(1U, 3U));
-  CHECK_THAT(found_and_repeated(s).findings.at(0), Contains("book"));
+  CHECK_THAT(found_and_repeated(s).violations.at(0), Contains("book"));
 }
 
 TEST_CASE("kit: given a rule that is wrong only after a timer, then a skip to the timer finds it") {
@@ -101,7 +101,7 @@ TEST_CASE("kit: given an invariant that the rules do not keep, then generated co
       for (const auto& seat : o.seats) expect(sold.insert(seat.number).second, "seat " + std::to_string(seat.number));
   });
   const auto report = found_and_repeated(s);
-  CHECK_THAT(report.findings.at(0), Contains("the invariant 'no seat is sold twice' does not hold"));
+  CHECK_THAT(report.violations.at(0), Contains("the invariant 'no seat is sold twice' does not hold"));
   CHECK(report.requests.size() <= 2);
 }
 

@@ -19,7 +19,7 @@
 namespace crema::breakfast::flow_test {
 
 using crema::testing::board;
-using crema::testing::chance;
+using crema::testing::rng;
 
 namespace {
 
@@ -129,7 +129,7 @@ void all_is_well(const board& b, std::uint64_t tried, const supply& put_in, bool
 TEST_CASE("breakfast: given a cancel came before the delivery knew of the order, when it fails, then the delivery starts after all") {
   for (const bool prepared_first : {false, true}) {
     board b(crema::breakfast::breakfast());
-    chance random(1);
+    rng random(1);
     supply put_in;
     open_shop(b, put_in, 1, 10);
     REQUIRE_FALSE(b.tell(in_order, 1, two()));
@@ -153,7 +153,7 @@ TEST_CASE("breakfast: given a cancel came before the delivery knew of the order,
 
 TEST_CASE("breakfast: given two order the last units, then one wins") {
   board b(crema::breakfast::breakfast());
-  chance random(1);
+  rng random(1);
   supply put_in;
   open_shop(b, put_in, 1, 3);
   bool second = false;
@@ -171,7 +171,7 @@ TEST_CASE("breakfast: given two order the last units, then one wins") {
 TEST_CASE("breakfast: whatever is ordered, canceled, delivered, changed, stopped and lost, in whatever order, all is well in the end") {
   constexpr std::uint64_t catalogs = 3;
   std::size_t standing = 0, canceled_orders = 0, resumed = 0, taken_back = 0, started_late = 0;
-  const bool all_seeds = crema::testing::under_seeds(200, [&](chance& random) {
+  const bool all_seeds = crema::testing::under_seeds(200, [&](rng& random) {
     board b(crema::breakfast::breakfast());
     const bool auto_ship = !random.one_in(3);
     b.set("autoShip", auto_ship);
@@ -234,7 +234,7 @@ TEST_CASE("breakfast: whatever is ordered, canceled, delivered, changed, stopped
 }
 
 TEST_CASE("breakfast: all that belongs to an order lives with its product, however many shards there are") {
-  crema::testing::in_shards(breakfast, [](board& b, chance& random) {
+  crema::testing::in_shards(breakfast, [](board& b, rng& random) {
     const auto joins = value::of(join{name{"guest"}, contact{}}), offered = value::of(register_catalog{"toast", 50, 0.1_dec});
     std::vector<std::int64_t> products, guests;
     for (int i = 0; i < 4; ++i) {

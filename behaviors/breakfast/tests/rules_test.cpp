@@ -27,15 +27,15 @@ using nlohmann::json;
 
 namespace {
 
-using customers = history<customer>;
-using catalogs = history<catalog>;
-using orders = history<order>;
-using pays = history<pay>;
-using deliveries = history<delivery>;
+using customers = aggregate_fixture<customer>;
+using catalogs = aggregate_fixture<catalog>;
+using orders = aggregate_fixture<order>;
+using pays = aggregate_fixture<pay>;
+using deliveries = aggregate_fixture<delivery>;
 
 const customer_facts ann{"Ann", "010", "Main Street 1", 44};
 const customer_joined has_joined{ann, {11}};
-const customer_left has_left{ann, {11}};
+const customer_left may_have_executed{ann, {11}};
 
 const catalog_registered was_registered{{"toast", 100, 2.5_dec, 100}};
 const catalog_removed was_removed{{"toast", 100, 2.5_dec, 0}};
@@ -97,7 +97,7 @@ TEST_CASE("breakfast customer: given a customer, when changed, then only what wa
 
 TEST_CASE("breakfast customer: given a customer, when leaving, then the customer is gone") {
   const auto e = only<customer_left>(customers::of(has_joined).when(leave{}));
-  CHECK(same(e, has_left));
+  CHECK(same(e, may_have_executed));
   const auto after = customers::of(has_joined, e);
   CHECK_FALSE(after.exists());
   CHECK(archived(after.state));
@@ -109,7 +109,7 @@ TEST_CASE("breakfast customer: given a customer, when checked, then it answers w
 }
 
 TEST_CASE("breakfast customer: given nobody or one who has left, then there is nobody to replace, change, check or let go") {
-  for (const auto& past : {customers{}, customers::of(has_joined, has_left)}) {
+  for (const auto& past : {customers{}, customers::of(has_joined, may_have_executed)}) {
     past.when(replace_customer{ann}).then_rejected(rejection_kind::not_found);
     past.when(change_customer{new_contact{.name = "Bea"}}).then_rejected(rejection_kind::not_found);
     past.when(leave{}).then_rejected(rejection_kind::not_found);
@@ -539,9 +539,9 @@ TEST_CASE("breakfast delivery: given nothing or no cancel, when resumed, then no
 
 TEST_CASE("breakfast: an order prepares its delivery, whose steps are noted at the order") {
   const auto system = breakfast::breakfast();
-  CHECK(names_told_by(system, was_ordered) == std::vector<std::string>{"prepare_delivery"});
-  for (const auto& t : told_by(system, was_ordered)) CHECK_FALSE(t.to.has_value());
-  const auto start = told_by(system, was_shipped), end = told_by(system, was_delivered);
+  CHECK(policy_command_names(system, was_ordered) == std::vector<std::string>{"prepare_delivery"});
+  for (const auto& t : policy_commands(system, was_ordered)) CHECK_FALSE(t.to.has_value());
+  const auto start = policy_commands(system, was_shipped), end = policy_commands(system, was_delivered);
   REQUIRE(start.size() == 1);
   REQUIRE(end.size() == 1);
   CHECK(as<note_delivery>(start[0].command).status == delivery_status::started);
@@ -551,9 +551,9 @@ TEST_CASE("breakfast: an order prepares its delivery, whose steps are noted at t
 
 TEST_CASE("breakfast: a canceled delivery takes the payment back, and that gives the stock back to its catalogue") {
   const auto system = breakfast::breakfast();
-  CHECK(names_told_by(system, was_stopped) == std::vector<std::string>{"cancel_pay"});
-  CHECK(names_told_by(system, was_stopped_unknown) == std::vector<std::string>{"cancel_pay"});
-  const auto all = told_by(system, was_refunded);
+  CHECK(policy_command_names(system, was_stopped) == std::vector<std::string>{"cancel_pay"});
+  CHECK(policy_command_names(system, was_stopped_unknown) == std::vector<std::string>{"cancel_pay"});
+  const auto all = policy_commands(system, was_refunded);
   REQUIRE(all.size() == 1);
   CHECK(as<give_back_stock>(all[0].command).qty == 20);
   CHECK(as<give_back_stock>(all[0].command).for_order == 11);
@@ -561,18 +561,18 @@ TEST_CASE("breakfast: a canceled delivery takes the payment back, and that gives
 }
 
 TEST_CASE("breakfast: a voided payment tells nobody: the stock of its order is given back by the chain") {
-  CHECK(told_by(breakfast::breakfast(), was_voided).empty());
+  CHECK(policy_commands(breakfast::breakfast(), was_voided).empty());
 }
 
 TEST_CASE("breakfast: what is left tells nobody") {
   const auto system = breakfast::breakfast();
-  CHECK(told_by(system, was_canceled).empty());
-  CHECK(told_by(system, order_status_changed{{20, 1, 2, delivery_status::started}}).empty());
-  CHECK(told_by(system, was_paid).empty());
-  CHECK(told_by(system, was_prepared).empty());
-  CHECK(told_by(system, delivery_resumed{{11, delivery_status::started}}).empty());
-  CHECK(told_by(system, was_taken).empty());
-  CHECK(told_by(system, has_left).empty());
+  CHECK(policy_commands(system, was_canceled).empty());
+  CHECK(policy_commands(system, order_status_changed{{20, 1, 2, delivery_status::started}}).empty());
+  CHECK(policy_commands(system, was_paid).empty());
+  CHECK(policy_commands(system, was_prepared).empty());
+  CHECK(policy_commands(system, delivery_resumed{{11, delivery_status::started}}).empty());
+  CHECK(policy_commands(system, was_taken).empty());
+  CHECK(policy_commands(system, may_have_executed).empty());
   CHECK(system.notifications.empty());
 }
 
@@ -580,7 +580,7 @@ TEST_CASE("breakfast: deliveries start by themselves unless told otherwise, and 
   const auto system = breakfast::breakfast();
   REQUIRE(system.settings.size() == 1);
   CHECK(defaults_of(system).at("autoShip") == setting_value(true));
-  CHECK(system.event_marks == std::vector<std::pair<std::string, bool>>{{"me", true}});
+  CHECK(system.event_attributes == std::vector<std::pair<std::string, bool>>{{"me", true}});
 }
 
 TEST_CASE("breakfast: an order is never gone, everything else can be") {

@@ -17,7 +17,7 @@
 namespace crema::cafeteria::flow_test {
 
 using crema::testing::board;
-using crema::testing::chance;
+using crema::testing::rng;
 
 namespace {
 
@@ -100,7 +100,7 @@ std::vector<std::string> told_to(const board& b, const std::string& who) {
 
 TEST_CASE("cafeteria: an order is paid and counted at once, and known to the barista in its time") {
   board b(crema::cafeteria::cafeteria());
-  chance random(1);
+  rng random(1);
   REQUIRE_FALSE(b.tell(in_order, 1, coffee()));
   CHECK(b.state<order>(in_order, 1)->status == order_status::ordered);
   CHECK(b.state<payment>(in_payment, 1)->status == payment_status::payment_approved);
@@ -113,7 +113,7 @@ TEST_CASE("cafeteria: an order is paid and counted at once, and known to the bar
 
 TEST_CASE("cafeteria: the customer is told of every step, and of a cancel that came too late") {
   board b(crema::cafeteria::cafeteria());
-  chance random(1);
+  rng random(1);
   REQUIRE_FALSE(b.tell(in_order, 1, coffee()));
   b.deliver_all(random);
   REQUIRE_FALSE(b.tell(in_drink, 1, value::of(receipt_drink{})));
@@ -128,7 +128,7 @@ TEST_CASE("cafeteria: the customer is told of every step, and of a cancel that c
 
 TEST_CASE("cafeteria: given a drink was started by mistake, when it is put back, then the customer sees it, and can cancel") {
   board b(crema::cafeteria::cafeteria());
-  chance random(1);
+  rng random(1);
   REQUIRE_FALSE(b.tell(in_order, 1, coffee()));
   b.deliver_all(random);
   REQUIRE_FALSE(b.tell(in_drink, 1, value::of(receipt_drink{})));
@@ -146,7 +146,7 @@ TEST_CASE("cafeteria: given a drink was started by mistake, when it is put back,
 
 TEST_CASE("cafeteria: a drink that was handed over is the end of its order's way") {
   board b(crema::cafeteria::cafeteria());
-  chance random(1);
+  rng random(1);
   REQUIRE_FALSE(b.tell(in_order, 1, coffee()));
   b.deliver_all(random);
   REQUIRE_FALSE(b.tell(in_drink, 1, value::of(receipt_drink{})));
@@ -163,7 +163,7 @@ TEST_CASE("cafeteria: a drink that was handed over is the end of its order's way
 
 TEST_CASE("cafeteria: a cancel in time takes back drink, payment and the sale of the month in which it was counted") {
   board b(crema::cafeteria::cafeteria());
-  chance random(1);
+  rng random(1);
   REQUIRE_FALSE(b.tell(in_order, 1, coffee()));
   b.deliver_all(random);
   b.now = timestamp{1614556800000};  // the next month
@@ -176,7 +176,7 @@ TEST_CASE("cafeteria: a cancel in time takes back drink, payment and the sale of
 
 TEST_CASE("cafeteria: given a drink is receipted while a cancel is under way, when the cancel fails, then mypage shows Receipted") {
   board b(crema::cafeteria::cafeteria());
-  chance random(1);
+  rng random(1);
   REQUIRE_FALSE(b.tell(in_order, 1, coffee()));
   b.deliver_all(random);
   REQUIRE_FALSE(b.tell(in_order, 1, value::of(cancel_order{})));
@@ -190,7 +190,7 @@ TEST_CASE("cafeteria: given a drink is receipted while a cancel is under way, wh
 
 TEST_CASE("cafeteria: given the sale is stopped, when an order is placed, then nothing of it is kept") {
   board b(crema::cafeteria::cafeteria());
-  chance random(1);
+  rng random(1);
   b.stopped = {in_sale};
   const auto refused = b.tell(in_order, 1, coffee());
   REQUIRE(refused);
@@ -208,7 +208,7 @@ TEST_CASE(
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     INFO("seed " << seed);
     board b(crema::cafeteria::cafeteria());
-    chance random(seed);
+    rng random(seed);
     b.answer_is_lost = [](const value& c) { return c.as<approve_payment>() != nullptr; };
     REQUIRE(b.tell(in_order, 1, coffee()));
     b.deliver_all(random);
@@ -227,7 +227,7 @@ TEST_CASE(
 
 TEST_CASE("cafeteria: given the sale's answer is lost, then no payment is made and the sale is taken back") {
   board b(crema::cafeteria::cafeteria());
-  chance random(1);
+  rng random(1);
   b.answer_is_lost = [](const value& c) { return c.as<count_sale>() != nullptr; };
   REQUIRE(b.tell(in_order, 1, coffee()));
   b.deliver_all(random);
@@ -237,7 +237,7 @@ TEST_CASE("cafeteria: given the sale's answer is lost, then no payment is made a
 
 TEST_CASE("cafeteria: given a chain fails, when an order comes between its count and the undoing, then the ledger shows only what stands") {
   board b(crema::cafeteria::cafeteria());
-  chance random(1);
+  rng random(1);
   b.answer_is_lost = [](const value& c) { return c.as<approve_payment>() != nullptr; };
   REQUIRE(b.tell(in_order, 1, coffee(1000)));
   b.answer_is_lost = [](const value&) { return false; };
@@ -253,7 +253,7 @@ TEST_CASE("cafeteria: given a chain fails, when an order comes between its count
 }
 
 TEST_CASE("cafeteria: whatever is ordered, canceled, made, stopped and lost, in whatever order, all is well in the end") {
-  crema::testing::under_seeds(300, [](chance& random) {
+  crema::testing::under_seeds(300, [](rng& random) {
     board b(crema::cafeteria::cafeteria());
     std::uint64_t tried = 0;
     const auto something = [&] {
@@ -293,7 +293,7 @@ TEST_CASE("cafeteria: whatever is ordered, canceled, made, stopped and lost, in 
 TEST_CASE("cafeteria: a policy's command that comes twice counts once") {
   // The sale is the exception: it keeps no list of orders, and relies on exactly-once delivery.
   board b(crema::cafeteria::cafeteria());
-  chance random(7);
+  rng random(7);
   REQUIRE_FALSE(b.tell(in_order, 1, coffee()));
   b.deliver_all(random);
   REQUIRE_FALSE(b.tell(in_order, 2, coffee()));
@@ -320,7 +320,7 @@ TEST_CASE("cafeteria: a policy's command that comes twice counts once") {
 }
 
 TEST_CASE("cafeteria: all that belongs to an order lives in its shard, however many there are") {
-  crema::testing::in_shards(cafeteria, [](board& b, chance& random) {
+  crema::testing::in_shards(cafeteria, [](board& b, rng& random) {
     std::vector<std::uint64_t> orders;
     for (int i = 0; i < 20; ++i) {
       const auto wanted = coffee(100, "010" + std::to_string(random.below(5)));

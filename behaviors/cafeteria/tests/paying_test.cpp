@@ -27,8 +27,10 @@ const auto was_ordered = compose<ordered>(was_requested, status{order_status::or
 
 order_closed closed_as(order_status end) { return compose<order_closed>(was_requested, status{end}); }
 
-history<order> with_provider() { return history<order>().under(defaults_of(cafeteria())).where("payment.provider", std::string("stripe")); }
-history<order> waiting() { return with_provider().followed_by(was_requested).followed_by(was_ready); }
+aggregate_fixture<order> with_provider() {
+  return aggregate_fixture<order>().with_settings(defaults_of(cafeteria())).where("payment.provider", std::string("stripe"));
+}
+aggregate_fixture<order> waiting() { return with_provider().followed_by(was_requested).followed_by(was_ready); }
 
 enum : std::uint16_t { in_order, in_payment, in_drink };
 
@@ -107,9 +109,11 @@ std::string check_order(const board& b, provider& money, std::uint64_t id) {
 }  // namespace
 
 TEST_CASE("paying: given a provider, when an order is placed, then it asks for a checkout in the shop's currency, and waits") {
-  const auto price_of = [](const history<order>& h) { return as<payments::open_checkout>(asked(h.when(two_coffees)).command).price; };
+  const auto price_of = [](const aggregate_fixture<order>& h) {
+    return as<payments::open_checkout>(asked(h.when(two_coffees)).command).price;
+  };
   CHECK(price_of(with_provider().in_currency("KRW")) == money{1000, "KRW"});
-  CHECK(price_of(with_provider().in_currency("KRW").beside(shop{std::nullopt, "EUR"})) == money{1000, "EUR"});
+  CHECK(price_of(with_provider().in_currency("KRW").with_reference(shop{std::nullopt, "EUR"})) == money{1000, "EUR"});
   with_provider().when(two_coffees).then_rejected(rejection_kind::conflict);
   with_provider().in_currency("KRW").when(compose<place_order>(two_coffees, amt{1})).then_rejected(rejection_kind::invalid, "amt");
   with_provider().in_currency("KRW").with(payments::checkout_requested{}).when(two_coffees).then(was_requested);
@@ -130,7 +134,7 @@ TEST_CASE("paying: an order is pending until it has its page, and shows the page
 TEST_CASE("paying: only an order that waits is confirmed by its payment") {
   const auto pay = compose<approve_payment>(order_id{11}, two_coffees, has_checkout{true});
   waiting().when(confirm_order{}).then_asks(pay, void_payment{11});
-  CHECK(as<order_closed>(waiting().when(confirm_order{})->if_refused.at(0)).status == order_status::order_canceled);
+  CHECK(as<order_closed>(waiting().when(confirm_order{})->if_rejected.at(0)).status == order_status::order_canceled);
   waiting().with(payment_approved{}).when(confirm_order{}).then(was_ordered);
   waiting().followed_by(was_ordered).when(confirm_order{}).then_nothing();
   waiting().followed_by(closed_as(order_status::order_canceled)).when(confirm_order{}).then_nothing();
@@ -156,7 +160,8 @@ TEST_CASE("paying: an order shows a refund only if it does not stand") {
 }
 
 TEST_CASE("paying: given an order that stands, when all of its money has gone back, then it is canceled") {
-  CHECK(names_told_by(cafeteria(), payments::checkout_refunded{}) == std::vector<std::string>{"cancel_refunded_order", "note_refund"});
+  CHECK(policy_command_names(cafeteria(), payments::checkout_refunded{}) ==
+        std::vector<std::string>{"cancel_refunded_order", "note_refund"});
   CHECK(only<order_canceled>(waiting().followed_by(was_ordered).when(cancel_refunded_order{})).cancel_attempt == 1);
   waiting().followed_by(closed_as(order_status::expired)).when(cancel_refunded_order{}).then_nothing();
 }
@@ -164,7 +169,7 @@ TEST_CASE("paying: given an order that stands, when all of its money has gone ba
 TEST_CASE("paying: a canceled payment is refunded only if the provider took it, and not when its chain is undone") {
   const auto refunds = [](bool at_provider, bool is_undo) {
     const auto e = compose<payment_canceled>(payment_canceled{}, has_checkout{at_provider}, voided{is_undo});
-    return std::ranges::count(names_told_by(cafeteria(), e), "cancel_checkout");
+    return std::ranges::count(policy_command_names(cafeteria(), e), "cancel_checkout");
   };
   CHECK(refunds(true, false) == 1);
   CHECK(refunds(true, true) == 0);
@@ -173,7 +178,7 @@ TEST_CASE("paying: a canceled payment is refunded only if the provider took it, 
 
 TEST_CASE("paying: given an order with lines, then provider and receipts agree on what is refunded, wherever that began") {
   board b(cafeteria());
-  chance random(1);
+  rng random(1);
   b.set("payment.provider", std::string("stripe"));
   provider money(b);
   b.is_time_stopped = true;
@@ -216,12 +221,12 @@ TEST_CASE("paying: given an order with lines, then provider and receipts agree o
 
 TEST_CASE("paying: whenever customers pay and cancel, the provider keeps the money of the orders that stand, and no other") {
   std::set<std::string> ends;
-  const bool has_run_all = under_seeds(60, [&](chance& random) {
+  const bool has_run_all = under_seeds(60, [&](rng& random) {
     board b(cafeteria());
     b.set("payment.provider", std::string("stripe"));
     REQUIRE_FALSE(b.tell(b.system().context_named("shop").index, 0, value::of(set_up_shop{std::nullopt, "KRW"})));
     provider money(b);
-    trouble(b, random);
+    run_with_faults(b, random);
     constexpr std::uint64_t orders = 8;
     for (std::uint64_t id = 1; id <= orders; ++id) {
       (void)b.tell(in_order, id, value::of(two_coffees));

@@ -49,10 +49,10 @@ const auto uncount = compose<uncount_sale>(count, voided{false});
 const auto uncount_void = compose<uncount_sale>(count, voided{true});
 const auto was_counted = compose<sale_counted>(count, sum_amt{1000});
 
-using orders = history<order>;
-using payments = history<payment>;
-using drinks = history<drink>;
-using sales = history<sale>;
+using orders = aggregate_fixture<order>;
+using payments = aggregate_fixture<payment>;
+using drinks = aggregate_fixture<drink>;
+using sales = aggregate_fixture<sale>;
 
 template <record T>
 void comes_back(const T& object) {

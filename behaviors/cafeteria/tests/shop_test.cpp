@@ -21,7 +21,7 @@ namespace {
 const product latte{"latte", 4500, false, false}, mocha{"mocha", 5000, true, false};
 
 decision ordering(const char* name, std::int64_t how_many, std::int64_t amount, const product& first = latte) {
-  return history<order>{}.beside(first).beside(mocha).when(place_order{"01012345678", name, how_many, amount});
+  return aggregate_fixture<order>{}.with_reference(first).with_reference(mocha).when(place_order{"01012345678", name, how_many, amount});
 }
 
 timestamp utc(std::string_view text) {
@@ -60,19 +60,20 @@ TEST_CASE("menu: what is not on it, sold out, or beyond the highest amount canno
 }
 
 TEST_CASE("menu: given an order that is paid, when the price has changed meanwhile, then the order stands") {
-  CHECK(only<ordered>(history<order>{}.beside(latte).with(payment_approved{}).when(place_order{"01012345678", "latte", 1, 4000})).amt ==
-        4000);
+  CHECK(only<ordered>(
+            aggregate_fixture<order>{}.with_reference(latte).with(payment_approved{}).when(place_order{"01012345678", "latte", 1, 4000}))
+            .amt == 4000);
 }
 
 TEST_CASE("menu: a name is on it once, and it takes products up to its limit") {
-  const auto menu = history<product>{}.where("menu.productsMax", std::int64_t{2}).beside(latte);
+  const auto menu = aggregate_fixture<product>{}.where("menu.productsMax", std::int64_t{2}).with_reference(latte);
   menu.when(add_product{"latte", 1, false}).then_rejected(rejection_kind::conflict);
   CHECK(only<product_added>(menu.when(add_product{"tea", 3000, false})).price == 3000);
-  menu.beside(mocha).when(add_product{"tea", 3000, false}).then_rejected(rejection_kind::conflict);
+  menu.with_reference(mocha).when(add_product{"tea", 3000, false}).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("menu: a change leaves what it does not name, and a removed product is gone") {
-  const auto added = history<product>::of(compose<product_added>(mocha));
+  const auto added = aggregate_fixture<product>::of(compose<product_added>(mocha));
   CHECK(same(only<product_changed>(added.when(change_product{0, std::nullopt})), product_changed{"mocha", 0, true}));
   CHECK(same(only<product_changed>(added.when(change_product{std::nullopt, false})), product_changed{"mocha", 5000, false}));
   added.when(change_product{5000, true}).then_nothing();
@@ -80,8 +81,10 @@ TEST_CASE("menu: a change leaves what it does not name, and a removed product is
 }
 
 TEST_CASE("shop: its own time zone counts before the node's, and a day stays within the month that was counted") {
-  const auto in_seoul =
-      history<payment>{}.beside(shop{"Asia/Seoul"}).ahead_of_utc(std::chrono::hours(9), "Asia/Seoul").at(utc("2021-01-31T23:30:00Z"));
+  const auto in_seoul = aggregate_fixture<payment>{}
+                            .with_reference(shop{"Asia/Seoul"})
+                            .ahead_of_utc(std::chrono::hours(9), "Asia/Seoul")
+                            .at(utc("2021-01-31T23:30:00Z"));
   const auto counted_in = [&](const char* month) {
     return only<payment_approved>(in_seoul.with(compose<sale_counted>(sale_counted{}, yyyymm{month})).when(approve_payment{})).day_of_month;
   };
@@ -119,19 +122,21 @@ TEST_CASE("report: a sum has the rows of all shards, and nothing of what it is n
 
 TEST_CASE("shop: given an order, then the currency stays, whether the shop or the setting has named it") {
   const set_up_shop in_won{"Asia/Seoul", "KRW"}, in_euros{"Asia/Seoul", "EUR"}, zone_only{"Asia/Seoul"};
-  history<shop> by_setting;
+  aggregate_fixture<shop> by_setting;
   by_setting = by_setting.in_currency("KRW");
-  for (const auto& past : {history<shop>::of(compose<shop_set_up>(in_won)), by_setting}) {
+  for (const auto& past : {aggregate_fixture<shop>::of(compose<shop_set_up>(in_won)), by_setting}) {
     CHECK(only<shop_set_up>(past.when(in_euros)).currency == "EUR");
-    past.beside(order{}).when(in_euros).then_rejected(rejection_kind::conflict);
-    CHECK(only<shop_set_up>(past.beside(order{}).when(in_won)).currency == "KRW");
+    past.with_reference(order{}).when(in_euros).then_rejected(rejection_kind::conflict);
+    CHECK(only<shop_set_up>(past.with_reference(order{}).when(in_won)).currency == "KRW");
   }
-  CHECK(by_setting.beside(order{}).when(zone_only).ok());
-  CHECK(history<shop>{}.beside(order{}).when(in_euros).ok());  // its amounts had none
+  CHECK(by_setting.with_reference(order{}).when(zone_only).ok());
+  CHECK(aggregate_fixture<shop>{}.with_reference(order{}).when(in_euros).ok());  // its amounts had none
 }
 
 TEST_CASE("shop: given a currency, when it is left out, then that is refused") {
-  history<shop>::of(shop_set_up{std::nullopt, "KRW"}).when(set_up_shop{"Asia/Seoul"}).then_rejected(rejection_kind::invalid, "currency");
+  aggregate_fixture<shop>::of(shop_set_up{std::nullopt, "KRW"})
+      .when(set_up_shop{"Asia/Seoul"})
+      .then_rejected(rejection_kind::invalid, "currency");
 }
 
 }  // namespace crema::cafeteria::shop_test

@@ -21,7 +21,7 @@
 namespace crema::hotel::flow_test {
 
 using crema::testing::board;
-using crema::testing::chance;
+using crema::testing::rng;
 
 namespace {
 
@@ -35,7 +35,7 @@ value stay(std::int64_t room, std::uint64_t from, std::uint64_t to) {
   return value::of(place_booking{std::nullopt, room, 1000, 10, 20, may(from), may(to)});
 }
 
-value some_stay(chance& random) {
+value some_stay(rng& random) {
   const auto number = [&](std::uint64_t from, std::uint64_t n) { return static_cast<std::int64_t>(from + random.below(n)); };
   const auto perhaps = [&](std::int64_t n) { return random.one_in(4) ? std::nullopt : std::optional(n); };
   const auto day = 1 + random.below(20);
@@ -134,7 +134,7 @@ void all_is_well(const board& b, std::uint64_t tried, const std::string& prefix,
 
 TEST_CASE("hotel: given overlaps are rejected and the payment's answer is lost, then the days are free again") {
   board b(crema::hotel::hotel());
-  chance random(1);
+  rng random(1);
   b.set("rejectOverlaps", true);
   b.answer_is_lost = [](const value& c) { return c.as<approve_payment>() != nullptr; };
   REQUIRE(b.tell(in_book, 1, stay(1, 5, 8)));
@@ -152,7 +152,7 @@ TEST_CASE("hotel: given overlaps are rejected and the payment's answer is lost, 
 
 TEST_CASE("hotel: given the alarm is stopped, when stays are booked and canceled, then all are told of it after it starts, once") {
   board b(crema::hotel::hotel());
-  chance random(1);
+  rng random(1);
   b.set("rejectOverlaps", false);
   b.stopped = {in_alarm};
   for (std::uint64_t id = 1; id <= 3; ++id) REQUIRE_FALSE(b.tell(in_book, id, stay(1, 5, 8)));
@@ -167,7 +167,7 @@ TEST_CASE("hotel: given the alarm is stopped, when stays are booked and canceled
 
 TEST_CASE("hotel: whatever is booked, canceled, removed, stopped and lost, in whatever order, all is well in the end") {
   std::size_t standing = 0, canceled = 0, taken_back = 0, released = 0;
-  const bool all_seeds = crema::testing::under_seeds(200, [&](chance& random) {
+  const bool all_seeds = crema::testing::under_seeds(200, [&](rng& random) {
     board b(crema::hotel::hotel());
     const bool reject_overlaps = !random.one_in(3);
     const std::string prefix = random.one_in(2) ? "Hello" : "Dear guest,";
@@ -208,7 +208,7 @@ TEST_CASE("hotel: whatever is booked, canceled, removed, stopped and lost, in wh
 }
 
 TEST_CASE("hotel: all that belongs to a booking lives with its room, however many shards there are") {
-  crema::testing::in_shards(hotel, [](board& b, chance& random) {
+  crema::testing::in_shards(hotel, [](board& b, rng& random) {
     b.set("rejectOverlaps", true);
     for (int i = 0; i < 20; ++i) {
       const auto wanted = some_stay(random);

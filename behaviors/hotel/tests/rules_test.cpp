@@ -25,11 +25,11 @@ using namespace crema::testing;
 
 namespace {
 
-using rooms = history<room>;
-using books = history<book>;
-using payments = history<payment>;
-using alarms = history<hotel::alarm>;
-using calendars = history<hotel::calendar>;
+using rooms = aggregate_fixture<room>;
+using books = aggregate_fixture<book>;
+using payments = aggregate_fixture<payment>;
+using alarms = aggregate_fixture<hotel::alarm>;
+using calendars = aggregate_fixture<hotel::calendar>;
 
 // "20210505-20210508#11 …": arrival, departure and booking of each stay.
 std::string listed(const hotel::calendar& c) {
@@ -63,7 +63,7 @@ reserve_stay stay_of(std::int64_t booking, calendar_date from, calendar_date to)
 
 place_booking by_a_guest() { return compose<place_booking>(three_nights, sender{"[guest]"}); }
 
-books guest_asks() { return books{}.under(defaults_of(hotel::hotel())); }
+books guest_asks() { return books{}.with_settings(defaults_of(hotel::hotel())); }
 /// The room was never registered, and overlaps are not looked for.
 books at_the_desk() { return guest_asks().where("rejectOverlaps", false).with(room_registered{}); }
 
@@ -117,7 +117,7 @@ TEST_CASE("hotel book: given overlaps are not rejected, when placed, then it ask
   CHECK(same(as<approve_payment>(a.command), to_pay));
   CHECK_FALSE(a.to.has_value());
   CHECK(a.undo.as<void_payment>() != nullptr);
-  CHECK(r->if_refused.empty());
+  CHECK(r->if_rejected.empty());
 }
 
 TEST_CASE("hotel book: given it is paid, when placed, then it is Booked under its own number") {
@@ -304,7 +304,7 @@ TEST_CASE("hotel pay: given no payment or one already taken back, when voided or
 
 TEST_CASE("hotel alarm: given nothing, when sent, then its text begins with the prefix that is set") {
   const send_alarm c{11, 4711, "guest 10", booking_step::booked};
-  const auto by_default = only<notified>(alarms{}.under(defaults_of(hotel::hotel())).when(c));
+  const auto by_default = only<notified>(alarms{}.with_settings(defaults_of(hotel::hotel())).when(c));
   CHECK(same(by_default, notified{{4711, "guest 10", "Hello Your booking is made", default_time, 11, booking_step::booked}}));
   CHECK(answered(alarms::of(by_default).state) == answered(by_default));
   const auto set = only<notified>(alarms{}.where("alarm.prefix", std::string("Dear guest,")).when(c));
@@ -312,7 +312,10 @@ TEST_CASE("hotel alarm: given nothing, when sent, then its text begins with the 
 }
 
 TEST_CASE("hotel alarm: given it was sent, when sent again, then nothing changes") {
-  alarms::of(was_notified).under(defaults_of(hotel::hotel())).when(send_alarm{11, 11, "guest 10", booking_step::booked}).then_nothing();
+  alarms::of(was_notified)
+      .with_settings(defaults_of(hotel::hotel()))
+      .when(send_alarm{11, 11, "guest 10", booking_step::booked})
+      .then_nothing();
 }
 
 TEST_CASE("hotel alarm: all that one receiver is told of one booking has one key") {
@@ -330,7 +333,7 @@ TEST_CASE("hotel alarm: all that one receiver is told of one booking has one key
 }
 
 TEST_CASE("hotel alarm: given a step that comes early, then those before it are told first, and not again") {
-  auto past = alarms::of(was_notified).under(defaults_of(hotel::hotel()));
+  auto past = alarms::of(was_notified).with_settings(defaults_of(hotel::hotel()));
   const auto told = past.when(send_alarm{11, 11, "guest 10", booking_step::refunded});
   std::vector<std::string> sentences;
   for (const auto& e : told->events) {
@@ -457,11 +460,11 @@ TEST_CASE("hotel calendar: each room has its own") {
 
 TEST_CASE("hotel: guest and host are told of the booking and of the payment") {
   const auto system = hotel::hotel();
-  const auto booking = told_by(system, was_booked);
+  const auto booking = policy_commands(system, was_booked);
   REQUIRE(booking.size() == 2);
   CHECK(same(as<send_alarm>(booking[0].command), send_alarm{11, 11, "guest 10", booking_step::booked}));
   CHECK(same(as<send_alarm>(booking[1].command), send_alarm{11, 11, "host 20", booking_step::booked}));
-  const auto payment = told_by(system, was_paid);
+  const auto payment = policy_commands(system, was_paid);
   REQUIRE(payment.size() == 2);
   CHECK(same(as<send_alarm>(payment[0].command), send_alarm{11, 11, "guest 10", booking_step::paid}));
   CHECK(same(as<send_alarm>(payment[1].command), send_alarm{11, 11, "host 20", booking_step::paid}));
@@ -471,7 +474,7 @@ TEST_CASE("hotel: guest and host are told of the booking and of the payment") {
 TEST_CASE("hotel: given neither guest nor host is known, then their roles are told") {
   auto e = was_booked;
   e.guest_id = e.host_id = std::nullopt;
-  const auto all = told_by(hotel::hotel(), e);
+  const auto all = policy_commands(hotel::hotel(), e);
   REQUIRE(all.size() == 2);
   CHECK(as<send_alarm>(all[0].command).to == "guest");
   CHECK(as<send_alarm>(all[1].command).to == "host");
@@ -480,7 +483,7 @@ TEST_CASE("hotel: given neither guest nor host is known, then their roles are to
 TEST_CASE("hotel: the notification carries what the caller calls the booking, and its key the booking's number") {
   auto e = was_booked;
   e.book_id = 4711;
-  const auto all = told_by(hotel::hotel(), e, 12);
+  const auto all = policy_commands(hotel::hotel(), e, 12);
   REQUIRE(all.size() == 2);
   CHECK(as<send_alarm>(all[0].command).book_id == 4711);
   CHECK(as<send_alarm>(all[0].command).booking == 12);
@@ -488,8 +491,8 @@ TEST_CASE("hotel: the notification carries what the caller calls the booking, an
 
 TEST_CASE("hotel: a canceled booking cancels its payment and tells the guest, the calendar hears of it only where it knew it") {
   const auto system = hotel::hotel();
-  CHECK(names_told_by(system, was_canceled) == std::vector<std::string>{"cancel_payment", "send_alarm"});
-  const auto all = told_by(system, was_canceled_by_calendar);
+  CHECK(policy_command_names(system, was_canceled) == std::vector<std::string>{"cancel_payment", "send_alarm"});
+  const auto all = policy_commands(system, was_canceled_by_calendar);
   REQUIRE(all.size() == 3);
   CHECK(all[0].command.as<cancel_payment>() != nullptr);
   CHECK_FALSE(all[0].to.has_value());  // the booking's own number
@@ -500,19 +503,19 @@ TEST_CASE("hotel: a canceled booking cancels its payment and tells the guest, th
 
 TEST_CASE("hotel: the guest is told of a canceled payment, and nobody of a voided one") {
   const auto system = hotel::hotel();
-  const auto all = told_by(system, was_refunded);
+  const auto all = policy_commands(system, was_refunded);
   REQUIRE(all.size() == 1);
   CHECK(same(as<send_alarm>(all[0].command), send_alarm{11, 11, "guest 10", booking_step::refunded}));
-  CHECK(told_by(system, was_voided).empty());
+  CHECK(policy_commands(system, was_voided).empty());
 }
 
 TEST_CASE("hotel: rooms, stays and sent notifications tell no context anything") {
   const auto system = hotel::hotel();
-  CHECK(told_by(system, was_registered).empty());
-  CHECK(told_by(system, was_removed).empty());
-  CHECK(told_by(system, was_reserved).empty());
-  CHECK(told_by(system, stay_released{1, 11}).empty());
-  CHECK(told_by(system, was_notified).empty());
+  CHECK(policy_commands(system, was_registered).empty());
+  CHECK(policy_commands(system, was_removed).empty());
+  CHECK(policy_commands(system, was_reserved).empty());
+  CHECK(policy_commands(system, stay_released{1, 11}).empty());
+  CHECK(policy_commands(system, was_notified).empty());
 }
 
 TEST_CASE("hotel: what was notified goes out to the person, and waits while alarm is stopped") {

@@ -16,7 +16,7 @@
 namespace crema::preorder::flow_test {
 
 using crema::testing::board;
-using crema::testing::chance;
+using crema::testing::rng;
 
 namespace {
 
@@ -106,7 +106,7 @@ void all_is_well(const board& b, std::uint64_t tried, const std::set<std::uint64
 TEST_CASE("preorder: given the payment is stopped or its answer lost, then the reservation is history, and no receipt is ever issued") {
   for (const bool stopped : {false, true}) {
     board b(crema::preorder::preorder());
-    chance random(1);
+    rng random(1);
     if (stopped) b.stopped = {in_payment};
     b.answer_is_lost = [](const value&) { return true; };
     REQUIRE(b.tell(in_reservation, 1, phone()));
@@ -122,7 +122,7 @@ TEST_CASE("preorder: given the payment is stopped or its answer lost, then the r
 
 TEST_CASE("preorder: given the receipt comes days after the payment, then the phone is expected 21 days after the payment") {
   board b(crema::preorder::preorder());
-  chance random(1);
+  rng random(1);
   b.stopped = {in_receipt};
   REQUIRE_FALSE(b.tell(in_reservation, 1, phone()));
   b.deliver_all(random);
@@ -137,7 +137,7 @@ TEST_CASE("preorder: given the receipt comes days after the payment, then the ph
 
 TEST_CASE("preorder: whatever is reserved, cancelled, stopped and lost, in whatever order, all is well in the end") {
   std::size_t standing = 0, cancelled = 0, unpaid = 0, taken_back = 0;
-  const bool all_seeds = crema::testing::under_seeds(200, [&](chance& random) {
+  const bool all_seeds = crema::testing::under_seeds(200, [&](rng& random) {
     board b(crema::preorder::preorder());
     std::uint64_t tried = 0;
     std::set<std::uint64_t> reserved;
@@ -173,7 +173,7 @@ TEST_CASE("preorder: whatever is reserved, cancelled, stopped and lost, in whate
 }
 
 TEST_CASE("preorder: all that belongs to a reservation lives in its shard, however many there are") {
-  crema::testing::in_shards(preorder, [](board& b, chance& random) {
+  crema::testing::in_shards(preorder, [](board& b, rng& random) {
     for (int i = 0; i < 20; ++i) {
       const auto wanted = phone(static_cast<std::int64_t>(random.below(5)) + 1);
       const auto reservation = b.deal(in_reservation, wanted, random);

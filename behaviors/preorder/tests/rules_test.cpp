@@ -25,9 +25,9 @@ using nlohmann::json;
 
 namespace {
 
-using reservations = history<reservation>;
-using payments = history<payment>;
-using receipts = history<receipt>;
+using reservations = aggregate_fixture<reservation>;
+using payments = aggregate_fixture<payment>;
+using receipts = aggregate_fixture<receipt>;
 
 constexpr timestamp later{default_time.ms + 5000};
 constexpr timestamp three_weeks_on{default_time.ms + 21LL * 24 * 3600 * 1000};  // 2021-03-18T04:28:24.716Z
@@ -63,9 +63,9 @@ TEST_CASE("preorder reservation: given nothing, when reserved, then it asks for 
 TEST_CASE("preorder reservation: given the payment fails, then created and cancelled are recorded all the same, and it is gone") {
   const auto r = reservations{}.when(a_phone);
   REQUIRE(r.ok());
-  REQUIRE(r->if_refused.size() == 2);
-  const auto first = as<reservation_created>(r->if_refused[0]);
-  const auto second = as<reservation_cancelled>(r->if_refused[1]);
+  REQUIRE(r->if_rejected.size() == 2);
+  const auto first = as<reservation_created>(r->if_rejected[0]);
+  const auto second = as<reservation_cancelled>(r->if_rejected[1]);
   CHECK(same(first, was_created));
   CHECK(same(second, was_unpaid));
   const auto after = reservations::of(first, second);
@@ -77,7 +77,7 @@ TEST_CASE("preorder reservation: given the payment fails, then created and cance
 TEST_CASE("preorder reservation: given it is paid, when reserved, then it is created as it was sent") {
   const auto r = reservations{}.with(was_paid).when(a_phone);
   const auto e = only<reservation_created>(r);
-  CHECK(r->if_refused.empty());
+  CHECK(r->if_rejected.empty());
   CHECK(same(e, was_created));
   const auto after = reservations::of(e);
   CHECK(after.exists());
@@ -281,28 +281,28 @@ TEST_CASE("preorder: only the user is required, and the limits hold") {
 }
 
 TEST_CASE("preorder: a payment issues the receipt, dated by the payment") {
-  const auto all = told_by(preorder::preorder(), was_paid);
+  const auto all = policy_commands(preorder::preorder(), was_paid);
   REQUIRE(all.size() == 1);
   CHECK(same(as<issue_receipt>(all[0].command), to_issue));
   CHECK_FALSE(all[0].to.has_value());
   auto late = was_paid;
   late.created_at = later;
-  CHECK(as<issue_receipt>(told_by(preorder::preorder(), late).at(0).command).paid_at == later);
+  CHECK(as<issue_receipt>(policy_commands(preorder::preorder(), late).at(0).command).paid_at == later);
 }
 
 TEST_CASE("preorder: a cancelled reservation cancels its payment, and that its receipt") {
   const auto system = preorder::preorder();
-  CHECK(names_told_by(system, was_cancelled) == std::vector<std::string>{"cancel_payment"});
-  CHECK(names_told_by(system, was_refunded) == std::vector<std::string>{"cancel_receipt"});
+  CHECK(policy_command_names(system, was_cancelled) == std::vector<std::string>{"cancel_payment"});
+  CHECK(policy_command_names(system, was_refunded) == std::vector<std::string>{"cancel_receipt"});
 }
 
 TEST_CASE("preorder: a reservation that was never paid and a voided payment tell nobody, nor does what is left") {
   const auto system = preorder::preorder();
-  CHECK(told_by(system, was_unpaid).empty());
-  CHECK(told_by(system, was_voided).empty());
-  CHECK(told_by(system, was_created).empty());
-  CHECK(told_by(system, was_issued).empty());
-  CHECK(told_by(system, was_withdrawn).empty());
+  CHECK(policy_commands(system, was_unpaid).empty());
+  CHECK(policy_commands(system, was_voided).empty());
+  CHECK(policy_commands(system, was_created).empty());
+  CHECK(policy_commands(system, was_issued).empty());
+  CHECK(policy_commands(system, was_withdrawn).empty());
   CHECK(system.notifications.empty());
   CHECK(system.settings.empty());
 }

@@ -14,7 +14,7 @@
 namespace crema::rewards::flow_test {
 
 using crema::testing::board;
-using crema::testing::chance;
+using crema::testing::rng;
 
 namespace {
 
@@ -89,7 +89,7 @@ void all_is_well(const board& b, std::uint64_t tried) {
 
 TEST_CASE("rewards: given the gift's answer is lost, when the wallet is exchanged again, then it has one gift") {
   board b(crema::rewards::rewards());
-  chance random(1);
+  rng random(1);
   REQUIRE_FALSE(b.tell(in_mission, 1, achieved_by(customer_of(1))));
   b.deliver_all(random);
   b.answer_is_lost = [](const value&) { return true; };
@@ -109,7 +109,7 @@ TEST_CASE("rewards: given the gift's answer is lost, when the wallet is exchange
 
 TEST_CASE("rewards: given the reward is stopped, when missions are achieved, then both get their reward after it starts") {
   board b(crema::rewards::rewards());
-  chance random(1);
+  rng random(1);
   b.stopped = {in_reward};
   for (const std::uint64_t id : {1U, 2U}) {
     REQUIRE_FALSE(b.tell(in_mission, id, achieved_by(customer_of(id))));
@@ -122,7 +122,7 @@ TEST_CASE("rewards: given the reward is stopped, when missions are achieved, the
 
 TEST_CASE("rewards: whatever is achieved, exchanged, stopped and lost, in whatever order, all is well in the end") {
   std::size_t exchanged = 0, taken_back = 0;
-  const bool all_seeds = crema::testing::under_seeds(200, [&](chance& random) {
+  const bool all_seeds = crema::testing::under_seeds(200, [&](rng& random) {
     board b(crema::rewards::rewards());
     std::uint64_t tried = 0;
     const auto something = [&] {
@@ -155,7 +155,7 @@ TEST_CASE("rewards: whatever is achieved, exchanged, stopped and lost, in whatev
 }
 
 TEST_CASE("rewards: all that belongs to a mission lives in its shard, however many there are") {
-  crema::testing::in_shards(rewards, [](board& b, chance& random) {
+  crema::testing::in_shards(rewards, [](board& b, rng& random) {
     for (int i = 0; i < 20; ++i) {
       const auto achieved = achieved_by(static_cast<std::int64_t>(random.below(5)) + 1);
       const auto mission = b.deal(in_mission, achieved, random);

@@ -22,10 +22,10 @@ using namespace crema::testing;
 
 namespace {
 
-using missions = history<mission>;
-using all_rewards = history<reward>;
-using wallets = history<wallet>;
-using gifts = history<gift>;
+using missions = aggregate_fixture<mission>;
+using all_rewards = aggregate_fixture<reward>;
+using wallets = aggregate_fixture<wallet>;
+using gifts = aggregate_fixture<gift>;
 
 const mission_achieved was_achieved{{7, std::nullopt, mission_status::achieved}};
 const mission_rewarded was_rewarded{{7, 11, mission_status::achieved}};
@@ -102,7 +102,7 @@ TEST_CASE("rewards wallet: given Created, when exchanged, then it asks for its o
   CHECK(as<exchange_gift>(a.command).wallet_id == 11);
   CHECK_FALSE(a.to.has_value());
   CHECK(a.undo.as<return_gift>() != nullptr);
-  CHECK(r->if_refused.empty());
+  CHECK(r->if_rejected.empty());
 }
 
 TEST_CASE("rewards wallet: given Created and the gift is handed out, when exchanged, then it is Exchanged") {
@@ -155,14 +155,14 @@ TEST_CASE("rewards gift: given a returned gift, when exchanged, then it is hande
 }
 
 TEST_CASE("rewards: an achieved mission allocates the reward of its own number") {
-  const auto all = told_by(rewards::rewards(), was_achieved);
+  const auto all = policy_commands(rewards::rewards(), was_achieved);
   REQUIRE(all.size() == 1);
   CHECK(same(as<allocate_reward>(all[0].command), allocate_reward{11, 7}));
   CHECK_FALSE(all[0].to.has_value());
 }
 
 TEST_CASE("rewards: an allocated reward creates its wallet and tells its mission") {
-  const auto all = told_by(rewards::rewards(), was_allocated);
+  const auto all = policy_commands(rewards::rewards(), was_allocated);
   REQUIRE(all.size() == 2);
   CHECK(same(as<create_wallet>(all[0].command), create_wallet{11, 7}));
   CHECK(same(as<reward_mission>(all[1].command), reward_mission{11}));
@@ -171,12 +171,12 @@ TEST_CASE("rewards: an allocated reward creates its wallet and tells its mission
 
 TEST_CASE("rewards: an exchanged wallet exchanges its reward, and nothing else tells anybody") {
   const auto system = rewards::rewards();
-  CHECK(names_told_by(system, was_emptied) == std::vector<std::string>{"exchange_reward"});
-  CHECK(names_told_by(system, was_rewarded).empty());
-  CHECK(names_told_by(system, was_claimed).empty());
-  CHECK(names_told_by(system, was_created).empty());
-  CHECK(names_told_by(system, was_handed_out).empty());
-  CHECK(names_told_by(system, was_returned).empty());
+  CHECK(policy_command_names(system, was_emptied) == std::vector<std::string>{"exchange_reward"});
+  CHECK(policy_command_names(system, was_rewarded).empty());
+  CHECK(policy_command_names(system, was_claimed).empty());
+  CHECK(policy_command_names(system, was_created).empty());
+  CHECK(policy_command_names(system, was_handed_out).empty());
+  CHECK(policy_command_names(system, was_returned).empty());
   CHECK(system.notifications.empty());
   CHECK(system.settings.empty());
 }

@@ -85,8 +85,8 @@ pub unsafe extern "C" fn crema_raft_tick(h: *mut Handle) {
 /// # Safety
 /// See crema_raft_open.
 #[no_mangle]
-pub unsafe extern "C" fn crema_raft_give_way(h: *mut Handle, yes: bool) {
-    (*h).replica.give_way(yes);
+pub unsafe extern "C" fn crema_raft_defer_elections(h: *mut Handle, yes: bool) {
+    (*h).replica.defer_elections(yes);
 }
 
 /// # Safety

@@ -42,7 +42,7 @@ pub struct Replica {
     election_ticks: usize,
     time_out: usize,
     time_out_of: (u64, StateRole),
-    gives_way: bool,
+    defers_elections: bool,
     /// Ticks during which it grants no vote. After a restart, it may have forgotten a leader whose lease relies on it (leader_lease).
     silent_ticks: usize,
     /// While raft-rs has the newest members of the log: those that are known to be committed.
@@ -102,7 +102,7 @@ impl Replica {
             election_ticks,
             time_out: 0,
             time_out_of,
-            gives_way: false,
+            defers_elections: false,
             silent_ticks: if o.ballot.term > FOUNDED_IN { election_ticks } else { 0 },
             committed_members: None,
             vote: (o.ballot.term, o.ballot.vote),
@@ -132,13 +132,13 @@ impl Replica {
         n = (n ^ (n >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         n = (n ^ (n >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         n ^= n >> 31;
-        let waits = if self.gives_way { 1 + WAITS_LONGER } else { 1 };
+        let waits = if self.defers_elections { 1 + WAITS_LONGER } else { 1 };
         self.time_out = waits * self.election_ticks + (n % self.election_ticks as u64) as usize;
         self.node.raft.set_randomized_election_timeout(self.time_out);
     }
 
-    pub fn give_way(&mut self, yes: bool) {
-        if std::mem::replace(&mut self.gives_way, yes) != yes {
+    pub fn defer_elections(&mut self, yes: bool) {
+        if std::mem::replace(&mut self.defers_elections, yes) != yes {
             self.choose_time_out();
         }
     }

@@ -12,11 +12,11 @@ using namespace crema;
 
 struct customer {
   std::string customer;
-  static field_list fields() { return {field<&customer::customer>("buyer").stored_as("customer").must().length(1, 80)}; }
+  static field_list fields() { return {field<&customer::customer>("buyer").stored_as("customer").mandatory().length(1, 80)}; }
 };
 struct seats {
   std::vector<std::string> seats;
-  static field_list fields() { return {field<&seats::seats>("seats").must().items(1, 6).length(1, 8)}; }
+  static field_list fields() { return {field<&seats::seats>("seats").mandatory().items(1, 6).length(1, 8)}; }
 };
 using order_details = facts<customer, show_id, seats>;
 

@@ -9,11 +9,11 @@ using namespace crema;
 
 struct show_id {
   std::int64_t show_id = 0;
-  static field_list fields() { return {field<&show_id::show_id>("showId").must().at_least(1)}; }
+  static field_list fields() { return {field<&show_id::show_id>("showId").mandatory().at_least(1)}; }
 };
 struct seat_name {
   std::string seat_name;
-  static field_list fields() { return {field<&seat_name::seat_name>("seat").must().length(1, 8)}; }
+  static field_list fields() { return {field<&seat_name::seat_name>("seat").mandatory().length(1, 8)}; }
 };
 struct order_id {
   std::int64_t order_id = 0;

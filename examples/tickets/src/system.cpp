@@ -37,10 +37,10 @@ system_declaration declare() {
 
   const auto seat_count = [](const auto& e) { return e.seats.size(); };
   s.book("seats", "An order that is placed or paid has all of its seats.")
-      .left("orders", adds<order_placed>(seat_count), takes<order_expired, order_canceled>(seat_count))
-      .right("seats", numbered_by(&order_id::order_id), adds<seat_taken>, takes<seat_released>);
+      .left("orders", adds<order_placed>(seat_count), subtracts<order_expired, order_canceled>(seat_count))
+      .right("seats", numbered_by(&order_id::order_id), adds<seat_taken>, subtracts<seat_released>);
 
-  s.view<sales>("order", "sale", "sales").takes<order_paid>();
+  s.view<sales>("order", "sale", "sales").projects<order_paid>();
 
   payments::declare(s, "/orders/{number}");
   s.whenever<payments::checkout_paid>().tell<confirm_order>();

@@ -12,8 +12,8 @@ const order_placed placed = compose<order_placed>(details, status{order_status::
 const order_canceled canceled = compose<order_canceled>(details, status{order_status::canceled});
 
 void an_order_is_canceled_once() {
-  history<order>::of(placed).when(cancel_order{}).then(canceled);
-  history<order>::of(placed, canceled).when(cancel_order{}).then_rejected(rejection_kind::conflict);
+  aggregate_fixture<order>::of(placed).when(cancel_order{}).then(canceled);
+  aggregate_fixture<order>::of(placed, canceled).when(cancel_order{}).then_rejected(rejection_kind::conflict);
 }
 
 void an_order_survives_a_crash() {
@@ -36,7 +36,7 @@ void seats_are_held_for_ten_minutes() {
 }
 
 void with_a_provider_only_its_payment_counts() {
-  const auto open = history<order>::of(placed).where("payment.provider", std::string("stripe"));
+  const auto open = aggregate_fixture<order>::of(placed).where("payment.provider", std::string("stripe"));
   open.when(pay_order{}).then_rejected(rejection_kind::conflict);
   open.when(confirm_order{}).then(compose<order_paid>(details, status{order_status::paid}));
   open.followed_by(canceled).when(confirm_order{}).then_nothing();

@@ -28,16 +28,18 @@ struct price {
 };
 struct description {
   std::string description;
-  static field_list fields() { return {field<&description::description>("description").means("The text shown on the provider's page.")}; }
+  static field_list fields() {
+    return {field<&description::description>("description").described_as("The text shown on the provider's page.")};
+  }
 };
 struct provider {
   std::string provider;
-  static field_list fields() { return {field<&provider::provider>("provider").means("stripe or toss.")}; }
+  static field_list fields() { return {field<&provider::provider>("provider").described_as("stripe or toss.")}; }
 };
 struct reference {
   std::string reference;
   static field_list fields() {
-    return {field<&reference::reference>("reference").means("The checkout's name at the provider: its number and a random token.")};
+    return {field<&reference::reference>("reference").described_as("The checkout's name at the provider: its number and a random token.")};
   }
 };
 struct expires_at {
@@ -46,17 +48,21 @@ struct expires_at {
 };
 struct page_url {
   std::string page_url;
-  static field_list fields() { return {field<&page_url::page_url>("pageUrl").length(0, 4096).means("The provider's payment page.")}; }
+  static field_list fields() {
+    return {field<&page_url::page_url>("pageUrl").length(0, 4096).described_as("The provider's payment page.")};
+  }
 };
 struct session_id {
   std::string session_id;
   static field_list fields() {
-    return {field<&session_id::session_id>("sessionId").means("Stripe's Checkout Session, Toss's paymentKey.")};
+    return {field<&session_id::session_id>("sessionId").described_as("Stripe's Checkout Session, Toss's paymentKey.")};
   }
 };
 struct payment_id {
   std::string payment_id;
-  static field_list fields() { return {field<&payment_id::payment_id>("paymentId").means("Stripe's PaymentIntent, Toss's paymentKey.")}; }
+  static field_list fields() {
+    return {field<&payment_id::payment_id>("paymentId").described_as("Stripe's PaymentIntent, Toss's paymentKey.")};
+  }
 };
 struct reason {
   std::string reason;
@@ -65,13 +71,15 @@ struct reason {
 struct refund_amount {
   std::optional<std::int64_t> amount;
   static field_list fields() {
-    return {field<&refund_amount::amount>("amount").at_least(1).means(
+    return {field<&refund_amount::amount>("amount").at_least(1).described_as(
         "In minor units of the price's currency. Default: the remaining amount.")};
   }
 };
 struct refund_due {
   std::int64_t refund_due = 0;
-  static field_list fields() { return {field<&refund_due::refund_due>("refundDue").means("The total of all refunds, due or completed.")}; }
+  static field_list fields() {
+    return {field<&refund_due::refund_due>("refundDue").described_as("The total of all refunds, due or completed.")};
+  }
 };
 
 struct refund_entry {

@@ -2,7 +2,7 @@
 // adds the faults. It loses and delays requests, responses and webhooks, and stops the service for days.
 //
 //   struct fake_carrier : fake_service {
-//     explicit fake_carrier(outside_world&) { keys = idempotency_keys{24h}; }
+//     explicit fake_carrier(service_environment&) { keys = idempotency_keys{24h}; }
 //     http_response handle(const http_request& r) override { return {201, {}, std::to_string(++bookings[r.body])}; }
 //     void check(const system_data&) const override { for (const auto& [parcel, n] : bookings) expect(n == 1, parcel); }
 //     std::map<std::string, int> bookings;
@@ -15,7 +15,7 @@
 #include <string>
 
 #include <crema/external/service_declaration.hpp>
-#include <crema/testing/outside_world.hpp>
+#include <crema/testing/service_environment.hpp>
 #include <crema/testing/system_data.hpp>
 
 namespace crema::testing {

@@ -1,9 +1,9 @@
 // Tests of pure rules, without a node: given these events, when this command, then those events.
 //
-//   history<order>().when(place).then(placed);
-//   history<order>::of(placed).when(place).then_rejected(rejection_kind::conflict);
+//   aggregate_fixture<order>().when(place).then(placed);
+//   aggregate_fixture<order>::of(placed).when(place).then_rejected(rejection_kind::conflict);
 //
-// told_by() does the same for policies, and projection<Row> for views. A check that fails throws a `failure` (expect.hpp).
+// policy_commands() does the same for policies, and projection<Row> for views. A check that fails throws a `failure` (expect.hpp).
 #pragma once
 
 #include <chrono>
@@ -71,11 +71,11 @@ value only_event(const result<outcome>& decided, call_site where);
 value only_call(const result<outcome>& decided, call_site where);
 
 /// The data behind `given`.
-struct circumstances {
-  circumstances();
-  circumstances(const circumstances&);
-  circumstances& operator=(const circumstances&);
-  ~circumstances();
+struct decision_inputs {
+  decision_inputs();
+  decision_inputs(const decision_inputs&);
+  decision_inputs& operator=(const decision_inputs&);
+  ~decision_inputs();
 
   timestamp now = default_time;
   std::uint64_t id = default_number;
@@ -111,14 +111,14 @@ Reply only_answer(const decision& decided, call_site where = call_site()) {
 /// An aggregate with its past events, and the inputs of its next decision. Each call but take() returns a changed copy, so tests can share
 /// one instance.
 template <record State>
-class history {
+class aggregate_fixture {
  public:
   /// The fold of the events.
   State state{};
 
   template <record... Event>
-  static history of(const Event&... events) {
-    history h;
+  static aggregate_fixture of(const Event&... events) {
+    aggregate_fixture h;
     (h.take(events), ...);
     return h;
   }
@@ -130,40 +130,40 @@ class history {
     if constexpr (requires { archived(state); }) given_.exists = !archived(state);
   }
   template <record Event>
-  history followed_by(const Event& e) const {
-    return changed([&](history& h) { h.take(e); });
+  aggregate_fixture followed_by(const Event& e) const {
+    return changed([&](aggregate_fixture& h) { h.take(e); });
   }
   /// `given::exists`: it has an event, and is not archived.
   bool exists() const noexcept { return given_.exists; }
 
   /// Adds a partner's reply. Add replies in the order of the asks.
-  history with(const any_record& reply) const {
-    return changed([&](history& h) { h.given_.replies.push_back(reply); });
+  aggregate_fixture with(const any_record& reply) const {
+    return changed([&](aggregate_fixture& h) { h.given_.replies.push_back(reply); });
   }
   /// One more aggregate for `given::all` and `given::any`. Those of a type are numbered from 1.
-  history beside(const any_record& other) const {
-    return changed([&](history& h) { h.given_.references.push_back(other); });
+  aggregate_fixture with_reference(const any_record& other) const {
+    return changed([&](aggregate_fixture& h) { h.given_.references.push_back(other); });
   }
-  /// All of the system's settings, as in `under(defaults_of(tickets()))`. Without this or where(), there are none.
-  history under(const system_settings& all) const {
-    return changed([&](history& h) { h.given_.settings = all; });
+  /// All of the system's settings, as in `with_settings(defaults_of(tickets()))`. Without this or where(), there are none.
+  aggregate_fixture with_settings(const system_settings& all) const {
+    return changed([&](aggregate_fixture& h) { h.given_.settings = all; });
   }
-  history where(const std::string& setting, const setting_value& is) const {
-    return changed([&](history& h) { h.given_.settings[setting] = is; });
+  aggregate_fixture where(const std::string& setting, const setting_value& is) const {
+    return changed([&](aggregate_fixture& h) { h.given_.settings[setting] = is; });
   }
-  history at(timestamp now) const {
-    return changed([&](history& h) { h.given_.now = now; });
+  aggregate_fixture at(timestamp now) const {
+    return changed([&](aggregate_fixture& h) { h.given_.now = now; });
   }
-  history numbered(std::uint64_t id) const {
-    return changed([&](history& h) { h.given_.id = id; });
+  aggregate_fixture numbered(std::uint64_t id) const {
+    return changed([&](aggregate_fixture& h) { h.given_.id = id; });
   }
   /// `given::currency`; by default there is none.
-  history in_currency(const std::string& code) const {
-    return changed([&](history& h) { h.given_.currency = code; });
+  aggregate_fixture in_currency(const std::string& code) const {
+    return changed([&](aggregate_fixture& h) { h.given_.currency = code; });
   }
   /// How far `given::local_in(zone)` is ahead of UTC. Without a zone: `given::local`, which is UTC by default.
-  history ahead_of_utc(std::chrono::milliseconds by, const std::string& zone = {}) const {
-    return changed([&](history& h) { h.given_.zones.emplace_back(zone, by); });
+  aggregate_fixture ahead_of_utc(std::chrono::milliseconds by, const std::string& zone = {}) const {
+    return changed([&](aggregate_fixture& h) { h.given_.zones.emplace_back(zone, by); });
   }
 
   /// Calls `decide`. The history stays as it is.
@@ -177,17 +177,17 @@ class history {
 
  private:
   template <class Change>
-  history changed(Change change) const {
+  aggregate_fixture changed(Change change) const {
     auto copy = *this;
     change(copy);
     return copy;
   }
 
-  detail::circumstances given_;
+  detail::decision_inputs given_;
 };
 
 /// A command that a policy sends.
-struct told {
+struct sent_command {
   value command;
   std::uint16_t receiver = 0;       ///< the position of its context in `system_declaration::contexts`
   std::optional<std::uint64_t> to;  ///< the receiver's number, if the policy names one
@@ -195,9 +195,9 @@ struct told {
 };
 
 /// What the system's policies send when the aggregate with this number records the event, in the order of the declaration.
-std::vector<told> told_by(const system_declaration& system, const any_record& event, std::uint64_t id = default_number);
+std::vector<sent_command> policy_commands(const system_declaration& system, const any_record& event, std::uint64_t id = default_number);
 /// The names of those commands.
-std::vector<std::string> names_told_by(const system_declaration& system, const any_record& event);
+std::vector<std::string> policy_command_names(const system_declaration& system, const any_record& event);
 
 namespace detail {
 

@@ -31,7 +31,7 @@ namespace crema::testing {
 /// The outcomes of the requests for one command, over all seeds. The others got no answer, or an error that a fault caused.
 struct command_count {
   std::uint64_t sent = 0, accepted = 0, rejected = 0;
-  std::string usual_rejection;  ///< the most frequent one; "not found" or "stale" only if there was no other
+  std::string most_common_rejection;  ///< the most frequent one; "not found" or "stale" only if there was no other
 };
 
 struct simulation_report {
@@ -39,14 +39,14 @@ struct simulation_report {
   std::map<std::string, command_count> commands;   ///< by the command's name; each that has an HTTP verb or an action
   std::vector<std::string> events_never_recorded;  ///< rules that no run has reached
   std::map<std::string, std::uint64_t> cases;      ///< counts of the cases that external services saw: "response lost", "paid late"
-  std::vector<std::string> findings;               ///< one sentence for each check that failed; empty if the simulation passed
+  std::vector<std::string> violations;             ///< one sentence for each check that failed; empty if the simulation passed
   std::uint64_t seed = 0;                          ///< the seed that failed; 0 if none did
   std::string replay;                              ///< its smallest run that still fails, for replay() or CREMA_REPLAY
   std::vector<std::string> requests;               ///< the commands of that run, each with its answer
   std::vector<std::string> events;                 ///< that run's events, including undone steps
   std::vector<std::string> services;               ///< that run's traffic with external services
 
-  bool passed() const noexcept { return findings.empty(); }
+  bool passed() const noexcept { return violations.empty(); }
 };
 
 /// Formats the report as readable text.
@@ -76,10 +76,10 @@ class simulation {
   simulation& runs_timers_for(std::chrono::milliseconds limit);
 
   /// Simulates an external service that the system declares. Each run in which the settings use the service makes a new fake.
-  simulation& service(std::string name, std::function<std::unique_ptr<fake_service>(outside_world&)> make);
+  simulation& service(std::string name, std::function<std::unique_ptr<fake_service>(service_environment&)> make);
   template <class Fake>
   simulation& service(std::string name) {
-    return service(std::move(name), [](outside_world& world) { return std::make_unique<Fake>(world); });
+    return service(std::move(name), [](service_environment& world) { return std::make_unique<Fake>(world); });
   }
 
   /// For a system with payments::declare(): simulates Stripe and Toss, their customers and the shop's manager. `standing` returns the price

@@ -18,7 +18,7 @@
 #include <crema/testing/expect.hpp>
 
 namespace crema {
-class front_door;
+class system_facade;
 }
 
 namespace crema::testing {
@@ -78,7 +78,7 @@ class system_data {
 
  protected:
   virtual virtual_node& source() const = 0;
-  virtual const front_door& door() const;
+  virtual const system_facade& facade() const;
 
  private:
   std::vector<reference_row> list(const record_type& row, std::string_view collection, call_site where) const;

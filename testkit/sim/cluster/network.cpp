@@ -8,9 +8,9 @@
 
 namespace crema::sim {
 
-class network::port final : public cluster::link_port {
+class network::port final : public cluster::peer_transport {
  public:
-  port(network& all, std::size_t node, std::filesystem::path arrivals, cluster::link_events told, std::function<bool()> paused)
+  port(network& all, std::size_t node, std::filesystem::path arrivals, cluster::transport_events told, std::function<bool()> paused)
       : directory(std::move(arrivals)),
         events(std::move(told)),
         is_paused(std::move(paused)),
@@ -27,7 +27,8 @@ class network::port final : public cluster::link_port {
     at->second.state.address = address;
   }
   void remove_peer(const std::string& node) override { peers_.erase(node); }
-  void strike(const std::string& /*node*/, const cluster::link_fault& /*fault*/) override {}  // faults are injected into the network
+  void fire_fault(const std::string& /*node*/, const cluster::connection_fault& /*fault*/) override {
+  }  // faults are injected into the network
   void reload_certificates() override {}
   cluster::refusals refused() const override { return {}; }
 
@@ -46,19 +47,19 @@ class network::port final : public cluster::link_port {
     all_.transfers_.push_back({node_, node_of(node), due, name, source.read(0, source.size()), done});
   } catch (const storage::storage_error& e) { done(e.what()); }
 
-  std::vector<cluster::link_state> state() const override {
-    std::vector<cluster::link_state> all;
+  std::vector<cluster::peer_status> state() const override {
+    std::vector<cluster::peer_status> all;
     for (const auto& [name, p] : peers_) all.emplace_back(p.state).since = moment * (all_.now_ - p.changed_at);
     return all;
   }
 
-  void live_a_moment() {
+  void run_briefly() {
     for (auto& d : std::exchange(inbox, {})) events.message(name_of_node(d.from), d.channel, std::move(d.payload));
     for (auto& [name, p] : peers_) watch(p);
   }
 
   const std::filesystem::path directory;
-  const cluster::link_events events;
+  const cluster::transport_events events;
   const std::function<bool()> is_paused;
   std::vector<testing::simulated_network::delivery> inbox;
 
@@ -66,11 +67,11 @@ class network::port final : public cluster::link_port {
   struct peer {
     std::size_t node = 0;
     std::uint64_t changed_at = 0, heard_at = 0, dials_at = 0, life = 0;
-    cluster::link_state state = {};
+    cluster::peer_status state = {};
   };
 
   void watch(peer& p) {
-    static const auto silence_max = static_cast<std::uint64_t>(cluster::link_settings().silence_max / moment);
+    static const auto silence_max = static_cast<std::uint64_t>(cluster::transport_settings().silence_max / moment);
     constexpr std::uint64_t redial_min = 5, redial_max = 100;
     const auto* const other = all_.ports_[p.node];
     const auto now = all_.now_;
@@ -86,7 +87,7 @@ class network::port final : public cluster::link_port {
     p.dials_at = now + all_.random_.below(std::clamp(now - p.changed_at, redial_min, redial_max));
     if (!answers || (cluster_ != 0 && other->cluster_ != 0 && cluster_ != other->cluster_)) return;
     p.state.up = true;
-    p.state.answers_as = name_of_node(p.node);
+    p.state.reported_name = name_of_node(p.node);
     p.state.cluster_id = other->cluster_;
     p.life = other->life_;
     p.changed_at = now;
@@ -99,8 +100,8 @@ class network::port final : public cluster::link_port {
   std::map<std::string, peer> peers_;
 };
 
-std::unique_ptr<cluster::link_port> network::attach(std::size_t node, std::filesystem::path directory, cluster::link_events events,
-                                                    std::function<bool()> is_paused) {
+std::unique_ptr<cluster::peer_transport> network::attach(std::size_t node, std::filesystem::path directory,
+                                                         cluster::transport_events events, std::function<bool()> is_paused) {
   auto made = std::make_unique<port>(*this, node, std::move(directory), std::move(events), std::move(is_paused));
   ports_[node] = made.get();
   return made;
@@ -111,7 +112,7 @@ void network::detach(std::size_t node) {
   transfers_.remove_if([node](const transfer& t) { return t.from == node; });
 }
 
-void network::live_a_moment() {
+void network::run_briefly() {
   for (auto& d : wires_.arrivals(++now_))
     if (auto* const to = ports_[d.to]) to->inbox.push_back(std::move(d));
   transfers_.remove_if([this](const transfer& t) {
@@ -119,7 +120,7 @@ void network::live_a_moment() {
     return t.due <= now_;
   });
   for (auto* const p : ports_)
-    if (p != nullptr && !p->is_paused()) p->live_a_moment();
+    if (p != nullptr && !p->is_paused()) p->run_briefly();
 }
 
 std::string network::deliver(const transfer& t) try {
@@ -137,12 +138,12 @@ void network::isolate(std::size_t node) {
 }
 
 void network::repair() {
-  wires_.mend_cuts();
+  wires_.heal_partitions();
   delays_.clear();
 }
 
 void network::make_reliable() {
-  wires_.mend();
+  wires_.heal();
   is_reliable_ = true;
 }
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/links/links.hpp"
+#include "cluster/transport/peer_transport.hpp"
 #include "testkit/simulated_network.hpp"
 
 namespace crema::sim {
@@ -24,14 +24,14 @@ inline std::size_t node_of(const std::string& text) { return std::stoul(text.sub
 
 class network {
  public:
-  network(std::size_t nodes, testing::chance& random) : random_(random), wires_(random), ports_(nodes) {}
+  network(std::size_t nodes, testing::rng& random) : random_(random), wires_(random), ports_(nodes) {}
 
   /// `directory`: where files arrive.
-  std::unique_ptr<cluster::link_port> attach(std::size_t node, std::filesystem::path directory, cluster::link_events events,
-                                             std::function<bool()> is_paused);
+  std::unique_ptr<cluster::peer_transport> attach(std::size_t node, std::filesystem::path directory, cluster::transport_events events,
+                                                  std::function<bool()> is_paused);
   /// The node is killed: it sends and receives nothing any more.
   void detach(std::size_t node);
-  void live_a_moment();
+  void run_briefly();
 
   /// In one direction.
   void cut(std::size_t from, std::size_t to) { wires_.cut(from, to); }
@@ -58,7 +58,7 @@ class network {
   };
   std::string deliver(const transfer& t);
 
-  testing::chance& random_;
+  testing::rng& random_;
   testing::simulated_network wires_;
   std::vector<port*> ports_;  // null: the node is down
   std::map<std::pair<std::size_t, std::size_t>, std::uint64_t> delays_;

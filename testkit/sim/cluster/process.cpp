@@ -50,7 +50,7 @@ std::chrono::milliseconds process::lag() {
 
 std::shared_future<void> process::start_task(std::function<void()> work, std::chrono::milliseconds delay) {
   const auto packaged = std::make_shared<std::packaged_task<void()>>(std::move(work));
-  tasks_.push_back({std::make_unique<errand>([packaged] { (*packaged)(); }), now_ + delay});
+  tasks_.push_back({std::make_unique<blocking_task>([packaged] { (*packaged)(); }), now_ + delay});
   return packaged->get_future();
 }
 

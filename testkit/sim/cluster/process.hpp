@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cluster/environment.hpp"
-#include "testkit/sim/cluster/errand.hpp"
+#include "testkit/sim/cluster/blocking_task.hpp"
 #include "testkit/sim/cluster/network.hpp"
 
 namespace crema::sim {
@@ -14,8 +14,8 @@ namespace crema::sim {
 class process final : public cluster::environment {
  public:
   /// While `lags` is set, background work may start late.
-  process(network& links, std::size_t node, std::uint64_t seed, const bool& lags)
-      : network_(links), node_(node), random_(seed), lags_(lags) {}
+  process(network& peer_connections, std::size_t node, std::uint64_t seed, const bool& lags)
+      : network_(peer_connections), node_(node), random_(seed), lags_(lags) {}
 
   void advance(std::chrono::microseconds d) { now_ += d; }
   bool is_paused() const noexcept { return now_ < paused_until_; }
@@ -32,8 +32,8 @@ class process final : public cluster::environment {
   cluster::instant now() const noexcept override { return now_; }
   std::uint64_t random() override { return random_.below(~std::uint64_t{0}); }
   cluster::resource_usage usage(const std::filesystem::path& /*directory*/) override { return {0, 1ULL << 40U}; }
-  std::unique_ptr<cluster::link_port> connect(const cluster::link_settings& /*settings*/, const cluster::link_owner& owner,
-                                              cluster::link_events events) override {
+  std::unique_ptr<cluster::peer_transport> connect(const cluster::transport_settings& /*settings*/, const cluster::local_peer& owner,
+                                                   cluster::transport_events events) override {
     return network_.attach(node_, owner.directory, std::move(events), [this] { return is_paused(); });
   }
   std::unique_ptr<cluster::event_loop> make_loop(cluster::blocking kind, cluster::event_loop::step_function step) override;
@@ -45,7 +45,7 @@ class process final : public cluster::environment {
  private:
   class loop;
   struct task {
-    std::unique_ptr<errand> work;
+    std::unique_ptr<blocking_task> work;
     cluster::instant until;
     std::shared_future<void> awaited = {};
   };
@@ -55,7 +55,7 @@ class process final : public cluster::environment {
 
   network& network_;
   const std::size_t node_;
-  testing::chance random_;
+  testing::rng random_;
   const bool& lags_;
   cluster::instant now_, paused_until_;
   std::vector<loop*> loops_;

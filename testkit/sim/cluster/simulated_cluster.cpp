@@ -29,7 +29,7 @@ auto common_rows(const storage::store& state) {
 
 }  // namespace
 
-simulated_cluster::simulated_cluster(plan p, findings& found)
+simulated_cluster::simulated_cluster(plan p, violations& found)
     : plan_(std::move(p)),
       declaration_(storage::declaration_digest(*plan_.system)),
       found_(found),
@@ -58,18 +58,18 @@ storage::node_store_options simulated_cluster::store_options() {
   o.state.preallocate_bytes = 0;
   o.log.log.segment_bytes = 16'384;
   o.log.log.kept_bytes = 0;
-  o.log.log.ahead = o.log.flush_beside = false;
+  o.log.log.ahead = o.log.flush_in_background = false;
   o.log.flush_bytes = 32'768;
   return o;
 }
 
-cluster::member_parts simulated_cluster::parts_of(machine& m) {
-  cluster::member_parts p;
+cluster::member_dependencies simulated_cluster::parts_of(machine& m) {
+  cluster::member_dependencies p;
   p.env = m.life;
   p.cluster.node = name_of_node(m.index);
   p.cluster.shards = plan_.shards;
   p.cluster.replicas = plan_.replicas;
-  p.cluster.links.listen = address_of_node(m.index);
+  p.cluster.peer_connections.listen = address_of_node(m.index);
   for (const auto& other : machines_) p.cluster.join.push_back(address_of_node(other.index));
   p.directory = directory_of(m);
   p.store = store_options();
@@ -95,10 +95,10 @@ void simulated_cluster::start(machine& m) {
   try {
     m.member = cluster::make_member(parts_of(m));
     m.member->start();
-    m.http = std::make_unique<transport>(m.member->door(), m.clock(), random_.below(never), plan_.webhooks);
+    m.http = std::make_unique<transport>(m.member->facade(), m.clock(), random_.below(never), plan_.webhooks);
   } catch (const std::runtime_error& e) { m.failure = e.what(); }
   m.has_started = m.failure.empty();
-  bury();
+  reap_process();
 }
 
 cluster::started_actors simulated_cluster::start_actors(machine& m, std::shared_ptr<storage::store> state, actors::node_dependencies parts,
@@ -148,7 +148,7 @@ void simulated_cluster::calm() {
 }
 
 // A node's step may have ended its process, or cut the power of all nodes.
-void simulated_cluster::bury() {
+void simulated_cluster::reap_process() {
   if (!disk().has_power()) {
     ++counted_.power_cuts;
     for (auto& m : machines_) end(m);
@@ -164,18 +164,18 @@ void simulated_cluster::bury() {
 
 bool simulated_cluster::run_process(machine& m) {
   bool has_run = false;
-  for (; m.runs() && m.life->run_one(); bury()) has_run = true;
+  for (; m.runs() && m.life->run_one(); reap_process()) has_run = true;
   return has_run;
 }
 
-void simulated_cluster::live_a_moment() {
+void simulated_cluster::run_briefly() {
   ++now_;
   for (auto& m : machines_) {
     pass_actors_time(m, plan_.actors_moment * (m.drifts_one_in > 0 && now_ % m.drifts_one_in == 0 ? 2 : 1));
     if (m.is_up()) m.life->advance(std::chrono::microseconds(moment) * m.speed_percent / 100);
   }
-  network_.live_a_moment();
-  bury();
+  network_.run_briefly();
+  reap_process();
   for (auto& m : machines_) {
     if (!m.is_up() && now_ >= m.starts_at) start(m);
     run_process(m);
@@ -186,21 +186,21 @@ void simulated_cluster::skip(std::chrono::milliseconds d) {
   for (auto& m : machines_) pass_actors_time(m, d);
 }
 
-bool simulated_cluster::take_step(testing::chance& schedule, std::uint64_t commit_one_in) {
+bool simulated_cluster::take_step(testing::rng& schedule, std::uint64_t commit_one_in) {
   const auto first = schedule.below(machines_.size());
   for (std::size_t i = 0; i < machines_.size(); ++i)
     if (auto& m = machines_[(first + i) % machines_.size()]; m.runs() && take_step(m, schedule, commit_one_in)) return true;
   return false;
 }
 
-bool simulated_cluster::take_step(machine& m, testing::chance& schedule, std::uint64_t commit_one_in) {
+bool simulated_cluster::take_step(machine& m, testing::rng& schedule, std::uint64_t commit_one_in) {
   const auto first = schedule.below(m.seats.size());
   for (std::size_t i = 0; i < m.seats.size(); ++i) {
     auto& s = m.seats[(first + i) % m.seats.size()];
     if (!s.runs) continue;
     const bool can_commit =
         has_ended(s.commit) && now_ >= m.commits_from && s.actors.node().runs() && s.actors.shared().journal.depth() > 0;
-    if (!(can_commit && schedule.one_in(commit_one_in)) && run_somebody(s.actors, schedule)) return true;
+    if (!(can_commit && schedule.one_in(commit_one_in)) && run_random_actor(s.actors, schedule)) return true;
     if (!can_commit) continue;
     s.commit = m.life->start_task([&s]() noexcept { s.actors.commit(); });
     break;
@@ -211,7 +211,7 @@ bool simulated_cluster::take_step(machine& m, testing::chance& schedule, std::ui
 simulated_cluster::machine* simulated_cluster::leader(shard_id shard) {
   for (auto& m : machines_)
     if (auto& s = m.seats[shard];
-        s.runs && s.actors.node().runs() && m.member->host(shard).leads() && !m.member->door().shard(shard).others()->lead())
+        s.runs && s.actors.node().runs() && m.member->host(shard).leads() && !m.member->facade().shard(shard).others()->lead())
       return &m;
   return nullptr;
 }
@@ -221,15 +221,15 @@ bool simulated_cluster::has_work() {
   return std::ranges::any_of(machines_, [&](machine& m) { return std::ranges::any_of(m.seats, works); });
 }
 
-std::string simulated_cluster::rest_lacks() {
+std::string simulated_cluster::why_not_converged() {
   for (const auto& m : machines_)
     if (!m.runs()) return name_of_node(m.index) + " does not run: " + m.failure;
   for (shard_id shard = 0; shard < plan_.shards; ++shard)
-    if (const auto lacks = rest_lacks(shard); !lacks.empty()) return "shard " + std::to_string(shard) + ": " + lacks;
+    if (const auto lacks = why_not_converged(shard); !lacks.empty()) return "shard " + std::to_string(shard) + ": " + lacks;
   return {};
 }
 
-std::string simulated_cluster::rest_lacks(shard_id shard) {
+std::string simulated_cluster::why_not_converged(shard_id shard) {
   const auto* const leading = leader(shard);
   if (leading == nullptr) return "nobody leads";
   const auto view = leading->member->host(shard).view();

@@ -12,8 +12,8 @@
 #include "cluster/member/member.hpp"
 #include "testkit/disk/scratch_disk.hpp"
 #include "testkit/sim/cluster/process.hpp"
-#include "testkit/sim/findings.hpp"
 #include "testkit/sim/transport.hpp"
+#include "testkit/sim/violations.hpp"
 #include "testkit/virtual_node.hpp"
 
 namespace crema::sim {
@@ -57,13 +57,13 @@ class simulated_cluster {
     shard_id shards = 1;
     std::uint32_t replicas = 0;
     std::chrono::milliseconds actors_moment = moment;  ///< a smaller value fits more cluster events into one request
-    http::webhook_parts webhooks = {};
-    std::function<void(machine&, cluster::member_parts&)> before_start = {};
+    http::webhook_dependencies webhooks = {};
+    std::function<void(machine&, cluster::member_dependencies&)> before_start = {};
   };
   static constexpr auto never = ~std::uint64_t{0};
 
   /// Its nodes start with the first moment. A violated invariant goes to `found`.
-  simulated_cluster(plan p, findings& found);
+  simulated_cluster(plan p, violations& found);
   ~simulated_cluster();
   simulated_cluster(const simulated_cluster&) = delete;
   simulated_cluster& operator=(const simulated_cluster&) = delete;
@@ -72,15 +72,15 @@ class simulated_cluster {
   static storage::node_store_options store_options();
   std::filesystem::path directory_of(const machine& m) const { return scratch_.root / name_of_node(m.index); }
   testing::faulty_disk& disk() { return *scratch_.disk; }
-  network& links() noexcept { return network_; }
+  network& peer_connections() noexcept { return network_; }
   std::deque<machine>& machines() noexcept { return machines_; }
   std::uint64_t now() const noexcept { return now_; }  ///< in moments
 
-  void live_a_moment();
+  void run_briefly();
   /// Time passes for actors and system facades only.
   void skip(std::chrono::milliseconds d);
   /// Steps one actor, journal or loop. Returns false if all are idle.
-  bool take_step(testing::chance& schedule, std::uint64_t commit_one_in);
+  bool take_step(testing::rng& schedule, std::uint64_t commit_one_in);
 
   /// As by kill -9. It starts again a little later.
   void kill(machine& m);
@@ -94,7 +94,7 @@ class simulated_cluster {
   testing::virtual_node* actors_of(shard_id shard) { return leader(shard) == nullptr ? nullptr : &leader(shard)->seats[shard].actors; }
   bool has_work();
   /// Describes why the cluster is not quiescent. Empty if all nodes are up, replicas and leaders match the placement, and no replica lags.
-  std::string rest_lacks();
+  std::string why_not_converged();
   /// Requires a quiescent cluster.
   void compare_replicas();
 
@@ -105,19 +105,19 @@ class simulated_cluster {
 
  private:
   void start(machine& m);
-  cluster::member_parts parts_of(machine& m);
+  cluster::member_dependencies parts_of(machine& m);
   cluster::started_actors start_actors(machine& m, std::shared_ptr<storage::store> state, actors::node_dependencies parts,
                                        const actors::runtime_settings& settings);
   void end(machine& m);
   bool run_process(machine& m);
-  bool take_step(machine& m, testing::chance& schedule, std::uint64_t commit_one_in);
-  void bury();
-  std::string rest_lacks(shard_id shard);
+  bool take_step(machine& m, testing::rng& schedule, std::uint64_t commit_one_in);
+  void reap_process();
+  std::string why_not_converged(shard_id shard);
 
   const plan plan_;
   const std::uint64_t declaration_;
-  findings& found_;
-  testing::chance random_;
+  violations& found_;
+  testing::rng random_;
   network network_;
   testing::scratch_disk scratch_;
   const std::shared_ptr<testing::recording_sink> sink_ = std::make_shared<testing::recording_sink>();

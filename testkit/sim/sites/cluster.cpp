@@ -16,7 +16,7 @@ using std::chrono::milliseconds;
 // A tick of the cluster is one millisecond for the actors, so that a run has room for many elections.
 class site_of_cluster final : public site {
  public:
-  site_of_cluster(site_plan plan, std::size_t nodes, testing::chance& schedule, findings& found)
+  site_of_cluster(site_plan plan, std::size_t nodes, testing::rng& schedule, violations& found)
       : plan_(std::move(plan)),
         schedule_(schedule),
         random_(plan_.transport_seed),
@@ -47,14 +47,14 @@ class site_of_cluster final : public site {
   void pass_time(milliseconds d) override {
     constexpr milliseconds lived_max{20};  // replicas skip the rest of a longer pause; actors do not
     now_ms_ += d.count();
-    for (auto left = std::min(d, lived_max).count(); left > 0; --left) cluster_.live_a_moment();
+    for (auto left = std::min(d, lived_max).count(); left > 0; --left) cluster_.run_briefly();
     if (d > lived_max) cluster_.skip(d - lived_max);
   }
   void take_step(milliseconds pause) override {
     if (!cluster_.take_step(schedule_, plan_.commit_one_in)) pass_time(pause);
   }
 
-  std::vector<transport*> doors() override {
+  std::vector<transport*> facades() override {
     std::vector<transport*> all;
     for (auto& m : machines_)
       if (m.runs()) all.emplace_back(m.http.get())->confirms_reads = plan_.broken != canary::read_without_asking;
@@ -63,9 +63,9 @@ class site_of_cluster final : public site {
   std::vector<testing::virtual_node*> acting() override {
     return leader() != nullptr ? std::vector{leader()} : std::vector<testing::virtual_node*>();
   }
-  front_door& door() override { return leader()->node(); }
+  system_facade& facade() override { return leader()->node(); }
 
-  bool strike(const fault& f) override {
+  bool fire_fault(const fault& f) override {
     using storage::failed_commit, storage::storage_errc, storage::write_operation;
     constexpr std::uint64_t soon = 100;  // operations
     auto& m = machines_[f.pick % machines_.size()];
@@ -84,19 +84,19 @@ class site_of_cluster final : public site {
       case fault_kind::clock_back: jump_clock(m.clock(), f, plan_.clock_error_max); return true;
       case fault_kind::cut_power: disk.cut_power_at(disk.operations() + 1 + more % soon); return true;
       case fault_kind::fail_file: disk.fail_operation(disk.operations() + 1 + more % soon, more % 2 == 0 ? EIO : ENOSPC); return true;
-      case fault_kind::cut_link: cluster_.links().cut(m.index, other); return true;
-      case fault_kind::cut_node: cluster_.links().isolate(m.index); return true;
+      case fault_kind::cut_connection: cluster_.peer_connections().cut(m.index, other); return true;
+      case fault_kind::cut_node: cluster_.peer_connections().isolate(m.index); return true;
       case fault_kind::pause_node: m.life->pause(moment * (1 + more % 1000)); return true;
       case fault_kind::hand_over: m.member->host(0).change_node(name_of_node(other), node_change::lead, [](const auto&) {}); return true;
       default: return false;
     }
   }
-  void mend() override {
-    cluster_.links().repair();
+  void heal() override {
+    cluster_.peer_connections().repair();
     cluster_.disk().forget_faults();
     for (auto& m : machines_) {
       m.commits->clear();
-      if (plan_.clock_error_max) m.clock().set_right();
+      if (plan_.clock_error_max) m.clock().reset_wall_clock();
       m.has_started = true;
     }
   }
@@ -106,27 +106,28 @@ class site_of_cluster final : public site {
       if (!m.has_started) return name_of_node(m.index) + ": " + m.failure;
     return {};
   }
-  bool works() override { return cluster_.has_work() || !cluster_.rest_lacks().empty(); }
-  std::string rest_lacks() override {
+  bool works() override { return cluster_.has_work() || !cluster_.why_not_converged().empty(); }
+  std::string why_not_converged() override {
     if (cluster_.has_work()) return "somebody still works";
-    const auto lacks = cluster_.rest_lacks();
-    return lacks.empty() ? sim::rest_lacks(*leader()) : lacks;
+    const auto lacks = cluster_.why_not_converged();
+    return lacks.empty() ? sim::why_not_converged(*leader()) : lacks;
   }
-  void check(findings& /*found*/) override { cluster_.compare_replicas(); }
+  void check(violations& /*found*/) override { cluster_.compare_replicas(); }
   std::uint64_t lives() const override { return cluster_.counted().starts; }
 
  private:
   testing::virtual_node* leader() { return cluster_.actors_of(0); }
 
-  void before_start(simulated_cluster::machine& m, cluster::member_parts& p) {
+  void before_start(simulated_cluster::machine& m, cluster::member_dependencies& p) {
     p.node.transport = plan_.transport_of(m.seats.front().actors, 0);
     if (plan_.broken == canary::answer_before_sync) cluster_.disk().ignore_syncs();
     if (!std::filesystem::exists(p.directory / storage::data_file_name)) return;
     // LMDB trusts its pages, and reads past the end of the file if ignored syncs have lost some.
-    if (plan_.broken == canary::answer_before_sync) storage::require_sound_pages(p.directory, "The disk lies");
-    if (plan_.broken == canary::vote_after_amnesia && random_.one_in(3)) forget_all_but_id(cluster::replica_parts_of(p.directory, p.store));
+    if (plan_.broken == canary::answer_before_sync) storage::require_intact_pages(p.directory, "The disk lies");
+    if (plan_.broken == canary::vote_after_amnesia && random_.one_in(3))
+      forget_all_but_id(cluster::replica_dependencies_of(p.directory, p.store));
   }
-  static void forget_all_but_id(cluster::replica_parts p) {
+  static void forget_all_but_id(cluster::replica_dependencies p) {
     const std::string identity(p.open_state(p.directory)->read()->get(storage::table::applied, "replica.identity").value_or(""));
     if (identity.empty()) return;
     p.consensus.id = p.storage.new_log_id = cluster::decode<cluster::replica_identity>(identity).id;
@@ -135,9 +136,9 @@ class site_of_cluster final : public site {
   }
 
   const site_plan plan_;
-  testing::chance& schedule_;
-  testing::chance random_;
-  findings& found_;
+  testing::rng& schedule_;
+  testing::rng random_;
+  violations& found_;
   simulated_cluster cluster_;
   std::deque<simulated_cluster::machine>& machines_ = cluster_.machines();
   std::int64_t now_ms_ = 0;
@@ -145,7 +146,7 @@ class site_of_cluster final : public site {
 
 }  // namespace
 
-std::unique_ptr<site> make_cluster(const site_plan& plan, std::size_t nodes, testing::chance& schedule, findings& found) {
+std::unique_ptr<site> make_cluster(const site_plan& plan, std::size_t nodes, testing::rng& schedule, violations& found) {
   return std::make_unique<site_of_cluster>(plan, nodes, schedule, found);
 }
 

@@ -11,7 +11,7 @@
 #include "storage/faulty/faulty_store.hpp"
 #include "testkit/sim/canary.hpp"
 #include "testkit/sim/fault.hpp"
-#include "testkit/sim/findings.hpp"
+#include "testkit/sim/violations.hpp"
 
 namespace crema::sim {
 
@@ -34,9 +34,9 @@ class simulated_disk {
   /// Leaves little or no free space.
   virtual void fill_up(std::uint64_t /*pick*/) { plan_->fail_all(storage::storage_errc::full); }
   /// Applies a file fault. Returns false if the disk has no files.
-  virtual bool strike(const fault& /*f*/) { return false; }
+  virtual bool fire_fault(const fault& /*f*/) { return false; }
   /// Clears all active and planned faults.
-  virtual void mend() { plan_->clear(); }
+  virtual void heal() { plan_->clear(); }
   storage::fault_plan& plan() { return *plan_; }
 
  protected:
@@ -47,6 +47,6 @@ class simulated_disk {
 
 std::unique_ptr<simulated_disk> make_disk_in_memory(std::uint64_t seed, std::optional<canary> broken);
 /// Only one instance per process. Undetected corruption and false reports of corruption are added to `found`.
-std::unique_ptr<simulated_disk> make_disk_of_files(std::uint64_t seed, std::optional<canary> broken, findings& found);
+std::unique_ptr<simulated_disk> make_disk_of_files(std::uint64_t seed, std::optional<canary> broken, violations& found);
 
 }  // namespace crema::sim

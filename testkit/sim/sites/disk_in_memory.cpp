@@ -11,7 +11,7 @@ class disk_in_memory final : public simulated_disk {
  public:
   disk_in_memory(std::uint64_t seed, std::optional<canary> broken)
       : simulated_disk(seed), denies_(broken == canary::deny_what_is_there), platter_(storage::make_memory_store()) {
-    if (broken) platter_ = sick_ = make_sick_disk(std::move(platter_), *broken);
+    if (broken) platter_ = sick_ = make_canary_disk(std::move(platter_), *broken);
   }
 
   std::shared_ptr<storage::store> mount() override {
@@ -25,7 +25,7 @@ class disk_in_memory final : public simulated_disk {
 
  private:
   const bool denies_;
-  std::shared_ptr<sick_disk> sick_;
+  std::shared_ptr<canary_disk> sick_;
   std::shared_ptr<storage::store> platter_;
 };
 

@@ -19,12 +19,12 @@ namespace {
 
 using storage::storage_errc;
 using storage::storage_error;
-using testing::chance;
 using testing::faulty_disk;
+using testing::rng;
 namespace fs = std::filesystem;
 
 // Small enough that each run has flushes, new segments and recycled segments. Background threads are disabled.
-storage::node_store_options options_of(chance random) {
+storage::node_store_options options_of(rng random) {
   storage::node_store_options o;
   o.filter_bytes = 0;  // the simulation has one of its own
   o.state.map_bytes_max = 64ULL << 20U;
@@ -32,7 +32,7 @@ storage::node_store_options options_of(chance random) {
   o.state.reserve_bytes = 0;  // a run must not depend on the machine's free space
   o.state.preallocate_bytes = 128ULL << 10U;
   o.log.log.segment_bytes = 2048ULL << random.below(5);
-  o.log.log.ahead = o.log.flush_beside = false;
+  o.log.log.ahead = o.log.flush_in_background = false;
   o.log.flush_bytes = 8192ULL << random.below(5);
   return o;
 }
@@ -46,7 +46,7 @@ struct place_of_byte {
 std::optional<place_of_byte> some_byte_of_log(const fs::path& directory, std::uint64_t pick) {
   if (!storage::id_of_log(directory)) return std::nullopt;
   const auto log = storage::recover_log(directory, {}, [](const storage::log_entry&) {});
-  const auto& end = log.surely_durable;
+  const auto& end = log.known_durable;
   const auto bytes_of = [&](const storage::recovered_segment& s) {
     return s.number < end.segment ? s.end : s.number == end.segment ? end.offset : 0;
   };
@@ -63,8 +63,8 @@ void flip(const place_of_byte& p) { faulty_disk::flip_bit(p.file, p.at, p.at % 8
 
 class disk_of_files final : public simulated_disk {
  public:
-  disk_of_files(std::uint64_t seed, std::optional<canary> broken, findings& found)
-      : simulated_disk(seed), random_(seed), options_(options_of(chance(seed + 1))), broken_(broken), found_(found) {}
+  disk_of_files(std::uint64_t seed, std::optional<canary> broken, violations& found)
+      : simulated_disk(seed), random_(seed), options_(options_of(rng(seed + 1))), broken_(broken), found_(found) {}
 
   std::shared_ptr<storage::store> mount() override {
     const auto damaged = std::exchange(damaged_, std::nullopt);
@@ -94,7 +94,7 @@ class disk_of_files final : public simulated_disk {
   bool is_usable() const override { return has_power() && !failed_; }
 
   void fill_up(std::uint64_t pick) override { disk().fill_up(room_.emplace(8 * pick)); }
-  bool strike(const fault& f) override {
+  bool fire_fault(const fault& f) override {
     constexpr std::uint64_t soon = 60;  // operations: a few commits, or an opening
     const auto n = 1 + f.pick % soon, more = f.pick / soon;
     switch (f.kind) {
@@ -107,8 +107,8 @@ class disk_of_files final : public simulated_disk {
       default: return false;
     }
   }
-  void mend() override {
-    simulated_disk::mend();
+  void heal() override {
+    simulated_disk::heal();
     room_.reset();
     damaged_.reset();
     cut_again_in_ = 0;
@@ -133,7 +133,7 @@ class disk_of_files final : public simulated_disk {
   std::unique_ptr<storage::store> open() try {
     // LMDB trusts its pages, and reads past the end of the file if ignored syncs have lost some.
     if (broken_ == canary::answer_before_sync && fs::exists(data_ / storage::data_file_name))
-      storage::require_sound_pages(data_, "The disk lies");
+      storage::require_intact_pages(data_, "The disk lies");
     return open_store();
   } catch (const storage_error& e) {
     const bool owed_to_faults = !has_power() || e.code() == storage_errc::io || e.code() == storage_errc::full;
@@ -153,7 +153,7 @@ class disk_of_files final : public simulated_disk {
     } catch (const storage_error&) {
       if (broken_ == canary::cut_damaged_log) {
         const auto none = [](const storage::log_entry&) {};
-        storage::cut_log(directory, storage::find_damage(directory, {}, none, none));
+        storage::truncate_log(directory, storage::find_damage(directory, {}, none, none));
       } else {
         flip(*place);
       }
@@ -166,7 +166,7 @@ class disk_of_files final : public simulated_disk {
     const auto before = readable();
     if (!before) return;  // nothing was made yet
     const auto file = data_ / storage::data_file_name;
-    const place_of_byte place{file, chance(pick).below(fs::file_size(file))};
+    const place_of_byte place{file, rng(pick).below(fs::file_size(file))};
     flip(place);
     const auto after = readable();
     flip(place);
@@ -184,10 +184,10 @@ class disk_of_files final : public simulated_disk {
     return hash;
   } catch (const storage_error&) { return std::nullopt; }
 
-  chance random_;
+  rng random_;
   const storage::node_store_options options_;
   const std::optional<canary> broken_;
-  findings& found_;
+  violations& found_;
   testing::scratch_disk scratch_;
   const fs::path data_ = scratch_.root / "data";
   by dies_ = by::itself;
@@ -200,7 +200,7 @@ class disk_of_files final : public simulated_disk {
 
 }  // namespace
 
-std::unique_ptr<simulated_disk> make_disk_of_files(std::uint64_t seed, std::optional<canary> broken, findings& found) {
+std::unique_ptr<simulated_disk> make_disk_of_files(std::uint64_t seed, std::optional<canary> broken, violations& found) {
   return std::make_unique<disk_of_files>(seed, broken, found);
 }
 

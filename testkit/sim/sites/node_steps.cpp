@@ -8,7 +8,7 @@
 
 namespace crema::sim {
 
-bool run_somebody(testing::virtual_node& n, testing::chance& schedule) {
+bool run_random_actor(testing::virtual_node& n, testing::rng& schedule) {
   auto& jobs = n.coordinator().jobs;
   if (jobs.empty()) return false;
   std::swap(jobs.front(), jobs[schedule.below(jobs.size())]);
@@ -18,7 +18,7 @@ bool run_somebody(testing::virtual_node& n, testing::chance& schedule) {
 
 bool has_work(testing::virtual_node& n) { return !n.coordinator().jobs.empty() || n.shared().journal.depth() > 0; }
 
-std::string rest_lacks(testing::virtual_node& n) {
+std::string why_not_converged(testing::virtual_node& n) {
   if (!n.node().ready()) return "it is not ready";
   auto& s = n.shared();
   const auto now = n.disk()->read();
@@ -66,7 +66,7 @@ std::optional<std::chrono::milliseconds> until_next_try(const std::vector<testin
           std::cmp_not_equal(receiver.waiting_for_receivers.load(), receiver.outbox.load()))
         return std::nullopt;
       if (const auto failed = s.failed.find(ref)) {
-        const std::chrono::milliseconds left(failed->next_try_ms - n->clock().steady_ms());
+        const std::chrono::milliseconds left(failed->next_attempt_ms - n->clock().steady_ms());
         first = std::min(left, first.value_or(left));
       }
     }

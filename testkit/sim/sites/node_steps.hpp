@@ -7,17 +7,17 @@
 #include <string_view>
 #include <vector>
 
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 #include "testkit/sim/fault.hpp"
 #include "testkit/virtual_node.hpp"
 
 namespace crema::sim {
 
 /// A randomly chosen actor handles one message. Returns false if all mailboxes are empty.
-bool run_somebody(testing::virtual_node& n, testing::chance& schedule);
+bool run_random_actor(testing::virtual_node& n, testing::rng& schedule);
 bool has_work(testing::virtual_node& n);
 /// Describes why the node is not quiescent. Empty if it is.
-std::string rest_lacks(testing::virtual_node& n);
+std::string why_not_converged(testing::virtual_node& n);
 /// The suffix of that text if only timers remain.
 inline constexpr std::string_view timers_wait = " timers";
 /// The wall clock time until the first durable timer is due, or nullopt if there is none.

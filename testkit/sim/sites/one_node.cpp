@@ -2,7 +2,7 @@
 #include <deque>
 #include <utility>
 
-#include "cluster/door/sharded_door.hpp"
+#include "cluster/facade/shard_router.hpp"
 #include "testkit/sim/sites/disk.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
@@ -16,7 +16,7 @@ using std::chrono::milliseconds;
 // Its shards are in one process, so they die together. Each has a disk of its own.
 class one_node final : public site {
  public:
-  one_node(const site_plan& plan, std::vector<std::unique_ptr<simulated_disk>> disks, testing::chance& schedule)
+  one_node(const site_plan& plan, std::vector<std::unique_ptr<simulated_disk>> disks, testing::rng& schedule)
       : plan_(plan), schedule_(schedule), disks_(std::move(disks)), disk_ready_at_ms_(disks_.size()) {
     const auto count = static_cast<shard_id>(disks_.size());
     const auto system = std::make_shared<const system_declaration>(plan.declare());
@@ -55,16 +55,16 @@ class one_node final : public site {
       die();
   }
 
-  std::vector<transport*> doors() override { return transport_ ? std::vector{transport_.get()} : std::vector<transport*>(); }
+  std::vector<transport*> facades() override { return transport_ ? std::vector{transport_.get()} : std::vector<transport*>(); }
   std::vector<testing::virtual_node*> acting() override {
     std::vector<testing::virtual_node*> all;
     if (transport_)
       for (auto& n : shards_) all.push_back(&n);
     return all;
   }
-  front_door& door() override { return sharded_ ? static_cast<front_door&>(*sharded_) : shards_.front().node(); }
+  system_facade& facade() override { return sharded_ ? static_cast<system_facade&>(*sharded_) : shards_.front().node(); }
 
-  bool strike(const fault& f) override {
+  bool fire_fault(const fault& f) override {
     using storage::failed_commit, storage::storage_errc, storage::write_operation;
     if (!transport_) return false;
     const auto shard = f.pick % disks_.size();
@@ -82,25 +82,25 @@ class one_node final : public site {
         return true;
       default: break;
     }
-    if (!disk.strike(f)) return false;
+    if (!disk.fire_fault(f)) return false;
     if (f.kind == fault_kind::flip_bit) die();
     return true;
   }
-  void mend() override {
-    for (auto& disk : disks_) disk->mend();
+  void heal() override {
+    for (auto& disk : disks_) disk->heal();
     if (plan_.clock_error_max)
-      for (auto& n : shards_) n.clock().set_right();
+      for (auto& n : shards_) n.clock().reset_wall_clock();
     does_not_start_.clear();
   }
 
   std::string does_not_start() const override { return does_not_start_; }
   bool works() override { return !transport_ || !under_way_.empty() || std::ranges::any_of(shards_, has_work); }
-  std::string rest_lacks() override {
+  std::string why_not_converged() override {
     if (!transport_) return "it does not start: " + does_not_start_;
     if (works()) return "somebody still works";
     std::string timers;
     for (auto& n : shards_) {
-      auto lacks = sim::rest_lacks(n);
+      auto lacks = sim::why_not_converged(n);
       if (lacks.ends_with(timers_wait))
         timers = std::move(lacks);
       else if (!lacks.empty())
@@ -114,19 +114,20 @@ class one_node final : public site {
   void connect_shards() {
     const auto& system = shards_.front().system();
     const auto count = static_cast<shard_id>(shards_.size());
-    homes_.emplace([this](shard_id shard) -> const storage::store& { return *shards_[shard].disk(); }, count, system);
-    homes_->learn({});
+    shard_map_.emplace([this](shard_id shard) -> const storage::store& { return *shards_[shard].disk(); }, count, system);
+    shard_map_->learn({});
     for (auto& n : shards_) connect(n);
   }
   void connect(testing::virtual_node& n) {
-    n.homes = &*homes_;
+    n.shard_map = &*shard_map_;
     n.read = [this](collection_ref from, std::uint64_t id, auto done) {
-      if (transport_) door().fetch(from, id, std::move(done));  // not while the shards start or stop
+      if (transport_) facade().fetch(from, id, std::move(done));  // not while the shards start or stop
     };
     n.send_to_shard = [this](const actors::message_batch& b) {
       under_way_.emplace_back([this, b] {
-        shards_[b.to].node().take_in(
-            b, [this](const actors::batch_receipt& r) { under_way_.emplace_back([this, r] { shards_[r.from].node().take_receipt(r); }); });
+        shards_[b.to].node().receive_batch(b, [this](const actors::batch_receipt& r) {
+          under_way_.emplace_back([this, r] { shards_[r.from].node().receive_receipt(r); });
+        });
       });
     };
   }
@@ -136,12 +137,12 @@ class one_node final : public site {
 
   // A process starts, and may find that its disk is still broken, or breaks.
   void start() {
-    std::vector<shard_door*> doors;
+    std::vector<shard_facade*> facades;
     try {
       ++lives_;
       for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
-        shards_[shard].crash_onto(disks_[shard]->mount());
-        doors.push_back(&shards_[shard].node());
+        shards_[shard].crash_and_replace_store(disks_[shard]->mount());
+        facades.push_back(&shards_[shard].node());
       }
     } catch (const storage::storage_error& e) {
       does_not_start_ = e.what();
@@ -149,9 +150,9 @@ class one_node final : public site {
       return;
     }
     does_not_start_.clear();
-    if (doors.size() > 1)
-      sharded_.emplace(cluster::sharded_door::parts{doors, plan_.actors.sort_rows_max, plan_.transport_seed + lives_, &*homes_});
-    transport_ = std::make_unique<transport>(door(), shards_.front().clock(), plan_.transport_seed + lives_, plan_.webhooks);
+    if (facades.size() > 1)
+      sharded_.emplace(cluster::shard_router::parts{facades, plan_.actors.sort_rows_max, plan_.transport_seed + lives_, &*shard_map_});
+    transport_ = std::make_unique<transport>(facade(), shards_.front().clock(), plan_.transport_seed + lives_, plan_.webhooks);
   }
   void stop_serving() {
     transport_.reset();
@@ -169,17 +170,17 @@ class one_node final : public site {
   // False: the shard has nothing to do at this time.
   bool work(std::size_t shard) {
     auto& n = shards_[shard];
-    if (!schedule_.one_in(plan_.commit_one_in) && run_somebody(n, schedule_)) return true;
+    if (!schedule_.one_in(plan_.commit_one_in) && run_random_actor(n, schedule_)) return true;
     return (now_ms() >= disk_ready_at_ms_[shard] && n.commit()) || !n.coordinator().jobs.empty();
   }
 
   const site_plan plan_;
-  testing::chance& schedule_;
+  testing::rng& schedule_;
   const std::vector<std::unique_ptr<simulated_disk>> disks_;
   std::vector<std::int64_t> disk_ready_at_ms_;
   std::vector<std::function<void()>> under_way_;  // between shards
-  std::optional<storage::homes> homes_;
-  std::optional<cluster::sharded_door> sharded_;
+  std::optional<storage::shard_map> shard_map_;
+  std::optional<cluster::shard_router> sharded_;
   std::unique_ptr<transport> transport_;  // null: the process is down
   std::deque<testing::virtual_node> shards_;
   std::uint64_t lives_ = 0;
@@ -189,7 +190,7 @@ class one_node final : public site {
 
 }  // namespace
 
-std::unique_ptr<site> make_one_node(const site_plan& plan, bool on_files, shard_id shards, testing::chance& schedule, findings& found) {
+std::unique_ptr<site> make_one_node(const site_plan& plan, bool on_files, shard_id shards, testing::rng& schedule, violations& found) {
   std::vector<std::unique_ptr<simulated_disk>> disks;
   if (on_files) disks.push_back(make_disk_of_files(plan.disk_seed, plan.broken, found));
   while (disks.size() < shards) disks.push_back(make_disk_in_memory(plan.disk_seed + disks.size(), plan.broken));

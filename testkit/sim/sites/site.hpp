@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 #include "testkit/sim/canary.hpp"
 #include "testkit/sim/fault.hpp"
-#include "testkit/sim/findings.hpp"
 #include "testkit/sim/transport.hpp"
+#include "testkit/sim/violations.hpp"
 #include "testkit/virtual_node.hpp"
 
 namespace crema::sim {
@@ -36,25 +36,25 @@ class site {
   virtual void take_step(std::chrono::milliseconds pause) = 0;
 
   /// Where requests can be sent at this moment.
-  virtual std::vector<transport*> doors() = 0;
+  virtual std::vector<transport*> facades() = 0;
   /// The nodes whose actors run, one per shard. Empty if none do.
   virtual std::vector<testing::virtual_node*> acting() = 0;
   /// Of all shards. Only while actors run.
-  virtual front_door& door() = 0;
+  virtual system_facade& facade() = 0;
 
   /// Applies a process, clock, disk or network fault. Returns false if it has no target now.
-  virtual bool strike(const fault& f) = 0;
+  virtual bool fire_fault(const fault& f) = 0;
   /// Heals the faults that persist.
-  virtual void mend() = 0;
+  virtual void heal() = 0;
 
   /// Why the site fails to start although no fault is active. Empty if it starts.
   virtual std::string does_not_start() const = 0;
   /// Whether any component has work, or waits for something other than time.
   virtual bool works() = 0;
   /// Describes why the site is not quiescent. Empty if it is.
-  virtual std::string rest_lacks() = 0;
+  virtual std::string why_not_converged() = 0;
   /// Checks the invariants of this kind of site, once it is quiescent.
-  virtual void check(findings& /*found*/) {}
+  virtual void check(violations& /*found*/) {}
   /// Processes that were started.
   virtual std::uint64_t lives() const = 0;
 };
@@ -66,13 +66,13 @@ struct site_plan {
   std::uint64_t disk_seed = 0, transport_seed = 0;
   std::uint64_t commit_one_in = 1;  ///< steps
   std::function<std::shared_ptr<service_transport>(testing::virtual_node&, shard_id)> transport_of;
-  http::webhook_parts webhooks;
-  /// Set: no wall clock is wrong by more, and mend() sets them right.
+  http::webhook_dependencies webhooks;
+  /// Set: no wall clock is wrong by more, and heal() sets them right.
   std::optional<std::chrono::milliseconds> clock_error_max;
 };
 
 /// Only the first shard can be on files.
-std::unique_ptr<site> make_one_node(const site_plan& plan, bool on_files, shard_id shards, testing::chance& schedule, findings& found);
-std::unique_ptr<site> make_cluster(const site_plan& plan, std::size_t nodes, testing::chance& schedule, findings& found);
+std::unique_ptr<site> make_one_node(const site_plan& plan, bool on_files, shard_id shards, testing::rng& schedule, violations& found);
+std::unique_ptr<site> make_cluster(const site_plan& plan, std::size_t nodes, testing::rng& schedule, violations& found);
 
 }  // namespace crema::sim

@@ -116,7 +116,7 @@ TEST_CASE("services: a request that could be split, or go elsewhere, is not sent
        {http_request{"POST", "/a", {{"A", "b\r\nC: d"}}}, http_request{"POST", "/a", {{"A\nB", "c"}}},
         http_request{"GET", "@other.example/"}, http_request{"GET", "/a b"}, http_request{"GET / HTTP/1.1\r\n", "/"}}) {
     const auto report = s.send(r);
-    CHECK((!report.response && !report.may_have_left));
+    CHECK((!report.response && !report.may_have_been_sent));
   }
   CHECK(server.requests().empty());
 }
@@ -135,7 +135,7 @@ TEST_CASE("services: a body that is cut, too long or late is no response, and th
   CHECK(s.send({"GET", "/"}, false).response);
   for (const auto limit : {10'000ms, 10'000ms, 500ms}) {
     const auto report = s.send({"GET", "/"}, false, limit);
-    CHECK((!report.response && report.may_have_left && !report.trouble.empty()));
+    CHECK((!report.response && report.may_have_been_sent && !report.failure_reason.empty()));
   }
 }
 
@@ -144,8 +144,8 @@ TEST_CASE("services: a server whose certificate is not trusted gets nothing") {
   const scratch_file ca_file(ca.certificate_pem());
   receiver server({ok}, server_tls(ca.issue("IP:127.0.0.1")));
   const auto refused = setup(server.url("")).send();
-  CHECK_THAT(refused.trouble, StartsWith("certificate verify failed"));
-  CHECK((!refused.may_have_left && server.requests().empty()));
+  CHECK_THAT(refused.failure_reason, StartsWith("certificate verify failed"));
+  CHECK((!refused.may_have_been_sent && server.requests().empty()));
   setup trusting(server.url(""));
   trusting.endpoint.ca_file = ca_file.path();
   CHECK(trusting.send().response);

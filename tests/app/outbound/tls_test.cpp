@@ -44,9 +44,9 @@ TEST_CASE("tls: given a certificate made out to somebody else, then nothing is p
   receiver server(no_content, server_tls(ca.issue("DNS:coffee.example,IP:127.0.0.2")));
   for (const std::string host : {"localhost", "127.0.0.1"}) {
     // The words in between differ with libcurl's version.
-    const auto trouble = post_to(server.url("/", host), file.path()).trouble;
-    CHECK(trouble.starts_with("certificate verify failed: no alternative certificate subject name matches target "));
-    CHECK(trouble.ends_with(" '" + host + "'"));
+    const auto failure_reason = post_to(server.url("/", host), file.path()).failure_reason;
+    CHECK(failure_reason.starts_with("certificate verify failed: no alternative certificate subject name matches target "));
+    CHECK(failure_reason.ends_with(" '" + host + "'"));
   }
   CHECK(server.requests().empty());
 }
@@ -54,16 +54,16 @@ TEST_CASE("tls: given a certificate made out to somebody else, then nothing is p
 TEST_CASE("tls: given a CA that nobody named, a certificate that signs itself, or one whose time is over, then nothing is posted") {
   const authority ca("Crema's test CA"), other("Somebody's CA");
   const scratch_file file(ca.certificate_pem());
-  const auto trouble = [&](const server_certificate& c) {
+  const auto failure_reason = [&](const server_certificate& c) {
     receiver server(no_content, server_tls(c));
     const auto a = post_to(server.url("/"), file.path());
     CHECK(a.status == 0);
     CHECK(server.requests().empty());
-    return a.trouble;
+    return a.failure_reason;
   };
-  CHECK(trouble(other.issue("IP:127.0.0.1")) == "certificate verify failed: unable to get local issuer certificate");
-  CHECK(trouble(other.self_signed()) == "certificate verify failed: self-signed certificate");
-  CHECK(trouble(ca.issue("IP:127.0.0.1", -60)) == "certificate verify failed: certificate has expired");
+  CHECK(failure_reason(other.issue("IP:127.0.0.1")) == "certificate verify failed: unable to get local issuer certificate");
+  CHECK(failure_reason(other.self_signed()) == "certificate verify failed: self-signed certificate");
+  CHECK(failure_reason(ca.issue("IP:127.0.0.1", -60)) == "certificate verify failed: certificate has expired");
 }
 
 TEST_CASE("tls: the CAs of the file are trusted beside the system's, not instead of them") {
@@ -82,7 +82,7 @@ TEST_CASE("tls: given a handshake that hangs, then the time-out ends it") {
   boost::asio::ip::tcp::acceptor nobody(io, {boost::asio::ip::address_v4::loopback(), 0});  // the kernel connects, nobody answers
   const auto url = "https://127.0.0.1:" + std::to_string(nobody.local_endpoint().port()) + "/";
   const auto began = std::chrono::steady_clock::now();
-  CHECK(post_to(url, "", milliseconds(100)).trouble == "timed out while performing the TLS handshake");
+  CHECK(post_to(url, "", milliseconds(100)).failure_reason == "timed out while performing the TLS handshake");
   const auto took = std::chrono::steady_clock::now() - began;
   CHECK(took >= milliseconds(100));
   CHECK(took < patience);
@@ -92,13 +92,13 @@ TEST_CASE("tls: given a server that is silent after the handshake, then the time
   const authority ca("Crema's test CA");
   const scratch_file file(ca.certificate_pem());
   receiver server({""}, server_tls(ca.issue("IP:127.0.0.1")));
-  CHECK(post_to(server.url("/"), file.path(), milliseconds(500)).trouble == "timed out while waiting for the response");
+  CHECK(post_to(server.url("/"), file.path(), milliseconds(500)).failure_reason == "timed out while waiting for the response");
 }
 
 TEST_CASE("tls: given a server that does not speak it, then the handshake has failed") {
   receiver plain(no_content);
   const auto url = "https" + plain.url("/").substr(4);
-  CHECK_THAT(post_to(url, "").trouble, Catch::Matchers::StartsWith("TLS handshake failed: "));
+  CHECK_THAT(post_to(url, "").failure_reason, Catch::Matchers::StartsWith("TLS handshake failed: "));
   CHECK(plain.requests().empty());
 }
 
@@ -110,7 +110,7 @@ TEST_CASE("tls: nothing older than TLS 1.2 is spoken") {
   SSL_CTX_set_min_proto_version(old_only->native_handle(), TLS1_VERSION);
   SSL_CTX_set_max_proto_version(old_only->native_handle(), TLS1_1_VERSION);
   receiver server(no_content, old_only);
-  CHECK_THAT(post_to(server.url("/"), file.path()).trouble, Catch::Matchers::StartsWith("TLS handshake failed: "));
+  CHECK_THAT(post_to(server.url("/"), file.path()).failure_reason, Catch::Matchers::StartsWith("TLS handshake failed: "));
   CHECK(server.requests().empty());
 }
 
@@ -124,7 +124,7 @@ TEST_CASE("tls: nothing is believed where nobody is trusted, and no redirect lea
   CHECK(plain.requests().empty());
   outbound::request r;
   r.url = server.url("/");
-  CHECK_THAT(outbound::send_and_wait(r).trouble, Catch::Matchers::StartsWith("certificate verify failed: "));
+  CHECK_THAT(outbound::send_and_wait(r).failure_reason, Catch::Matchers::StartsWith("certificate verify failed: "));
 }
 
 TEST_CASE("redirects: what is meant for one server only does not go to another") {

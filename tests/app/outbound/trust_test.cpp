@@ -168,12 +168,12 @@ TEST_CASE("trust: given a file with another CA, when it is read again, then the 
   const authority before("The CA before"), after("The CA after");
   keeping_server one(before.issue("IP:127.0.0.1")), two(after.issue("IP:127.0.0.1"));
   poster p(before.certificate_pem());
-  CHECK(p.post(two.url("/")).trouble == unknown_issuer);
+  CHECK(p.post(two.url("/")).failure_reason == unknown_issuer);
   write(p.file, after.certificate_pem());
   CHECK(p.post(one.url("/")).status == 204);  // not yet
   CHECK(p.client.reload_trusts().empty());
   CHECK(p.post(two.url("/")).status == 204);
-  CHECK(p.post(one.url("/")).trouble == unknown_issuer);
+  CHECK(p.post(one.url("/")).failure_reason == unknown_issuer);
   CHECK(one.requests() == 1);
 }
 
@@ -196,7 +196,7 @@ TEST_CASE("client: given a server that takes a request and is gone, then the ans
   CHECK(p.post(url + "/").status == 204);
   const auto lost = p.post(url + "/last");
   CHECK((lost.status == 0 && lost.connected && lost.sent));
-  CHECK_THAT(lost.trouble, Catch::Matchers::StartsWith("the request got no response"));
+  CHECK_THAT(lost.failure_reason, Catch::Matchers::StartsWith("the request got no response"));
   const auto refused = p.post(url + "/");
   CHECK_FALSE((refused.connected || refused.sent));
 }
@@ -220,7 +220,7 @@ TEST_CASE("trust: a connection is used again until the trust is read again, and 
   r.trusted = p.client.trust_of("trace.otlp.caFile", somebody.path())->present();
   std::promise<outbound::answer> done;
   p.client.send(r, [&](const outbound::answer& a) { done.set_value(a); });
-  CHECK(poster::end(done.get_future()).trouble == unknown_issuer);
+  CHECK(poster::end(done.get_future()).failure_reason == unknown_issuer);
   CHECK(server.requests() == 4);
 }
 
@@ -234,7 +234,7 @@ TEST_CASE("trust: a transfer under way keeps what it had, and its connection is 
   CHECK(p.client.reload_trusts().empty());
   server.let_go();
   CHECK(poster::end(std::move(held)).status == 204);
-  CHECK(p.post(server.url("/")).trouble == unknown_issuer);
+  CHECK(p.post(server.url("/")).failure_reason == unknown_issuer);
   CHECK(server.requests() == 1);
 }
 
@@ -271,21 +271,21 @@ TEST_CASE("trust: the system's CAs are read again too, and stay where their file
   keeping_server one(before.issue("IP:127.0.0.1")), two(after.issue("IP:127.0.0.1"));
   outbound::client client;
   const auto trust = client.trust_of("notify.webhookCaFile", "");
-  const auto trouble = [&](const keeping_server& at) {
+  const auto failure_reason = [&](const keeping_server& at) {
     outbound::request r;
     r.url = at.url("/");
     r.trusted = trust->present();
-    return outbound::send_and_wait(r).trouble;
+    return outbound::send_and_wait(r).failure_reason;
   };
-  CHECK(trouble(one).empty());
+  CHECK(failure_reason(one).empty());
   write(system, after.certificate_pem());
   CHECK(client.reload_trusts().empty());
-  CHECK(trouble(one) == unknown_issuer);
-  CHECK(trouble(two).empty());
+  CHECK(failure_reason(one) == unknown_issuer);
+  CHECK(failure_reason(two).empty());
   std::filesystem::remove(system.path());
   CHECK(client.reload_trusts() ==
         std::vector<std::string>{"SSL_CERT_FILE names " + system.path() + ", which does not hold CA certificates in PEM any more"});
-  CHECK(trouble(two).empty());
+  CHECK(failure_reason(two).empty());
 }
 
 TEST_CASE(

@@ -259,7 +259,7 @@ TEST_CASE("client: given more exchanges than are kept, then the next is answered
     all.send(r, [&](const outbound::answer& a) { refused += ending || a.status != 0 ? 0 : 1; });
   CHECK(refused >= static_cast<int>(beyond));
   r.is_counted = false;
-  all.send(r, [&](const outbound::answer& a) { is_uncounted_refused = a.trouble.starts_with("too many requests"); });
+  all.send(r, [&](const outbound::answer& a) { is_uncounted_refused = a.failure_reason.starts_with("too many requests"); });
   CHECK_FALSE(is_uncounted_refused);
   ending = true;
 }

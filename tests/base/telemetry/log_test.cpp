@@ -237,8 +237,8 @@ TEST_CASE("log: a notification for which there is no room, or no log, is told so
   const spdlog::details::log_msg line(spdlog::string_view_t(), spdlog::level::info, "a line");
   int told_yes = 0, told_no = 0;
   const auto tell = [&](bool yes) { ++(yes ? told_yes : told_no); };
-  queue.add_lasting(file.sink(), &file, line, tell);
-  queue.add_lasting(file.sink(), &file, line, tell);
+  queue.add_durable(file.sink(), &file, line, tell);
+  queue.add_durable(file.sink(), &file, line, tell);
   CHECK(told_no == 1);
   CHECK(queue.dropped() == 0);
   queue.stop();

@@ -34,14 +34,14 @@ TEST_CASE("machines: given a key, then it tells who comes, and the file does not
   CHECK(is_api_key(key));
   CHECK(file.read().find(key.substr(6)) == std::string::npos);
   const machine_list all(file.path);
-  const auto v = all.judge_key(key, now_s);
-  REQUIRE(v.who);
-  CHECK(v.who->subject == "till-3");
-  CHECK(v.who->has("barista"));
-  CHECK(v.who->claims.at("branch") == "7");
-  CHECK(all.judge_key(key, now_s + 10).refused == "It has expired.");
-  CHECK(all.judge_key(key + "0", now_s).refused == "The API key is unknown.");
-  CHECK_FALSE(all.judge_certificate("till-3", now_s).who);
+  const auto v = all.verify_api_key(key, now_s);
+  REQUIRE(v.requester);
+  CHECK(v.requester->subject == "till-3");
+  CHECK(v.requester->has("barista"));
+  CHECK(v.requester->claims.at("branch") == "7");
+  CHECK(all.verify_api_key(key, now_s + 10).refused == "It has expired.");
+  CHECK(all.verify_api_key(key + "0", now_s).refused == "The API key is unknown.");
+  CHECK_FALSE(all.verify_client_certificate("till-3", now_s).requester);
 }
 
 TEST_CASE("machines: given a certificate, then its name tells who comes, and no digest in the list counts as a name") {
@@ -49,9 +49,9 @@ TEST_CASE("machines: given a certificate, then its name tells who comes, and no 
   CHECK(add_machine(file.path, {"books", {"manager"}, {}, "books.example", 0}).empty());
   const auto key = add_machine(file.path, {"till-3", {"barista"}, {}, {}, 0});
   const machine_list all(file.path);
-  CHECK(all.judge_certificate("books.example", now_s).who->subject == "books");
-  CHECK_FALSE(all.judge_certificate("books", now_s).who);
-  CHECK(all.judge_key(key, now_s).who->subject == "till-3");
+  CHECK(all.verify_client_certificate("books.example", now_s).requester->subject == "books");
+  CHECK_FALSE(all.verify_client_certificate("books", now_s).requester);
+  CHECK(all.verify_api_key(key, now_s).requester->subject == "till-3");
 }
 
 TEST_CASE("machines: given one of the same name is added, then the former key does not count any more") {
@@ -59,10 +59,10 @@ TEST_CASE("machines: given one of the same name is added, then the former key do
   const auto first = add_machine(file.path, {"till", {"barista"}, {}, {}, 0});
   machine_list all(file.path);
   const auto second = add_machine(file.path, {"till", {"barista"}, {}, {}, 0});
-  CHECK(all.judge_key(first, now_s).who);
+  CHECK(all.verify_api_key(first, now_s).requester);
   all.reload();
-  CHECK_FALSE(all.judge_key(first, now_s).who);
-  CHECK(all.judge_key(second, now_s).who);
+  CHECK_FALSE(all.verify_api_key(first, now_s).requester);
+  CHECK(all.verify_api_key(second, now_s).requester);
 }
 
 TEST_CASE("machines: what a node would refuse is not written") {
@@ -90,7 +90,7 @@ TEST_CASE("machines: given a list that is wrong, then the entry is named and wha
     CAPTURE(text);
     file.write(text);
     CHECK_THROWS_WITH(all.reload(), Contains("security.machinesFile: ") && Contains(why));
-    CHECK(all.judge_key(key, now_s).who);
+    CHECK(all.verify_api_key(key, now_s).requester);
   }
   CHECK_THROWS_AS(machine_list(file.directory.path / "nowhere"), std::invalid_argument);
 }

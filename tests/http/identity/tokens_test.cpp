@@ -32,75 +32,75 @@ struct issuer {
 TEST_CASE("tokens: given one that counts, then it tells who sends it, also when it comes again") {
   const issuer ours;
   const auto token = ours.issue({{"sub", "kim"}, {"phoneNumber", "010"}});
-  const token_judge judge(ours.settings());
+  const token_verifier jwt_verifier(ours.settings());
   for (int i = 0; i < 2; ++i) {
-    const auto v = judge.judge(token, now_s);
-    REQUIRE(v.who);
-    CHECK(v.who->subject == "kim");
-    CHECK(v.who->has("barista"));
-    CHECK_FALSE(v.who->has("manager"));
-    CHECK(v.who->claims.at("phoneNumber") == "010");
+    const auto v = jwt_verifier.verify_credential(token, now_s);
+    REQUIRE(v.requester);
+    CHECK(v.requester->subject == "kim");
+    CHECK(v.requester->has("barista"));
+    CHECK_FALSE(v.requester->has("manager"));
+    CHECK(v.requester->claims.at("phoneNumber") == "010");
   }
 }
 
 TEST_CASE("tokens: given clocks that differ, then a token counts until its end and the leeway have passed") {
   const issuer ours;
   const auto token = ours.issue({}, now_s + 100);
-  const token_judge judge(ours.settings());
-  CHECK(judge.judge(token, now_s + 159).who);
-  CHECK(judge.judge(token, now_s + 160).refused == "The token has expired.");  // though it was seen before
+  const token_verifier jwt_verifier(ours.settings());
+  CHECK(jwt_verifier.verify_credential(token, now_s + 159).requester);
+  CHECK(jwt_verifier.verify_credential(token, now_s + 160).refused == "The token has expired.");  // though it was seen before
 }
 
 TEST_CASE("tokens: given other keys, when they are read, then the old tokens do not count any more, and a bad file changes nothing") {
   const issuer ours, next;
   const auto old = ours.issue(), fresh = next.issue();
-  token_judge judge(ours.settings());
-  REQUIRE(judge.judge(old, now_s).who);
-  CHECK_THAT(judge.judge(fresh, now_s).refused, Contains("not signed by a known key"));
+  token_verifier jwt_verifier(ours.settings());
+  REQUIRE(jwt_verifier.verify_credential(old, now_s).requester);
+  CHECK_THAT(jwt_verifier.verify_credential(fresh, now_s).refused, Contains("not signed by a known key"));
 
   std::ofstream(ours.settings().keys_file) << "{";
-  CHECK_THROWS_WITH(judge.reload(), Contains("security.keysFile names ") && Contains("no public key for signatures"));
-  CHECK(judge.judge(old, now_s).who);
+  CHECK_THROWS_WITH(jwt_verifier.reload(), Contains("security.keysFile names ") && Contains("no public key for signatures"));
+  CHECK(jwt_verifier.verify_credential(old, now_s).requester);
 
   std::filesystem::copy_file(next.settings().keys_file, ours.settings().keys_file, std::filesystem::copy_options::overwrite_existing);
-  judge.reload();
-  CHECK(judge.judge(fresh, now_s).who);
-  CHECK_FALSE(judge.judge(old, now_s).who);
+  jwt_verifier.reload();
+  CHECK(jwt_verifier.verify_credential(fresh, now_s).requester);
+  CHECK_FALSE(jwt_verifier.verify_credential(old, now_s).requester);
 }
 
 TEST_CASE("tokens: given a secret among the keys, then nothing is checked with it") {
   const issuer ours;
   (void)ours.issue();
   std::ofstream(ours.settings().keys_file) << R"({"keys": [{"kty": "oct", "k": "c2VjcmV0"}]})";
-  CHECK_THROWS_WITH(token_judge(ours.settings()), Contains("no public key for signatures"));
+  CHECK_THROWS_WITH(token_verifier(ours.settings()), Contains("no public key for signatures"));
 }
 
 TEST_CASE("tokens: given another issuer or audience, or roles elsewhere, then the settings decide") {
   const issuer ours;
   const auto token = ours.issue({{"iss", "https://login.example"}, {"aud", "shop"}, {"role", "manager"}});
   auto s = ours.settings();
-  CHECK(token_judge(s).judge(token, now_s).refused == "The token is from another issuer.");
+  CHECK(token_verifier(s).verify_credential(token, now_s).refused == "The token is from another issuer.");
   s.issuer = "https://login.example";
-  CHECK(token_judge(s).judge(token, now_s).refused == "The token is for another audience.");
+  CHECK(token_verifier(s).verify_credential(token, now_s).refused == "The token is for another audience.");
   s.audience = "shop";
   s.roles_claim = "role";
-  const auto v = token_judge(s).judge(token, now_s);
-  REQUIRE(v.who);
-  CHECK(v.who->roles == std::vector<std::string>{"manager"});
+  const auto v = token_verifier(s).verify_credential(token, now_s);
+  REQUIRE(v.requester);
+  CHECK(v.requester->roles == std::vector<std::string>{"manager"});
   s.roles_claim = "realm_access.roles";
-  CHECK(token_judge(s).judge(token, now_s).who->roles.empty());
+  CHECK(token_verifier(s).verify_credential(token, now_s).requester->roles.empty());
 }
 
 TEST_CASE("tokens: given text that is no base64url, in a token or in a key, then it is refused, and the process goes on") {
   const issuer ours;
   const auto token = ours.issue();
-  const token_judge judge(ours.settings());
+  const token_verifier jwt_verifier(ours.settings());
   const auto first = token.find('.'), last = token.rfind('.');
   for (const auto at : {std::size_t{1}, first + 1, last + 1})
     for (const char other : {'=', '+', '/', ' ', '\0', '\x80'}) {
       auto wrong = token;
       wrong[at] = other;
-      CHECK_FALSE(judge.judge(wrong, now_s).refused.empty());
+      CHECK_FALSE(jwt_verifier.verify_credential(wrong, now_s).refused.empty());
     }
   for (const auto* const x : {"A=AA", "=", "A", "A==A"}) {
     const auto key = [&](const std::string& members) { return R"({"keys":[{)" + members + "}]}"; };
@@ -113,29 +113,30 @@ TEST_CASE("tokens: given text that is no base64url, in a token or in a key, then
 TEST_CASE("tokens: given somebody who signs out, then his token does not count, also written in another way, and others do") {
   const issuer ours;
   const auto token = ours.issue({{"sub", "kim"}}), other = ours.issue({{"sub", "lee"}});
-  token_judge judge(ours.settings());
+  token_verifier jwt_verifier(ours.settings());
   // The last letter of a signature says less than it could, so it can be written in several ways.
   auto spelling = token;
   const std::string_view letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   spelling.back() = letters[letters.find(token.back()) ^ 1U];
-  REQUIRE(judge.judge(token, now_s).who);
-  REQUIRE(judge.judge(spelling, now_s).who);
-  judge.revoke(token, now_s);
-  for (const auto& again : {token, spelling}) CHECK(judge.judge(again, now_s).refused == "The token was revoked when its user signed out.");
-  CHECK(judge.judge(other, now_s).who);
-  judge.reload();
-  CHECK_FALSE(judge.judge(token, now_s).who);
+  REQUIRE(jwt_verifier.verify_credential(token, now_s).requester);
+  REQUIRE(jwt_verifier.verify_credential(spelling, now_s).requester);
+  jwt_verifier.revoke(token, now_s);
+  for (const auto& again : {token, spelling})
+    CHECK(jwt_verifier.verify_credential(again, now_s).refused == "The token was revoked when its user signed out.");
+  CHECK(jwt_verifier.verify_credential(other, now_s).requester);
+  jwt_verifier.reload();
+  CHECK_FALSE(jwt_verifier.verify_credential(token, now_s).requester);
 }
 
 TEST_CASE("tokens: an ID token counts for the client that asked, with its nonce, in its time") {
   const issuer ours;
   const auto token = ours.issue({{"aud", "the node"}, {"nonce", "n"}});
-  const token_judge judge(ours.settings());
-  CHECK(judge.judge_id_token(token, "the node", "n", now_s).who);
-  CHECK(judge.judge_id_token(token, "the node", "m", now_s).refused == "The token belongs to another sign-in.");
-  CHECK(judge.judge_id_token(token, "another", "n", now_s).refused == "The token is for another audience.");
-  CHECK(judge.judge_id_token(token, "the node", "n", now_s + 1000).refused == "The token has expired.");
-  CHECK_FALSE(judge.judge(token, now_s).who);
+  const token_verifier jwt_verifier(ours.settings());
+  CHECK(jwt_verifier.verify_id_token(token, "the node", "n", now_s).requester);
+  CHECK(jwt_verifier.verify_id_token(token, "the node", "m", now_s).refused == "The token belongs to another sign-in.");
+  CHECK(jwt_verifier.verify_id_token(token, "another", "n", now_s).refused == "The token is for another audience.");
+  CHECK(jwt_verifier.verify_id_token(token, "the node", "n", now_s + 1000).refused == "The token has expired.");
+  CHECK_FALSE(jwt_verifier.verify_credential(token, now_s).requester);
 }
 
 }  // namespace crema::identity::tokens_test

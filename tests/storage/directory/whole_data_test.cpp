@@ -102,7 +102,7 @@ TEST_CASE("whole: an empty data file, or none where there was one, is refused an
 TEST_CASE("whole: a directory that was begun and never had a commit is made anew") {
   temporary_directory d;
   run_and_kill([&] { open_lmdb(d.path).release(); });
-  CHECK(read_contents(d.path)->state == directory_state::being_made);
+  CHECK(read_contents(d.path)->state == directory_state::being_created);
   for (const std::uintmax_t bytes : {0U, 4096U, 6000U, 40000U}) {
     std::ofstream(d.path / "data.mdb", std::ios::app).close();
     fs::resize_file(d.path / "data.mdb", bytes);
@@ -162,7 +162,7 @@ TEST_CASE("whole: a copy of a closed store is as good as the store, and one of a
   fs::copy_file(closed.path / "data.mdb", copied.path / "data.mdb");
   {
     const auto s = open_lmdb(copied.path);
-    CHECK(s->doubt().empty());
+    CHECK(s->integrity_warning().empty());
     put(*s, "more", "1");
     CHECK(s->read()->count(table::state) == 21);
   }
@@ -170,7 +170,7 @@ TEST_CASE("whole: a copy of a closed store is as good as the store, and one of a
 
   run_and_kill([&] { fill(*open_lmdb(killed.path).release(), 20); });
   const auto s = open_lmdb(killed.path);
-  CHECK(s->doubt().empty());
+  CHECK(s->integrity_warning().empty());
   put(*s, "more", "1");
   CHECK(s->read()->count(table::state) == 21);
 }
@@ -181,17 +181,17 @@ TEST_CASE("whole: a copy of an open store is in doubt, and takes nothing before 
   fs::copy_file(d.path / "data.mdb", copied.path / "data.mdb");
   for (int again = 0; again < 2; ++again) {
     const auto s = open_lmdb(copied.path);
-    CHECK_THAT(s->doubt(), Catch::Contains("copied while a node had it open"));
+    CHECK_THAT(s->integrity_warning(), Catch::Contains("copied while a node had it open"));
     CHECK(s->read()->count(table::state) == 20);
     CHECK(refusal_of([&] { put(*s, "more", "1"); }).code == storage_errc::corrupt);
   }
   {
     const auto s = open_lmdb(copied.path);
     s->accept();
-    CHECK(s->doubt().empty());
+    CHECK(s->integrity_warning().empty());
     put(*s, "more", "1");
   }
-  CHECK(open_lmdb(copied.path)->doubt().empty());
+  CHECK(open_lmdb(copied.path)->integrity_warning().empty());
   const auto reader = open_lmdb(copied.path, reading());
   CHECK(reader->read()->count(table::state) == 21);
   CHECK(refusal_of([&] { put(*reader, "more", "1"); }).code == storage_errc::unsupported);
@@ -217,7 +217,7 @@ TEST_CASE("whole: copies taken while the store is written to are refused or in d
     const auto why = refusal_of([&] {
       const auto copy = open_lmdb(copied.path);
       ++opened;
-      CHECK_FALSE(copy->doubt().empty());
+      CHECK_FALSE(copy->integrity_warning().empty());
       CHECK(refusal_of([&] { put(*copy, "a", "1"); }).code == storage_errc::corrupt);
     });
     if (why.code) CHECK(why.code == storage_errc::corrupt);
@@ -238,7 +238,7 @@ TEST_CASE("whole: a closed file that was cut short is refused, a killed process'
         CHECK_THAT(opening(at).text, Catch::Contains("it is shorter than its contents require"));
       } else {
         const auto s = open_lmdb(at);
-        CHECK_FALSE(s->doubt().empty());
+        CHECK_FALSE(s->integrity_warning().empty());
         CHECK(s->read()->get(table::state, "key 1"));
       }
       CHECK(fs::file_size(file) == cut);  // what is found there is not changed
@@ -269,7 +269,7 @@ TEST_CASE("whole: a file may end before pages that were taken and given back by 
   const auto length = fs::file_size(d.path / "data.mdb");
   {
     const auto s = open_lmdb(d.path);
-    CHECK(s->doubt().empty());
+    CHECK(s->integrity_warning().empty());
     CHECK(fs::file_size(d.path / "data.mdb") > length);
     put(*s, "on", std::string(3'000'000, 'x'));
   }
@@ -321,21 +321,21 @@ TEST_CASE("whole: what is made is its owner's alone") {
 TEST_CASE("whole: a directory of one system is not one of several, nor the other way round") {
   temporary_directory single, several, beside;
   put(*open_lmdb(single.path), "a", "1");
-  CHECK_THAT(refusal_of([&] { directory_of_several both(single.path); }).text, Catch::Contains("holds one system"));
+  CHECK_THAT(refusal_of([&] { multi_system_directory both(single.path); }).text, Catch::Contains("holds one system"));
   CHECK(refusal_of([&] { require_one_system(single.path); }).text.empty());
   {
-    directory_of_several both(several.path);
+    multi_system_directory both(several.path);
     CHECK_FALSE(both.has("one"));
-    CHECK_THAT(refusal_of([&] { directory_of_several again(several.path); }).text, Catch::Contains("Another process"));
+    CHECK_THAT(refusal_of([&] { multi_system_directory again(several.path); }).text, Catch::Contains("Another process"));
     CHECK(opening(several.path).code == storage_errc::locked);
     put(*open_lmdb(several.path / "one"), "a", "1");
-    both.note_made({"one"});
+    both.mark_created({"one"});
   }
   CHECK_THAT(opening(several.path).text, Catch::Contains("holds several systems"));
   CHECK_THAT(opening(several.path, reading()).text, Catch::Contains("holds several systems"));
   CHECK_THAT(refusal_of([&] { require_one_system(several.path); }).text, Catch::Contains((several.path / "one").string()));
   CHECK(refusal_of([&] { require_one_system(several.path / "one"); }).text.empty());
-  directory_of_several again(several.path);
+  multi_system_directory again(several.path);
   CHECK(again.has("one"));
   CHECK_FALSE(again.has("two"));
 
@@ -352,7 +352,7 @@ TEST_CASE("whole: a note of contents that cannot be understood is refused") {
     CHECK(opening(d.path).code == storage_errc::format);
   }
   fs::remove(d.path / "contents");
-  CHECK(open_lmdb(d.path)->doubt().empty());
+  CHECK(open_lmdb(d.path)->integrity_warning().empty());
 }
 
 TEST_CASE("whole: a copy takes its final name when it is whole, needs no check, and can be stopped") {
@@ -381,7 +381,7 @@ TEST_CASE("whole: a copy takes its final name when it is whole, needs no check, 
 
   s->copy_to(other.path / "copy", {});
   const auto copy = open_lmdb(other.path / "copy");
-  CHECK(copy->doubt().empty());
+  CHECK(copy->integrity_warning().empty());
   CHECK(copy->read()->count(table::state) == 300);
   put(*copy, "more", "1");
 

@@ -43,7 +43,7 @@ void put(store& s, const std::vector<std::string>& keys) {
   tx->commit();
 }
 
-bool denies(const store& s, std::string_view key) { return !s.may_have(table::index, key); }
+bool denies(const store& s, std::string_view key) { return !s.may_contain(table::index, key); }
 
 constexpr std::chrono::seconds patience{60};
 
@@ -138,20 +138,20 @@ TEST_CASE("filter: what was added is never denied, and what was not is denied mo
   std::mt19937_64 random(5);
   std::vector<std::uint64_t> added(16384 * std::size_t{8} / 12);  // 12 bits each
   for (auto& h : added) f.add(h = random());
-  for (const auto h : added) REQUIRE(f.may_have(h));
+  for (const auto h : added) REQUIRE(f.may_contain(h));
   int in_vain = 0;
   constexpr int asked = 100'000;
-  for (int n = 0; n < asked; ++n) in_vain += f.may_have(random()) ? 1 : 0;
+  for (int n = 0; n < asked; ++n) in_vain += f.may_contain(random()) ? 1 : 0;
   CHECK(in_vain < asked / 100);
 }
 
 TEST_CASE("filter: the smallest there is has one block, and denies all before the first is added") {
   bloom_filter f(1);
   std::mt19937_64 random(6);
-  for (int n = 0; n < 1000; ++n) REQUIRE_FALSE(f.may_have(random()));
+  for (int n = 0; n < 1000; ++n) REQUIRE_FALSE(f.may_contain(random()));
   const auto h = random();
   f.add(h);
-  CHECK(f.may_have(h));
+  CHECK(f.may_contain(h));
 }
 
 TEST_CASE("filter: what several threads add at once is all there") {
@@ -163,11 +163,11 @@ TEST_CASE("filter: what several threads add at once is all there") {
     all.emplace_back([&f, t] {
       for (std::uint64_t n = 0; n < each; ++n) {
         f.add((t * each + n) * odd);
-        if (!f.may_have((t * each + n) * odd)) std::abort();
+        if (!f.may_contain((t * each + n) * odd)) std::abort();
       }
     });
   for (auto& t : all) t.join();
-  for (std::uint64_t n = 0; n < threads * each; ++n) REQUIRE(f.may_have(n * odd));
+  for (std::uint64_t n = 0; n < threads * each; ++n) REQUIRE(f.may_contain(n * odd));
 }
 
 TEST_CASE("index group: a prefix that has one has that of every key that begins with it, whatever the bytes") {
@@ -220,7 +220,7 @@ TEST_CASE("filtered: over an empty store all is denied until it is committed") {
   CHECK_FALSE(denies(*s, ""));
   CHECK_FALSE(denies(*s, key_of(3).substr(0, 5)));                                                     // a prefix of many
   CHECK_FALSE(denies(*s, prefix_of({true, 1}, 0, {std::int64_t{5}}, false)));                          // by number
-  CHECK(s->may_have(table::views, key_of(3)));                                                         // another table
+  CHECK(s->may_contain(table::views, key_of(3)));                                                      // another table
   CHECK_FALSE(denies(*make_filtered_store(make_memory_store(), 0, learning::at_opening), key_of(1)));  // no filter
 }
 
@@ -241,9 +241,9 @@ TEST_CASE("filtered: hashes added at once are known as those added one by one") 
   bloom_filter at_once(bytes), one_by_one(bytes);
   at_once.add(hashes);
   for (const auto h : hashes) one_by_one.add(h);
-  for (const auto h : hashes) REQUIRE(at_once.may_have(h));
+  for (const auto h : hashes) REQUIRE(at_once.may_contain(h));
   for (int n = 0; n < 2000; ++n)
-    if (const auto h = rng(); at_once.may_have(h) != one_by_one.may_have(h)) FAIL("another answer");
+    if (const auto h = rng(); at_once.may_contain(h) != one_by_one.may_contain(h)) FAIL("another answer");
 }
 
 TEST_CASE("filtered: what was there at the opening is not denied, also past the pieces it is read in") {
@@ -266,7 +266,7 @@ TEST_CASE("filtered: until all is learnt nothing is denied, and what is put mean
   const auto slow = std::make_shared<slow_to_read>(make_memory_store());
   put(*slow, {key_of(1)});
   promised end;
-  const auto s = make_filtered_store(slow, bytes, learning::beside, end.told);
+  const auto s = make_filtered_store(slow, bytes, learning::in_background, end.told);
   in_time(slow->reads.get_future());
   CHECK_FALSE(denies(*s, key_of(1)));
   CHECK_FALSE(denies(*s, key_of(3)));
@@ -285,7 +285,7 @@ TEST_CASE("filtered: a store that cannot be read is told of, and nothing is deni
     std::unique_ptr<snapshot> read() const override { throw storage_error(storage_errc::io, "The disk is gone."); }
   };
   promised end;
-  const auto s = make_filtered_store(std::make_shared<unreadable>(make_memory_store()), bytes, learning::beside, end.told);
+  const auto s = make_filtered_store(std::make_shared<unreadable>(make_memory_store()), bytes, learning::in_background, end.told);
   CHECK(in_time(end.ended.get_future()) == "The disk is gone.");
   CHECK_FALSE(denies(*s, key_of(1)));
 }
@@ -294,7 +294,7 @@ TEST_CASE(
     "filtered: while it learns it gives pages back now and then, closed, it learns no more, however much is left, and tells of nothing") {
   const auto disk = std::make_shared<endless>();
   bool told = false;
-  auto s = make_filtered_store(disk, bytes, learning::beside, [&](const std::string&) { told = true; });
+  auto s = make_filtered_store(disk, bytes, learning::in_background, [&](const std::string&) { told = true; });
   in_time(disk->trimmed_twice.get_future());
   CHECK_FALSE(denies(*s, key_of(2)));
   s.reset();
@@ -308,7 +308,7 @@ TEST_CASE("filtered: while it learns beside a writer, through many lives, what i
   std::vector<std::string> committed;
   for (int life = 0; life < 12; ++life) {
     const std::shared_ptr<store> below = make_faulty_store(disk, plan);
-    const auto s = make_filtered_store(below, bytes * 4, learning::beside);
+    const auto s = make_filtered_store(below, bytes * 4, learning::in_background);
     std::atomic<bool> over = false;
     std::atomic<std::size_t> safe = committed.size();
     committed.reserve(committed.size() + std::size_t{40} * 60);  // readers look at what is in front of `safe`

@@ -90,7 +90,7 @@ TEST_CASE("history: given a long one, then all its pages together look at each r
   fill_often(h, 2000);
   const auto all = read_all(*disk, 1, 0, 200);
   CHECK(all.looks <= 3 * 2000 + 100);
-  CHECK(all.looks_a_page_max <= 200 + 2 * history_stride);
+  CHECK(all.looks_a_page_max <= 200 + 2 * aggregate_walk_stride);
 }
 
 TEST_CASE("history: given a small limit on what is looked at, then the reading comes to its end nevertheless") {

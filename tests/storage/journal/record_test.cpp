@@ -181,20 +181,20 @@ TEST_CASE("record: given flags that nobody knows, then it is refused") {
 
 TEST_CASE("record: given a dead letter, then it says how its message had come, and what a request promised") {
   dead_letter plain{to_cup_2(), "it fell", 5, {1000}};
-  plain.was = letter_kind::ask;
+  plain.was = dead_letter_kind::ask;
   const auto ask = decode_dead_letter(encode_dead_letter(plain, the_types()), the_system().catalog());
-  CHECK(ask.was == letter_kind::ask);
+  CHECK(ask.was == dead_letter_kind::ask);
   CHECK(ask.error == "it fell");
   CHECK(ask.attempts == 5);
   for (const bool creates : {false, true}) {
     for (const bool all : {false, true}) {
       auto letter = plain;
-      letter.was = letter_kind::request;
+      letter.was = dead_letter_kind::request;
       letter.creates = creates;
       if (all) letter.expected_version = 300;
       if (all) letter.idempotency = idempotency_key{{1, 2, 3}, 7};
       const auto b = decode_dead_letter(encode_dead_letter(letter, the_types()), the_system().catalog());
-      CHECK(b.was == letter_kind::request);
+      CHECK(b.was == dead_letter_kind::request);
       CHECK(b.creates == creates);
       CHECK(b.expected_version == letter.expected_version);
       REQUIRE(b.idempotency.has_value() == all);

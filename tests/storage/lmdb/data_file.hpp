@@ -9,9 +9,9 @@
 
 #include "storage/lmdb/lmdb_store.hpp"
 #include "storage/packed/packed_store.hpp"
-#include "tests/storage/small_system.hpp"
 #include "testkit/disk/temporary_directory.hpp"
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
+#include "tests/storage/small_system.hpp"
 
 namespace small {
 
@@ -64,7 +64,7 @@ inline std::string with_page_zeroed(std::string bytes, std::size_t page) {
 }
 
 /// What is damaged, as text; the file is changed.
-inline std::string damage(std::string& file, crema::testing::chance& random) {
+inline std::string damage(std::string& file, crema::testing::rng& random) {
   const auto some_page = [&] { return static_cast<std::size_t>(random.below(file.size() / page_bytes)); };
   switch (random.below(5)) {
     case 0: {

@@ -129,8 +129,9 @@ TEST_CASE("lmdb: near the map's limit nothing new begins, a restart at it comes 
   std::size_t kept = 0;
   {
     const auto s = open_lmdb(d.path, small);
-    for (; s->short_of() == shortage::none && kept < 100'000; ++kept) put_one(*s, "key " + std::to_string(kept), std::string(2000, 'x'));
-    CHECK(s->short_of() == shortage::limit);
+    for (; s->current_shortage() == shortage::none && kept < 100'000; ++kept)
+      put_one(*s, "key " + std::to_string(kept), std::string(2000, 'x'));
+    CHECK(s->current_shortage() == shortage::limit);
     const auto used = fs::file_size(d.path / "data.mdb");
     CHECK(used <= small.map_bytes_max - small.map_reserve_bytes + 100'000);
     CHECK(used >= small.map_bytes_max - small.map_reserve_bytes - 100'000);
@@ -138,15 +139,15 @@ TEST_CASE("lmdb: near the map's limit nothing new begins, a restart at it comes 
   }
   for (int restart = 0; restart < 3; ++restart) {
     const auto s = open_lmdb(d.path, small);
-    CHECK(s->short_of() == shortage::limit);
+    CHECK(s->current_shortage() == shortage::limit);
     for (int i = 0; i < 50; ++i) put_one(*s, "undo " + std::to_string(restart) + "/" + std::to_string(i), std::string(2000, 'x'));
-    s->make_room();
-    CHECK(s->short_of() == shortage::limit);
+    s->reclaim_space();
+    CHECK(s->current_shortage() == shortage::limit);
     CHECK(s->read()->get(table::state, "key 1"));
   }
   small.map_bytes_max = 32 << 20;
   const auto s = open_lmdb(d.path, small);
-  CHECK(s->short_of() == shortage::none);
+  CHECK(s->current_shortage() == shortage::none);
   put_one(*s, "more", std::string(4 << 20, 'x'));
 }
 

@@ -12,15 +12,15 @@
 #include "storage/lmdb/lmdb_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/packed/packed_store.hpp"
-#include "testkit/chance.hpp"
 #include "testkit/disk/temporary_directory.hpp"
+#include "testkit/rng.hpp"
 #include "tests/storage/lmdb/data_file.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::page_check_test {
 
 using namespace small;
-using crema::testing::chance;
+using crema::testing::rng;
 using crema::tests::temporary_directory;
 namespace fs = std::filesystem;
 
@@ -82,14 +82,14 @@ TEST_CASE("page check: given a sound file, then nothing is at fault") {
   const auto report = check_pages(the_file().directory.path / "data.mdb");
   INFO((report.faults.empty() ? "" : report.faults.front()));
   CHECK(report.sound());
-  CHECK(report.journal_sound_to > 2900);
+  CHECK(report.journal_intact_to > 2900);
   CHECK(look_at(the_file().directory.path) == static_cast<int>(found::clean));
 }
 
 TEST_CASE("page check: given a file that was used again and again, then nothing is at fault") {
   temporary_directory d;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    chance random(seed);
+    rng random(seed);
     {
       const auto disk = open_lmdb(d.path);
       for (int commits = 0; commits < 10; ++commits) {
@@ -116,7 +116,7 @@ TEST_CASE("page check: given any damage, then looking at the file ends in time w
   int noticed = 0;
   constexpr int rounds = 100;
   for (int round = 0; round < rounds; ++round) {
-    chance random(base + static_cast<std::uint64_t>(round));
+    rng random(base + static_cast<std::uint64_t>(round));
     auto bytes = the_file().bytes;
     const auto what = damage(bytes, random);
     temporary_directory d;
@@ -151,13 +151,14 @@ TEST_CASE("page check: given a page in use with another number in its head, then
 
 TEST_CASE("page check: given two values that lead to the same page, then it is noticed") {
   auto f = two_big_values();
-  const auto lead_to = [](const std::string& key, std::size_t page) {
+  const auto browser_redirect = [](const std::string& key, std::size_t page) {
     std::string bytes = key;
     bytes.append(reinterpret_cast<const char*>(&page), sizeof page);
     return bytes;
   };
-  for (auto at = f.bytes.find(lead_to("big b", f.second)); at != std::string::npos; at = f.bytes.find(lead_to("big b", f.second)))
-    f.bytes.replace(at, 5 + sizeof f.first, lead_to("big b", f.first));
+  for (auto at = f.bytes.find(browser_redirect("big b", f.second)); at != std::string::npos;
+       at = f.bytes.find(browser_redirect("big b", f.second)))
+    f.bytes.replace(at, 5 + sizeof f.first, browser_redirect("big b", f.first));
   const auto report = report_on(f.bytes);
   REQUIRE(report.faults_total == 1);
   CHECK(report.faults.front() == "Page " + std::to_string(f.first) + " of table 'state' is in use twice.");

@@ -62,10 +62,10 @@ restore_report restored_from(const damaged_directory& d, const restore_target& t
 }  // namespace
 
 TEST_CASE("page damage: given a damaged journal, then what lies before the damage can be restored, and anything else is refused with it") {
-  const auto& z = some_zeroed([](const page_zeroed& p) { return p.only(table::journal) && p.report.journal_sound_to > 100; });
+  const auto& z = some_zeroed([](const page_zeroed& p) { return p.only(table::journal) && p.report.journal_intact_to > 100; });
   const auto d = directory_with(z);
   const auto& path = d.directory.path;
-  const auto last = z.report.journal_sound_to - 1;
+  const auto last = z.report.journal_intact_to - 1;
 
   CHECK_NOTHROW(require_readable(path, {last, {}}));
   const auto to = make_memory_store();
@@ -79,7 +79,7 @@ TEST_CASE("page damage: given a damaged journal, then what lies before the damag
 }
 
 TEST_CASE("page damage: given a journal or its description that is damaged from the beginning, then another backup is asked for") {
-  const auto& begin = some_zeroed([](const page_zeroed& p) { return p.only(table::journal) && p.report.journal_sound_to == 0; });
+  const auto& begin = some_zeroed([](const page_zeroed& p) { return p.only(table::journal) && p.report.journal_intact_to == 0; });
   const auto& meta = some_zeroed([](const page_zeroed& p) { return p.only(table::meta); });
   const auto& everything = some_zeroed([](const page_zeroed& p) { return p.tables_damaged() == table_count; });
   for (const auto* z : {&begin, &meta, &everything}) {
@@ -123,27 +123,27 @@ TEST_CASE("page damage: given any page in use that is lost, then the report of v
 }
 
 TEST_CASE("page damage: given a file in doubt, then it is refused with the first fault, unless its pages are sound") {
-  CHECK_NOTHROW(require_sound_pages(the_file().directory.path, "It was copied"));
+  CHECK_NOTHROW(require_intact_pages(the_file().directory.path, "It was copied"));
   for (const auto t : {table::journal, table::views}) {
     const auto& z = some_zeroed([&](const page_zeroed& p) { return p.only(t); });
     const auto d = directory_with(z);
-    CHECK_THROWS_WITH(require_sound_pages(d.directory.path, "It was copied"),
+    CHECK_THROWS_WITH(require_intact_pages(d.directory.path, "It was copied"),
                       Catch::Contains("It was copied, and it is incomplete. The first of " + std::to_string(z.report.faults_total) +
                                       " faults: Page " + std::to_string(z.page) + " of table"));
   }
 }
 
 TEST_CASE("page damage: given a sound file or none, then nothing is in the way, and nobody looks while another process writes") {
-  CHECK(look_at_pages(the_file().directory.path)->sound());
+  CHECK(inspect_pages(the_file().directory.path)->sound());
   CHECK_NOTHROW(require_readable(the_file().directory.path, {}));
-  CHECK_FALSE(look_at_pages("/nonexistent"));
+  CHECK_FALSE(inspect_pages("/nonexistent"));
   const damaged_directory empty("");
-  CHECK_FALSE(look_at_pages(empty.directory.path));
+  CHECK_FALSE(inspect_pages(empty.directory.path));
   CHECK_NOTHROW(require_readable(empty.directory.path, {}));  // opening it says why not
 
   const damaged_directory held(the_file().bytes);
   const directory_lock writer(held.directory.path);
-  CHECK_THROWS_AS(look_at_pages(held.directory.path), storage_error);
+  CHECK_THROWS_AS(inspect_pages(held.directory.path), storage_error);
 }
 
 }  // namespace crema::page_damage_test

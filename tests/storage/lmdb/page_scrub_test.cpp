@@ -17,7 +17,7 @@
 namespace crema::page_scrub_test {
 
 using namespace small;
-using crema::testing::chance;
+using crema::testing::rng;
 using crema::tests::temporary_directory;
 using texts = std::vector<std::string>;
 
@@ -121,7 +121,7 @@ TEST_CASE("scrub: given a damaged value, when keys come and go between the piece
     CAPTURE(seed);
     const scrubbed_store s;
     s.damage(1000);
-    chance random(seed);
+    rng random(seed);
     const auto change = [&] {
       const auto tx = s.disk->write();
       const auto first = random.below(3 * rows_kept);
@@ -143,7 +143,7 @@ TEST_CASE("scrub: given any damage of the file, then a round ends, and what lies
   std::filesystem::copy_file(the_file().directory.path / "data.mdb", d.path / "data.mdb");
   std::filesystem::copy_file(the_file().directory.path / "contents", d.path / "contents");
   environment sound(d.path, {});
-  auto* const reader = sound.take_reader();
+  auto* const reader = sound.acquire_reader();
   const auto tree_of = [&](table t) { return sound.note_of(reader, name_of(t)); };
   scrub_position from;
   const auto whole = scrub_pages({sound.file(), page_bytes, tree_of}, from, 1 << 30U);
@@ -151,7 +151,7 @@ TEST_CASE("scrub: given any damage of the file, then a round ends, and what lies
   const auto bytes = bytes_of(d.path / "data.mdb");
   int noticed = 0;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    chance random(seed);
+    rng random(seed);
     auto file = bytes;
     const auto what = damage(file, random);
     INFO("seed " << seed << ": " << what);
@@ -163,7 +163,7 @@ TEST_CASE("scrub: given any damage of the file, then a round ends, and what lies
     CHECK((found.damaged.empty() ? found.bytes == whole.bytes : found.bytes <= whole.bytes));
     if (!found.damaged.empty()) ++noticed;
   }
-  sound.give_back_reader(reader);
+  sound.release_reader(reader);
   CHECK(noticed > 50);
 }
 

@@ -83,7 +83,7 @@ TEST_CASE(
       REQUIRE(now.blocks <= now.length + 4 * mib + slack);
     }
     CHECK(file_of(d.path).length >= 10 * mib);
-    CHECK(s->has_room());
+    CHECK(s->has_capacity());
   }
   CHECK(file_of(d.path).blocks <= file_of(d.path).length + slack);
   CHECK(open_lmdb(d.path)->read()->count(table::state) == 200);
@@ -101,7 +101,7 @@ TEST_CASE("preallocation: a step of 0 reserves nothing, and one that is larger t
   put_one(*s, 1);
   CHECK(file_of(much.path).blocks >= 8 * mib);
   CHECK(file_of(much.path).blocks <= 8 * mib + slack);
-  CHECK(s->has_room());
+  CHECK(s->has_capacity());
 }
 
 TEST_CASE("preallocation: a copy has nothing ahead, and what a killed process had is given back by the next one") {
@@ -132,8 +132,8 @@ TEST_CASE(
   std::size_t kept = 0;
   {
     const auto s = open_lmdb(disk.path(), in_steps(step, reserve));
-    for (; s->has_room() && kept < 2000; ++kept) put_one(*s, kept);
-    CHECK_FALSE(s->has_room());
+    for (; s->has_capacity() && kept < 2000; ++kept) put_one(*s, kept);
+    CHECK_FALSE(s->has_capacity());
     CHECK(disk.bytes_free() >= reserve);
     const auto before = kept;
     std::optional<storage_errc> refused;
@@ -152,13 +152,13 @@ TEST_CASE("preallocation: where room is made on a disk that was short of it, the
   if (left_out(disk.mounted(), no_disk)) return;
   const auto s = open_lmdb(disk.path(), in_steps(8 * mib, 8 * mib));
   std::size_t kept = 0;
-  for (; s->has_room() && kept < 2000; ++kept) put_one(*s, kept);
-  s->make_room();
-  CHECK_FALSE(s->has_room());
+  for (; s->has_capacity() && kept < 2000; ++kept) put_one(*s, kept);
+  s->reclaim_space();
+  CHECK_FALSE(s->has_capacity());
   REQUIRE(disk.resize(64 * mib));
-  CHECK_FALSE(s->has_room());  // nobody has looked
-  s->make_room();
-  CHECK(s->has_room());
+  CHECK_FALSE(s->has_capacity());  // nobody has looked
+  s->reclaim_space();
+  CHECK(s->has_capacity());
   put_one(*s, kept);
   CHECK(s->read()->count(table::state) == kept + 1);
 }
@@ -169,12 +169,12 @@ TEST_CASE("preallocation: a disk that has less than a step and the reserve is sh
   {
     const auto exact = open_lmdb(disk.path(), in_steps(8 * mib, 4 * mib));
     put_one(*exact, 1);
-    CHECK(exact->has_room());
+    CHECK(exact->has_capacity());
   }
   const auto s = open_lmdb(disk.path(), in_steps(16 * mib, 4 * mib));
-  CHECK(s->has_room());
+  CHECK(s->has_capacity());
   put_one(*s, 2);
-  CHECK_FALSE(s->has_room());
+  CHECK_FALSE(s->has_capacity());
   CHECK(s->read()->count(table::state) == 2);
 }
 
@@ -186,7 +186,7 @@ TEST_CASE("preallocation: without a reserve the disk is filled to its last block
   {
     const auto s = open_lmdb(disk.path(), in_steps(4 * mib));
     std::optional<storage_errc> refused;
-    for (; !(refused = refusal_of(*s, kept)) && kept < 2000; ++kept) was_short = was_short || !s->has_room();
+    for (; !(refused = refusal_of(*s, kept)) && kept < 2000; ++kept) was_short = was_short || !s->has_capacity();
     CHECK(was_short);
     CHECK((refused == storage_errc::full || refused == storage_errc::io));  // LMDB takes a write that was cut short for an I/O error
     CHECK(disk.bytes_free() < mib);
@@ -205,7 +205,7 @@ TEST_CASE("preallocation: a file system that cannot reserve blocks has room unti
   REQUIRE_FALSE(can_reserve(disk.path()));
   const auto s = open_lmdb(disk.path(), in_steps(4 * mib));
   for (std::size_t i = 0; i < 200; ++i) put_one(*s, i);
-  CHECK(s->has_room());
+  CHECK(s->has_capacity());
   CHECK(s->read()->count(table::state) == 200);
 }
 

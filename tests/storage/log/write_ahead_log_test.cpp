@@ -458,9 +458,9 @@ TEST_CASE("log: what is released is kept up to a limit, goes first where the dis
     CHECK(fill(101, 102).segments == 1);
   }
   SECTION("on a disk that has not as much free as there should be") {
-    b.options.kept_leave_bytes = ~std::uint64_t{0};
+    b.options.retention_free_bytes_min = ~std::uint64_t{0};
     const auto opened = b.open();
-    opened->make_room();
+    opened->reclaim_space();
     opened->release(0, 100);
     CHECK(opened->usage().segments == 1);
     CHECK(opened->usage().kept_bytes == 0);
@@ -473,8 +473,8 @@ TEST_CASE("log: given somebody who gets a copy of the state, then what is behind
   (void)append_some(*log, 1, 20);
   log->release(0, 20);
   constexpr std::uint64_t segments = 8;
-  log->keep_behind(0, 20, segments * b.options.segment_bytes);
-  log->keep_behind(0, 30, segments * b.options.segment_bytes);  // somebody else's copy takes nothing from the first
+  log->retain_after(0, 20, segments * b.options.segment_bytes);
+  log->retain_after(0, 30, segments * b.options.segment_bytes);  // somebody else's copy takes nothing from the first
   std::uint64_t n = 20;
   const auto go_on = [&] {
     (void)append_some(*log, n + 1, n + 1);

@@ -35,12 +35,12 @@ namespace {
 
 using model = std::map<std::string, std::string>;
 
-logged_options by_hand() {
+logged_options manual_scheduler() {
   logged_options o;
   o.log.segment_bytes = 2048;
   o.log.ahead = false;
   o.new_log_id = 7;
-  o.flush_beside = false;
+  o.flush_in_background = false;
   return o;
 }
 
@@ -51,7 +51,7 @@ struct bed {
   std::shared_ptr<fault_plan> plan = std::make_shared<fault_plan>(5, [](std::chrono::milliseconds) {});
   std::shared_ptr<store> platter = make_memory_store();
   std::shared_ptr<store> state = make_faulty_store(platter, plan);
-  logged_options options = by_hand();
+  logged_options options = manual_scheduler();
 
   std::unique_ptr<store> open() const { return make_logged_store(state, log, options); }
   /// The process is gone: nothing of what is in memory reaches the state any more.
@@ -276,18 +276,18 @@ TEST_CASE("logged: given a snapshot that stays while more is flushed than it may
 TEST_CASE("logged: given a disk without room for a flush, then it says so, loses nothing, and goes on when there is some") {
   bed b;
   b.options.flush_bytes = 0;
-  std::string trouble;
-  b.options.on_no_room = [&](const std::string& why) { trouble = why; };
+  std::string failure_reason;
+  b.options.on_disk_full = [&](const std::string& why) { failure_reason = why; };
   auto s = b.open();
   put(*s, "0", "0");
   b.plan->fail_nth(write_operation::commit, 1, storage_errc::full);
   put(*s, "a", "1");
-  CHECK_FALSE(trouble.empty());
-  CHECK_FALSE(s->has_room());
+  CHECK_FALSE(failure_reason.empty());
+  CHECK_FALSE(s->has_capacity());
   put(*s, "b", "2");  // what is under way goes on
   CHECK(all_of(*b.platter->read()) == model{{"0", "0"}});
-  s->make_room();
-  CHECK(s->has_room());
+  s->reclaim_space();
+  CHECK(s->has_capacity());
   put(*s, "c", "3");
   const model expected{{"0", "0"}, {"a", "1"}, {"b", "2"}, {"c", "3"}};
   CHECK(all_of(*s->read()) == expected);
@@ -316,8 +316,8 @@ TEST_CASE(
 TEST_CASE("logged: given a disk that fails under a flush, then that is told at once, without another commit") {
   crema::testing::scratch_disk d;
   node_store_options o;
-  o.log = by_hand();
-  o.log.flush_beside = true;
+  o.log = manual_scheduler();
+  o.log.flush_in_background = true;
   std::promise<std::string> told;
   o.log.on_failure = [&](const std::string& why) { told.set_value(why); };
   auto s = open_node_store(d.root / "data", o);
@@ -386,7 +386,7 @@ TEST_CASE("logged: a copy has all that was committed, in memory or flushed, besi
     CAPTURE(flush_bytes);
     const crema::tests::temporary_directory d;
     node_store_options o;
-    o.log = by_hand();
+    o.log = manual_scheduler();
     o.log.flush_bytes = flush_bytes;
     const auto s = open_node_store(d.path / "data", o);
     for (int n = 0; n < 50; ++n) put(*s, "key " + std::to_string(n), std::to_string(n));
@@ -415,7 +415,7 @@ TEST_CASE("logged: given a disk that becomes short, then what the log only keeps
     return;
   }
   node_store_options o;
-  o.log = by_hand();
+  o.log = manual_scheduler();
   o.log.memory_bytes_max = 4ULL << 20U;
   o.log.log.segment_bytes = 1ULL << 20U;
   o.log.log.kept_bytes = 1ULL << 40U;
@@ -427,7 +427,7 @@ TEST_CASE("logged: given a disk that becomes short, then what the log only keeps
   std::uint64_t least_free = ~std::uint64_t{0};
   for (int n = 0; n < 2000; ++n) {  // 100 MB
     put(*s, "key " + std::to_string(n % 20), std::string(50'000, static_cast<char>('a' + n % 26)));
-    REQUIRE(s->has_room());
+    REQUIRE(s->has_capacity());
     least_free = std::min(least_free, disk.bytes_free());
   }
   CHECK(least_free > o.state.reserve_bytes);
@@ -439,7 +439,7 @@ TEST_CASE("logged: given a disk that becomes short, then what the log only keeps
 
 TEST_CASE("logged: where flushes cannot keep up, commits wait, that is said, and memory stays within its limit") {
   bed b;
-  b.options.flush_beside = true;
+  b.options.flush_in_background = true;
   b.options.flush_bytes = 1ULL << 20U;
   b.options.memory_bytes_max = 4ULL << 20U;
   std::atomic<int> flushes{0};
@@ -473,7 +473,7 @@ TEST_CASE("logged: where flushes cannot keep up, commits wait, that is said, and
 
 TEST_CASE("logged: given a flush that is not durable yet, then the log still has all of it, whatever is committed meanwhile") {
   bed b;
-  b.options.flush_beside = true;
+  b.options.flush_in_background = true;
   b.options.flush_bytes = 1ULL << 30U;
   auto s = b.open();
   model expected;
@@ -504,7 +504,7 @@ TEST_CASE("logged: given a flush that is not durable yet, then the log still has
 
 TEST_CASE("logged: readers beside the writer and the flushing thread see whole commits only") {
   bed b;
-  b.options.flush_beside = b.options.log.ahead = true;
+  b.options.flush_in_background = b.options.log.ahead = true;
   b.options.flush_bytes = 1;
   const auto s = b.open();
   constexpr int keys = 8;
@@ -540,7 +540,7 @@ TEST_CASE("logged: readers beside the writer and the flushing thread see whole c
 TEST_CASE("logged store: given the data of a cluster's node, when it is opened alone, then it says how it can be") {
   bed b;
   put(*b.open(), "a", "1");
-  open_log(b.log, b.options.log, [](const log_entry&) {})->append({the_shard, 1, 2, "", entry_kind::members});
+  open_log(b.log, b.options.log, [](const log_entry&) {})->append({standalone_shard, 1, 2, "", entry_kind::members});
   CHECK_THROWS_WITH(b.open(), Catch::Contains("--node") && Catch::Contains("crema backup") && Catch::Contains("crema cluster recover"));
 }
 
@@ -553,7 +553,7 @@ TEST_CASE("logged: collections that grow side by side fill their pages to four f
     for (std::uint16_t collection = 0; collection < 3; ++collection)
       for (std::uint64_t id = 0; id < rows; ++id)
         m.insert(table::state, row_key({false, stored_id{collection}}, flush * rows + id), std::string(60, 'x'), flush + 1);
-    write_down(*state, {&m, flush + 1}, {1, flush + 1, false});
+    flush_to_store(*state, {&m, flush + 1}, {1, flush + 1, false});
   }
   CHECK(state->read()->count(table::state) == 3 * flushes * rows);
   CHECK(state->usage().bytes_used < 3 * flushes * rows * stored_bytes * 5 / 4);

@@ -23,7 +23,7 @@ node_store_options small_store() {
   o.state.reserve_bytes = o.state.preallocate_bytes = 0;
   o.log.new_log_id = 7;
   o.log.flush_bytes = 100'000;
-  o.log.flush_beside = o.log.log.ahead = false;
+  o.log.flush_in_background = o.log.log.ahead = false;
   o.log.log.segment_bytes = 4096;
   o.log.log.kept_bytes = 1ULL << 20U;
   return o;

@@ -80,7 +80,7 @@ TEST_CASE("backup copy: data and report are those of a replay, and nothing ties 
   CHECK_THROWS_WITH(copy(file, {to.path}), Catch::Contains("is not empty"));
   const auto copied = open_node_store(to.path, options());
   CHECK(without_notes_of_origin(*copied) == without_notes_of_origin(*replayed));
-  CHECK(copied->doubt().empty());
+  CHECK(copied->integrity_warning().empty());
   CHECK(copied->read()->count(table::applied) == 1);
   CHECK_FALSE(is_backup(*copied->read()));
   CHECK(history_list(*copied).of(1) == "0123456789abcdef");  // so notifications keep their ids
@@ -91,13 +91,13 @@ TEST_CASE("backup copy: given flipped bits, lost pages or a cut file, then the c
   const auto whole = backup_after();
   const auto restored = [](const std::string& file, const fs::path& to) {
     (void)copy(file, {to});
-    REQUIRE(look_at_pages(to)->is_fit_to_copy());
+    REQUIRE(inspect_pages(to)->is_safe_to_copy());
     std::map<std::pair<table, std::string>, std::string> all;
     REQUIRE_NOTHROW(all = contents(*open_node_store(to, options(true))));
     return all;
   };
   const auto expected = restored(whole, temporary_directory().path);
-  testing::chance random(1);
+  testing::rng random(1);
   std::size_t refused = 0, replayed = 0, by_checksum = 0;
   for (int n = 0; n < 400; ++n) {
     auto file = whole;
@@ -160,8 +160,8 @@ TEST_CASE("backup copy: shards that end at different offsets are not copied") {
     hand h(*shards.emplace_back(make_memory_store()));
     for (shard_id id = 0; id <= s; ++id) h.write(hand::step(cups, id + 1, {made("010", 1)}));
     const auto tx = shards.back()->write();
-    put_shard_place(*tx, {s, 2});
-    put_place(*tx, {.copy_of = 1});
+    put_shard_position(*tx, {s, 2});
+    put_state_position(*tx, {.copy_of = 1});
     tx->commit();
   }
   CHECK_THROWS_WITH(restore_by_copy(data_source(shards), {}, {}, options(), the_system(), new_history, two_cores, {}),

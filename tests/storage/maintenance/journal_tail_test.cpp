@@ -160,7 +160,7 @@ std::vector<std::string> differences(const stores& a, const stores& b) {
 bool has_message_in_flight(const store& s) {
   const auto now = s.read();
   for (const auto at = now->open(table::outbox); at->next();)
-    if (leaves_for(parse_outbox_key(at->key(), the_types()).where)) return true;
+    if (destination_shard(parse_outbox_key(at->key(), the_types()).where)) return true;
   return false;
 }
 

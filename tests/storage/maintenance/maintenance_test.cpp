@@ -744,7 +744,7 @@ TEST_CASE("cores: replaying, rebuilding and verifying lead to the same on any nu
 TEST_CASE("cores: given a failure on another thread, then the caller gets it") {
   const auto disk = long_journal(), small_disk = make_memory_store({20'000}), to = make_memory_store();
   CHECK_THROWS_WITH(restore(*disk, *small_disk, the_system(), the_history, {}, {quiet, 3}), Catch::Contains("reached its limit"));
-  CHECK(being_made(*small_disk->read()) == making::restored);
+  CHECK(being_created(*small_disk->read()) == initialization::restored);
 
   auto faulty = make_system();
   faulty.views[shelves].projections.back().apply = [](row_store&, const void*, const event_meta&) { throw std::runtime_error("a bug"); };

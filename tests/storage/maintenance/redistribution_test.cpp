@@ -4,7 +4,7 @@
 
 #include "core/codec.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "storage/tables/homes.hpp"
+#include "storage/tables/shard_map.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::redistribution_test {
@@ -77,7 +77,7 @@ std::vector<std::string> waiting_in(const std::vector<std::unique_ptr<store>>& s
       const auto ref = parse_outbox_key(at->key(), the_types());
       wire::reader in(at->value());
       if (in.byte() != 0) continue;
-      const auto to = leaves_for(ref.where).value_or(static_cast<shard_id>(s));
+      const auto to = destination_shard(ref.where).value_or(static_cast<shard_id>(s));
       all.push_back("cup/" + std::to_string(decode_message(in, types).to.id) + " in " + std::to_string(to));
     }
   }
@@ -116,7 +116,7 @@ TEST_CASE("redistribution: an aggregate whose number is a hash lives where that 
   h.flush();
   h.project();
   const auto three = moved(one, 3);
-  const homes all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
+  const shard_map all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
   CHECK(all.of(cups, hash) == hash % 3);
   CHECK(three[hash % 3]->read()->get(table::state, row_key(of_context(cups), hash)).has_value());
 }
@@ -142,7 +142,7 @@ TEST_CASE("redistribution: what waits is sent on to where its receiver lives the
 
 TEST_CASE("redistribution: numbers from before are found where they are, and new ones say where they live") {
   const auto three = moved(with_cups(), 3);
-  const homes all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
+  const shard_map all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
   for (std::uint64_t id = 1; id <= 13; ++id) {
     const auto row = three[all.of(cups, id)]->read()->get(table::state, row_key(of_context(cups), id));
     CHECK(row.has_value());
@@ -157,9 +157,9 @@ TEST_CASE("redistribution: numbers from before are found where they are, and new
 
 TEST_CASE("redistribution: who has learnt the old numbers finds them without reading a shard") {
   const auto three = moved(with_cups(), 3);
-  const homes reading([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
-  homes learning([](shard_id) -> const store& { throw std::logic_error("it is on another node"); }, 3, the_system());
-  learning.learn(homes::list_old(*three[GENERATE(0U, 1U, 2U)]->read(), the_system()));
+  const shard_map reading([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
+  shard_map learning([](shard_id) -> const store& { throw std::logic_error("it is on another node"); }, 3, the_system());
+  learning.learn(shard_map::list_old(*three[GENERATE(0U, 1U, 2U)]->read(), the_system()));
   for (const auto context : {cups, tallies})
     for (std::uint64_t id = 1; id <= 20; ++id) {
       CHECK(learning.is_old(context, id) == reading.is_old(context, id));
@@ -169,14 +169,14 @@ TEST_CASE("redistribution: who has learnt the old numbers finds them without rea
 
 TEST_CASE("redistribution: given old numbers without their list, then they are refused until they are restored again") {
   const auto three = moved(with_cups(), 3);
-  const auto listed = homes::list_old(*three[0]->read(), the_system());
+  const auto listed = shard_map::list_old(*three[0]->read(), the_system());
   {
     const auto tx = three[0]->write();
     tx->erase(table::meta, "home/all");
     tx->commit();
   }
-  CHECK_THROWS_WITH(homes::list_old(*three[0]->read(), the_system()), Catch::Contains("restore"));
-  CHECK(homes::list_old(*moved(three, 3)[0]->read(), the_system()) == listed);
+  CHECK_THROWS_WITH(shard_map::list_old(*three[0]->read(), the_system()), Catch::Contains("restore"));
+  CHECK(shard_map::list_old(*moved(three, 3)[0]->read(), the_system()) == listed);
 }
 
 TEST_CASE("redistribution: given aggregates that have a timer and no events, then each timer is where its aggregate is looked for") {
@@ -193,11 +193,11 @@ TEST_CASE("redistribution: given aggregates that have a timer and no events, the
   }
   h.flush();
   const auto three = moved(one, 3);
-  const homes all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
+  const shard_map all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
   std::size_t timers = 0;
   for (merged_log log{data_source(three)}; const auto next = log.next();)
     for (const auto& m : decode_body(next->raw.sequence, next->raw.partition, next->raw.body, the_system().catalog()).messages) {
-      CHECK(next->shard == (m.to.key.empty() ? all.of(cups, m.to.id) : shard_of(home_of(m.to.key), 3)));
+      CHECK(next->shard == (m.to.key.empty() ? all.of(cups, m.to.id) : shard_of(placement_hash(m.to.key), 3)));
       ++timers;
     }
   CHECK(timers == 4);

@@ -90,7 +90,7 @@ TEST_CASE("projection: given shards, and steps that are confirmed out of order, 
   bench b;
   {
     const auto tx = b.disk->write();
-    put_shard_place(*tx, {1, 3});
+    put_shard_position(*tx, {1, 3});
     tx->commit();
   }
   b.restart();
@@ -166,8 +166,8 @@ class counting_store final : public store {
   std::unique_ptr<transaction> write() override { return below_->write(); }
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override { below_->copy_to(directory, stop); }
   store_usage usage() const override { return below_->usage(); }
-  shortage short_of() const noexcept override { return below_->short_of(); }
-  void make_room() noexcept override { below_->make_room(); }
+  shortage current_shortage() const noexcept override { return below_->current_shortage(); }
+  void reclaim_space() noexcept override { below_->reclaim_space(); }
 
  private:
   class counting_snapshot final : public snapshot {

@@ -8,7 +8,7 @@
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/build.hpp"
 #include "storage/tables/queries.hpp"
-#include "testkit/chance.hpp"
+#include "testkit/rng.hpp"
 #include "testkit/seeds.hpp"
 #include "tests/storage/small_system.hpp"
 #include "tests/storage/tables/generated_system.hpp"
@@ -46,7 +46,7 @@ json stored_default(const field_model& f) {
 
 class editor {
  public:
-  explicit editor(testing::chance& dice) : dice_(dice) {}
+  explicit editor(testing::rng& dice) : dice_(dice) {}
 
   context_model new_context() {
     context_model c{++uids_, name(), {}, name()};
@@ -317,7 +317,7 @@ class editor {
     return "add or remove a view or a finder";
   }
 
-  testing::chance& dice_;
+  testing::rng& dice_;
   int uids_ = 0;
   edit e_;
   context_model* context_ = nullptr;
@@ -441,7 +441,7 @@ TEST_CASE("schema: given random edits of a declaration, then old data mean the s
   std::map<std::string, int> made;
   const auto [first, last] = testing::seeds(40);
   for (auto seed = first; seed <= last; ++seed) {
-    testing::chance dice(seed);
+    testing::rng dice(seed);
     editor edits(dice);
     std::unique_ptr<declared_system> d;
     while (!d) d = declare({{edits.new_context(), edits.new_context()}});

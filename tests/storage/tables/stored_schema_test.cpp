@@ -109,7 +109,7 @@ TEST_CASE("schema: given a context that gains a placement, then several shards r
   };
   const auto spread = in_three(*one, the_system());
   auto placed = make_system();
-  placed.contexts[cups].home_of = [](const value&) { return std::optional<std::uint64_t>(2); };
+  placed.contexts[cups].placement_hash = [](const value&) { return std::optional<std::uint64_t>(2); };
   CHECK_NOTHROW(check_schema(*one->read(), placed));
   CHECK_THROWS_WITH(check_schema(*spread[0]->read(), placed), Contains("'cup' has gained or lost placed_by"));
   const auto moved = in_three(data_source(spread), placed);
@@ -139,7 +139,7 @@ TEST_CASE("schema: a book is counted again when a sign or a member changes") {
   const auto first = with_book(adds<cup_made>, &cup_filled::qty);
   const auto goes_on = [&](const system_declaration& next) { return book_sums(next, 9).decode(book_sums(first, 9).encode()); };
   CHECK(goes_on(with_book(adds<cup_made>, &cup_filled::qty)));
-  CHECK_FALSE(goes_on(with_book(takes<cup_made>, &cup_filled::qty)));
+  CHECK_FALSE(goes_on(with_book(subtracts<cup_made>, &cup_filled::qty)));
   CHECK_FALSE(goes_on(with_book(adds<cup_made>, [](const cup_filled& e) { return e.discount.value_or(0); })));
 }
 

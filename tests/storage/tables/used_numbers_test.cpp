@@ -8,10 +8,10 @@ TEST_CASE("used numbers: one that was overtaken is new, and none that was added 
   used_numbers used;
   used.add_all_up_to(10);
   used.add(13);
-  CHECK((used.may_have(10) && used.may_have(13)));
-  CHECK_FALSE((used.may_have(11) || used.may_have(14)));
+  CHECK((used.may_contain(10) && used.may_contain(13)));
+  CHECK_FALSE((used.may_contain(11) || used.may_contain(14)));
   for (std::uint64_t n = 2000; n > 10; --n) used.add(n);
-  for (std::uint64_t n = 1; n <= 2001; ++n) REQUIRE(used.may_have(n) == (n <= 2000));
+  for (std::uint64_t n = 1; n <= 2001; ++n) REQUIRE(used.may_contain(n) == (n <= 2000));
 }
 
 }  // namespace crema::storage::used_numbers_test

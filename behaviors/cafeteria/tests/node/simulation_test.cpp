@@ -14,14 +14,14 @@ namespace crema::cafeteria::simulation_test {
 using namespace sim;
 using http::method;
 using nlohmann::json;
-using testing::chance;
+using testing::rng;
 
 namespace {
 
 constexpr std::uint64_t price = 4300, shot = 550;
 
-std::vector<wish> opening() {
-  std::vector<wish> all{{method::post, "/shops", {{"name", "Dal"}, {"currency", "KRW"}, {"cashFloat", 50'000}}}};
+std::vector<client_operation> opening() {
+  std::vector<client_operation> all{{method::post, "/shops", {{"name", "Dal"}, {"currency", "KRW"}, {"cashFloat", 50'000}}}};
   for (const auto rate : {0.0, 7.7, 10.0})
     all.push_back(
         {method::post,
@@ -31,7 +31,7 @@ std::vector<wish> opening() {
 }
 
 // Most have the same total, so that `pay` can name it.
-json some_basket(chance& random, const knowledge& known) {
+json some_basket(rng& random, const client_knowledge& known) {
   const auto count = random.one_in(3) ? 1 + random.below(3) : 2;
   return {{"lines",
            {{{"productId", known.some("products", random)}, {"qty", count}},
@@ -39,7 +39,7 @@ json some_basket(chance& random, const knowledge& known) {
           {"amt", (count + 1) * price + shot}};
 }
 
-wish next(chance& random, const knowledge& known) {
+client_operation next(rng& random, const client_knowledge& known) {
   const auto number = std::to_string(known.some("orders", random)), path = "/orders/" + number;
   const auto kind = random.below(20);
   if (kind < 7) return {method::patch, "/drinks/" + number, {{"status", kind < 3 ? "Receipted" : "Made"}}};
@@ -66,7 +66,7 @@ struct sums {
   bool operator==(const sums&) const = default;
 };
 
-void check_days(const final_state& end, findings& found) {
+void check_days(const final_state& end, violations& found) {
   std::map<calendar_date, sums> by_receipts, by_till, by_report;
   std::map<calendar_date, std::int64_t> pickups, cash;
   std::set<std::int64_t> sold;
@@ -88,7 +88,7 @@ void check_days(const final_state& end, findings& found) {
   found.expect(by_report == by_receipts, "the report is not the sum of the receipts");
 }
 
-void check_orders(const final_state& end, findings& found) {
+void check_orders(const final_state& end, violations& found) {
   const auto drinks = end.rows<drink>("drink");
   const auto checkouts = end.rows<payments::checkout>("checkout");
   const auto pages = end.view<mypage>("mypage");
@@ -129,12 +129,12 @@ std::map<std::uint64_t, std::int64_t> paid_online(const testing::system_data& en
 std::set<std::string_view> simulate(campaign c, std::uint64_t seeds) {
   c.system = "cafeteria";
   std::set<std::string_view> seen;
-  auto s = story_of(c, 0);
+  auto s = workload_of(c, 0);
   s.opening = opening();
   s.next = next;
   s.timers_run_for = std::chrono::days(400);
   if (c.payments) s.services = fake_providers(paid_online);
-  s.check = [&](const final_state& end, findings& found) {
+  s.check = [&](const final_state& end, violations& found) {
     check_days(end, found);
     check_orders(end, found);
     for (const auto& r : end.journal)

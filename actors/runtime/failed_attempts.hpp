@@ -1,0 +1,49 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "storage/journal/record.hpp"
+
+namespace crema::actors {
+
+/// The last failure of each unconsumed durable message and notification. Used only for management reports. Undos are in pending_undos. One
+/// per node; thread-safe.
+class failed_attempts {
+ public:
+  struct entry {
+    std::uint32_t tries = 0;
+    std::string last_error;
+    std::int64_t next_attempt_ms = 0;  ///< steady clock; 0: soon, or it is being tried
+  };
+
+  void add(const storage::outbox_ref& ref, const std::string& error, std::int64_t next_attempt_ms = 0) {
+    const std::lock_guard lock(mutex_);
+    auto& e = entries_[ref];
+    e = {e.tries + 1, error, next_attempt_ms};
+    any_ = true;
+  }
+  /// Call it when the message is consumed or starts over. Costs one atomic load if nothing is failing.
+  void forget(const storage::outbox_ref& ref) {
+    if (!any_) return;
+    const std::lock_guard lock(mutex_);
+    entries_.erase(ref);
+    any_ = !entries_.empty();
+  }
+  std::optional<entry> find(const storage::outbox_ref& ref) const {
+    const std::lock_guard lock(mutex_);
+    const auto at = entries_.find(ref);
+    return at == entries_.end() ? std::nullopt : std::optional(at->second);
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<storage::outbox_ref, entry> entries_;
+  std::atomic<bool> any_{false};
+};
+
+}  // namespace crema::actors

@@ -1,0 +1,125 @@
+#include "cluster/facade/cluster_facade.hpp"
+
+#include <set>
+#include <utility>
+
+#include "actors/reports/reports.hpp"
+
+namespace crema::cluster {
+
+namespace {
+
+// A node without a replica learns the members from the shard's leader. Faults must work without one.
+node_faults::parts fault_dependencies_of(const facade_dependencies& facade) {
+  auto parts = facade.faults;
+  parts.nodes = [&facade] {
+    std::set<std::string> all{facade.node};
+    for (const auto& some : {facade.faults.nodes(), facade.host.reachable()}) all.insert(some.begin(), some.end());
+    return std::vector(all.begin(), all.end());
+  };
+  return parts;
+}
+
+}  // namespace
+
+cluster_facade::cluster_facade(facade_dependencies parts)
+    : parts_(std::move(parts)),
+      forwarder_(std::make_shared<command_forwarder>(parts_.system, parts_.time, parts_.seed, parts_.send)),
+      requests_(std::make_shared<node_requests>(
+          node_requests::parts{parts_.time, parts_.seed, parts_.node, [forwarder = forwarder_] { return forwarder->leader().node; },
+                               [&host = parts_.host] { return host.reachable(); }, parts_.send_request})),
+      faults_(std::make_shared<node_faults>(fault_dependencies_of(parts_))) {}
+
+// A subscriber is woken once the leader reports new events.
+event_page cluster_facade::events(const event_query& query) const {
+  if (is_remote() && query.from >= next_offset()) return {{}, query.from, true, false, nullptr};
+  return parts_.queries.events(query);
+}
+
+std::uint64_t cluster_facade::next_offset() const try {
+  return is_remote() ? parts_.host.reported_next_sequence() : parts_.queries.next_offset();
+} catch (const query_rejected&) { return parts_.host.reported_next_sequence(); }  // the replica has just gone, and no leader answers
+
+std::string_view cluster_facade::history() const noexcept {
+  const std::lock_guard lock(history_mutex_);
+  if (history_.empty()) history_ = parts_.host.history();
+  return history_;
+}
+
+rejection cluster_facade::ask_remote_shard() const {
+  const auto leader = forwarder_->leader().node;
+  if (leader.empty()) return rejection::stopped("Only the leader has this information, and there is no leader now; try again.");
+  return rejection::stopped("Only the leader has this information: ask '" + leader + "'.");
+}
+
+std::shared_ptr<shard_facade> cluster_facade::leader_here() const {
+  auto here = forwarder_->leader().here;
+  if (!here) throw query_rejected(ask_remote_shard());
+  return here;
+}
+
+// Ready if it can serve locally or by forwarding. During a leader change, requests wait on every node, so switching nodes would not help.
+bool cluster_facade::ready() const noexcept {
+  if (!parts_.host.takes_requests()) return false;
+  const auto leader = forwarder_->leader();
+  return leader.here
+             ? leader.here->ready()
+             : !leader.node.empty() || (forwarder_->has_had_leader() && parts_.host.knows_leader()) || forwarder_->has_just_lost_leader();
+}
+
+bool cluster_facade::live() const noexcept {
+  const auto here = forwarder_->leader().here;
+  return (!here || here->live()) && !faults_->is_zombie();
+}
+
+nlohmann::json cluster_facade::health() const {
+  const auto here = forwarder_->leader().here;
+  auto all = here ? here->health() : nlohmann::json::object();
+  if (!here && !is_remote()) actors::add_builds_health(all, actors::readable_builds(parts_.queries.store()));
+  if (!here && parts_.transport != nullptr)
+    actors::add_services_health(all, parts_.system, *parts_.settings, *parts_.transport, is_remote() ? nullptr : &parts_.queries.store());
+  all["cluster"] = parts_.host.status();
+  return all;
+}
+
+void cluster_facade::switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) {
+  if (const auto here = forwarder_->leader().here) return here->switch_context(name, running, std::move(done));
+  done(ask_remote_shard());
+}
+
+void cluster_facade::resolve_dead_letter(std::uint64_t id, bool replay, std::function<void(std::optional<rejection>)> done) {
+  if (const auto here = forwarder_->leader().here) return here->resolve_dead_letter(id, replay, std::move(done));
+  done(ask_remote_shard());
+}
+
+void cluster_facade::retry_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) {
+  if (const auto here = forwarder_->leader().here) return here->retry_calls(service, std::move(done));
+  done(ask_remote_shard());
+}
+
+void cluster_facade::retry_call(call_id id, std::function<void(std::optional<rejection>)> done) {
+  if (const auto here = forwarder_->leader().here) return here->retry_call(id, std::move(done));
+  done(ask_remote_shard());
+}
+
+void cluster_facade::resolve_call(call_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) {
+  if (const auto here = forwarder_->leader().here) return here->resolve_call(id, std::move(response), std::move(done));
+  done(ask_remote_shard());
+}
+
+void cluster_facade::resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) {
+  if (const auto here = forwarder_->leader().here) return here->resume_calls(service, std::move(done));
+  done(ask_remote_shard());
+}
+
+void cluster_facade::change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) {
+  if (forwarder_->leader().here) return parts_.host.change_node(name, what, std::move(done));
+  done(ask_remote_shard());
+}
+
+result<nlohmann::json> cluster_facade::add_fault(const nlohmann::json& fields) {
+  if (!faults_->is_between_nodes(fields)) return leader_here()->add_fault(fields);
+  return faults_->add(fields);
+}
+
+}  // namespace crema::cluster

@@ -1,0 +1,264 @@
+#include "cluster/facade/forwarded.hpp"
+
+#include <algorithm>
+#include <utility>
+#include "core/codec.hpp"
+#include "core/row_order.hpp"
+
+namespace crema::cluster {
+
+namespace {
+
+enum class message_kind : std::uint8_t { command = 1, answer = 2 };       // FROZEN
+enum class shard_message_kind : std::uint8_t { batch = 1, receipt = 2 };  // FROZEN
+
+// Which of a message's optional parts follow. FROZEN
+enum : std::uint8_t { has_id = 1, has_version = 2, has_read_only = 4, has_key = 8, has_state = 16, is_fact = 32 };
+enum : std::uint8_t { is_remote = 1, is_refused = 2, is_replayed = 4, has_row = 8, has_pending_shards = 16 };
+
+constexpr std::uint8_t flag(bool set, std::uint8_t bit) noexcept { return set ? bit : std::uint8_t{0}; }
+
+// Of the field or the finder whose id has this number.
+template <class Declared>
+std::optional<std::size_t> position_of(const std::vector<Declared>& all, std::uint64_t id) {
+  const auto at = std::ranges::find_if(all, [id](const Declared& one) { return to_number(one.id) == id; });
+  return at == all.end() ? std::nullopt : std::optional(static_cast<std::size_t>(at - all.begin()));
+}
+
+// A path is stored keys, as in "lines.qty".
+bool is_required(const field_list& fields, std::string_view path) {
+  const auto dot = path.find('.');
+  const auto f = std::ranges::find(fields, path.substr(0, dot), [](const field_spec& one) { return one.stored_key(); });
+  return f != fields.end() && (dot == std::string_view::npos ? f->required : is_required(f->parts, path.substr(dot + 1)));
+}
+
+void add_removed_paths(std::vector<std::string>& paths, const std::string& prefix, const field_list& fields,
+                       const std::vector<std::string_view>& removed) {
+  for (const auto key : removed) paths.push_back(prefix + std::string(key));
+  for (const auto& f : fields)
+    if (f.has_parts()) add_removed_paths(paths, prefix + f.stored_key() + ".", f.parts, f.removed_parts);
+}
+
+command_request read_request(wire::reader& in, std::uint8_t flags, const type_catalog& types) {
+  command_request r;
+  r.time_limit = std::chrono::milliseconds(in.varint());
+  const auto trace = parse_traceparent(in.bytes());
+  if (!trace) throw decode_error("a forwarded command has no trace context");
+  r.trace = *trace;
+  r.is_external_fact = (flags & is_fact) != 0;
+  if ((flags & has_state) != 0) r.trace.state = std::make_shared<const std::string>(in.bytes());
+  if ((flags & has_id) != 0) r.id = in.varint();
+  if ((flags & has_version) != 0) r.expected_version = in.varint();
+  if ((flags & has_key) != 0) {
+    auto& k = r.idempotency.emplace();
+    in.take(k.key.size()).copy(reinterpret_cast<char*>(k.key.data()), k.key.size());
+    k.fingerprint = in.fixed64();
+  }
+  if ((flags & has_read_only) != 0) {
+    r.read_only.row = decode_value(in, types);
+    // A field of a newer version had its default, or the row could not have been read.
+    for (auto left = in.varint(); left > 0; --left)
+      if (const auto at = position_of(r.read_only.row.type().fields, in.varint())) r.read_only.fields.push_back(*at);
+  }
+  r.command = decode_value(in, types);
+  for (auto left = in.varint(); left > 0; --left)
+    if (const auto key = in.bytes(); is_required(r.command.type().fields, key))
+      throw decode_error("field '" + std::string(key) + "' is required here, and the sender has removed it");
+  return r;
+}
+
+command_response read_answer(wire::reader& in, std::uint8_t flags, const type_catalog& types) {
+  command_response a;
+  a.replayed = (flags & is_replayed) != 0;
+  if ((flags & is_refused) != 0) a.refused = read_rejection(in);
+  if ((flags & has_row) != 0) {
+    decoder{in}(a.resource.id, a.resource.version);
+    a.resource.row = decode_value(in, types);
+  }
+  if ((flags & has_pending_shards) != 0) decoder{in}(a.pending_shards);
+  return a;
+}
+
+// A literal travels as its id.
+void put_operand(std::string& out, const field_spec& f, const scalar& s) {
+  const auto* const position = std::get_if<std::int64_t>(&s);
+  put_scalar(out, position != nullptr && f.kind == field_kind::literal ? std::int64_t{to_number(stored_id_of(f, *position))} : s);
+}
+
+scalar read_operand(wire::reader& in, const field_spec& f) {
+  const auto s = read_scalar(in);
+  const auto* const id = std::get_if<std::int64_t>(&s);
+  return id != nullptr && f.kind == field_kind::literal ? literal_with(f, static_cast<stored_id>(*id)) : s;
+}
+
+collection_ref read_collection(wire::reader& in, const system_declaration& system) {
+  const collection_id wanted{in.byte() != 0, static_cast<stored_id>(in.varint())};
+  for (const auto& c : system.contexts)
+    if (c.resource && c.resource->id == wanted) return {false, c.index};
+  for (const auto& v : system.views)
+    if (v.resource.id == wanted) return {true, v.index};
+  throw decode_error("a query names a collection that this version does not declare");
+}
+
+std::size_t required(std::optional<std::size_t> position) {
+  if (!position) throw decode_error("a query names a finder or a field that this version does not declare");
+  return *position;
+}
+
+}  // namespace
+
+void put_rejection(std::string& out, const rejection& why) {
+  encoder{out}(why.kind, why.detail, why.field, std::max<std::int64_t>(0, why.retry_after_ms));
+}
+
+rejection read_rejection(wire::reader& in) {
+  rejection why;
+  why.kind = static_cast<rejection_kind>(in.byte());
+  if (why.kind > rejection_kind::building) throw decode_error("a response has an unknown rejection reason");
+  decoder{in}(why.detail, why.field, why.retry_after_ms);
+  return why;
+}
+
+void put_stored_row(std::string& out, const stored_row& r) {
+  std::string fields;
+  encode_fields(r.row.type(), r.row.data(), fields);
+  encoder{out}(r.id, r.version, wire::zigzag(r.created.ms), r.row.type().version, fields);
+}
+
+stored_row read_stored_row(wire::reader& in, const record_type& type) {
+  stored_row r;
+  decoder{in}(r.id, r.version);
+  r.created.ms = wire::unzigzag(in.varint());
+  const auto written_by = static_cast<std::uint16_t>(in.varint());
+  r.row = decode_fields(type, written_by, in.bytes());
+  return r;
+}
+
+void put_page_query(std::string& out, const page_query& q, const system_declaration& system) {
+  const auto& r = q.request;
+  const auto& resource = resource_of(system, q.from);
+  encoder{out}(resource.id.view, resource.id.id, r.offset, r.limit, r.count_limit, r.scan_limit, r.sort.size());
+  for (const auto& key : r.sort) {
+    const auto by = key.field ? to_number(resource.row->fields.at(*key.field).id) + 2U : key.by_creation ? 1U : 0U;
+    wire::put_varint(out, 2 * by + (key.descending ? 1U : 0U));
+  }
+  put_positions(out, r.after);
+  encoder{out}(r.filters.size());
+  for (const auto& filter : r.filters) {
+    const auto& f = resource.row->fields.at(filter.field);
+    encoder{out}(f.id, filter.is);
+    put_operand(out, f, filter.operand.view());
+  }
+  if (q.finder == nullptr) return;
+  encoder{out}(q.finder->id);
+  for (std::size_t i = 0; i < q.arguments.size(); ++i) put_operand(out, q.finder->parameter(*resource.row, i), q.arguments[i]);
+}
+
+page_query read_page_query(wire::reader& in, const system_declaration& system) {
+  page_query q;
+  q.from = read_collection(in, system);
+  const auto& resource = resource_of(system, q.from);
+  auto& r = q.request;
+  decoder{in}(r.offset, r.limit, r.count_limit, r.scan_limit);
+  for (auto left = in.varint(); left > 0; --left) {
+    const auto key = in.varint();
+    r.sort.push_back(
+        {key < 4 ? std::nullopt : std::optional(required(position_of(resource.row->fields, key / 2 - 2))), key % 2 != 0, key / 2 == 1});
+  }
+  r.after = read_positions(in);
+  for (auto left = in.varint(); left > 0; --left) {
+    const auto field = required(position_of(resource.row->fields, in.varint()));
+    const auto is = static_cast<comparison>(in.byte());
+    if (is > comparison::at_most) throw decode_error("a query has an unknown comparison");
+    r.filters.push_back({field, is, owned_scalar(read_operand(in, resource.row->fields[field]))});
+  }
+  if (in.done()) return q;
+  q.finder = &resource.finders[required(position_of(resource.finders, in.varint()))];
+  for (std::size_t i = 0; i < q.finder->fields.size(); ++i) q.arguments.push_back(read_operand(in, q.finder->parameter(*resource.row, i)));
+  return q;
+}
+
+std::string encode(const forwarded_command& c) {
+  const auto& r = c.request;
+  const auto flags =
+      static_cast<std::uint8_t>(flag(r.id.has_value(), has_id) | flag(r.expected_version.has_value(), has_version) |
+                                flag(static_cast<bool>(r.read_only.row), has_read_only) | flag(r.idempotency.has_value(), has_key) |
+                                flag(r.trace.state != nullptr, has_state) | flag(r.is_external_fact, is_fact));
+  auto out = encode(message_kind::command, c.id.number, c.term, flags, c.id.session, c.oldest_open);
+  encoder put{out};
+  put(c.context, std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
+  if (r.trace.state) put(*r.trace.state);
+  if (r.id) put(*r.id);
+  if (r.expected_version) put(*r.expected_version);
+  if (r.idempotency) {
+    out.append(reinterpret_cast<const char*>(r.idempotency->key.data()), r.idempotency->key.size());
+    put.fixed64(r.idempotency->fingerprint);
+  }
+  if (r.read_only.row) {
+    encode_value(r.read_only.row, out);
+    put(r.read_only.fields.size());
+    for (const auto at : r.read_only.fields) put(r.read_only.row.type().fields[at].id);
+  }
+  encode_value(r.command, out);
+  std::vector<std::string> removed;
+  add_removed_paths(removed, {}, r.command.type().fields, r.command.type().removed_keys);
+  put(removed.size());
+  for (const auto& path : removed) put(path);
+  return out;
+}
+
+std::string encode(const forwarded_response& a) {
+  const auto& refused = a.answer.refused;
+  const auto& row = a.answer.resource;
+  const auto flags = static_cast<std::uint8_t>(flag(a.not_leading, is_remote) | flag(refused.has_value(), is_refused) |
+                                               flag(a.answer.replayed, is_replayed) | flag(static_cast<bool>(row.row), has_row) |
+                                               flag(!a.answer.pending_shards.empty(), has_pending_shards));
+  auto out = encode(message_kind::answer, a.number, a.term, flags);
+  if (refused) put_rejection(out, *refused);
+  if (row.row) {
+    encoder{out}(row.id, row.version);
+    encode_value(row.row, out);
+  }
+  if (!a.answer.pending_shards.empty()) encoder{out}(a.answer.pending_shards);
+  return out;
+}
+
+std::variant<forwarded_command, forwarded_response> decode_forwarded(std::string_view message, const type_catalog& types) {
+  wire::reader in(message);
+  const auto kind = static_cast<message_kind>(in.byte());
+  const auto number = in.varint();
+  const auto term = in.varint();
+  const auto flags = in.byte();
+  switch (kind) {
+    case message_kind::command: {
+      forwarded_command c{{in.varint(), number}, term, in.varint(), {}};
+      c.context = static_cast<stored_id>(in.varint());
+      try {
+        c.request = read_request(in, flags, types);
+      } catch (const decode_error& e) { c.unreadable = e.what(); }
+      return c;
+    }
+    case message_kind::answer: return forwarded_response{number, term, (flags & is_remote) != 0, read_answer(in, flags, types)};
+  }
+  throw decode_error("a node sent a message that is neither a command nor a response");
+}
+
+void layout(auto& io, is<actors::message_batch> auto& b) {
+  io(b.from, b.to, b.context, b.last.sequence, b.last.index);
+  io.rest(b.messages);
+}
+void layout(auto& io, is<actors::batch_receipt> auto& r) { io(r.from, r.to, r.context, r.last.sequence, r.last.index, r.next_sequence); }
+
+std::string encode(const actors::message_batch& b) { return encode(shard_message_kind::batch, b); }
+std::string encode(const actors::batch_receipt& r) { return encode(shard_message_kind::receipt, r); }
+
+std::variant<actors::message_batch, actors::batch_receipt> decode_shard_message(std::string_view message) {
+  wire::reader in(message);
+  switch (decode<shard_message_kind>(in)) {
+    case shard_message_kind::batch: return decode<actors::message_batch>(in);
+    case shard_message_kind::receipt: return decode<actors::batch_receipt>(in);
+  }
+  throw decode_error("a shard sent something that is neither messages nor a receipt");
+}
+
+}  // namespace crema::cluster

@@ -1,0 +1,82 @@
+#include "cluster/facade/merged_page.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "core/row_order.hpp"
+
+namespace crema::cluster {
+
+namespace {
+
+constexpr std::uint64_t skipped_rows_per_read = 10'000;
+
+// What was read last of one shard.
+struct shard_part {
+  page read;
+  std::size_t taken = 0;
+
+  bool is_used_up() const { return taken == read.rows.size(); }
+  const stored_row& head() const { return read.rows[taken]; }
+  // In a list by creation. Whatever an empty shard gets later is newer than the page: its position is below all numbers.
+  page_position position(const row_order& order) const {
+    if (read.begin.empty()) return {};
+    if (taken == 0) return read.begin.front();
+    return (read.begin.front().values.empty() ? order.by_number() : order).behind(read.rows[taken - 1]);
+  }
+};
+
+}  // namespace
+
+// By creation, each shard keeps its own order, also where that differs from the order of the times: concurrent requests may get their
+// numbers and their times in different orders, and a clock may step. So no single position can say how far all shards have come.
+result<page> merged_page(const page_request& request, std::size_t shards, std::uint64_t rows_max, const shard_page_source& ask) {
+  const row_order order(request.sort);
+  if (!request.after.empty() && request.after.size() != (order.is_by_creation() ? shards : 1)) return foreign_cursor();
+  const auto end = request.offset + request.limit;
+  auto wanted = request;
+  wanted.offset = 0;
+  wanted.limit = static_cast<std::uint32_t>(std::min({end, rows_max, std::max<std::uint64_t>(request.limit, skipped_rows_per_read)}));
+  page all;
+  std::vector<shard_part> parts;
+  for (std::size_t shard = 0; shard < shards; ++shard) {
+    if (request.after.size() > 1) wanted.after = {request.after[shard]};
+    auto part = ask(shard, wanted);
+    if (!part || !part->complete) return part;
+    all.total += part->total;
+    all.is_counted = all.is_counted && part->is_counted;
+    parts.push_back({std::move(*part)});
+  }
+  if (all.is_counted && request.offset > all.total) return all;
+
+  const auto positions = [&] {
+    std::vector<page_position> each;
+    for (std::size_t shard = 0; order.is_by_creation() && shard < shards; ++shard) each.push_back(parts[shard].position(order));
+    return each;
+  };
+  wanted.count_limit = 0;
+  for (std::uint64_t n = 0; n < end; ++n) {
+    if (n == request.offset) all.begin = positions();
+    shard_part* first = nullptr;
+    for (std::size_t shard = 0; shard < shards; ++shard) {
+      auto& part = parts[shard];
+      if (part.is_used_up() && part.read.has_more) {
+        wanted.after = part.read.end;
+        auto next = ask(shard, wanted);
+        if (!next || !next->complete) return next;
+        part = {std::move(*next)};
+      }
+      if (!part.is_used_up() && (first == nullptr || order(part.head(), first->head()))) first = &part;
+    }
+    if (first == nullptr) break;
+    if (n >= request.offset) all.rows.push_back(first->head());
+    ++first->taken;
+  }
+  all.has_more = std::ranges::any_of(parts, [](const shard_part& part) { return !part.is_used_up() || part.read.has_more; });
+  all.end = positions();
+  if (!order.is_by_creation()) order.set_bounds(all, request);
+  return all;
+}
+
+}  // namespace crema::cluster

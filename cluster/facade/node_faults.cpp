@@ -1,0 +1,219 @@
+#include "cluster/facade/node_faults.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "base/telemetry/log.hpp"
+#include "core/codec.hpp"
+#include "core/json.hpp"
+
+namespace crema::cluster {
+
+namespace {
+
+using nlohmann::json;
+
+constexpr std::int64_t duration_ms_max = 600'000, delay_ms_max = 60'000;
+constexpr std::int64_t announce_every_ms = 1000, announcement_lasts_ms = 3000;
+
+rejection bad(std::string field, const std::string& fix) {
+  auto detail = "Field '" + field + "' " + fix;
+  return rejection::invalid(std::move(field), std::move(detail));
+}
+
+bool lists(const std::vector<std::string>& nodes, const std::string& name) {
+  return std::find(nodes.begin(), nodes.end(), name) != nodes.end();
+}
+
+constexpr bool is_of_link(node_fault_kind k) noexcept {
+  return k == node_fault_kind::cut || k == node_fault_kind::drop || k == node_fault_kind::delay;
+}
+
+std::string target_of(const json& fields) {
+  const auto target = fields.is_object() ? fields.find("target") : fields.end();
+  return target != fields.end() && target->is_string() ? target->get<std::string>() : std::string();
+}
+
+std::optional<std::pair<std::string, std::string>> ends_of_connection(const std::string& target) {
+  const auto arrow = target.find("->");
+  if (arrow == std::string::npos) return std::nullopt;
+  return std::pair(target.substr(0, arrow), target.substr(arrow + 2));
+}
+
+}  // namespace
+
+std::vector<field_spec> node_fault_request::fields() {
+  using r = node_fault_request;
+  return {field<&r::target>("target").mandatory().length(1, 100),
+          field<&r::kind>("kind").mandatory(),
+          field<&r::rate>("rate").at_least(0).at_most(1),
+          field<&r::duration_ms>("durationMs").at_least(0).at_most(duration_ms_max),
+          field<&r::delay_min_ms>("delayMinMs").at_least(0).at_most(delay_ms_max),
+          field<&r::delay_max_ms>("delayMaxMs").at_least(0).at_most(delay_ms_max),
+          field<&r::note>("note").length(0, 200)};
+}
+
+bool node_faults::is_between_nodes(const json& fields) const {
+  const auto target = target_of(fields);
+  if (target == "shard" || target.starts_with("node/")) return true;
+  if (target == "node") return fields.value("kind", json()) != "jump";  // the clock is the actors'
+  const auto link = ends_of_connection(target);
+  if (!link) return false;
+  const auto nodes = parts_.nodes();
+  return lists(nodes, link->first) || lists(nodes, link->second);
+}
+
+result<node_faults::fault> node_faults::parse_fault_request(const json& fields) const {
+  const auto read = read_record(type_of<node_fault_request>(), fields);
+  if (!read) return read.why();
+  fault f;
+  f.asked = *read->as<node_fault_request>();
+  if (f.asked.target == "node") f.asked.target += "/" + parts_.node;
+  const auto& a = f.asked;
+  const auto nodes = parts_.nodes();
+  if (const auto link = ends_of_connection(a.target)) std::tie(f.from, f.to) = *link;
+  if (a.target.starts_with("node/")) f.to = a.target.substr(5);
+  for (const auto& name : {f.from, f.to})
+    if (!name.empty() && !lists(nodes, name)) return bad("target", "names '" + name + "', which is not a node of this cluster.");
+  if (is_of_link(a.kind) && f.from.empty())
+    return bad("target", "must be a connection between two nodes (n1->n2) where kind is cut, drop or delay.");
+  if (!is_of_link(a.kind) && a.kind != node_fault_kind::step_down && (f.to.empty() || !f.from.empty()))
+    return bad("target", "must be a node (node/n2) where kind is pause, kill or zombie.");
+  if (a.kind == node_fault_kind::step_down && a.target != "shard") return bad("target", "must be 'shard' where kind is step-down.");
+  if ((is_of_link(a.kind) || a.kind == node_fault_kind::pause) && a.duration_ms == 0)
+    return bad("durationMs", "is required, such as 10000, because this fault could prevent its own removal.");
+  if (a.kind == node_fault_kind::delay && (a.delay_max_ms == 0 || a.delay_min_ms > a.delay_max_ms))
+    return bad("delayMaxMs", "is required, and must be at least delayMinMs.");
+  return f;
+}
+
+result<json> node_faults::add(const json& fields) {
+  auto f = parse_fault_request(fields);
+  if (!f) return f.why();
+  {
+    const std::lock_guard lock(mutex_);
+    f->id = ++last_id_;
+  }
+  auto message = fields;
+  message["id"] = f->id;
+  message["target"] = f->asked.target;
+  tell_all(message);
+  auto shown = show(*f);
+  begin(std::move(*f));
+  return shown;
+}
+
+void node_faults::tell_all(const json& message) const {
+  const auto text = dump_json(message);
+  for (const auto& node : parts_.nodes())
+    if (node != parts_.node) parts_.send(node, text);
+}
+
+void node_faults::receive(const std::string& message) {
+  auto fields = json_or_discarded(message);
+  const auto id = fields.is_object() ? fields.value("id", json(0)) : json();
+  if (!id.is_number_unsigned()) throw decode_error("a fault has no id");
+  if (!parts_.enabled)
+    return telemetry::log(telemetry::level::warn, "another node injects a fault, and this one does not take part (faults.enabled)", {});
+  fields.erase("id");
+  if (fields.empty()) {
+    end([id](const fault& f) { return id == 0 || f.id == id; });
+    return;
+  }
+  auto f = parse_fault_request(fields);
+  if (!f) throw decode_error(f.why().detail);
+  f->id = id;
+  {
+    const std::lock_guard lock(mutex_);
+    last_id_ = std::max(last_id_, f->id);
+    for (auto& known : all_) {
+      if (known.id != f->id || known.asked.kind != node_fault_kind::zombie || known.asked.target != f->asked.target) continue;
+      if (known.to != parts_.node) known.ends_ms = parts_.time.steady_ms() + announcement_lasts_ms;
+      if (f->asked.kind == node_fault_kind::zombie) return;
+    }
+  }
+  begin(std::move(*f));
+}
+
+void node_faults::begin(fault f) {
+  const auto& a = f.asked;
+  telemetry::log(telemetry::level::warn, "an injected fault begins", {{"target", a.target}, {"kind", std::string(literal_of(a.kind))}});
+  const std::chrono::milliseconds lasts(a.duration_ms);
+  if (a.kind == node_fault_kind::step_down) return parts_.step_down();
+  if (a.kind == node_fault_kind::kill) {
+    if (f.to == parts_.node && parts_.kill) parts_.kill();
+    return;
+  }
+  const auto lasts_ms = a.kind == node_fault_kind::zombie && f.to != parts_.node ? announcement_lasts_ms : a.duration_ms;
+  f.ends_ms = lasts_ms == 0 ? std::numeric_limits<std::int64_t>::max() : parts_.time.steady_ms() + lasts_ms;
+  if (f.from == parts_.node)
+    parts_.inject_connection_fault(f.to, {a.kind == node_fault_kind::cut, a.kind == node_fault_kind::drop ? to_double(a.rate) : 0,
+                                          std::chrono::milliseconds(a.delay_min_ms), std::chrono::milliseconds(a.delay_max_ms)});
+  const bool pauses = a.kind == node_fault_kind::pause && f.to == parts_.node;
+  {
+    const std::lock_guard lock(mutex_);
+    all_.push_back(std::move(f));
+  }
+  if (pauses) parts_.pause(lasts);
+}
+
+std::size_t node_faults::end(const std::function<bool(const fault&)>& which) {
+  std::vector<fault> over;
+  std::unique_lock lock(mutex_);
+  std::copy_if(all_.begin(), all_.end(), std::back_inserter(over), which);
+  std::erase_if(all_, which);
+  lock.unlock();
+  for (const auto& f : over)
+    if (f.from == parts_.node) parts_.inject_connection_fault(f.to, {});
+  return over.size();
+}
+
+std::size_t node_faults::remove(std::optional<std::uint64_t> id) {
+  const auto removed = end([id](const fault& f) { return !id || f.id == *id; });
+  if (removed > 0) tell_all({{"id", id.value_or(0)}});
+  return removed;
+}
+
+void node_faults::tick() {
+  const auto now = parts_.time.steady_ms();
+  end([now](const fault& f) { return f.ends_ms <= now; });
+  std::unique_lock lock(mutex_);
+  if (now < announces_at_ms_) return;
+  announces_at_ms_ = now + announce_every_ms;
+  const auto present = all_;
+  lock.unlock();
+  for (const auto& f : present)
+    if (f.asked.kind == node_fault_kind::zombie && f.to == parts_.node)
+      tell_all({{"id", f.id}, {"target", f.asked.target}, {"kind", "zombie"}});
+}
+
+bool node_faults::is_zombie() {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(all_, [this](const fault& f) { return f.asked.kind == node_fault_kind::zombie && f.to == parts_.node; });
+}
+
+json node_faults::all() {
+  tick();
+  auto shown = json::array();
+  const std::lock_guard lock(mutex_);
+  for (const auto& f : all_) shown.push_back(show(f));
+  return shown;
+}
+
+json node_faults::show(const fault& f) {
+  const auto& a = f.asked;
+  json j{{"id", f.id}, {"target", a.target}, {"kind", literal_of(a.kind)}, {"fired", 1}, {"state", "on"}};
+  if (a.duration_ms > 0) j["durationMs"] = a.duration_ms;
+  if (a.rate < decimal{1}) j["rate"] = to_double(a.rate);
+  if (a.delay_max_ms > 0) {
+    j["delayMinMs"] = a.delay_min_ms;
+    j["delayMaxMs"] = a.delay_max_ms;
+  }
+  if (!a.note.empty()) j["note"] = a.note;
+  return j;
+}
+
+}  // namespace crema::cluster

@@ -1,0 +1,679 @@
+// Remote reads of a shard: shard_reader issues requests, shard_calls transports them, and shard_server answers them from a replica.
+#include "cluster/facade/shard_reader.hpp"
+
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <fstream>
+#include <future>
+#include <map>
+#include <mutex>
+#include <stop_token>
+#include <utility>
+#include <vector>
+
+#include "actors/stored_queries.hpp"
+#include "base/telemetry/log.hpp"
+#include "core/codec.hpp"
+#include "core/row_order.hpp"
+#include "core/virtual_view.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/directory/durable_file.hpp"
+#include "storage/maintenance/shard_set.hpp"
+#include "storage/tables/history.hpp"
+#include "storage/tables/layout.hpp"
+#include "storage/tables/shard_map.hpp"
+
+namespace crema::cluster {
+
+namespace {
+
+// What a node asks of a shard: the first byte of a question. FROZEN: docs/formats/peer-protocol.md has what follows, and the answers.
+enum class question : std::uint8_t {
+  value = 1,    ///< of one key
+  entries = 3,  ///< of a table, from a key on
+  last_entry,   ///< of a table, before a key
+  count,        ///< of a table's entries
+  page,         ///< of a collection or a finder
+  old_numbers,  ///< storage/tables/shard_map.hpp
+  copy,         ///< of all, for a backup: is it made?
+  piece,        ///< of that copy
+  view_row,     ///< as `value`, if the view is complete
+  commits       ///< from an index on, for an incremental backup
+};
+
+enum class call_kind : std::uint8_t { question = 1, answer = 2, refusal = 3 };  // FROZEN
+
+// Called once, on any thread. Must not block, since that may be the thread that delivers all responses.
+using reply = std::function<void(result<std::string>)>;
+
+constexpr std::int64_t ask_again_after_ms = 1000;
+constexpr std::size_t server_threads = 2;  // so that one long sort does not block other requests
+constexpr std::uint64_t answer_bytes_max = 1U << 20U, commits_bytes_max = 4U << 20U;
+constexpr std::chrono::milliseconds await_copy_for{100};  // then other questions have their turn
+constexpr std::int64_t copy_forgotten_ms = 30'000;
+
+rejection has_no_replica() { return rejection::stopped("This node has no replica of the shard any more; try again."); }
+
+rejection no_replica_answers() { return rejection::overloaded("No replica of this shard responds; try again."); }
+
+std::string encode_reply(std::uint64_t number, const result<std::string>& answer) {
+  if (answer) return encode(call_kind::answer, number) + *answer;
+  auto out = encode(call_kind::refusal, number);
+  put_rejection(out, answer.why());
+  return out;
+}
+
+storage::table read_table(wire::reader& in) {
+  const auto number = in.byte();
+  if (number >= storage::table_count) throw decode_error("a node requested an unknown table");
+  return static_cast<storage::table>(number);
+}
+
+std::string entries_of(const storage::snapshot& now, wire::reader& in) {
+  const auto at = now.open(read_table(in));
+  const auto bytes_max = std::min(in.varint(), answer_bytes_max);
+  const bool behind_key = in.byte() != 0;
+  bool there = in.done() ? at->next() : at->seek(in.rest());
+  if (there && behind_key && at->key() == in.rest()) there = at->next();
+  std::string out(1, '\0');
+  for (; there && (out.size() == 1 || out.size() < bytes_max); there = at->next()) encoder{out}(at->key(), at->value());
+  out.front() = there ? '\1' : '\0';
+  return out;
+}
+
+std::string last_entry_of(const storage::snapshot& now, wire::reader& in) {
+  const auto at = now.open(read_table(in));
+  std::string out(1, '\1');
+  if (!in.done() && at->seek_before(in.rest())) encoder{out}(at->key(), at->value());
+  return out;
+}
+
+}  // namespace
+
+// Serves requests from the local replica, once it has all previously acknowledged changes.
+//
+// Thread-safe. Requests as cheap as a row read are served inline. The others use two threads, started on first use.
+class shard_server {
+ public:
+  explicit shard_server(const shard_reader::parts& p)
+      : replica_(p.replica),
+        time_(p.time),
+        env_(*p.env),
+        name_(p.seed),
+        queries_(replica_.system, replica_.state, p.sort_rows_max),
+        directory_(p.directory) {
+    std::filesystem::remove_all(directory_);  // left by an earlier run
+    for (auto& worker : workers_) worker = env_.make_loop(blocking::yes, [this] { return work(); });
+  }
+
+  /// Throws decode_error. A request rejected as `stopped` should be retried on a node that has a replica.
+  void serve(std::string_view asked, reply done) {
+    const auto what = static_cast<question>(wire::reader(asked).byte());
+    if (!replica_.is_there()) return done(has_no_replica());
+    replica_.await_linearizable([this, what, asked = std::string(asked), done = std::move(done)](std::optional<rejection> why) {
+      if (why)
+        done(std::move(*why));
+      else if (what == question::value || what == question::view_row)
+        done(answer(asked));
+      else
+        post([this, asked, done, until_ms = time_.steady_ms() + ask_again_after_ms] {
+          if (time_.steady_ms() < until_ms) done(answer(asked));  // else it was asked again, or given up
+        });
+    });
+  }
+
+  const storage::derived_catalog& derived() const noexcept { return queries_.derived(); }
+
+  /// Removes copies that nobody fetches any more.
+  void tick() {
+    const std::lock_guard lock(mutex_);
+    for (auto& [backup, copy] : copies_) {
+      if (time_.steady_ms() - copy.asked_ms < copy_forgotten_ms || copy.made.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
+        continue;
+      copy.asked_ms = time_.steady_ms();
+      work_.emplace_back([this, backup = backup] { remove_copy(backup); });
+      workers_.front()->wake();
+    }
+  }
+
+  /// Afterwards its threads answer nothing.
+  void stop() {
+    stop_.request_stop();
+    for (const auto& worker : workers_) worker->stop();
+    std::unique_lock lock(mutex_);
+    const auto copies = std::exchange(copies_, {});
+    lock.unlock();
+    for (const auto& [backup, copy] : copies) env_.wait(copy.made, environment::no_limit);
+  }
+
+ private:
+  result<std::string> answer(std::string_view asked) try {
+    wire::reader in(asked);
+    if (!replica_.is_there()) return has_no_replica();
+    auto made = answer(static_cast<question>(in.byte()), in);
+    if (!replica_.is_there()) return has_no_replica();  // it may have read the empty state that takes a replica's place
+    return made;
+  } catch (const query_rejected& e) { return e.why(); } catch (const std::exception& e) {
+    telemetry::log(telemetry::level::error, "a shard query from another node failed", {{"what", e.what()}});
+    return rejection::failed(e.what());
+  }
+
+  result<std::string> answer(question what, wire::reader& in) {
+    switch (what) {
+      case question::value:
+        return queries_.query([&](const storage::snapshot& now) {
+          const auto table = read_table(in);
+          const auto found = now.get(table, in.rest());
+          return found ? std::string(1, '\1').append(*found) : std::string();
+        });
+      case question::view_row: return view_row_of(in);
+      case question::entries: return queries_.query([&](const storage::snapshot& now) { return entries_of(now, in); });
+      case question::last_entry: return queries_.query([&](const storage::snapshot& now) { return last_entry_of(now, in); });
+      case question::count: return encode(replica_.state.read()->count(read_table(in)));
+      case question::page: return page_of(in);
+      case question::old_numbers:
+        return queries_.query([&](const auto& now) { return storage::shard_map::list_old(now, replica_.system); });
+      case question::copy: return copy_for(in.fixed64());
+      case question::piece: return piece_of(in);
+      case question::commits: return commits_from(in.varint());
+    }
+    throw decode_error("a node sent an unknown kind of query");
+  }
+
+  // The asking node may be of another version. Then its view or finder is not the one here, even under the same number.
+  bool is_declared_alike(wire::reader& in) const { return queries_.derived().has(in.varint()); }
+
+  result<std::string> view_row_of(wire::reader& in) const {
+    if (!is_declared_alike(in)) return storage::declaration_mismatch();
+    const collection_id view{true, static_cast<stored_id>(in.varint())};
+    return queries_.query([&](const storage::snapshot& now) -> result<std::string> {
+      if (auto why = queries_.derived().refusal(now, view)) return std::move(*why);
+      const auto found = now.get(storage::table::views, storage::row_key(view, in.varint()));
+      return found ? std::string(1, '\1').append(*found) : std::string();
+    });
+  }
+
+  result<std::string> page_of(wire::reader& in) const {
+    if (!is_declared_alike(in)) return storage::declaration_mismatch();
+    const auto wanted = read_page_query(in, replica_.system);
+    const auto found = wanted.finder != nullptr ? queries_.find(wanted.from, *wanted.finder, wanted.arguments, wanted.request)
+                                                : queries_.list(wanted.from, wanted.request);
+    if (!found) return found.why();
+    auto out = encode(found->complete, found->total, found->is_counted, found->has_more);
+    put_positions(out, found->begin);
+    put_positions(out, found->end);
+    for (const auto& row : found->rows) put_stored_row(out, row);
+    return out;
+  }
+
+  std::string commits_from(std::uint64_t index) const {
+    std::string out;
+    for (const auto& changes : replica_.state.read_commits(index, commits_bytes_max)) encoder{out}(changes);
+    return out;
+  }
+
+  // Empty: it is still being made.
+  std::string copy_for(std::uint64_t backup) {
+    const auto directory = directory_ / std::to_string(backup);
+    std::unique_lock lock(mutex_);
+    auto& copy = copies_[backup];
+    copy.asked_ms = time_.steady_ms();
+    if (!copy.made.valid())
+      copy.made = env_.spawn([this, directory] {
+        replica_.state.copy_to(directory, stop_.get_token());
+        if (!replica_.is_there()) throw query_rejected(has_no_replica());
+      });
+    const auto made = copy.made;
+    lock.unlock();
+    if (!env_.wait(made, await_copy_for)) return {};
+    made.get();
+    std::string out;
+    wire::put_fixed64(out, name_);
+    wire::put_varint(out, std::filesystem::file_size(directory / storage::data_file_name));
+    return out;
+  }
+
+  // A read past the end means that the node has the whole copy.
+  result<std::string> piece_of(wire::reader& in) {
+    const auto backup = in.fixed64(), made_by = in.fixed64(), offset = in.varint();
+    std::ifstream file(directory_ / std::to_string(backup) / storage::data_file_name, std::ios::binary);
+    {
+      const std::lock_guard lock(mutex_);
+      const auto copy = copies_.find(backup);
+      if (copy == copies_.end() || made_by != name_ || !file)
+        return rejection::conflict("The leader of a shard changed during the copy; try again.");
+      copy->second.asked_ms = time_.steady_ms();
+    }
+    std::string piece(answer_bytes_max, '\0');
+    file.seekg(static_cast<std::streamoff>(offset)).read(piece.data(), static_cast<std::streamsize>(piece.size()));
+    piece.resize(static_cast<std::size_t>(file.gcount()));
+    if (piece.empty()) remove_copy(backup);
+    return piece;
+  }
+
+  void remove_copy(std::uint64_t backup) {
+    std::error_code ignored;  // then the next start does it
+    std::filesystem::remove_all(directory_ / std::to_string(backup), ignored);
+    const std::lock_guard lock(mutex_);
+    copies_.erase(backup);
+  }
+
+  void post(std::function<void()> work) {
+    const std::lock_guard lock(mutex_);
+    if (stop_.stop_requested()) return;
+    work_.push_back(std::move(work));
+    for (const auto& worker : workers_) worker->wake();
+  }
+
+  instant work() {
+    std::unique_lock lock(mutex_);
+    if (work_.empty()) return event_loop::when_woken;
+    const auto next = std::move(work_.front());
+    work_.pop_front();
+    lock.unlock();
+    next();
+    return env_.now();
+  }
+
+  const local_replica& replica_;
+  const actors::clock& time_;
+  environment& env_;
+  const std::uint64_t name_;  // of this server: no other one's copy has the same bytes
+  const actors::stored_queries queries_;
+  const std::filesystem::path directory_;
+
+  struct lent_copy {
+    std::shared_future<void> made;
+    std::int64_t asked_ms = 0;
+  };
+  std::mutex mutex_;  // all below
+  std::stop_source stop_;
+  std::map<std::uint64_t, lent_copy> copies_;  // by the number of their backup
+  std::deque<std::function<void()>> work_;
+  std::array<std::unique_ptr<event_loop>, server_threads> workers_;
+};
+
+// Sends requests to a node that has a replica, and matches the responses. Requests are read-only, so they can be resent.
+//
+// Row requests are batched as in Nagle's algorithm: while one is in flight, later ones wait for its response or the next tick.
+//
+// Thread-safe. Runs no callbacks under its lock.
+class shard_calls {
+ public:
+  shard_calls(const shard_reader::parts& p, shard_server& server) : parts_(p), server_(server), waiting_(p.seed) {}
+
+  void call(std::string asked, reply done) {
+    const auto to = whom_to_ask();
+    const auto now_ms = parts_.time.steady_ms();
+    std::unique_lock lock(mutex_);
+    if (stopped_) {
+      lock.unlock();
+      return done(no_replica_answers());
+    }
+    const auto what = static_cast<question>(asked.front());
+    const bool is_for_row = (what == question::value || what == question::view_row) && to != parts_.node;
+    const bool is_held = is_for_row && waiting_.find(last_for_row_) != nullptr;
+    const auto number = waiting_.add({asked, std::move(done), now_ms + parts_.time_limit.count(), now_ms, is_held ? std::string() : to});
+    if (is_held) return held_.push_back(number);
+    if (is_for_row) last_for_row_ = number;
+    lock.unlock();
+    pass_on(number, to, asked);
+  }
+
+  /// Waits for the answer. Throws query_rejected.
+  std::string call(std::string asked) {
+    const auto wait_max = 2 * parts_.time_limit;  // a node that fails ticks no more
+    const auto ask = [&](reply done) { call(std::move(asked), std::move(done)); };
+    auto answer = wait_for_value<result<std::string>>(*parts_.env, wait_max, ask).value_or(no_replica_answers());
+    if (!answer) throw query_rejected(answer.why());
+    return std::move(*answer);
+  }
+
+  void receive(const std::string& node, std::string_view message) {
+    wire::reader in(message);
+    const auto kind = static_cast<call_kind>(in.byte());
+    const auto number = in.varint();
+    switch (kind) {
+      case call_kind::question:
+        return server_.serve(in.rest(), [this, node, number](const result<std::string>& a) { parts_.send(node, encode_reply(number, a)); });
+      case call_kind::answer: return take(number, std::string(in.rest()));
+      case call_kind::refusal: return take(number, read_rejection(in));
+    }
+    throw decode_error("a node sent a message that is neither a query nor a response");
+  }
+
+  void tick() {
+    const auto to = whom_to_ask();
+    const auto now_ms = parts_.time.steady_ms();
+    const auto may_be_lost = [&](const waiting& w) { return w.sent_to != to || now_ms - w.sent_ms >= ask_again_after_ms; };
+    std::unique_lock lock(mutex_);
+    const auto late = waiting_.take_if([&](const waiting& w) { return stopped_ || now_ms >= w.deadline_ms; });
+    held_.clear();      // they were never sent, so they count as lost
+    last_for_row_ = 0;  // a lost question must not hold up later ones
+    pass_on(waiting_.numbers_if(may_be_lost), to, std::move(lock));
+    for (const auto& w : late) w.done(no_replica_answers());
+  }
+
+  void stop() {
+    std::unique_lock lock(mutex_);
+    stopped_ = true;
+    lock.unlock();
+    tick();
+  }
+
+ private:
+  struct waiting {
+    std::string asked;
+    reply done;
+    std::int64_t deadline_ms = 0, sent_ms = 0;
+    std::string sent_to;  // empty: not sent
+  };
+
+  // Empty if no node is available.
+  std::string whom_to_ask() const { return parts_.replica.is_there() ? parts_.node : parts_.leader(); }
+
+  void pass_on(std::uint64_t number, const std::string& to, const std::string& asked) {
+    if (to == parts_.node)
+      server_.serve(asked, [this, number](result<std::string> answer) { take(number, std::move(answer)); });
+    else if (!to.empty())
+      parts_.send(to, encode(call_kind::question, number) + asked);
+  }
+
+  void pass_on(const std::vector<std::uint64_t>& numbers, const std::string& to, std::unique_lock<std::mutex> lock) {
+    const auto now_ms = parts_.time.steady_ms();
+    std::vector<std::pair<std::uint64_t, std::string>> questions;
+    for (const auto number : numbers) {
+      auto* const w = waiting_.find(number);
+      if (w == nullptr) continue;
+      w->sent_to = to;
+      w->sent_ms = now_ms;
+      questions.emplace_back(number, w->asked);
+    }
+    lock.unlock();
+    for (const auto& [number, asked] : questions) pass_on(number, to, asked);
+  }
+
+  void pass_on_held() {
+    const auto to = whom_to_ask();
+    std::unique_lock lock(mutex_);
+    if (!held_.empty()) last_for_row_ = held_.back();
+    const auto numbers = std::exchange(held_, {});
+    pass_on(numbers, to, std::move(lock));
+  }
+
+  void take(std::uint64_t number, result<std::string> answer) {
+    std::unique_lock lock(mutex_);
+    auto* const w = waiting_.find(number);
+    if (w == nullptr) return;  // it was sent twice, or is too late
+    if (!answer && answer.why().kind == rejection_kind::stopped) return w->sent_to.clear();
+    const auto done = waiting_.take(number).done;
+    const bool releases_held = number == last_for_row_ && !held_.empty();
+    lock.unlock();
+    done(std::move(answer));
+    if (releases_held) pass_on_held();
+  }
+
+  const shard_reader::parts& parts_;
+  shard_server& server_;
+  std::mutex mutex_;
+  open_requests<waiting> waiting_;
+  std::uint64_t last_for_row_ = 0;   // the last question for a row that was sent
+  std::vector<std::uint64_t> held_;  // such questions, until that is answered
+  bool stopped_ = false;
+};
+
+namespace {
+
+// It asks for more and more entries at a time, as long as it goes forward.
+class remote_cursor final : public storage::cursor {
+ public:
+  remote_cursor(shard_calls& calls, storage::table t) : calls_(calls), table_(t) {}
+
+  bool seek(std::string_view key) override {
+    bytes_wanted_ = first_bytes;
+    return ask_from(std::string(key), false);
+  }
+  bool next() override {
+    if (!rest_.done()) return step();
+    if (!has_more_) return fall_off();
+    bytes_wanted_ = std::min(4 * bytes_wanted_, most_bytes);
+    return ask_from(place_, true);
+  }
+  bool prev() override { return seek_before(place_); }
+  bool seek_before(std::string_view key) override {
+    take(calls_.call(encode(question::last_entry, table_).append(key)));
+    if (!rest_.done()) return step();
+    place_.clear();
+    return stands_ = false;
+  }
+  std::string_view key() const override { return place_; }
+  std::string_view value() const override { return value_; }
+
+ private:
+  static constexpr std::uint64_t first_bytes = 4U << 10U, most_bytes = 1U << 20U;
+
+  bool ask_from(std::string key, bool behind_it) {
+    take(calls_.call(encode(question::entries, table_, bytes_wanted_, behind_it).append(key)));
+    if (!rest_.done()) return step();
+    if (behind_it) return fall_off();
+    place_ = std::move(key);
+    return stands_ = false;
+  }
+  void take(std::string answer) {
+    answer_ = std::move(answer);
+    rest_ = wire::reader(answer_);
+    has_more_ = rest_.byte() != 0;
+  }
+  bool step() {
+    place_ = rest_.bytes();
+    value_ = rest_.bytes();
+    return stands_ = true;
+  }
+  // To the smallest key behind the last one, so that prev() comes back to that.
+  bool fall_off() {
+    if (std::exchange(stands_, false) && place_.size() < storage::max_key_bytes) place_.push_back('\0');
+    return false;
+  }
+
+  shard_calls& calls_;
+  const storage::table table_;
+  std::string answer_;
+  wire::reader rest_{{}};  // of the answer
+  std::string place_;      // empty: before the first key
+  std::string_view value_;
+  bool stands_ = false, has_more_ = true;
+  std::uint64_t bytes_wanted_ = first_bytes;
+};
+
+class remote_snapshot final : public storage::snapshot {
+ public:
+  explicit remote_snapshot(shard_calls& calls) : calls_(calls) {}
+
+  std::optional<std::string_view> get(storage::table t, std::string_view key) const override {
+    const std::string_view answer = values_.emplace_back(calls_.call(encode(question::value, t).append(key)));
+    return answer.empty() ? std::nullopt : std::optional(answer.substr(1));
+  }
+  std::unique_ptr<storage::cursor> open(storage::table t) const override { return std::make_unique<remote_cursor>(calls_, t); }
+  std::uint64_t count(storage::table t) const override { return wire::reader(calls_.call(encode(question::count, t))).varint(); }
+
+ private:
+  shard_calls& calls_;
+  mutable std::deque<std::string> values_;  // which get() has given views of
+};
+
+std::optional<stored_row> row_in(std::string_view answer, const record_type& type, std::uint64_t id) {
+  return answer.empty() ? std::nullopt : std::optional(storage::decode_row(type, id, answer.substr(1)));
+}
+
+// `read` makes a T of an answer, or throws decode_error.
+template <class T, class Read>
+result<T> decoded(const result<std::string>& answer, Read read) try {
+  if (!answer) return answer.why();
+  return read(std::string_view(*answer));
+} catch (const std::exception& e) { return rejection::failed(e.what()); }
+
+}  // namespace
+
+shard_reader::shard_reader(parts p)
+    : parts_(std::move(p)),
+      server_(std::make_unique<shard_server>(parts_)),
+      calls_(std::make_unique<shard_calls>(parts_, *server_)),
+      random_(parts_.seed) {}
+
+shard_reader::~shard_reader() { server_->stop(); }  // its threads answer through calls_
+
+std::string shard_reader::row_request(collection_ref from, std::uint64_t id) const {
+  const auto stored = resource_of(parts_.replica.system, from).id;
+  if (from.view) return encode(question::view_row, server_->derived().fingerprint_of(stored), stored.id, id);
+  return encode(question::value, storage::table::state).append(storage::row_key(stored, id));
+}
+
+void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done) {
+  if (const auto view = virtual_view::of(parts_.replica.system, from))
+    return fetch(view->source(), id, [view, done = std::move(done)](result<std::optional<stored_row>> found) {
+      if (found) *found = view->select(std::move(*found));
+      done(std::move(found));
+    });
+  const auto& type = *resource_of(parts_.replica.system, from).row;
+  calls_->call(row_request(from, id), [&type, id, done = std::move(done)](const result<std::string>& answer) {
+    done(decoded<std::optional<stored_row>>(answer, [&](std::string_view bytes) { return row_in(bytes, type, id); }));
+  });
+}
+
+std::optional<stored_row> shard_reader::get(collection_ref from, std::uint64_t id) const {
+  if (const auto view = virtual_view::of(parts_.replica.system, from)) return view->select(get(view->source(), id));
+  return row_in(calls_->call(row_request(from, id)), *resource_of(parts_.replica.system, from).row, id);
+}
+
+result<page> shard_reader::ask_for(const page_query& wanted) const try {
+  if (const auto view = virtual_view::of(parts_.replica.system, wanted.from)) {
+    auto of_source = wanted;
+    of_source.from = view->source();
+    of_source.request = view->in_source(wanted.request);
+    if (wanted.finder != nullptr) of_source.finder = &view->in_source(*wanted.finder);
+    return view->select(ask_for(of_source));
+  }
+  auto asked = encode(question::page, server_->derived().fingerprint_of(resource_of(parts_.replica.system, wanted.from).id, wanted.finder));
+  put_page_query(asked, wanted, parts_.replica.system);
+  const auto answer = calls_->call(std::move(asked));
+  wire::reader in(answer);
+  page found;
+  decoder{in}(found.complete, found.total, found.is_counted, found.has_more);
+  found.begin = read_positions(in);
+  found.end = read_positions(in);
+  while (!in.done()) found.rows.push_back(read_stored_row(in, *resource_of(parts_.replica.system, wanted.from).row));
+  return found;
+} catch (const query_rejected& e) { return e.why(); }
+
+std::string shard_reader::old_numbers() const { return calls_->call(encode(question::old_numbers)); }
+
+// Asked twice: a replica may have come or gone in between. While its snapshot lives, it stays.
+std::unique_ptr<storage::snapshot> shard_reader::read() const {
+  if (is_here())
+    if (auto now = parts_.replica.state.read(); is_here()) return now;
+  return std::make_unique<remote_snapshot>(*calls_);
+}
+
+void shard_reader::copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const {
+  const auto file = directory / storage::data_file_name, unfinished = directory / storage::unfinished_copy_name;
+  if (is_here()) {
+    parts_.replica.state.copy_to(directory, stop);
+    if (is_here()) return;
+    storage::remove_file(file);  // it may be of the empty state that takes a replica's place
+  }
+  storage::make_private_directories(directory);
+  if (!std::filesystem::is_empty(directory))
+    throw storage::storage_error(storage::storage_errc::unsupported,
+                                 "The directory " + directory.string() + " is not empty; copy into a new one.");
+  try {
+    fetch_copy(unfinished, stop);
+    storage::rename_durably(unfinished, file);
+  } catch (...) {
+    storage::remove_file(unfinished);
+    throw;
+  }
+}
+
+void shard_reader::update_copy(const std::filesystem::path& directory, const std::stop_token& stop) const {
+  if (!std::filesystem::exists(directory / storage::data_file_name))
+    throw storage::storage_error(storage::storage_errc::format,
+                                 "There is no backup in " + directory.string() + " yet; make a full backup first, without --incremental.");
+  if (update_from_log(directory, stop)) return;
+  telemetry::log(telemetry::level::warn,
+                 "the log does not reach back to the backup, so the whole shard is copied; if that recurs, raise data.logKeptBytes",
+                 {{"directory", directory.string()}});
+  const storage::directory_lock lock(directory);
+  const auto beside = directory / storage::unfinished_copy_name;
+  std::filesystem::remove_all(beside);
+  copy_to(beside, stop);
+  storage::rename_durably(beside / storage::data_file_name, directory / storage::data_file_name);
+  std::filesystem::remove_all(beside);
+}
+
+// Entries have the same index on every replica, so each step may be answered by another node.
+bool shard_reader::update_from_log(const std::filesystem::path& directory, const std::stop_token& stop) const {
+  using storage::storage_errc;
+  const auto copy = parts_.open_copy(directory);
+  storage::accept_copy(*copy, directory);
+  if (const auto before = copy->read(); !storage::is_backup(*before) || !storage::continues(remote_snapshot(*calls_), *before))
+    throw storage::storage_error(
+        storage_errc::outdated,
+        "This backup was served or changed since it was made, or belongs to other data; make a full backup into a new directory.");
+  for (;;) {
+    if (stop.stop_requested())
+      throw storage::storage_error(storage_errc::stopped, "The backup was stopped; it is consistent as of an earlier point in time.");
+    const auto from = storage::read_state_position(*copy->read()).value().index;
+    const auto answer = calls_->call(encode(question::commits, from));
+    std::vector<std::string> commits;
+    for (wire::reader in(answer); !in.done();) commits.emplace_back(in.bytes());
+    if (!storage::apply_commits(*copy, commits)) return false;
+    if (answer.size() - commits.front().size() < commits_bytes_max) return true;
+  }
+}
+
+void shard_reader::fetch_copy(const std::filesystem::path& file, const std::stop_token& stop) const {
+  using storage::storage_errc;
+  std::string backup;
+  wire::put_fixed64(backup, random_.next());
+  const auto call = [&](question what, std::string_view more) {
+    if (stop.stop_requested()) throw storage::storage_error(storage_errc::stopped, "The copy was stopped; the partial copy was removed.");
+    return calls_->call(encode(what).append(backup).append(more));
+  };
+  std::string made;
+  while (made.empty()) made = call(question::copy, {});  // each waits a while over there
+  wire::reader in(made);
+  const auto made_by = in.take(8);
+  const auto bytes = in.varint();
+  const auto piece_at = [&](std::uint64_t offset) { return call(question::piece, std::string(made_by) + encode(offset)); };
+  storage::replace_file(file, {});  // so that it is private
+  std::ofstream out(file, std::ios::binary);
+  constexpr std::uint64_t sync_each_bytes = 32U << 20U;  // bounds the delay of concurrent commits
+  for (std::uint64_t have = 0, synced = 0; have < bytes;) {
+    const auto piece = piece_at(have);
+    if (piece.empty()) throw storage::storage_error(storage_errc::stopped, "Another node could not read its copy to the end; try again.");
+    if (!out.write(piece.data(), static_cast<std::streamsize>(piece.size())).flush())
+      throw storage::storage_error(storage_errc::full, file.string() + " cannot be written; free disk space, or choose another disk.");
+    have += piece.size();
+    if (have != bytes && have - synced < sync_each_bytes) continue;
+    storage::sync_path(file);
+    synced = have;
+  }
+  try {
+    (void)piece_at(bytes);
+  } catch (const query_rejected&) {}  // then the copy over there is deleted later
+}
+
+void shard_reader::receive(const std::string& node, std::string_view message) { calls_->receive(node, message); }
+
+void shard_reader::tick() {
+  calls_->tick();
+  server_->tick();
+}
+
+void shard_reader::stop() {
+  server_->stop();
+  calls_->stop();
+}
+
+}  // namespace crema::cluster

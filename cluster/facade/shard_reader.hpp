@@ -1,0 +1,95 @@
+// Reads a shard's state from the local replica or, if there is none, from the shard's leader (ADR 80).
+//
+// Remote reads are linearizable. Calls through the store interface block, and each call sees the latest state rather than a fixed snapshot.
+// That suffices for single rows and for the append-only journal. Pages are built on the remote node from one snapshot.
+//
+// Thread-safe. Blocking calls may throw query_rejected.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+
+#include "actors/runtime/clock.hpp"
+#include "cluster/environment.hpp"
+#include "cluster/facade/forwarded.hpp"
+#include "core/codec.hpp"
+#include "storage/store.hpp"
+
+namespace crema::cluster {
+
+/// A shard as this node has it. All of it outlives shard_reader::stop().
+struct local_replica {
+  const system_declaration& system;
+  const storage::store& state;
+  /// If false, `state` must not be read. It turns false before the state is removed.
+  std::function<bool()> is_there;
+  std::function<void(std::function<void(std::optional<rejection>)> go)> await_linearizable;
+};
+
+class shard_calls;
+class shard_server;
+
+class shard_reader final : public storage::store {
+ public:
+  struct parts {
+    local_replica replica;
+    const actors::clock& time;
+    std::shared_ptr<environment> env;
+    std::uint64_t seed = 0;                                                  ///< random
+    std::string node;                                                        ///< this one
+    std::function<std::string()> leader;                                     ///< empty: none is known
+    std::function<void(const std::string& node, std::string message)> send;  ///< what is lost is sent again
+    std::uint64_t sort_rows_max = 0;                                         ///< as of stored_queries
+    std::filesystem::path directory;                                         ///< its own: copies wait there until other nodes fetch them
+    std::chrono::milliseconds time_limit{0};                                 ///< of each question: cluster.queryTimeoutMs
+    std::function<std::shared_ptr<storage::store>(const std::filesystem::path&)> open_copy = {};  ///< as of logged_options
+  };
+
+  explicit shard_reader(parts p);
+  ~shard_reader() override;
+
+  bool is_here() const { return parts_.replica.is_there(); }
+
+  void fetch(collection_ref from, std::uint64_t id, row_handler done);
+
+  std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
+  result<page> ask_for(const page_query& wanted) const;
+  /// As storage::shard_map::list_old() has them.
+  std::string old_numbers() const;
+
+  // store: to read only
+  std::unique_ptr<storage::snapshot> read() const override;
+  std::unique_ptr<storage::transaction> write() override { throw std::logic_error("only a shard's leader writes to it"); }
+  void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override;
+  /// From the log of any replica. Where that does not reach back, a whole copy replaces the earlier one.
+  void update_copy(const std::filesystem::path& directory, const std::stop_token& stop) const override;
+  storage::store_usage usage() const override { return parts_.replica.state.usage(); }
+  storage::shortage current_shortage() const noexcept override { return parts_.replica.state.current_shortage(); }
+  void reclaim_space() noexcept override {}
+
+  /// Handles a request or response from another node. Throws decode_error.
+  void receive(const std::string& node, std::string_view message);
+  /// Call periodically: expires overdue requests, resends those that may be lost, and removes abandoned copies.
+  void tick();
+  /// Rejects all pending and future requests, and stops the threads.
+  void stop();
+
+ private:
+  std::string row_request(collection_ref from, std::uint64_t id) const;
+  bool update_from_log(const std::filesystem::path& directory, const std::stop_token& stop) const;
+  void fetch_copy(const std::filesystem::path& file, const std::stop_token& stop) const;
+
+  const parts parts_;
+  const std::unique_ptr<shard_server> server_;
+  const std::unique_ptr<shard_calls> calls_;
+  mutable actors::random_source random_;
+};
+
+}  // namespace crema::cluster

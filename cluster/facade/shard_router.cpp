@@ -1,0 +1,373 @@
+#include "cluster/facade/shard_router.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include <crema/placement.hpp>
+#include "cluster/facade/command_forwarder.hpp"
+#include "cluster/facade/merged_page.hpp"
+#include "cluster/host/cluster_status.hpp"
+#include "core/row_order.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/maintenance/shard_set.hpp"
+#include "storage/tables/reference_part.hpp"
+
+namespace crema::cluster {
+
+namespace {
+
+// When all have completed, calls `done` with the first rejection, if any.
+class gathering {
+ public:
+  gathering(std::size_t open, std::function<void(std::optional<rejection>)> done) : open_(open), done_(std::move(done)) {}
+  void add(std::optional<rejection> why) {
+    std::unique_lock lock(mutex_);
+    if (why && !why_) why_ = std::move(why);
+    if (--open_ > 0) return;
+    lock.unlock();
+    done_(std::move(why_));
+  }
+
+ private:
+  std::mutex mutex_;
+  std::size_t open_;
+  std::optional<rejection> why_;
+  const std::function<void(std::optional<rejection>)> done_;
+};
+
+rejection still_starting(completion progress = completion::not_done) {
+  return without_leader("This node has not reached the shards yet", progress);
+}
+
+bool is_unavailable(const shard_facade& shard) { return shard.others() != nullptr && shard.others()->is_unavailable(); }
+
+rejection has_no_leader() { return rejection::overloaded("No leader is known, as a majority of the replicas has not been reached."); }
+
+rejection naming(shard_mask missing, rejection why) {
+  why.detail = (missing.count() == 1 ? "Shard " + list_shards(missing) + " is" : "Shards " + list_shards(missing) + " are") +
+               " unavailable. " + why.detail;
+  return why;
+}
+
+bool passes(const value& row, const std::vector<row_filter>& filters, const text_formats& formats) {
+  return std::ranges::all_of(filters, [&](const row_filter& filter) {
+    const auto& f = row.type().fields[filter.field];
+    return filter.is == comparison::equal ? formats.same(f, f.get(row.data()), filter.operand.view()) : filter.accepts(f.get(row.data()));
+  });
+}
+
+// What the finder's index would say.
+bool is_found(const value& row, const finder_declaration& finder, const std::vector<scalar>& arguments, const text_formats& formats) {
+  return std::ranges::any_of(finder.arguments_of(row), [&](const std::vector<scalar>& own) {
+    for (std::size_t i = 0; i < own.size(); ++i) {
+      if (finder.up_to && i + 1 == own.size()) return own[i] != scalar() && ordered_key(own[i]) <= ordered_key(arguments[i]);
+      if (!formats.same(finder.parameter(row.type(), i), own[i], arguments[i])) return false;
+    }
+    return true;
+  });
+}
+
+// A node's overall role is its highest role in any shard.
+int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : role == "follower" ? 2 : role == "learner" ? 1 : 0; }
+
+// Shards without a leader come first. All shards report the same node problems.
+std::vector<std::string> problems_of_shards(const std::vector<nlohmann::json>& shards) {
+  std::vector<std::string> all;
+  for (const auto& shard : shards)
+    if (shard.at("leader") == "") all.push_back(shard.at("problems").at(0));
+  for (const auto& shard : shards)
+    for (const auto& problem : shard.at("problems"))
+      if (std::ranges::count(all, problem.get<std::string>()) == 0) all.push_back(problem);
+  return all;
+}
+
+// For a shard without a leader, this node's information may be missing or stale.
+nlohmann::json nodes_of_shards(const std::vector<nlohmann::json>& shards) {
+  std::map<std::string, nlohmann::json> by_name;
+  for (const bool has_leader : {true, false})
+    for (const auto& shard : shards)
+      for (const auto& node : shard.at("nodes"))
+        if ((shard.at("leader") != "") == has_leader)
+          by_name.try_emplace(node.at("node"), node).first->second.insert(node.begin(), node.end());
+  auto all = nlohmann::json::array();
+  for (auto& [name, node] : by_name) all.push_back(std::move(node));
+  return all;
+}
+
+}  // namespace
+
+nlohmann::json merge_cluster_status(const std::vector<nlohmann::json>& shards) {
+  auto all = shards.front();
+  if (std::ranges::any_of(shards, [](const auto& s) { return s.at("leader") == ""; })) all.update({{"status", "DOWN"}, {"leader", ""}});
+  all["problems"] = problems_of_shards(shards);
+  all["nodes"] = nodes_of_shards(shards);
+  for (auto& node : all["nodes"]) {
+    auto leads = nlohmann::json::array();
+    auto replicas = nlohmann::json::array();
+    for (std::size_t shard = 0; shard < shards.size(); ++shard) {
+      if (shards[shard].at("leader") == node.at("node")) leads.push_back(shard);
+      for (const auto& same : shards[shard].at("nodes")) {
+        if (same.at("node") != node.at("node")) continue;
+        if (rank_of_role(same.at("role")) > 0) replicas.push_back(shard);
+        if (rank_of_role(same.at("role")) > rank_of_role(node.at("role"))) node["role"] = same.at("role");
+        if (same.contains("behind")) node["behind"] = std::max(same.value("behind", 0U), node.value("behind", 0U));
+      }
+    }
+    if (auto stop = show_stop(shards, node.at("node")); !stop.is_null()) node["stop"] = std::move(stop);
+    node["replicas"] = std::move(replicas);
+    node["leads"] = std::move(leads);
+  }
+  all["shards"] = shards;
+  return all;
+}
+
+// Unplaced aggregates are routed by idempotency key, so that a retry finds the stored response.
+void shard_router::ask(command_request request, response_handler on_answer) {
+  if (is_starting()) return on_answer({still_starting(progress_before(request)), {}, false});
+  const auto& context = system().contexts[request.context];
+  if (const auto id = request.id) return facade_of(context.index, *id).ask(std::move(request), std::move(on_answer));
+  const auto placed = context.shard_for(0, request.command, static_cast<shard_id>(count()));
+  const auto by_key = [&](const idempotency_key& k) {
+    return parts_.shard_map != nullptr ? parts_.shard_map->of_request(context.index, k)
+                                       : storage::shard_of_key(k, static_cast<shard_id>(count()));
+  };
+  const auto anywhere = [&] { return request.idempotency ? by_key(*request.idempotency) : random_.next(); };
+  auto& facade = *shards_[placed ? *placed : anywhere() % count()];
+  facade.ask(std::move(request), std::move(on_answer));
+}
+
+bool shard_router::is_old(std::uint64_t id) const {
+  const auto& all = system().contexts;
+  return parts_.shard_map != nullptr &&
+         std::any_of(all.begin(), all.end(), [&](const auto& c) { return parts_.shard_map->is_old(c.index, id); });
+}
+
+std::optional<stored_row> shard_router::get(collection_ref from, std::uint64_t id) const {
+  auto row = shards_[id % count()]->get(from, id);
+  for (std::size_t s = 0; !row && s < count() && is_old(id); ++s) row = shards_[s]->get(from, id);
+  return row;
+}
+
+void shard_router::fetch(collection_ref from, std::uint64_t id, row_handler done) {
+  if (is_starting()) return done(still_starting());
+  if (from.view && is_old(id)) return fetch_old(0, from, id, std::move(done));
+  (from.view ? *shards_[id % count()] : facade_of(from.index, id)).fetch(from, id, std::move(done));
+}
+
+// Searches this shard and the following ones.
+void shard_router::fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done) {
+  shards_[shard]->fetch(from, id, [this, shard, from, id, done = std::move(done)](result<std::optional<stored_row>> row) {
+    row && !*row && shard + 1 < count() ? fetch_old(shard + 1, from, id, done) : done(std::move(row));
+  });
+}
+
+// Until `shard_map` is loaded, it reads the shards. For a remote shard, that would block the caller's thread.
+bool shard_router::is_starting() const noexcept {
+  if (parts_.shard_map == nullptr || parts_.shard_map->has_loaded()) return false;
+  return parts_.loads_shard_map || std::any_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->queries_wait({}); });
+}
+
+bool shard_router::queries_wait(std::optional<std::uint64_t> id) const noexcept try {
+  if (is_starting()) return true;
+  if (id && !is_old(*id)) return shards_[*id % count()]->queries_wait(id);
+  return std::any_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->queries_wait({}); });
+} catch (const std::exception&) { return true; }  // the query will tell why
+
+void shard_router::await_linearizable_of(std::uint64_t id, std::function<void(std::optional<rejection>)> go) {
+  is_starting() || is_old(id) ? await_linearizable(std::move(go)) : shards_[id % count()]->await_linearizable(std::move(go));
+}
+
+void shard_router::await_shards(std::function<void(shard_mask, std::optional<rejection>)> go) {
+  if (is_starting()) return go(shard_mask().set(), still_starting());
+  const auto missing = std::make_shared<std::atomic<std::uint64_t>>(0);
+  const auto all = std::make_shared<gathering>(count(), [missing, go = std::move(go)](std::optional<rejection> why) {
+    const shard_mask shards(missing->load());
+    go(shards, why ? std::optional(naming(shards, std::move(*why))) : std::nullopt);
+  });
+  for (std::size_t shard = 0; shard < count(); ++shard) {
+    auto take = [all, missing, shard, others = shards_[shard]->others()](std::optional<rejection> why) {
+      if (why) *missing |= std::uint64_t{1} << shard;
+      if (why && others != nullptr) others->mark_unavailable();
+      all->add(std::move(why));
+    };
+    is_unavailable(*shards_[shard]) ? take(has_no_leader()) : shards_[shard]->await_linearizable(std::move(take));
+  }
+}
+
+void shard_router::await_linearizable(std::function<void(std::optional<rejection>)> go) {
+  await_shards([go = std::move(go)](shard_mask, std::optional<rejection> why) { go(std::move(why)); });
+}
+
+void shard_router::await_available_shards(std::function<void(result<shard_mask>)> go) {
+  await_shards([shards = count(), go = std::move(go)](shard_mask missing, std::optional<rejection> why) {
+    missing.count() < shards ? go(missing) : go(std::move(*why));
+  });
+}
+
+std::int64_t shard_router::lag_ms() const noexcept {
+  std::int64_t most = 0;
+  for (const auto* const s : shards_) most = std::max(most, s->lag_ms());
+  return most;
+}
+
+// The newest copy that an available shard has of a missing shard's rows (ADR 105). Only reference data have copies.
+std::vector<stored_row> shard_router::copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const {
+  if (from.view || !system().contexts[from.index].is_reference_data) return {};
+  std::optional<storage::reference_part> newest;
+  for (shard_id shard = 0; shard < count(); ++shard) {
+    if (missing[shard]) continue;
+    auto copy = storage::reference_part::read(*parts_.shard_map->state_of(shard).read(), static_cast<shard_id>(owner));
+    if (!newest || copy.version > newest->version) newest = std::move(copy);
+  }
+  if (!newest) throw query_rejected(naming(missing, has_no_leader()));
+  return storage::reference_rows_of(system().contexts[from.index], newest->rows);
+}
+
+template <class Ask, class Matches>
+result<page> shard_router::merged(collection_ref from, const page_request& request, Ask ask, Matches matches) const {
+  const auto part_of = [&](std::size_t shard, const page_request& wanted) -> result<page> {
+    if (request.without_shards[shard]) {
+      if (!wanted.after.empty() && !order_in_shard(wanted).fits(wanted.after.front(), *resource_of(system(), from).row))
+        return foreign_cursor();
+      auto copy = copied_rows(from, shard, request.without_shards);
+      std::erase_if(copy, [&](const stored_row& r) { return !matches(r.row) || !passes(r.row, wanted.filters, system().formats); });
+      return cut_page(std::move(copy), wanted);
+    }
+    const auto& facade = *shards_[shard];
+    if (!facade.queries_wait({})) return ask(facade, wanted);
+    auto part = is_unavailable(facade) ? result<page>(has_no_leader()) : ask(facade, wanted);
+    if (part || part.why().kind != rejection_kind::overloaded) return part;
+    if (auto* const others = facade.others()) others->mark_unavailable();
+    return naming(shard_mask().set(shard), part.why());
+  };
+  return merged_page(request, count(), parts_.rows_max, part_of);
+}
+
+result<page> shard_router::list(collection_ref from, const page_request& request) const {
+  const auto ask = [&](const query_port& s, const page_request& wanted) { return s.list(from, wanted); };
+  return merged(from, request, ask, [](const value&) { return true; });
+}
+
+result<page> shard_router::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
+                                const page_request& request) const {
+  auto ordered = request;
+  if (ordered.sort.empty() && finder.up_to) ordered.sort = {{finder.fields.back(), false}};
+  const auto ask = [&](const query_port& s, const page_request& wanted) { return s.find(from, finder, arguments, wanted); };
+  return merged(from, ordered, ask, [&](const value& row) { return is_found(row, finder, arguments, system().formats); });
+}
+
+// One shard's events, with global offsets.
+event_page shard_router::events_of(std::size_t shard, event_query query) const {
+  query.from = query.from <= shard ? 0 : (query.from - shard + count() - 1) / count();
+  auto part = shards_[shard]->events(query);
+  if (part.events.empty() && part.at_end) part.next = std::min(part.next, shards_[shard]->next_offset());  // the caller may be ahead of it
+  for (auto& e : part.events) e.offset = e.offset * count() + shard;
+  part.next = part.next * count() + shard;
+  return part;
+}
+
+event_page shard_router::events(const event_query& query) const {
+  if (query.context && query.id) {
+    const auto home = std::find(shards_.begin(), shards_.end(), &facade_of(*query.context, *query.id));
+    auto part = events_of(static_cast<std::size_t>(home - shards_.begin()), query);
+    part.next = std::max(part.next, query.from);  // never back: the leader's events may be ahead of its metadata
+    return part;
+  }
+  event_page all;
+  all.at_end = true;
+  all.next = std::numeric_limits<std::uint64_t>::max();  // up to here, every shard has told what it has
+  auto wanted = query;
+  wanted.trail.reset();
+  for (std::size_t shard = 0; shard < count(); ++shard) {
+    auto part = events_of(shard, wanted);
+    std::move(part.events.begin(), part.events.end(), std::back_inserter(all.events));
+    all.next = std::min(all.next, part.next);
+    all.at_end = all.at_end && part.at_end;
+  }
+  std::sort(all.events.begin(), all.events.end(), [](const auto& a, const auto& b) { return a.offset < b.offset; });
+  const auto first_kept = std::find_if(all.events.begin(), all.events.end(), [&](const auto& e) { return e.offset >= all.next; });
+  all.waits = all.at_end && first_kept != all.events.end();
+  all.events.erase(first_kept, all.events.end());
+  if (all.events.size() > query.limit) {
+    all.events.resize(query.limit);
+    all.next = all.events.back().offset + 1;
+    all.at_end = all.waits = false;
+  }
+  all.next = std::max(all.next, query.from);
+  return all;
+}
+
+std::uint64_t shard_router::next_offset() const {
+  std::uint64_t next = std::numeric_limits<std::uint64_t>::max();
+  for (std::size_t shard = 0; shard < count(); ++shard) next = std::min(next, shards_[shard]->next_offset() * count() + shard);
+  return next;
+}
+
+std::unique_ptr<subscription> shard_router::subscribe(std::function<void()> wake) {
+  struct of_all final : subscription {
+    std::vector<std::unique_ptr<subscription>> each;
+  };
+  auto all = std::make_unique<of_all>();
+  for (auto* const s : shards_) all->each.push_back(s->subscribe(wake));
+  return all;
+}
+
+bool shard_router::ready() const noexcept {
+  return !is_starting() && parts_.has_joined() && std::ranges::any_of(shards_, &shard_facade::ready);
+}
+
+bool shard_router::live() const noexcept {
+  return std::all_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->live(); });
+}
+
+nlohmann::json shard_router::health() const {
+  nlohmann::json all;
+  for (std::size_t shard = 0; shard < count(); ++shard) {
+    const auto of_shard = shards_[shard]->health();
+    for (const auto& [name, component] : of_shard.items())
+      if (name != "cluster") all[name + " of shard " + std::to_string(shard)] = component;
+  }
+  if (auto status = cluster_status(); !status.is_null()) all["cluster"] = std::move(status);
+  return all;
+}
+
+nlohmann::json shard_router::cluster_status() const {
+  std::vector<nlohmann::json> of_each;
+  for (auto* const s : shards_) of_each.push_back(s->cluster_status());
+  return of_each.front().is_null() ? nullptr : merge_cluster_status(of_each);  // null: the shards are in no cluster
+}
+
+// A failed full backup leaves nothing. A failed incremental backup keeps its earlier contents.
+void shard_router::backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
+  const std::filesystem::path directory(wanted.directory);
+  if (std::filesystem::exists(directory / storage::data_file_name))
+    return done(rejection::invalid("directory", directory.string() + " has a backup of data in one shard; choose a new directory."));
+  try {
+    if (wanted.incremental && std::filesystem::exists(directory / storage::manifest_file_name))
+      storage::replace_file(directory / storage::updating_file_name, {});
+  } catch (const std::exception& e) { return done(rejection::invalid("directory", e.what())); }
+  parts_.await_cut([this, wanted, directory, done = std::move(done)](std::optional<rejection> why) {
+    if (why) return done(std::move(why));
+    const auto made = std::make_shared<std::vector<std::atomic<bool>>>(count());
+    const auto all = std::make_shared<gathering>(count(), [=, this](std::optional<rejection> failed) {
+      if (!failed) failed = parts_.complete_backup(wanted.directory);
+      for (std::size_t s = 0; failed && !wanted.incremental && s < made->size(); ++s)
+        if ((*made)[s]) std::filesystem::remove_all(directory / storage::name_of_shard(s));
+      done(std::move(failed));
+    });
+    for (std::size_t s = 0; s < count(); ++s) {
+      const auto take = [all, made, s](std::optional<rejection> failed) {
+        (*made)[s] = !failed;
+        all->add(std::move(failed));
+      };
+      shards_[s]->backup({(directory / storage::name_of_shard(s)).string(), wanted.incremental}, take);
+    }
+  });
+}
+
+}  // namespace crema::cluster

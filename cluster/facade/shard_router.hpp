@@ -1,0 +1,98 @@
+// The shard router: presents a system with several shards to clients as one system.
+//
+// A command goes to its aggregate's shard (placement.hpp). Pages, finder results and events are read from every shard and merged. An
+// event's offset encodes its shard: `sequence · shards + shard`. An event is published only once all other shards have reached it, so
+// subscribers see strictly increasing offsets.
+//
+// Leader-only information is available from each shard's facade. Thread-safe.
+#pragma once
+
+#include <functional>
+#include <nlohmann/json.hpp>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/runtime/clock.hpp"
+#include "core/ports/system_facade.hpp"
+#include "storage/tables/shard_map.hpp"
+
+namespace crema::cluster {
+
+class shard_router final : public system_facade {
+ public:
+  struct parts {
+    std::vector<shard_facade*> shards;              ///< must outlive the router
+    std::uint64_t rows_max = 0;                     ///< rows read per shard at a time
+    std::uint64_t seed = 0;                         ///< random
+    const storage::shard_map* shard_map = nullptr;  ///< null if every number gives its shard
+    /// Calls back once the local shard states contain a consistent cut.
+    std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {};
+    bool loads_shard_map = false;  ///< reject requests until `shard_map` is loaded; else only while a shard is remote
+    /// Writes the manifest of a backup whose shards are all copied, or says why it cannot.
+    std::function<std::optional<rejection>(const std::string& directory)> complete_backup = {};
+    std::function<bool()> has_joined = [] { return true; };  ///< from then on, it is ready while any shard is
+  };
+  explicit shard_router(parts p) : parts_(std::move(p)), random_(parts_.seed) {}
+
+  std::span<shard_facade* const> shards() const noexcept override { return shards_; }
+  shard_facade& shard(std::size_t number) noexcept override { return *shards_[number]; }
+  shard_facade& owning_shard(std::uint16_t context, std::uint64_t id) override { return facade_of(context, id); }
+
+  const system_declaration& system() const noexcept override { return shards_.front()->system(); }
+  void ask(command_request request, response_handler on_answer) override;
+  bool may_lag() const noexcept override { return true; }
+  void await_linearizable(std::function<void(std::optional<rejection>)> go) override;
+  void await_linearizable_of(std::uint64_t id, std::function<void(std::optional<rejection>)> go) override;
+  void await_available_shards(std::function<void(result<shard_mask>)> go) override;
+  bool queries_wait(std::optional<std::uint64_t> id) const noexcept override;
+  void fetch(collection_ref from, std::uint64_t id, row_handler done) override;
+  std::int64_t lag_ms() const noexcept override;
+  other_nodes* others() const noexcept override { return shards_.front()->others(); }
+  /// Any shard would do: these faults need neither its leader nor its data.
+  node_fault_port* faults_of_nodes() const noexcept override { return shards_.front()->faults_of_nodes(); }
+  std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override;
+  result<page> list(collection_ref from, const page_request& request) const override;
+  result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
+                    const page_request& request) const override;
+  event_page events(const event_query& query) const override;
+  /// Empty on a node that has no replica of shard 0, and has not heard its leader since the start.
+  std::string_view history() const noexcept override { return shards_.front()->history(); }
+  /// The first offset that may still get an event.
+  std::uint64_t next_offset() const override;
+  std::unique_ptr<subscription> subscribe(std::function<void()> wake) override;
+  bool ready() const noexcept override;
+  bool live() const noexcept override;
+  nlohmann::json health() const override;
+  nlohmann::json cluster_status() const override;
+  nlohmann::json traces(std::string_view trace_id) const override { return shards_.front()->traces(trace_id); }
+  std::string metrics() const override { return shards_.front()->metrics(); }
+  /// Creates one subdirectory per shard. `restore` uses the records before a consistent cut.
+  void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override;
+
+ private:
+  std::size_t count() const noexcept { return shards_.size(); }
+  shard_facade& facade_of(std::uint16_t context, std::uint64_t id) const {
+    return *shards_[parts_.shard_map != nullptr ? parts_.shard_map->of(context, id) : id % count()];
+  }
+  /// Whether the number may predate resharding, in any context.
+  bool is_old(std::uint64_t id) const;
+  bool is_starting() const noexcept;
+  void await_shards(std::function<void(shard_mask missing, std::optional<rejection> why)> go);
+  void fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done);
+  std::vector<stored_row> copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const;
+  template <class Ask, class Matches>
+  result<page> merged(collection_ref from, const page_request& request, Ask ask, Matches matches) const;
+  event_page events_of(std::size_t shard, event_query query) const;
+
+  const parts parts_;
+  const std::vector<shard_facade*>& shards_ = parts_.shards;
+  actors::random_source random_;
+};
+
+/// Merges the per-shard reports for `/actuator/cluster`, and includes them as `shards`. For each node, `leads` covers the shards that it
+/// leads, and its lag is that of its worst shard.
+nlohmann::json merge_cluster_status(const std::vector<nlohmann::json>& shards);
+
+}  // namespace crema::cluster

@@ -1,0 +1,61 @@
+// A shard's peer connections, with routing around a failed one.
+//
+// A node that has lost only its connection to the leader would be useless, although a majority reaches both. So its messages go through a
+// third node. Any two majorities share a node, so one relay is always enough. Files are not relayed.
+//
+// Thread-safe.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "cluster/host/host_messages.hpp"
+#include "cluster/transport/peer_transport.hpp"
+
+namespace crema::cluster {
+
+using route_table = std::map<std::string, std::string>;  ///< disconnected node → its relay node
+
+class routed_transport {
+ public:
+  /// Before any other call.
+  void open(std::string node, std::unique_ptr<peer_transport> port) {
+    node_ = std::move(node);
+    port_ = std::move(port);
+  }
+  peer_transport& port() const noexcept { return *port_; }
+
+  /// Returns false if the message was dropped.
+  bool send(const std::string& node, host_channel channel, std::string message) {
+    std::unique_lock lock(mutex_);
+    const auto route = routes_.find(node);
+    const auto via = route == routes_.end() ? std::string() : route->second;
+    lock.unlock();
+    if (via.empty()) return port_->send(node, channel, std::move(message));
+    return port_->send(via, relay_channel, encode(relayed_message{node_, node, channel, message}));
+  }
+  void set_routes(route_table routes) {
+    const std::lock_guard lock(mutex_);
+    routes_ = std::move(routes);
+  }
+  /// Other nodes, directly or by a relay.
+  std::vector<std::string> reachable() const {
+    std::vector<std::string> nodes;
+    const auto all = port_->state();
+    const std::lock_guard lock(mutex_);
+    for (const auto& l : all)
+      if ((l.up && l.node == l.reported_name) || routes_.contains(l.node)) nodes.push_back(l.node);
+    return nodes;
+  }
+
+ private:
+  std::string node_;
+  mutable std::mutex mutex_;  // the transport thread locks it, so never call the transport under it
+  route_table routes_;
+  std::unique_ptr<peer_transport> port_;
+};
+
+}  // namespace crema::cluster

@@ -1,0 +1,224 @@
+#include "cluster/transport/connection.hpp"
+
+#include <netinet/tcp.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <boost/asio/write.hpp>
+#include <charconv>
+#include <utility>
+#include "core/codec.hpp"
+
+namespace crema::cluster {
+
+namespace {
+
+namespace ssl = net::ssl;
+
+// The limit on unsent bytes in the kernel. With more, a heartbeat could wait behind seconds of other messages.
+constexpr int unsent_in_system_bytes = 128 << 10;
+// The limit on buffered output: one batch of messages, plus pongs. Exceeding it means that the peer sends but does not read.
+constexpr std::size_t unwritten_bytes_max = 1U << 20U;
+constexpr int ticks_of_silence = 4;
+
+void send_without_delay(tcp::socket& socket) {
+  error_code ignored;  // a connection that has ended meanwhile says so when it is read
+  socket.set_option(tcp::no_delay(true), ignored);
+  ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_in_system_bytes, sizeof unsent_in_system_bytes);
+}
+
+std::pair<std::string, std::string> host_and_port(const std::string& address) {
+  const auto colon = std::min(address.rfind(':'), address.size());
+  const auto host = address.substr(0, colon), port = address.substr(std::min(colon + 1, address.size()));
+  const bool bracketed = host.starts_with('[') && host.ends_with(']');
+  return {bracketed ? host.substr(1, host.size() - 2) : host, port};
+}
+
+}  // namespace
+
+std::optional<tcp::endpoint> numeric_endpoint(const std::string& address) {
+  const auto [host, port] = host_and_port(address);
+  error_code e;
+  const auto numeric = net::ip::make_address(host, e);
+  std::uint16_t number = 0;
+  const char* const end = port.data() + port.size();
+  const auto [read_to, error] = std::from_chars(port.data(), end, number);
+  if (e || error != std::errc() || read_to != end) return std::nullopt;
+  return tcp::endpoint(numeric, number);
+}
+
+connection::connection(tcp::socket socket, std::shared_ptr<ssl::context> tls, std::chrono::milliseconds silence_max,
+                       std::shared_ptr<connection_handler> user)
+    : socket_(std::move(socket)),
+      resolver_(socket_.get_executor()),
+      ticks_(socket_.get_executor()),
+      context_(std::move(tls)),
+      silence_max_(silence_max),
+      user_(std::move(user)) {}
+
+// A completion handler that keeps the connection alive. An error closes the connection, and `next` runs only on an open one.
+template <class Next>
+auto connection::on_success(Next next) {
+  return [self = shared_from_this(), next](const error_code& e, const auto&... results) {
+    if (self->closed()) return;
+    if (e) return self->close(self->reason_of(e));
+    next(results...);
+  };
+}
+
+void connection::dial(const std::string& address, const hello& greeting) {
+  watch();
+  send({frame_kind::hello, 0, encode(greeting)});
+  if (const auto to = numeric_endpoint(address)) return connect(*to);  // the resolver looks for one name after the other
+  const auto [host, port] = host_and_port(address);
+  // Where one does not answer, the next attempt may take another.
+  const auto connect_to_any = [this](const tcp::resolver::results_type& found) {
+    const auto one = static_cast<std::size_t>(steady::now().time_since_epoch().count()) % found.size();
+    connect(std::next(found.begin(), static_cast<std::ptrdiff_t>(one))->endpoint());
+  };
+  resolver_.async_resolve(host, port, on_success(connect_to_any));
+}
+
+void connection::connect(const tcp::endpoint& to) {
+  socket_.async_connect(to, on_success([this] { begin(ssl::stream_base::client); }));
+}
+
+void connection::accept() {
+  watch();
+  begin(ssl::stream_base::server);
+}
+
+void connection::begin(ssl::stream_base::handshake_type side) {
+  send_without_delay(socket_);
+  if (!context_) return begin_frames();
+  tls_.emplace(socket_, *context_);
+  tls_->async_handshake(side, on_success([this] { begin_frames(); }));
+}
+
+void connection::begin_frames() {
+  begun_ = true;
+  write();
+  read();
+}
+
+void connection::set_connection_handler(std::shared_ptr<connection_handler> user, std::chrono::milliseconds silence_max) {
+  user_ = std::move(user);
+  silence_max_ = silence_max;
+  unheard_ticks_ = 0;
+  watch();
+}
+
+void connection::read() {
+  const auto room = frames_.room();
+  auto done = on_success([this](std::size_t bytes) {
+    frames_.filled(bytes);
+    take_frames();
+  });
+  if (tls_)
+    tls_->async_read_some(net::buffer(room.data(), room.size()), std::move(done));
+  else
+    socket_.async_read_some(net::buffer(room.data(), room.size()), std::move(done));
+}
+
+void connection::take_frames() {
+  try {
+    while (!closed() && reading_) {
+      const auto f = frames_.next();
+      if (!f) return read();
+      if (!refused_because_.empty()) continue;
+      unheard_ticks_ = 0;
+      take(*f);
+    }
+  } catch (const decode_error& e) { close(e.what()); }
+}
+
+void connection::take(const frame& f) {
+  if (f.kind == frame_kind::refused) return close("it refused: " + std::string(f.payload.substr(0, 1000)));
+  if (f.kind == frame_kind::welcome && f.number != peer_protocol_version)
+    return close("it uses version " + std::to_string(f.number) + " of the peer protocol, this node " +
+                 std::to_string(peer_protocol_version));
+  if (f.kind == frame_kind::welcome)
+    if (const auto node = decode<welcome>(f.payload).node; !authenticates_as(node))
+      return close("its certificate is not that of node " + node);
+  const auto user = user_;  // it may hand the connection on, or close it
+  user->on_frame(*this, f);
+}
+
+void connection::resume_reading() {
+  if (closed() || std::exchange(reading_, true)) return;
+  take_frames();
+}
+
+void connection::send(const frame& f) {
+  put_frame(unwritten_, f);
+  if (unwritten_.size() > unwritten_bytes_max) return close("it sends requests, but does not read the responses");
+  write();
+}
+
+void connection::send(std::string frames) {
+  unwritten_ = unwritten_.empty() ? std::move(frames) : std::move(unwritten_) + frames;
+  write();
+}
+
+void connection::write() {
+  if (closed() || !begun_ || writing() || unwritten_.empty()) return;
+  being_written_.swap(unwritten_);
+  auto done = on_success([this](std::size_t) {
+    being_written_.clear();
+    if (!unwritten_.empty()) return write();
+    const auto user = user_;
+    user->on_written(*this);
+  });
+  if (tls_)
+    net::async_write(*tls_, net::buffer(being_written_), std::move(done));
+  else
+    net::async_write(socket_, net::buffer(being_written_), std::move(done));
+}
+
+// Counts ticks, not time, so that pending input is read first after a process pause. Each call cancels the previous watch.
+void connection::watch() {
+  ticks_.expires_after(silence_max_ / ticks_of_silence);
+  ticks_.async_wait([self = shared_from_this()](const error_code& e) {
+    if (e || self->closed()) return;
+    if (self->reading_ && ++self->unheard_ticks_ == ticks_of_silence)
+      return self->close("no answer for " + std::to_string(self->silence_max_.count()) + " ms");
+    self->watch();
+    const auto user = self->user_;
+    if (self->begun_) user->on_tick(*self);
+  });
+}
+
+void connection::refuse(const std::string& why) {
+  if (closed()) return;
+  refused_because_ = why;
+  send({frame_kind::refused, 0, std::string_view(why).substr(0, frame_payload_max)});
+  resume_reading();  // until the peer closes: closing with unread input would reset the connection and lose the reason
+}
+
+void connection::close(const std::string& why) {
+  const auto user = std::exchange(user_, nullptr);
+  if (!user) return;
+  error_code ignored;
+  socket_.close(ignored);
+  resolver_.cancel();
+  ticks_.cancel();
+  user->on_closed(refused_because_.empty() ? why : refused_because_);
+}
+
+bool connection::authenticates_as(const std::string& node) {
+  if (!tls_) return true;
+  auto* const certificate = SSL_get0_peer_certificate(tls_->native_handle());
+  constexpr unsigned flags = X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT | X509_CHECK_FLAG_NO_WILDCARDS;
+  return certificate != nullptr && X509_check_host(certificate, node.data(), node.size(), flags, nullptr) == 1;
+}
+
+std::string connection::reason_of(const error_code& e) {
+  if (e == net::error::eof || e == ssl::error::stream_truncated) return "it closed the connection";
+  // OpenSSL's error says that a certificate was not trusted; the verdict says why.
+  const long verdict = tls_ ? SSL_get_verify_result(tls_->native_handle()) : X509_V_OK;
+  return verdict == X509_V_OK ? e.message() : e.message() + ": " + X509_verify_cert_error_string(verdict);
+}
+
+}  // namespace crema::cluster

@@ -1,0 +1,571 @@
+// The peer transport: one `peer` per outgoing connection, a listener for incoming ones, their thread, and the multiplexing of shards.
+#include "cluster/transport/peer_transport.hpp"
+
+#include <openssl/ssl.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <deque>
+#include <optional>
+#include <random>
+#include <sstream>
+#include <stdexcept>
+#include <string_view>
+#include <thread>
+#include <utility>
+
+#include "base/process/wake_batch.hpp"
+#include "base/telemetry/log.hpp"
+#include "base/tls/certificates.hpp"
+#include "cluster/transport/connection.hpp"
+#include "cluster/transport/frame.hpp"
+#include "storage/store.hpp"
+
+namespace crema::cluster {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr steady::duration wait_min = 50ms, wait_max = 1s;  // between two attempts to dial
+constexpr std::size_t strangers_max = 64;
+constexpr std::string_view cut_on_purpose = "an injected fault cuts it";
+
+// For mutually authenticated TLS 1.3: this node's certificate and its trusted CA. Throws std::invalid_argument, which names the setting.
+std::shared_ptr<net::ssl::context> load_certificates(const transport_settings& s) {
+  auto context = std::make_shared<net::ssl::context>(net::ssl::context::tls);
+  SSL_CTX_set_min_proto_version(context->native_handle(), TLS1_3_VERSION);
+  SSL_CTX_set_num_tickets(context->native_handle(), 0);  // a resumed session would not be asked for its certificate
+  tls::require_certificates_of(
+      *context, {"cluster.authorityFile", s.authority_file, "Peer connections need it. cluster.tls=false turns their encryption off."});
+  tls::show(*context, {"cluster.certificateFile", s.certificate_file}, {"cluster.keyFile", s.key_file});
+  return context;
+}
+
+// The outgoing connection to one node, and its send queue. Reconnects whenever the connection ends.
+class peer : public connection_handler, public std::enable_shared_from_this<peer> {
+ public:
+  peer(engine& e, std::string node) : engine_(e), node_(std::move(node)), redial_(e.io), wait_(wait_min), next_delayed_(e.io) {
+    state_.node = node_;
+  }
+
+  // Any thread.
+  void set_address(const std::string& address) {
+    {
+      const std::lock_guard lock(mutex_);
+      if (std::exchange(state_.address, address) == address) return;
+    }
+    net::post(engine_.io, [self = shared_from_this()] {
+      if (const auto c = self->connection_.lock())
+        c->close("its address has changed");
+      else
+        self->dial();
+    });
+  }
+
+  std::string address() const {
+    const std::lock_guard lock(mutex_);
+    return state_.address;
+  }
+
+  bool send(std::uint32_t channel, std::string message) {
+    {
+      const std::lock_guard lock(mutex_);
+      if (fault_.lost > 0 && std::uniform_real_distribution<>()(rng_) < fault_.lost) return true;
+      if (fault_.delay_max.count() > 0 || !delayed_.empty()) {
+        std::uniform_int_distribution<std::int64_t> delay(fault_.delay_min.count(), fault_.delay_max.count());
+        const auto due = steady::now() + std::chrono::milliseconds(delay(rng_));
+        delayed_.push_back({delayed_.empty() ? due : std::max(due, delayed_.back().due), channel, std::move(message)});
+        if (delayed_.size() == 1) net::post(engine_.io, [self = shared_from_this()] { self->send_delayed(); });
+        return true;
+      }
+      if (!state_.up || !queue_.push(channel, std::move(message))) {
+        ++state_.messages_dropped;
+        return false;
+      }
+      if (writes_) return true;
+    }
+    process::wake_batch::wake(this, [self = shared_from_this()] { self->write_soon(); });
+    return true;
+  }
+
+  peer_status state() const {
+    const std::lock_guard lock(mutex_);
+    auto s = state_;
+    s.since = std::chrono::duration_cast<std::chrono::milliseconds>(steady::now() - changed_at_);
+    return s;
+  }
+
+  void fire_fault(const connection_fault& fault) {
+    {
+      const std::lock_guard lock(mutex_);
+      fault_ = fault;
+    }
+    if (!fault.cut) return;
+    net::post(engine_.io, [self = shared_from_this()] {
+      if (const auto c = self->connection_.lock()) c->close(std::string(cut_on_purpose));
+    });
+  }
+
+  bool is_cut() const {
+    const std::lock_guard lock(mutex_);
+    return fault_.cut;
+  }
+
+  // Transport thread only.
+  void stop() {
+    stopped_ = true;
+    redial_.cancel();
+    next_delayed_.cancel();
+    if (const auto c = connection_.lock()) c->close("it is no longer a peer");
+  }
+
+  void on_frame(connection& c, const frame& f) override {
+    if (f.kind == frame_kind::welcome) return come_up(c, decode<welcome>(f.payload));
+    if (f.kind != frame_kind::pong) throw_bad_frame(f);
+    if (f.number != ping_) return;
+    const std::lock_guard lock(mutex_);
+    state_.round_trip = std::chrono::duration_cast<std::chrono::microseconds>(steady::now() - pinged_at_);
+  }
+
+  void on_written(connection&) override { write_next(); }
+
+  void on_tick(connection& c) override {
+    pinged_at_ = steady::now();
+    c.send({frame_kind::ping, ++ping_, {}});
+  }
+
+  void on_closed(const std::string& why) override {
+    connection_.reset();
+    bool was_up = false, is_news = false;
+    {
+      const std::lock_guard lock(mutex_);
+      was_up = std::exchange(state_.up, false);
+      if (was_up) changed_at_ = steady::now();
+      is_news = std::exchange(state_.last_error, why) != why || was_up;
+      queue_ = {};
+      writes_ = false;
+    }
+    if (stopped_) return;
+    if (is_news)
+      telemetry::log(telemetry::level::warn, was_up ? "a peer connection is down" : "a node cannot be reached",
+                     {{"node", node_}, {"why", why}});
+    dial_later();
+    if (was_up) engine_.events.unreachable(node_);
+  }
+
+ private:
+  void dial() {
+    redial_.cancel();
+    if (is_cut()) return dial_later();
+    if (!stopped_ && connection_.expired()) connection_ = engine_.dial(address(), node_, connection_purpose::messages, shared_from_this());
+  }
+
+  void come_up(connection& c, const welcome& w) {
+    if (!engine_.is_of_cluster(w.cluster_id)) return c.close(std::string(another_cluster));
+    wait_ = wait_min;
+    {
+      const std::lock_guard lock(mutex_);
+      state_.reported_name = w.node;
+      state_.cluster_id = w.cluster_id;
+      state_.up = true;
+      changed_at_ = steady::now();
+    }
+    telemetry::log(telemetry::level::info, "a peer connection is up", {{"node", node_}});
+    on_tick(c);
+  }
+
+  void dial_later() {
+    // Jitter, so that nodes do not reconnect in step. The clock's low digits are random enough.
+    redial_.expires_after(wait_ / 2 + steady::now().time_since_epoch() % (wait_ / 2));
+    redial_.async_wait([self = shared_from_this()](const error_code& e) {
+      if (!e) self->dial();
+    });
+    wait_ = std::min(2 * wait_, wait_max);
+  }
+
+  // Any thread.
+  void write_soon() {
+    {
+      const std::lock_guard lock(mutex_);
+      if (std::exchange(writes_, true)) return;
+    }
+    net::post(engine_.io, [self = shared_from_this()] { self->write_next(); });
+  }
+
+  void write_next() {
+    const auto c = connection_.lock();
+    if (!c || c->writing()) return;  // on_written() calls again
+    std::string frames;
+    {
+      const std::lock_guard lock(mutex_);
+      frames = queue_.take();
+      writes_ = !frames.empty();
+      state_.bytes_sent += frames.size();
+    }
+    if (!frames.empty()) c->send(std::move(frames));
+  }
+
+  void send_delayed() {
+    std::optional<steady::time_point> next;
+    {
+      const std::lock_guard lock(mutex_);
+      for (; !delayed_.empty() && delayed_.front().due <= steady::now(); delayed_.pop_front())
+        if (!state_.up || !queue_.push(delayed_.front().channel, std::move(delayed_.front().message))) ++state_.messages_dropped;
+      if (!delayed_.empty()) next = delayed_.front().due;
+    }
+    write_next();
+    if (!next || stopped_) return;
+    next_delayed_.expires_at(*next);
+    next_delayed_.async_wait([self = shared_from_this()](const error_code& e) {
+      if (!e) self->send_delayed();
+    });
+  }
+
+  engine& engine_;
+  const std::string node_;
+  std::weak_ptr<connection> connection_;  // none: it waits to dial again
+  net::steady_timer redial_;
+  steady::duration wait_;
+  bool stopped_ = false;
+  std::uint32_t ping_ = 0;  // the latest
+  steady::time_point pinged_at_;
+
+  mutable std::mutex mutex_;  // what follows
+  peer_status state_;
+  steady::time_point changed_at_ = steady::now();
+  message_queue queue_;
+  bool writes_ = false;  // write_next() will be called
+
+  // Of an injected fault
+  struct delayed {
+    steady::time_point due;
+    std::uint32_t channel = 0;
+    std::string message;
+  };
+  connection_fault fault_;
+  std::minstd_rand rng_;
+  std::deque<delayed> delayed_;
+  net::steady_timer next_delayed_;  // transport thread only
+};
+
+class message_receiver : public connection_handler {
+ public:
+  message_receiver(engine& e, std::string node) : engine_(e), node_(std::move(node)) {}
+
+  void on_frame(connection& c, const frame& f) override {
+    if (f.kind == frame_kind::ping) return c.send({frame_kind::pong, f.number, {}});
+    if (f.kind != frame_kind::message_part && f.kind != frame_kind::message_end) throw_bad_frame(f);
+    if (auto message = messages_.add(f)) engine_.events.message(node_, f.number, std::move(*message));
+  }
+  void on_closed(const std::string& why) override {
+    telemetry::log(telemetry::level::info, "a node's connection has ended", {{"node", node_}, {"why", why}});
+  }
+
+ private:
+  engine& engine_;
+  const std::string node_;
+  message_joiner messages_;
+};
+
+// The reason to refuse this peer; empty to accept it.
+std::string objection_to(const hello& h, const engine& e) {
+  const auto& owner = e.owner;
+  if (h.cluster != owner.cluster) return "this is cluster " + owner.cluster + ", not " + h.cluster;
+  if (h.system != owner.system) return "this is system " + owner.system + ", not " + h.system;
+  if (!h.to.empty() && h.to != owner.node) return "this is node " + owner.node + ", not " + h.to;
+  if (!e.is_of_cluster(h.cluster_id)) return std::string(another_cluster);
+  return {};
+}
+
+tcp::acceptor listen(engine& e) {
+  const auto& s = e.settings;
+  const auto at = numeric_endpoint(s.listen);
+  if (!at)
+    throw std::invalid_argument("cluster.listen is " + s.listen + ": it must be a numeric address and a port, such as 10.0.0.1:7000");
+  if (at->address().is_unspecified() && s.advertise.empty())
+    throw std::invalid_argument("cluster.advertise is not set: cluster.listen is " + s.listen + ", where no other node can reach this one");
+  try {
+    return {e.io, *at};
+  } catch (const boost::system::system_error& error) {
+    throw std::runtime_error("cluster.listen: cannot listen on " + s.listen + ": " + error.code().message());
+  }
+}
+
+// Accepts peer connections. A connection is a stranger until its handshake succeeds. Strangers have a short timeout, and a new one evicts
+// another if there are too many.
+class listener {
+ public:
+  /// Throws std::invalid_argument for an invalid address, std::runtime_error where it cannot listen.
+  explicit listener(engine& e) : engine_(e), acceptor_(listen(e)), pause_(e.io) {}
+
+  void accept() {
+    acceptor_.async_accept([this](const error_code& e, tcp::socket socket) {
+      if (e == net::error::operation_aborted) return;
+      if (!e) {
+        accept();
+        return admit_connection(std::move(socket));
+      }
+      // Out of descriptors, most likely: new connections wait in the queue.
+      pause_.expires_after(100ms);
+      pause_.async_wait([this](const error_code& ended) {
+        if (!ended) accept();
+      });
+    });
+  }
+
+  tcp::endpoint endpoint() const { return acceptor_.local_endpoint(); }
+
+  // Any thread.
+  refusals refused() const {
+    const std::lock_guard lock(mutex_);
+    return refusals_;
+  }
+
+ private:
+  class stranger : public connection_handler {
+   public:
+    stranger(listener& l, std::string from) : listener_(l), from_(std::move(from)) {}
+
+    void on_frame(connection& c, const frame& f) override {
+      if (f.kind != frame_kind::hello) throw_bad_frame(f);
+      const auto h = decode<hello>(f.payload);
+      auto& e = listener_.engine_;
+      if (const auto objection = objection_to(h, e); !objection.empty()) return c.refuse(objection);
+      if (!c.authenticates_as(h.node)) return c.refuse("the certificate is not that of node " + h.node);
+      auto user = h.purpose == connection_purpose::messages ? std::make_shared<message_receiver>(e, h.node) : make_file_receiver(e, h.node);
+      c.set_connection_handler(std::move(user),
+                               std::clamp<std::chrono::milliseconds>(std::chrono::milliseconds(h.silence_ms_max), 10ms, 60s));
+      c.send({frame_kind::welcome, std::min(h.version, peer_protocol_version), encode(welcome{e.owner.node, e.cluster_id})});
+    }
+    void on_closed(const std::string& why) override { listener_.record_denial(from_, why); }
+
+    std::weak_ptr<connection> on;
+
+   private:
+    listener& listener_;
+    const std::string from_;
+  };
+
+  void admit_connection(tcp::socket socket) {
+    std::erase_if(strangers_, [](const auto& s) { return s.expired(); });
+    if (strangers_.size() >= strangers_max)
+      if (const auto longest = strangers_.front().lock())
+        if (const auto c = longest->on.lock()) c->close("it has not completed the handshake, and other connections are waiting");
+    error_code gone;
+    const auto from = socket.remote_endpoint(gone);
+    const auto user = std::make_shared<stranger>(*this, from.address().to_string());
+    const auto c = std::make_shared<connection>(std::move(socket), engine_.certificates, engine_.settings.silence_max, user);
+    user->on = c;
+    strangers_.push_back(user);
+    c->accept();
+  }
+
+  void record_denial(const std::string& from, const std::string& why) {
+    std::uint64_t count = 0;
+    {
+      const std::lock_guard lock(mutex_);
+      refusals_.last = from + ": " + why;
+      count = ++refusals_.count;
+    }
+    if (count > 1 && steady::now() - logged_at_ < 10s) return;  // anything that reaches the port could fill the log
+    logged_at_ = steady::now();
+    telemetry::log(telemetry::level::warn, "a connection to the cluster's port was refused",
+                   {{"from", from}, {"why", why}, {"refused_so_far", std::to_string(count)}});
+  }
+
+  engine& engine_;
+  tcp::acceptor acceptor_;
+  net::steady_timer pause_;
+  std::vector<std::weak_ptr<stranger>> strangers_;  // the longest here first
+  steady::time_point logged_at_;
+
+  mutable std::mutex mutex_;
+  refusals refusals_;
+};
+
+class tcp_transport final : public peer_transport {
+ public:
+  tcp_transport(const transport_settings& s, const local_peer& owner, transport_events events)
+      : engine_{s, owner, std::move(events), s.tls ? load_certificates(s) : nullptr}, listener_(engine_) {
+    listener_.accept();
+    thread_ = std::thread([this] { run(); });
+  }
+  ~tcp_transport() override {
+    engine_.io.stop();
+    thread_.join();
+    engine_.disk.stop();
+    engine_.disk.join();
+  }
+
+  std::string address() const override {
+    if (!engine_.settings.advertise.empty()) return engine_.settings.advertise;
+    return (std::ostringstream() << listener_.endpoint()).str();
+  }
+  void set_cluster(std::uint64_t id) override { engine_.cluster_id = id; }
+  refusals refused() const override { return listener_.refused(); }
+
+  void set_peer(const std::string& node, const std::string& address) override {
+    const std::lock_guard lock(mutex_);
+    auto& p = peers_[node];
+    if (!p) p = std::make_shared<peer>(engine_, node);
+    p->set_address(address);
+  }
+
+  void remove_peer(const std::string& node) override {
+    const std::lock_guard lock(mutex_);
+    if (auto removed = peers_.extract(node)) net::post(engine_.io, [p = std::move(removed.mapped())] { p->stop(); });
+  }
+
+  void fire_fault(const std::string& node, const connection_fault& fault) override {
+    if (const auto p = find(node)) p->fire_fault(fault);
+  }
+
+  bool send(const std::string& node, std::uint32_t channel, std::string message) override {
+    const auto p = find(node);
+    return p && p->send(channel, std::move(message));
+  }
+
+  void send_file(const std::string& node, const std::filesystem::path& file, const std::string& name,
+                 std::function<void(const std::string& error)> done) override try {
+    net::post(engine_.io, [this, sender = make_file_sender(engine_, file, name, done), p = find(node), node, done] {
+      if (!p) return done("there is no node " + node);
+      if (p->is_cut()) return done(std::string(cut_on_purpose));
+      engine_.dial(p->address(), node, connection_purpose::file, sender);
+    });
+  } catch (const storage::storage_error& e) { done(e.what()); }
+
+  void reload_certificates() override {
+    if (engine_.settings.tls) net::post(engine_.io, [this, read = load_certificates(engine_.settings)] { engine_.certificates = read; });
+  }
+
+  std::vector<peer_status> state() const override {
+    std::vector<peer_status> all;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [node, p] : peers_) all.push_back(p->state());
+    return all;
+  }
+
+ private:
+  void run() {
+    const process::wake_batch round([this] { net::post(engine_.io, &process::wake_batch::flush); });
+    while (true) {
+      try {
+        engine_.io.run();
+        return;
+      } catch (const std::exception& e) {  // a bug in an event handler; its connection stops reading, and ends
+        telemetry::log(telemetry::level::error, "an event handler of a peer connection failed", {{"what", e.what()}});
+      }
+    }
+  }
+
+  std::shared_ptr<peer> find(const std::string& node) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = peers_.find(node);
+    return found == peers_.end() ? nullptr : found->second;
+  }
+
+  engine engine_;
+  listener listener_;
+  mutable std::mutex mutex_;
+  std::map<std::string, std::shared_ptr<peer>> peers_;  // by node
+  std::thread thread_;
+};
+
+// "state", "state-2": the file name identifies the shard.
+std::string name_for(const std::string& name, shard_id shard) { return shard == 0 ? name : name + "-" + std::to_string(shard); }
+
+shard_id shard_in(const std::string& name) {
+  const auto dash = name.rfind('-');
+  return dash == std::string::npos ? 0 : static_cast<shard_id>(std::strtoul(name.c_str() + dash + 1, nullptr, 10));
+}
+
+}  // namespace
+
+std::unique_ptr<peer_transport> open_transport(const transport_settings& settings, const local_peer& owner, transport_events events) {
+  return std::make_unique<tcp_transport>(settings, owner, std::move(events));
+}
+
+class shared_transport::port final : public peer_transport {
+ public:
+  port(std::shared_ptr<shared_transport> all, shard_id shard, transport_events events)
+      : all_(std::move(all)), shard_(shard), events_(std::move(events)) {
+    const std::lock_guard lock(all_->mutex_);
+    all_->events_[shard_] = &events_;
+  }
+  ~port() override {
+    const std::lock_guard lock(all_->mutex_);
+    all_->events_[shard_] = nullptr;
+  }
+
+  std::string address() const override { return peer_connections().address(); }
+  // The nodes know each other by the cluster of their first shard.
+  void set_cluster(std::uint64_t id) override {
+    if (shard_ == 0) peer_connections().set_cluster(id);
+  }
+  void set_peer(const std::string& node, const std::string& address) override {
+    const std::lock_guard lock(all_->mutex_);  // until the peer is set: else another shard may still remove it
+    all_->peers_[node].insert(shard_);
+    peer_connections().set_peer(node, address);
+  }
+  void remove_peer(const std::string& node) override {
+    const std::lock_guard lock(all_->mutex_);
+    const auto at = all_->peers_.find(node);
+    if (at == all_->peers_.end() || at->second.erase(shard_) == 0 || !at->second.empty()) return;
+    all_->peers_.erase(at);
+    peer_connections().remove_peer(node);
+  }
+  void fire_fault(const std::string& node, const connection_fault& fault) override { peer_connections().fire_fault(node, fault); }
+  bool send(const std::string& node, std::uint32_t channel, std::string message) override {
+    return peer_connections().send(node, channel + shard_ * channels, std::move(message));
+  }
+  void send_file(const std::string& node, const std::filesystem::path& file, const std::string& name,
+                 std::function<void(const std::string& error)> done) override {
+    peer_connections().send_file(node, file, name_for(name, shard_), std::move(done));
+  }
+  void reload_certificates() override {
+    if (shard_ == 0) peer_connections().reload_certificates();
+  }
+  // Whether another shard has a cluster is told by messages, and not here.
+  std::vector<peer_status> state() const override {
+    auto all = peer_connections().state();
+    if (shard_ != 0)
+      for (auto& l : all) l.cluster_id = 0;
+    return all;
+  }
+  refusals refused() const override { return peer_connections().refused(); }
+
+ private:
+  peer_transport& peer_connections() const noexcept { return *all_->peer_connections_; }
+
+  const std::shared_ptr<shared_transport> all_;
+  const shard_id shard_;
+  const transport_events events_;
+};
+
+// Event handlers never block, so they run under the lock. That guarantees that a closed port gets no more events.
+template <class Tell>
+void shared_transport::tell(shard_id shard, Tell tell) {
+  const std::lock_guard lock(mutex_);
+  if (shard < events_.size() && events_[shard] != nullptr) tell(*events_[shard]);
+}
+
+shared_transport::shared_transport(const transport_factory& connect, shard_id shards) : events_(shards) {
+  transport_events events;
+  events.message = [this](const std::string& node, std::uint32_t channel, std::string message) {
+    tell(channel / channels, [&](const transport_events& e) { e.message(node, channel % channels, std::move(message)); });
+  };
+  events.unreachable = [this](const std::string& node) {
+    for (shard_id shard = 0; shard < events_.size(); ++shard) tell(shard, [&](const transport_events& e) { e.unreachable(node); });
+  };
+  events.file = [this](const std::string& node, const std::filesystem::path& file) {
+    tell(shard_in(file.filename()), [&](const transport_events& e) { e.file(node, file); });
+  };
+  peer_connections_ = connect(std::move(events));
+}
+
+std::unique_ptr<peer_transport> shared_transport::open(shard_id shard, transport_events events) {
+  return std::make_unique<port>(shared_from_this(), shard, std::move(events));
+}
+
+}  // namespace crema::cluster

@@ -1,0 +1,271 @@
+#include "http/access/authenticator.hpp"
+
+#include <algorithm>
+#include <exception>
+#include <limits>
+#include <stdexcept>
+#include <utility>
+
+#include <crema/guest.hpp>
+#include "base/text/text.hpp"
+#include "http/access/device_list.hpp"
+#include "http/identity/digest.hpp"
+#include "http/message/forwarded.hpp"
+#include "http/message/representation.hpp"
+
+namespace crema::http {
+
+namespace {
+
+// Without `lasts_s`, the cookie lasts until the browser exits.
+std::optional<std::string> cookie_line(std::string_view name, std::string_view value, std::string_view path, std::string_view same_site,
+                                       std::optional<std::int64_t> lasts_s) {
+  if (name.size() + 1 + value.size() > cookie_bytes_max) return std::nullopt;
+  std::string line = "Set-Cookie: ";
+  line.append(name).append("=").append(value).append("; Path=").append(path.empty() ? "/" : path);
+  line.append("; Secure; HttpOnly; SameSite=").append(same_site);
+  if (lasts_s) line.append("; Max-Age=").append(std::to_string(*lasts_s));
+  return line.append("\r\n");
+}
+
+// "https://shop.example:81/api" → "shop.example:81"; empty: there is none.
+std::string_view authority_in(std::string_view url) noexcept {
+  const auto scheme_end = url.find("://");
+  if (scheme_end == std::string_view::npos) return {};
+  url.remove_prefix(scheme_end + 3);
+  return url.substr(0, url.find('/'));
+}
+
+// No page can leave out or choose Origin and Sec-Fetch-Site.
+bool is_from_foreign_page(const request& r) {
+  if (!r.sec_fetch_site.empty() && r.sec_fetch_site != "same-origin" && r.sec_fetch_site != "none") return true;
+  return !r.origin.empty() && !equal_ignoring_case(authority_in(r.origin), authority_in(base_url(r, {})));
+}
+
+constexpr std::string_view cors_methods = "GET, HEAD, POST, PUT, PATCH, DELETE";
+constexpr std::string_view cors_request_headers =
+    "Accept, Authorization, Content-Type, Crema-Guest-Key, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Prefer, traceparent, "
+    "tracestate";
+constexpr std::string_view cors_answer_headers =
+    "Accept-Patch, Allow, Crema-From, Crema-History, Crema-Receipt, ETag, Idempotency-Replayed, Link, Location, Preference-Applied, "
+    "RateLimit-Limit, "
+    "RateLimit-Remaining, RateLimit-Reset, Retry-After, traceparent, Crema-Pending-Shards, Crema-Missing-Shards, Crema-Stale-Shards";
+
+// Takes the same time for every wrong token of one length.
+bool same_secret(std::string_view a, std::string_view b) noexcept {
+  if (a.size() != b.size()) return false;
+  unsigned char difference = 0;
+  for (std::size_t i = 0; i < a.size(); ++i) difference = static_cast<unsigned char>(difference | (a[i] ^ b[i]));
+  return difference == 0;
+}
+
+bool brings(const request& r, std::string_view token) noexcept {
+  const auto sent = bearer_token(r);
+  return !sent.empty() && same_secret(sent, token);
+}
+
+bool is_loopback_address(std::string_view address) noexcept {
+  return address.starts_with("127.") || address == "::1" || address.starts_with("::ffff:127.");
+}
+
+// Of "localhost:8080", "127.0.0.1" or "[::1]:80". A name that merely begins like an address ("127.0.0.1.example") is none.
+bool is_loopback_host(std::string_view authority) noexcept {
+  if (authority.starts_with("[::1]")) return authority.size() == 5 || authority[5] == ':';
+  const auto name = authority.substr(0, authority.find(':'));
+  if (equal_ignoring_case(name, "localhost")) return true;
+  return name.starts_with("127.") && name.find_first_not_of("0123456789.") == std::string_view::npos;
+}
+
+problem forbidden(std::string_view why) {
+  return not_allowed("Without http.managementToken only a program on this machine may manage the node, and " + std::string(why) + ".");
+}
+
+std::variant<principal_ptr, problem> admitted(identity::verdict v) {
+  if (v.requester) return std::move(v.requester);
+  return unauthorized(std::move(v.refused), " error=\"invalid_token\"");
+}
+
+}  // namespace
+
+std::string_view cookie_value(const request& r, std::string_view name) noexcept {
+  for (std::string_view rest = r.cookie; !rest.empty();) {
+    const auto end = std::min(rest.find(';'), rest.size());
+    const auto pair = trimmed(rest.substr(0, end));
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+    if (pair.starts_with(name) && pair.substr(name.size()).starts_with('=')) return pair.substr(name.size() + 1);
+  }
+  return {};
+}
+
+std::string_view bearer_token(const request& r) noexcept {
+  constexpr std::string_view scheme = "Bearer ";
+  const std::string_view header = r.authorization;
+  const bool has_scheme = header.size() > scheme.size() && equal_ignoring_case(header.substr(0, scheme.size()), scheme);
+  return has_scheme ? trimmed(header.substr(scheme.size())) : std::string_view();
+}
+
+std::string_view token_of(const request& r) noexcept {
+  const auto sent = bearer_token(r);
+  return sent.empty() ? cookie_value(r, session_cookie) : sent;
+}
+
+bool presents_credentials(const request& r) noexcept {
+  const auto path = r.path();
+  return !r.authorization.empty() || !token_of(r).empty() || path.ends_with("/session") || path.ends_with("/session/callback");
+}
+
+std::optional<std::string> begin_session(std::string_view token, std::string_view path) {
+  return cookie_line(session_cookie, token, path, "Strict", {});
+}
+
+std::string begin_device_session(std::string_view token, std::string_view path) {
+  constexpr std::int64_t longest_kept_s = std::int64_t{400} * 86400;  // by browsers
+  return *cookie_line(session_cookie, token, path, "Strict", longest_kept_s);
+}
+
+std::string end_session(std::string_view path) { return *cookie_line(session_cookie, {}, path, "Strict", 0); }
+
+std::optional<std::string> attempt_line(std::string_view text, std::string_view path, std::int64_t lasts_s) {
+  return cookie_line(attempt_cookie, text, std::string(path) + "/session/callback", "Lax", lasts_s);
+}
+
+std::optional<problem> check_csrf(const request& r) {
+  if (is_reading(r.verb) || r.verb == method::options) return std::nullopt;
+  if (is_from_foreign_page(r)) return not_allowed("This change comes from a web page of another origin.");
+  if (r.crema_page == "1") return std::nullopt;
+  return not_allowed("To make a change, a page must send the header 'Crema-Page: 1'. A program sends a token: 'Authorization: Bearer …'.");
+}
+
+cross_origin::cross_origin(const server_settings& settings)
+    : settings_(settings), any_(std::ranges::count(settings.cors_origins, "*") > 0) {}
+
+bool cross_origin::allows(std::string_view origin) const noexcept {
+  if (origin.empty()) return false;
+  return any_ || std::ranges::any_of(settings_.cors_origins, [&](const auto& listed) { return equal_ignoring_case(listed, origin); });
+}
+
+std::optional<response> cross_origin::preflight(const request& r) const {
+  if (r.verb != method::options || r.access_control_request_method.empty() || !allows(r.origin)) return std::nullopt;
+  response answer{204};
+  answer.header("Access-Control-Allow-Methods", cors_methods);
+  answer.header("Access-Control-Allow-Headers", cors_request_headers);
+  answer.header("Access-Control-Max-Age", std::to_string(settings_.cors_max_age_s));
+  return answer;
+}
+
+void cross_origin::append_lines(std::string& head, const request& r) const {
+  if (settings_.cors_origins.empty()) return;
+  if (!any_) append_header(head, "Vary", "Origin");  // also where there was none: a cache must not give that answer to a page
+  if (!allows(r.origin)) return;
+  append_header(head, "Access-Control-Allow-Origin", any_ ? "*" : r.origin);
+  if (settings_.cors_credentials && !any_) append_header(head, "Access-Control-Allow-Credentials", "true");
+  append_header(head, "Access-Control-Expose-Headers", cors_answer_headers);
+}
+
+std::optional<problem> reject_form(const request& r) {
+  if (r.verb != method::post || is_json(r.content_type)) return std::nullopt;
+  return problem{problem_code::unsupported_media_type, "Content-Type: application/json is expected, also without a body."};
+}
+
+void management_guard::set_token(std::string token) {
+  auto next = std::make_shared<const std::string>(std::move(token));
+  const std::lock_guard lock(mutex_);
+  token_.swap(next);
+}
+
+std::shared_ptr<const std::string> management_guard::token() const {
+  const std::lock_guard lock(mutex_);
+  return token_;
+}
+
+bool management_guard::knows(const request& r) const {
+  const auto required = token();
+  return !required->empty() && brings(r, *required);
+}
+
+std::optional<problem> management_guard::refuse(const request& r) const {
+  if (r.from_node) return std::nullopt;
+  if (const auto required = token(); !required->empty()) {
+    if (brings(r, *required)) return std::nullopt;
+    return unauthorized("A valid bearer token is needed.");
+  }
+  if (!is_loopback_address(r.remote_address)) return forbidden("this request comes from another machine");
+  if (was_forwarded(r)) return forbidden("this request was forwarded by a proxy");
+  if (!is_loopback_host(r.host)) return forbidden("the Host of this request is not this machine's; use localhost or 127.0.0.1");
+  if (is_from_foreign_page(r)) return forbidden("this request comes from a web page of another origin");
+  return std::nullopt;
+}
+
+std::variant<principal_ptr, problem> admit_guest(const request& r) {
+  const auto& key = r.guest_key;
+  if (key.size() < 32 || key.size() > 128 || key.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
+    return bad_parameter("Crema-Guest-Key", "32 to 128 random hexadecimal digits are expected.");
+  const nlohmann::json claims{{guest_digest::field_name, identity::digest_of(key)}};
+  return std::make_shared<const identity::principal>(
+      identity::principal{{}, {anonymous_role}, claims, std::numeric_limits<std::int64_t>::max()});
+}
+
+authenticator::authenticator(const server_settings& s, issuer_transport to_issuer)
+    : management(s.management_token),
+      has_devices_(s.devices),
+      verifier_(s.tokens.keys_file.empty() ? nullptr : std::make_unique<identity::token_verifier>(s.tokens)),
+      machines_(s.machines_file.empty() ? nullptr : std::make_unique<identity::machine_list>(s.machines_file)),
+      issuer_(verifier_ && to_issuer ? std::make_shared<const issuer_client>(s.tokens.issuer, s.sign_in, std::move(to_issuer)) : nullptr) {}
+
+std::variant<principal_ptr, problem> authenticator::admit(const request& r) const {
+  if (!asks()) return principal_ptr();
+  const auto sent = token_of(r);
+  if (!sent.empty() && bearer_token(r).empty())
+    if (auto refused = check_csrf(r)) return std::move(*refused);
+  if (r.device) return r.device;
+  if (has_devices_ && sent.starts_with(device_key::token_prefix))
+    return admitted({nullptr, "This device is signed out. Ask a manager for a new link."});
+  // A gateway's certificate does not identify the clients behind it.
+  const bool shows_own = machines_ && !r.certificate_name.empty() && !was_forwarded(r);
+  if (sent.empty() && !shows_own) return unauthorized("Send a token or an API key: 'Authorization: Bearer …'.");
+  return sent.empty() ? admitted(machines_->verify_client_certificate(r.certificate_name, r.now.ms / 1000)) : admit(sent, r.now);
+}
+
+std::variant<principal_ptr, problem> authenticator::admit(std::string_view token, timestamp now) const {
+  const auto now_s = now.ms / 1000;
+  if (machines_ && identity::is_api_key(token)) return admitted(machines_->verify_api_key(token, now_s));
+  return admitted(verifier_ ? verifier_->verify_credential(std::string(token), now_s)
+                            : identity::verdict{nullptr, "It is not an API key."});
+}
+
+void authenticator::sign_out(std::string_view token, timestamp now) {
+  if (verifier_) verifier_->revoke(std::string(token), now.ms / 1000);
+}
+
+std::variant<authenticator::issued, problem> authenticator::choose(const issuer_client::tokens& given,
+                                                                   const identity::sign_in_attempt& attempt, timestamp now) const {
+  const auto now_s = now.ms / 1000;
+  auto signed_in = verifier_->verify_id_token(given.id, issuer_->client_id(), attempt.nonce(), now_s);
+  if (!signed_in.requester) return unauthorized(std::move(signed_in.refused));
+  if (auto v = verifier_->verify_credential(given.access, now_s); v.requester) return issued{given.access, std::move(v.requester)};
+  auto v = verifier_->verify_credential(given.id, now_s);
+  if (v.requester) return issued{given.id, std::move(v.requester)};
+  return not_allowed("You have signed in, but the issuer's tokens are not accepted here: " + v.refused);
+}
+
+// An invalid file does not prevent the others from being reloaded.
+void authenticator::reload() {
+  std::exception_ptr failure;
+  const auto read = [&](auto& part) {
+    try {
+      if (part) part->reload();
+    } catch (const std::invalid_argument&) { failure = std::current_exception(); }
+  };
+  read(verifier_);
+  read(machines_);
+  if (failure) std::rethrow_exception(failure);
+}
+
+std::string authenticator::name_of_caller(const request& r) const {
+  if (management.knows(r)) return "http.managementToken";
+  const auto admitted = admit(r);
+  const auto* const requester = std::get_if<principal_ptr>(&admitted);
+  return requester == nullptr || *requester == nullptr ? std::string() : identity::name_of(**requester);
+}
+
+}  // namespace crema::http

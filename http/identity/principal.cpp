@@ -1,0 +1,73 @@
+#include "http/identity/principal.hpp"
+
+#include <utility>
+
+#include "core/json.hpp"
+
+namespace crema::identity {
+
+namespace {
+
+using nlohmann::json;
+
+const json* find_path(const json& claims, std::string_view path) {
+  const auto* at = &claims;
+  while (!path.empty()) {
+    const auto name = path.substr(0, path.find('.'));
+    path.remove_prefix(std::min(name.size() + 1, path.size()));
+    const auto found = at->is_object() ? at->find(std::string(name)) : at->end();
+    if (found == at->end()) return nullptr;
+    at = &*found;
+  }
+  return at;
+}
+
+std::vector<std::string> roles_in(const json& claims, std::string_view path) {
+  std::vector<std::string> roles;
+  const auto* const found = find_path(claims, path);
+  if (found == nullptr) return roles;
+  if (found->is_string()) roles.push_back(found->get<std::string>());
+  if (found->is_array())
+    for (const auto& role : *found)
+      if (role.is_string()) roles.push_back(role.get<std::string>());
+  return roles;
+}
+
+}  // namespace
+
+std::string text_at(const json& object, const char* name) {
+  const auto found = object.find(name);
+  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
+}
+
+std::string name_of(const principal& requester) {
+  if (!requester.subject.empty()) return requester.subject;
+  std::string roles;
+  for (const auto& role : requester.roles) roles += (roles.empty() ? "" : ", ") + role;
+  return roles;
+}
+
+std::string stable_name_of(const principal& requester) {
+  if (!requester.subject.empty()) return requester.subject;
+  auto said = requester.claims;
+  for (const auto* const of_the_token : {"exp", "iat", "nbf", "jti"}) said.erase(of_the_token);
+  return dump_ascii_json(said);
+}
+
+std::optional<std::int64_t> time_at(const json& claims, const char* name) {
+  const auto found = claims.find(name);
+  if (found == claims.end() || !found->is_number()) return std::nullopt;
+  constexpr double latest = 1e12;
+  return static_cast<std::int64_t>(std::clamp(found->get<double>(), 0.0, latest));
+}
+
+std::shared_ptr<principal> make_principal(json claims, std::string_view roles_claim, std::int64_t until_s) {
+  auto p = std::make_shared<principal>();
+  p->subject = text_at(claims, "sub");
+  p->roles = roles_in(claims, roles_claim);
+  p->claims = std::move(claims);
+  p->until_s = until_s;
+  return p;
+}
+
+}  // namespace crema::identity

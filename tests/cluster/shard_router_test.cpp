@@ -1,0 +1,258 @@
+#include "cluster/facade/shard_router.hpp"
+
+#include <catch2/catch.hpp>
+#include <string>
+#include <vector>
+
+#include "cluster/facade/node_requests.hpp"
+#include "storage/memory/memory_store.hpp"
+#include "storage/tables/layout.hpp"
+#include "storage/tables/reference_part.hpp"
+#include "tests/http/fake_facade.hpp"
+#include "tests/support/hand_clock.hpp"
+
+namespace crema::cluster::shard_router_test {
+
+namespace {
+
+constexpr std::uint64_t rows_max = 8;
+
+struct three {
+  fake::facade shards[3];
+  shard_router whole{{{&shards[0], &shards[1], &shards[2]}, rows_max, 1}};
+
+  three() {  // 1 to 9, each where its number says
+    for (std::uint64_t id = 1; id <= 9; ++id)
+      shards[id % 3].rows[id] = {id, 1, value::of(fake::cup{id < 5 ? "ann" : "bob", static_cast<std::int64_t>(10 - id), {}})};
+  }
+  void tell(std::size_t shard, std::uint64_t sequence) {
+    shards[shard].log.push_back({sequence, 0, sequence * 3 + shard, {}, {}, value::of(fake::cup_placed{"ann"})});
+  }
+  std::vector<std::uint64_t> told(event_query query = {}) const {
+    std::vector<std::uint64_t> offsets;
+    for (const auto& e : whole.events(query).events) offsets.push_back(e.offset);
+    return offsets;
+  }
+};
+
+std::vector<std::uint64_t> ids(const page& p) {
+  std::vector<std::uint64_t> all;
+  for (const auto& r : p.rows) all.push_back(r.id);
+  return all;
+}
+
+using numbers = std::vector<std::uint64_t>;
+
+}  // namespace
+
+TEST_CASE("shard router: a page has rows of all shards, in one order, and their total") {
+  const three t;
+  const auto second = t.whole.list({}, {3, 3, {}});
+  CHECK(ids(*second) == numbers{4, 5, 6});
+  CHECK(second->total == 9);
+  CHECK(ids(*t.whole.list({}, {0, 4, {{{}, true}}})) == numbers{9, 8, 7, 6});
+  CHECK(t.whole.get({}, 7)->id == 7);
+}
+
+TEST_CASE("shard router: oldest and newest mean time, whatever the numbers are") {
+  three t;
+  std::int64_t ms = 0;
+  for (const std::uint64_t id : numbers{3, 6, 9, 1, 2, 4, 7, 5, 8}) t.shards[id % 3].rows[id].created = {++ms};
+  CHECK(ids(*t.whole.list({}, {0, 5, {}})) == numbers{3, 6, 9, 1, 2});
+  CHECK(ids(*t.whole.list({}, {0, 4, {{{}, true, true}}})) == numbers{8, 5, 7, 4});
+  CHECK(ids(*t.whole.list({}, {0, 4, {{{}, false}}})) == numbers{1, 2, 3, 4});
+  const auto& finder = t.whole.system().contexts[0].resource->finders[0];
+  CHECK(ids(*t.whole.find({}, finder, {scalar(std::string_view("ann"))}, {0, 4, {}})) == numbers{3, 1, 2, 4});
+}
+
+TEST_CASE("shard router: given a shard whose times are not in the order of its numbers, then each row is on one page") {
+  three t;
+  std::int64_t ms = 0;
+  for (const std::uint64_t id : numbers{9, 1, 6, 5, 7, 2, 3, 8, 4}) t.shards[id % 3].rows[id].created = {++ms};
+  numbers one_by_one;
+  for (std::uint64_t offset = 0; offset < rows_max; ++offset) one_by_one.push_back(ids(*t.whole.list({}, {offset, 1, {}})).at(0));
+  CHECK(one_by_one == ids(*t.whole.list({}, {0, rows_max, {}})));
+}
+
+TEST_CASE("shard router: a page may lie beyond what is read at a time, and beyond the last row there is an empty page") {
+  const three t;
+  CHECK(ids(*t.whole.list({}, {4, 4, {}})) == numbers{5, 6, 7, 8});
+  CHECK(ids(*t.whole.list({}, {5, 4, {}})) == numbers{6, 7, 8, 9});
+  const auto beyond = t.whole.list({}, {9, 4, {}});
+  REQUIRE(beyond);
+  CHECK(beyond->rows.empty());
+  CHECK(beyond->total == 9);
+}
+
+TEST_CASE("shard router: who follows one aggregate is not sent back by a shard that knows less than he") {
+  three t;
+  t.tell(1, 5);
+  event_query query;
+  query.context = 0;
+  query.id = 16;
+  query.from = 100;
+  CHECK(t.whole.events(query).next == 100);
+}
+
+TEST_CASE("shard router: a shard without a majority is named or left out, and is waited for only once") {
+  struct leaderless : fake::facade {
+    other_nodes* others() const noexcept override { return &requests; }
+    void await_linearizable(std::function<void(std::optional<rejection>)> go) override {
+      ++awaited;
+      go(rejection::overloaded("No majority."));
+    }
+    hand_clock time;
+    mutable node_requests requests{{time, 1, "n1", [] { return std::string(); }, {}, {}}};
+  } down;
+  three t;
+  const std::size_t shard = GENERATE(0U, 2U);
+  down.rows = t.shards[shard].rows;
+  std::vector<shard_facade*> facades{&t.shards[0], &t.shards[1], &t.shards[2]};
+  facades[shard] = &down;
+  shard_router whole{{facades, rows_max, 1}};
+  std::string refusal;
+  whole.await_linearizable([&](const std::optional<rejection>& why) { refusal = why.value().detail; });
+  CHECK(refusal == "Shard " + std::to_string(shard) + " is unavailable. No majority.");
+  page_request wanted{0, 8, {}};
+  whole.await_available_shards([&](const result<shard_mask>& missing) { wanted.without_shards = *missing; });
+  CHECK(ids(*whole.list({}, wanted)) == (shard == 0 ? numbers{1, 2, 4, 5, 7, 8} : numbers{1, 3, 4, 6, 7, 9}));
+  CHECK(down.awaited == 1);
+}
+
+TEST_CASE("shard router: the reference data of a missing shard are read from the newest copy") {
+  three t;
+  auto& system = t.shards[0].declared;
+  system.contexts[0].is_reference_data = true;
+  const auto& cups = *system.contexts[0].resource;
+  const std::unique_ptr<storage::store> states[]{storage::make_memory_store(), storage::make_memory_store(), storage::make_memory_store()};
+  const auto put = [&](shard_id shard, storage::table table, const std::string& key, const std::string& bytes) {
+    const auto tx = states[shard]->write();
+    tx->put(table, key, bytes);
+    tx->commit();
+  };
+  const auto add_and_copy = [&](std::uint64_t id, shard_id to) {
+    put(0, storage::table::state, storage::row_key(cups.id, id), storage::encode_row({}, t.shards[0].rows[id].row));
+    const auto part = storage::reference_part::of(id, storage::read_reference_rows(*states[0]->read(), system));
+    put(to, storage::table::meta, storage::reference_part::key(0), part.encode());
+  };
+  const shard_id behind = GENERATE(1U, 2U);
+  add_and_copy(3, behind);
+  add_and_copy(6, 3 - behind);  // and no copy has 9
+  const storage::shard_map shard_map([&](shard_id s) -> const storage::store& { return *states[s]; }, 3, system);
+  const shard_router whole{{{&t.shards[0], &t.shards[1], &t.shards[2]}, rows_max, 1, &shard_map}};
+
+  page_request wanted{.offset = 2, .limit = 6, .sort = {}, .without_shards = 1};
+  CHECK(ids(*whole.list({}, wanted)) == numbers{3, 4, 5, 6, 7, 8});
+  CHECK(whole.list({}, wanted)->total == 8);
+  CHECK(ids(*whole.find({}, cups.finders[0], {scalar(std::string_view("ann"))}, wanted)) == numbers{3, 4});
+  wanted.filters = {{1, comparison::less, owned_scalar(std::int64_t{7})}};
+  CHECK(ids(*whole.list({}, wanted)) == numbers{6, 7, 8});
+  wanted.without_shards = 7;
+  CHECK_THROWS_AS(whole.list({}, wanted), query_rejected);
+}
+
+TEST_CASE("shard router: a finder finds in all shards") {
+  const three t;
+  const auto& finder = t.whole.system().contexts[0].resource->finders[0];
+  const auto found = t.whole.find({}, finder, {scalar(std::string_view("ann"))}, {1, 2, {}});
+  CHECK(ids(*found) == numbers{2, 3});
+  CHECK(found->total == 4);
+}
+
+TEST_CASE("shard router: events have one growing number, and none is told before those that may still come before it") {
+  three t;
+  t.tell(0, 1);
+  t.tell(1, 1);
+  t.tell(2, 1);
+  t.tell(0, 2);
+  t.tell(0, 3);
+  CHECK(t.told() == numbers{3, 4, 5, 6});  // 9 waits: shard 1 may yet have 7
+  const auto page = t.whole.events({});
+  CHECK(page.next == 7);
+  CHECK((page.at_end && page.waits));
+  CHECK(t.whole.next_offset() == 7);
+  t.tell(2, 3);
+  t.tell(1, 3);
+  CHECK(t.told({.from = 7}) == numbers{9, 10, 11});
+  CHECK_FALSE(t.whole.events({.from = 7}).waits);
+  CHECK(t.told({.from = 0, .limit = 2}) == numbers{3, 4});
+  CHECK(t.told({.from = 5, .limit = 2}) == numbers{5, 6});
+}
+
+TEST_CASE("shard router: who is ahead of a shard misses nothing that it still gets") {
+  three t;
+  t.tell(0, 9);
+  CHECK(t.whole.events({.from = 27}).next < 27 + 3);
+  CHECK(t.told({.from = 27}).empty());
+}
+
+TEST_CASE("shard router: a command goes to its number's shard, and one key of what may live anywhere leads to one shard") {
+  three t;
+  const auto ask = [&](std::optional<std::uint64_t> id, std::uint8_t key) {
+    command_request r;
+    r.id = id;
+    r.command = id ? value::of(fake::cancel_cup{}) : value::of(fake::place_cup{"ann", 1});
+    r.idempotency.emplace().key[0] = key;
+    t.whole.ask(std::move(r), [](const command_response&) {});
+  };
+  ask(8, 0);
+  CHECK(t.shards[2].asked.size() == 1);
+  ask({}, 7);
+  ask({}, 7);
+  CHECK(t.shards[1].asked.size() == 2);
+}
+
+TEST_CASE("shard router: while it does not know where old numbers live, it reads no shard that is elsewhere to find out") {
+  three t;
+  const storage::shard_map shard_map([](shard_id) -> const storage::store& { throw std::logic_error("a shard was read"); }, 3,
+                                     t.shards[0].system());
+  shard_router whole{{{&t.shards[0], &t.shards[1], &t.shards[2]}, rows_max, 1, &shard_map}};
+  t.shards[1].is_remote = true;
+  std::optional<rejection> refused;
+  whole.await_linearizable_of(3, [&](const std::optional<rejection>& why) { refused = why; });
+  CHECK(refused.has_value());
+  CHECK_FALSE(whole.ready());
+}
+
+TEST_CASE("shard router: what only the leaders know is at the shards' own doors") {
+  const three t;
+  CHECK(t.whole.shards().size() == 3);
+}
+
+TEST_CASE("shard router: of the cluster it says which shards a node leads, and what is wrong with any") {
+  const auto seen = [](const std::string& leader, int behind, const std::vector<std::string>& problems) {
+    const auto node = [&](const std::string& name) {
+      return nlohmann::json{{"node", name}, {"role", name == leader ? "leader" : "follower"}, {"behind", name == "n1" ? behind : 0}};
+    };
+    return nlohmann::json{
+        {"status", leader.empty() ? "DOWN" : "UP"}, {"leader", leader}, {"problems", problems}, {"nodes", {node("n1"), node("n2")}}};
+  };
+  const auto well = merge_cluster_status({seen("n1", 0, {"old"}), seen("n2", 40, {"old", "slow"}), seen("n2", 3, {})});
+  CHECK(well.at("status") == "UP");
+  CHECK(well.at("problems") == nlohmann::json{"old", "slow"});
+  CHECK(well.at("nodes").at(0) ==
+        nlohmann::json{{"node", "n1"}, {"role", "leader"}, {"behind", 40}, {"leads", {0}}, {"replicas", {0, 1, 2}}});
+  CHECK(well.at("nodes").at(1) ==
+        nlohmann::json{{"node", "n2"}, {"role", "leader"}, {"behind", 0}, {"leads", {1, 2}}, {"replicas", {0, 1, 2}}});
+  CHECK(well.at("shards").size() == 3);
+
+  const auto worse = merge_cluster_status({seen("n1", 0, {"old"}), seen("", 0, {"nobody leads"})});
+  CHECK(worse.at("problems") == nlohmann::json{"nobody leads", "old"});
+  CHECK(worse.at("status") == "DOWN");
+  CHECK(worse.at("leader") == "");
+  CHECK(worse.at("nodes").at(1).at("role") == "follower");
+
+  auto unknown = seen("", 0, {"nobody leads"});
+  unknown["nodes"].clear();
+  CHECK(merge_cluster_status({unknown, seen("n2", 0, {})}).at("nodes").at(1).at("leads") == nlohmann::json{1});
+}
+
+TEST_CASE("shard router: it is ready while any shard is") {
+  three t;
+  t.shards[0].is_ready = t.shards[1].is_ready = false;
+  CHECK(t.whole.ready());
+  t.shards[2].is_ready = false;
+  CHECK_FALSE(t.whole.ready());
+}
+
+}  // namespace crema::cluster::shard_router_test

@@ -1,0 +1,255 @@
+// Nodes on loopback, in plain text: messages, and others who do not behave.
+#include <memory>
+
+#include "tests/cluster/transport/connected_node.hpp"
+
+namespace crema::cluster::peer_transport_test {
+
+TEST_CASE("transport: given two nodes, when both send, then every message arrives, in order, with its channel and its sender") {
+  connected_node n1("n1"), n2("n2");
+  n1.dial("n2", n2.on.address());
+  n2.dial("n1", n1.on.address());
+  REQUIRE((n1.up("n2") && n2.up("n1")));
+  const std::string large(1U << 20U, 'x');
+  std::vector<arrived_message> sent;
+  for (int i = 0; i < 1000; ++i) sent.push_back({"n1", 3, std::to_string(i)});
+  sent.push_back({"n1", 3, large});
+  sent.push_back({"n1", 3, ""});
+  for (const auto& m : sent) REQUIRE(n1.on.send("n2", m.channel, m.text));
+  REQUIRE(n2.on.send("n1", 4, "back"));
+  CHECK(n1.messages(1) == std::vector<arrived_message>{{"n2", 4, "back"}});
+  std::vector<arrived_message> came;
+  while (came.size() < sent.size()) {
+    const auto more = n2.messages(1);
+    REQUIRE_FALSE(more.empty());
+    came.insert(came.end(), more.begin(), more.end());
+  }
+  CHECK((came == sent));
+  CHECK(n1.to("n2").bytes_sent > large.size());
+  CHECK(eventually([&] { return n1.to("n2").round_trip.count() > 0; }));
+  CHECK(n1.to("n2").messages_dropped == 0);
+}
+
+TEST_CASE("transport: given nobody to send to, then a message is dropped and its sender told") {
+  connected_node n1("n1");
+  CHECK_FALSE(n1.on.send("n2", 0, "to nobody"));
+  const raw_listener silent;
+  n1.dial("n2", silent.address);
+  CHECK_FALSE(n1.on.send("n2", 0, "to nobody yet"));
+  CHECK(n1.to("n2").messages_dropped == 1);
+}
+
+TEST_CASE("transport: given a node that is gone, then the others are told, and find it again at its new address") {
+  connected_node n1("n1");
+  auto n2 = std::make_unique<connected_node>("n2");
+  n1.dial("n2", n2->on.address());
+  REQUIRE(n1.up("n2"));
+  n2 = std::make_unique<connected_node>("n2");
+  REQUIRE(n1.lost("n2"));
+  n1.dial("n2", n2->on.address());
+  REQUIRE(n1.up("n2"));
+  REQUIRE(n1.on.send("n2", 1, "again"));
+  CHECK(n2->messages(1) == std::vector<arrived_message>{{"n1", 1, "again"}});
+}
+
+TEST_CASE("transport: given a peer that was removed, then nothing goes there any more, and it is no loss") {
+  connected_node n1("n1"), n2("n2");
+  n1.dial("n2", n2.on.address());
+  REQUIRE(n1.up("n2"));
+  n1.on.remove_peer("n2");
+  CHECK_FALSE(n1.on.send("n2", 0, "late"));
+  CHECK(n1.on.state().empty());
+}
+
+TEST_CASE("transport: given nodes that accept and say nothing, then they are given up in time, and delay nobody") {
+  connected_node n1("n1", in_plain_text(200ms)), n2("n2");
+  std::vector<std::unique_ptr<raw_listener>> silent;
+  for (int i = 0; i < 10; ++i) n1.dial("silent" + std::to_string(i), silent.emplace_back(std::make_unique<raw_listener>())->address);
+  n1.dial("n2", n2.on.address());
+  REQUIRE(n1.up("n2"));
+  CHECK(n1.fails("silent0", "no answer for 200 ms"));
+  CHECK(n1.fails("silent9", "no answer for 200 ms"));
+  CHECK_FALSE(n1.to("silent0").up);
+  REQUIRE(n1.on.send("n2", 0, "meanwhile"));
+  CHECK(n2.messages(1).size() == 1);
+}
+
+TEST_CASE("transport: given a node that falls silent, or resets its connection, then its link is down, and is made anew") {
+  connected_node n1("n1", in_plain_text(200ms));
+  const raw_listener other;
+  n1.dial("n2", other.address);
+  {
+    const auto silent = other.welcome();
+    REQUIRE(n1.up("n2"));
+    CHECK(n1.lost("n2"));
+    CHECK(n1.to("n2").last_error == "no answer for 200 ms");
+  }
+  other.welcome()->reset();
+  CHECK(n1.lost("n2"));
+  const auto third = other.welcome();
+  CHECK(n1.up("n2"));
+}
+
+TEST_CASE("transport: given a node that answers and does not read, then what does not fit is dropped, and the link ends") {
+  connected_node n1("n1", in_plain_text(1s));
+  const raw_listener other;
+  n1.dial("n2", other.address);
+  const auto deaf = other.welcome();
+  REQUIRE(n1.up("n2"));
+  const std::string large(1U << 20U, 'x');
+  std::size_t taken = 0;
+  while (n1.on.send("n2", 0, large)) REQUIRE(++taken < 1000);
+  CHECK(n1.lost("n2"));
+  CHECK(n1.to("n2").messages_dropped >= 1);
+}
+
+TEST_CASE("transport: given a node that asks and does not read the answers, then its connection ends") {
+  connected_node n2("n2");
+  raw_connection deaf(n2.on.address());
+  REQUIRE(deaf.greet("n2"));
+  std::string pings;
+  for (std::uint32_t i = 0; i < 10000; ++i) put_frame(pings, {frame_kind::ping, i, {}});
+  std::size_t written = 0;
+  while (deaf.write(pings)) REQUIRE((written += pings.size()) < 1U << 30U);
+  CHECK(written > 0);
+}
+
+TEST_CASE("transport: given somebody who does not speak the format, then it is refused at once") {
+  connected_node n2("n2");
+  std::string corrupt, too_early;
+  put_frame(corrupt, {frame_kind::hello, 0, "x"});
+  corrupt.back() = 'y';
+  put_frame(too_early, {frame_kind::message_end, 0, "x"});
+  const std::pair<std::string, std::string> cases[] = {{"GET /actuator/health HTTP/1.1\r\n\r\n", "a frame exceeds the size limit"},
+                                                       {corrupt, "does not match its checksum"},
+                                                       {too_early, "a frame of kind 7 is unexpected"}};
+  for (const auto& [bytes, why] : cases) {
+    raw_connection stranger(n2.on.address());
+    REQUIRE(stranger.write(bytes));
+    CHECK_FALSE(stranger.next());
+    CHECK(n2.refuses(why));
+  }
+  CHECK(n2.on.refused().count == 3);
+}
+
+TEST_CASE("transport: given half a frame, before or after the greeting, then the connection ends in time, however slowly the rest drips") {
+  connected_node n2("n2", in_plain_text(200ms));
+  std::string greeting;
+  put_frame(greeting, {frame_kind::hello, 0, std::string(1000, 'x')});
+  raw_connection stranger(n2.on.address());
+  const auto began = std::chrono::steady_clock::now();
+  for (std::size_t i = 0; i < 1000 && stranger.write(greeting.substr(i, 1)); ++i)
+    ::poll(nullptr, 0, 20);  // its slowness: no wait for a result
+  CHECK(std::chrono::steady_clock::now() - began < 10s);
+  CHECK(n2.refuses("no answer for 200 ms"));
+
+  raw_connection member(n2.on.address());
+  REQUIRE(member.greet("n2", connection_purpose::messages, 200));
+  REQUIRE(member.write(greeting.substr(0, 500)));
+  CHECK_FALSE(member.next());
+}
+
+TEST_CASE("transport: given more silent strangers than there is room for, then a node comes in all the same") {
+  connected_node n1("n1"), n2("n2", in_plain_text(60s));
+  std::vector<std::unique_ptr<raw_connection>> strangers;
+  for (int i = 0; i < 100; ++i) strangers.push_back(std::make_unique<raw_connection>(n2.on.address()));
+  n1.dial("n2", n2.on.address());
+  CHECK(n1.up("n2"));
+  CHECK(n2.refuses("it has not completed the handshake"));
+}
+
+TEST_CASE(
+    "transport: given a node of another cluster, of another system, or that looks for another node, then it is refused and both are told") {
+  connected_node n2("n2");
+  connected_node foreign("n1", in_plain_text(), "theirs"), hotel("n1", in_plain_text(), "ours", "hotel"), lost("n1");
+  foreign.dial("n2", n2.on.address());
+  CHECK(foreign.fails("n2", "it refused: this is cluster ours, not theirs"));
+  CHECK(n2.refuses("127.0.0.1: this is cluster ours, not theirs"));
+  hotel.dial("n2", n2.on.address());
+  CHECK(hotel.fails("n2", "it refused: this is system cafeteria, not hotel"));
+  lost.dial("n3", n2.on.address());
+  CHECK(lost.fails("n3", "it refused: this is node n2, not n3"));
+  CHECK_FALSE((foreign.to("n2").up || hotel.to("n2").up || lost.to("n3").up));
+}
+
+TEST_CASE(
+    "transport: given a node that speaks a version which this one does not, then the link says so, an older one is answered in its "
+    "version") {
+  connected_node n1("n1");
+  const raw_listener newer;
+  n1.dial("n2", newer.address);
+  const auto c = newer.welcome(7);
+  CHECK(n1.fails("n2", "it uses version 7"));
+
+  raw_connection next(n1.on.address());
+  next.send({frame_kind::hello, 0, encode(hello{7, "ours", "cafeteria", "n2", "n1", connection_purpose::messages, 1000})});
+  const auto answer = next.next();
+  REQUIRE(answer);
+  CHECK((answer->kind == frame_kind::welcome && answer->number == peer_protocol_version));
+}
+
+TEST_CASE("transport: given an event that throws, then its connection ends, and the others go on") {
+  connected_node n1("n1", in_plain_text(200ms)), n2("n2"), n3("n3");
+  n1.dial("n2", n2.on.address());
+  n3.dial("n2", n2.on.address());
+  REQUIRE((n1.up("n2") && n3.up("n2")));
+  REQUIRE(n1.on.send("n2", 0, "throw"));
+  CHECK(n1.lost("n2"));
+  REQUIRE(n3.on.send("n2", 0, "as ever"));
+  CHECK(n2.messages(1).size() == 1);
+  REQUIRE(n1.up("n2"));
+}
+
+TEST_CASE("transport: given addresses that cannot be, then they are refused with a sentence") {
+  auto s = in_plain_text();
+  s.listen = "somewhere:7000";
+  CHECK_THROWS_WITH(connected_node("n1", s), Catch::Contains("cluster.listen is somewhere:7000"));
+  s.listen = "0.0.0.0:0";
+  CHECK_THROWS_WITH(connected_node("n1", s), Catch::Contains("cluster.advertise is not set"));
+  s.advertise = "n1.example:7000";
+  CHECK(connected_node("n1", s).on.address() == "n1.example:7000");
+  const connected_node there("n1");
+  s.listen = there.on.address();
+  CHECK_THROWS_WITH(connected_node("n2", s), Catch::Contains("Address already in use"));
+  connected_node n1("n1");
+  n1.dial("n2", "127.0.0.1:nowhere");
+  CHECK(n1.fails("n2", "Service not found"));
+}
+
+TEST_CASE("transport: given a node's address as a name, then it is found") {
+  connected_node n1("n1"), n2("n2");
+  n1.dial("n2", "localhost" + n2.on.address().substr(std::string("127.0.0.1").size()));
+  CHECK(n1.up("n2"));
+}
+
+TEST_CASE("transport: given a link that is cut on purpose, then it is down in that direction, until it is mended") {
+  connected_node n1("n1"), n2("n2");
+  n1.dial("n2", n2.on.address());
+  n2.dial("n1", n1.on.address());
+  REQUIRE((n1.up("n2") && n2.up("n1")));
+  n1.on.fire_fault("n2", {.cut = true});
+  CHECK(n1.lost("n2"));
+  CHECK_FALSE(n1.on.send("n2", 0, "lost"));
+  CHECK(n2.on.send("n1", 0, "the other way"));
+  CHECK(n1.messages(1).size() == 1);
+  n1.on.fire_fault("n2", {});
+  CHECK(n1.up("n2"));
+}
+
+TEST_CASE("transport: given a link that loses or delays messages on purpose, then some never arrive, and none overtakes another") {
+  connected_node n1("n1"), n2("n2");
+  n1.dial("n2", n2.on.address());
+  REQUIRE(n1.up("n2"));
+  const auto send = [&](const std::string& text) { REQUIRE(n1.on.send("n2", 0, text)); };
+  n1.on.fire_fault("n2", {.lost = 1});
+  send("lost");
+  n1.on.fire_fault("n2", {.delay_min = 1ms, .delay_max = 40ms});
+  for (int i = 0; i < 20; ++i) send(std::to_string(i));
+  n1.on.fire_fault("n2", {});
+  send("20");
+  const auto came = n2.messages(21);
+  REQUIRE(came.size() == 21);
+  for (int i = 0; i <= 20; ++i) CHECK(came[static_cast<std::size_t>(i)].text == std::to_string(i));
+}
+
+}  // namespace crema::cluster::peer_transport_test
