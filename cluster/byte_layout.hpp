@@ -34,8 +34,6 @@ struct encoder {
   }
   /// Up to the end, without a length.
   void rest(std::string_view bytes) { out.append(bytes); }
-  /// False: an earlier version wrote this, and ended here.
-  bool has_more() const { return true; }
   /// A condition that decoded data must satisfy.
   void require(bool /*holds*/, const char* /*error*/) const {}
 
@@ -65,7 +63,6 @@ struct decoder {
     for (auto left = in.varint(); left > 0; --left) list.push_back(in.fixed64());
   }
   void rest(auto& bytes) { bytes = in.rest(); }
-  bool has_more() const { return !in.done(); }
   void require(bool holds, const char* error) const {
     if (!holds) throw decode_error(error);
   }

@@ -18,7 +18,7 @@ char32_t take_character(std::string_view text, std::size_t& at) noexcept {
   const auto begin = at;
   auto end = begin;
   UChar32 c = 0;
-  U8_NEXT(text.data(), end, text.size(), c);
+  U8_NEXT(reinterpret_cast<const std::uint8_t*>(text.data()), end, text.size(), c);
   at = c < 0 ? begin + 1 : end;  // ICU skips a whole invalid sequence, but callers escape each of its bytes
   return c < 0 ? no_character : static_cast<char32_t>(c);
 }

@@ -23,7 +23,7 @@ struct contact {
   }
 };
 
-/// The customer's number as a field, by which orders and tokens refer to the customer. Null in data from before this field existed.
+/// The customer's number as a field, by which orders and tokens refer to the customer.
 struct own_number {
   std::optional<std::int64_t> own_number{};
   static field_list fields() { return {field<&own_number::own_number>("customerid").hide()}; }

@@ -84,7 +84,7 @@ struct yyyymm {
   }
 };
 
-/// In the shop's time zone. 0 in payments from before this field existed.
+/// In the shop's time zone.
 struct day_of_month {
   std::int32_t day_of_month = 0;
   static field_list fields() { return {field<&day_of_month::day_of_month>("dayOfMonth").hide()}; }

@@ -84,7 +84,7 @@ struct replica_reset {
 };
 void layout(auto& io, is<replica_reset> auto& r) {
   io.fixed64(r.who);
-  if (io.has_more()) io(r.why);
+  io(r.why);
 }
 
 /// The status that each node broadcasts twice a second, so that any node can report on the whole cluster.

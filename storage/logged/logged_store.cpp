@@ -424,8 +424,7 @@ class logged_store final : public replica_store {
 void require_nothing(const snapshot& state) {
   for (std::size_t t = 0; t < table_count; ++t)
     if (state.count(static_cast<table>(t)) > 0)
-      throw_format_error(with_program_name(
-          "This data has no log position, so an earlier crema wrote it; use that one, or start with another --data directory."));
+      throw_format_error("The data file is not empty but names no write-ahead log. Restore a backup, or use another --data directory.");
 }
 
 // Replays the entries that the state lacks into a memtable.

@@ -35,7 +35,7 @@ result<page> find_rows(const snapshot& s, const resource_declaration& resource, 
 // Phone numbers that were stored before normalization. They are noted once, so that a finder finds a customer's rows in any spelling.
 // `crema restore` rewrites them (ADR 75). Format: docs/formats/tables.md.
 
-/// The country by which the data's phone numbers were read last. Empty: they are as they were sent. Nothing: data of an older version.
+/// The country by which the data's phone numbers were read last. Empty: they are as they were sent. nullopt: not recorded yet.
 std::optional<std::string> country_of(const snapshot& s);
 /// Whether record_spellings() has ever found one.
 bool has_other_spellings(const snapshot& s);

@@ -40,7 +40,7 @@ std::string change_of(std::string_view key, std::optional<std::string_view> valu
 
 }  // namespace
 
-TEST_CASE("layout: given a message between nodes, then it has the bytes that earlier versions wrote") {
+TEST_CASE("layout: given a message between nodes, then it has the documented bytes") {
   const node_row row{7, "a"};
   check_bytes(hello{1, "c", "s", "n", "t", connection_purpose::file, 300, 7}, "01 0163 0173 016e 0174 01 ac02 0700000000000000");
   check_bytes(welcome{"n", 7}, "016e 0700000000000000");
@@ -63,7 +63,7 @@ TEST_CASE("layout: given a message between nodes, then it has the bytes that ear
   CHECK(std::get<forwarded_response>(decode_forwarded(pending, {})).answer.pending_shards == std::vector<shard_id>{0, 3});
 }
 
-TEST_CASE("layout: given what a replica keeps about itself, then it has the bytes that earlier versions stored") {
+TEST_CASE("layout: given what a replica keeps about itself, then it has the documented bytes") {
   check_bytes(replica_row{300, {{1, 2}, {3}, {4}, {5}, true}, 7},
               "ac02 02 0100000000000000 0200000000000000 01 0300000000000000 01 0400000000000000 01 0500000000000000 01 0700000000000000");
   check_bytes(replica_row{}, "00 00 00 00 00 00 0000000000000000");
@@ -71,7 +71,7 @@ TEST_CASE("layout: given what a replica keeps about itself, then it has the byte
   check_bytes(replica_note{2, {300, 7, 301}}, "02 ac02 0700000000000000 ad02");
 }
 
-TEST_CASE("layout: given a row that all replicas have, then it has the key and the bytes that earlier versions stored") {
+TEST_CASE("layout: given a row that all replicas have, then it has the documented key and bytes") {
   using namespace std::string_view_literals;
   CHECK(put_node("n", {7, "a"}) == change_of("node.n", "\7\0\0\0\0\0\0\0\1a"sv));
   CHECK(put_drained("n", true) == change_of("drained.n", "1"));
@@ -79,10 +79,9 @@ TEST_CASE("layout: given a row that all replicas have, then it has the key and t
   CHECK(put_state_chunk({300, {storage::table::index, "k"}}) == change_of("piece", "\xac\2\2\1k"));
 }
 
-TEST_CASE("layout: given a message that ends early, then only what later versions added may be missing") {
+TEST_CASE("layout: a truncated message is rejected, and bytes that a later version appends are ignored") {
   auto bytes = encode(replica_reset{7, replica_reset::reason::moved});
-  bytes.pop_back();
-  CHECK(decode<replica_reset>(bytes).why == replica_reset::reason::differs);
+  CHECK(decode<replica_reset>(bytes + "more").why == replica_reset::reason::moved);
   bytes.pop_back();
   CHECK_THROWS_AS(decode<replica_reset>(bytes), decode_error);
 }

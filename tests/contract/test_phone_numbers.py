@@ -1,4 +1,4 @@
-"""One person is one customer, however she writes her number: also in data from before."""
+"""All spellings of a phone number identify one customer, including those stored before shop.country was set."""
 
 import pytest
 

@@ -66,7 +66,6 @@ TEST_CASE("breakfast customer: given nothing, when joined, then the customer is 
   const auto after = customers::of(e);
   CHECK(after.exists());
   CHECK(same(after.state, customer{ann, left{false}, own_number{11}}));
-  CHECK_FALSE(customer{}.own_number.has_value());  // a customer without this field matches no principal, not even number 0
 }
 
 TEST_CASE("breakfast customer: given a customer, when joined again, then it is refused") {

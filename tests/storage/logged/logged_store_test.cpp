@@ -184,10 +184,10 @@ TEST_CASE("logged: given a log that was damaged after it was closed, then it is 
   CHECK(s->read()->get(table::state, "more") == "1");
 }
 
-TEST_CASE("logged: data without a log were written by an earlier crema, and stay as they are") {
+TEST_CASE("logged: a data file that names no log is rejected and left unchanged") {
   bed b;
   put(*b.platter, "a", "1");
-  CHECK(why_not(b, storage_errc::format).find("an earlier crema") != std::string::npos);
+  CHECK(why_not(b, storage_errc::format).find("names no write-ahead log") != std::string::npos);
   CHECK(b.platter->read()->count(table::applied) == 0);
   CHECK_FALSE(fs::exists(b.log));
 }
