@@ -79,7 +79,7 @@ def test_a_node_takes_all_settings(tmp_path):
     run("token", tmp_path / "access", "--role", "operator")
     secrets = {
         "crema-links": certificates(tmp_path / "links", *NODES),
-        "crema-door": {"tls.crt": door["crema.pem"], "tls.key": door["crema-key.pem"]},
+        "crema-http": {"tls.crt": door["crema.pem"], "tls.key": door["crema-key.pem"]},
         "crema-access": {"tokens.json": (tmp_path / "access" / "tokens.json").read_text(), "management-token": "of-operators"},
     }
     release = Release(tmp_path, rendered(EXAMPLES / "everything.yaml"), secrets)

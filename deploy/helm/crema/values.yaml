@@ -26,13 +26,13 @@ settings: {}
 # Settings that name a file, each with the Secret key to mount:
 #   security.keysFile: {secret: crema-access, key: tokens.json}
 #   http.managementTokenFile: {secret: crema-access, key: management-token}
-#   http.certificateFile: {secret: crema-door, key: tls.crt}
-#   http.keyFile: {secret: crema-door, key: tls.key}
+#   http.certificateFile: {secret: crema-http, key: tls.crt}
+#   http.keyFile: {secret: crema-http, key: tls.key}
 secretFiles: {}
 
 # The CA that Prometheus and `helm test` trust, if the HTTP API uses TLS with a private CA:
-#   {secret: crema-door, key: ca.crt}
-doorAuthority: {}
+#   {secret: crema-http, key: ca.crt}
+httpAuthority: {}
 
 cluster:
   # A Secret with authority.pem, and for each node NAME.pem and NAME-key.pem, as `crema certs` creates them. Required for a cluster.

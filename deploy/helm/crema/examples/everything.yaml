@@ -5,9 +5,9 @@ cluster:
 secretFiles:
   security.keysFile: {secret: crema-access, key: tokens.json}
   http.managementTokenFile: {secret: crema-access, key: management-token}
-  http.certificateFile: {secret: crema-door, key: tls.crt}
-  http.keyFile: {secret: crema-door, key: tls.key}
-doorAuthority: {secret: crema-door, key: ca.crt}
+  http.certificateFile: {secret: crema-http, key: tls.crt}
+  http.keyFile: {secret: crema-http, key: tls.key}
+httpAuthority: {secret: crema-http, key: ca.crt}
 settings:
   http.trustedProxies: [10.0.0.0/8]
   payment.bulkhead.callTimeoutMs: 610

@@ -63,7 +63,7 @@ env:
   - name: CREMA_TOKEN
     valueFrom: {secretKeyRef: {name: {{ .secret }}, key: {{ .key }}}}
   {{- end }}
-  {{- if .Values.doorAuthority }}
+  {{- if .Values.httpAuthority }}
   - {name: SSL_CERT_FILE, value: /etc/crema/authority.pem}
 volumeMounts:
   - {name: authority, mountPath: /etc/crema, readOnly: true}
@@ -71,7 +71,7 @@ volumeMounts:
 {{- end }}
 
 {{- define "crema.asker.volumes" -}}
-{{- with .Values.doorAuthority -}}
+{{- with .Values.httpAuthority -}}
 volumes:
   - name: authority
     secret: {secretName: {{ .secret }}, items: [{key: {{ .key }}, path: authority.pem}]}

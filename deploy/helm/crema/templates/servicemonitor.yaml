@@ -26,7 +26,7 @@ spec:
       {{- if eq (include "crema.scheme" .) "https" }}
       tlsConfig:
         serverName: {{ .Release.Name }}
-        {{- with .Values.doorAuthority }}
+        {{- with .Values.httpAuthority }}
         ca: {secret: {name: {{ .secret }}, key: {{ .key }}}}
         {{- end }}
       {{- end }}
