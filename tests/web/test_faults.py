@@ -40,7 +40,7 @@ def test_a_fault_is_injected_and_healed(make_node, visit):
     page.get_by_label("Target").fill("payment->drink")
     page.get_by_label("Probability").fill("0.5")
     page.get_by_role("button", name="Start this fault").click()
-    expect(page.get_by_role("cell", name="on 50 % of the time")).to_be_visible()
+    expect(page.get_by_role("cell", name="50 % of the time")).to_be_visible()
     assert [(f["kind"], f["target"], f["rate"]) for f in faults(node)] == [("drop", "payment->drink", 0.5)]
     page.get_by_role("button", name="Clear all").click()
     expect(page.get_by_text("No faults are injected.")).to_be_visible()
