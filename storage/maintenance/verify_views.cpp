@@ -171,8 +171,11 @@ class expected_rows final : public row_store {
   std::string last_matched(std::size_t finder, const std::string& prefix, const std::string& before) {
     if (!stored_index_) stored_index_ = in_.now.open(table::index);
     auto& at = *stored_index_;
-    for (bool there = at.seek_before(before); there && at.key().starts_with(prefix); there = at.prev(), ++searched_.at(finder).skipped)
-      if (is_matched(tail_number(at.key()))) return std::string(at.key());
+    // Most searches skip at most one entry, and prev() would decode its whole block.
+    for (auto key = before; at.seek_before(key) && at.key().starts_with(prefix); ++searched_.at(finder).skipped) {
+      key = at.key();
+      if (is_matched(tail_number(key))) return key;
+    }
     return {};
   }
 
