@@ -160,6 +160,9 @@ void node::start() {
   storage::prepare(*given_.store, *given_.system, settings_.partitions, random_source(settings_.seed).next(), settings_.place);
   storage::keep_currency(*given_.store, settings_.currency);
   storage::begin_serving(*given_.store, *given_.system, settings_.system, given_.time->wall());
+  if (const auto country = storage::country_of(*given_.store->read());
+      country && given_.system->formats.parse && *country != given_.system->formats.country)
+    telemetry::log(telemetry::level::info, "shop.country has changed; all stored phone numbers are checked before the node becomes ready");
   if (const auto old = storage::record_spellings(*given_.store, *given_.system); old > 0)
     telemetry::log(telemetry::level::info, with_program_name("phone numbers in other spellings were found; 'crema restore' rewrites them"),
                    {{"spellings", std::to_string(old)}});

@@ -30,6 +30,7 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "storage/node_store.hpp"
+#include "storage/tables/queries.hpp"
 
 namespace {
 
@@ -109,7 +110,11 @@ class loader {
     if (is_year_) time_.begin_day(0);
     node_.start();
   }
-  ~loader() { node_.stop(); }
+  // The phone numbers are canonical. Without their country, the first node to serve them would check every row before it is ready.
+  ~loader() {
+    node_.stop();
+    storage::record_country(*disk_, "KR");
+  }
   loader(const loader&) = delete;
   loader& operator=(const loader&) = delete;
 
