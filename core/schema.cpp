@@ -336,7 +336,7 @@ class schema_comparison {
     for (const auto& [name, read_as] : stored.items()) {
       const auto own = find(name), replacement = find(read_as.get_ref<const std::string&>());
       const auto what = "Value " + said(name) + " of field " + said(path);
-      if (name != read_as && replacement != f.stored_literals.end() && (own == f.stored_literals.end() || own->value != replacement->value))
+      if (read_as != name && replacement != f.stored_literals.end() && (own == f.stored_literals.end() || own->value != replacement->value))
         refuse(what + " was removed. Keep in one_of: literal(" + in_source(f.literals[static_cast<std::size_t>(replacement->value)]) +
                ").replaces(" + in_source(name) + ")");
       else if (own == f.stored_literals.end())
