@@ -236,7 +236,7 @@ class schema_comparison {
       }
       compare_record(t, type);
       const auto* const recorder = system_.recorder_of(t);
-      if (type.contains("recordedBy") && (recorder == nullptr || recorder->stored_name != type.at("recordedBy")) &&
+      if (type.contains("recordedBy") && (recorder == nullptr || type.at("recordedBy") != recorder->stored_name) &&
           std::ranges::count(system_.contexts, type.at("recordedBy").get<std::string>(), &context_declaration::stored_name) > 0)
         refuse("Event " + said(name) + " was recorded by context " + said(type.at("recordedBy").get<std::string>()) +
                ", and cannot move. To make it a new event, add " + new_name + " and s.removed_types({" + in_source(name) + "});");
