@@ -112,7 +112,7 @@ class fake_stripe final : public fake_provider {
     std::vector<json> all;
     for (const auto& p : ledger_)
       if (auto s = session_object(p, form.query("expand[]") == "data.payment_intent");
-          form.query("status").value_or(s["status"]) == s["status"])
+          s["status"] == form.query("status").value_or(s["status"]))
         all.push_back(std::move(s));
     return list(std::move(all), form);
   }
