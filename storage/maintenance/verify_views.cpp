@@ -59,9 +59,11 @@ class expected_rows final : public row_store {
     const auto prefix = index_prefix(resource_, finder, arguments), end = after_prefix(prefix);
     auto& index = searched(finder);
     const bool by_number = arguments.size() == declared->fields.size();
-    auto key = index.has_all ? std::string() : last_matched(finder, prefix, by_number ? prefix + number_key(highest_matched_) + '\0' : end);
-    if (auto at = index.keys.lower_bound(std::string_view(end)); at != index.keys.begin() && (--at)->starts_with(prefix))
-      key = std::max(key, std::string(*at));
+    std::string key;
+    if (auto at = index.keys.lower_bound(std::string_view(end)); at != index.keys.begin() && (--at)->starts_with(prefix)) key = *at;
+    // A row that changes often is usually newer than every matched row. Then the stored index has no later one.
+    if (const auto matched_end = by_number ? prefix + number_key(highest_matched_) + '\0' : end; !index.has_all && key < matched_end)
+      key = std::max(key, last_matched(finder, prefix, matched_end));
     if (const auto id = implicit_candidate(*declared, *resource_.row, arguments); id && has_implicit_entry(*declared, *id, get(*id)))
       key = std::max(key, prefix + number_key(*id));
     return key.empty() ? value() : get(tail_number(key));
@@ -171,11 +173,8 @@ class expected_rows final : public row_store {
   std::string last_matched(std::size_t finder, const std::string& prefix, const std::string& before) {
     if (!stored_index_) stored_index_ = in_.now.open(table::index);
     auto& at = *stored_index_;
-    // Most searches skip at most one entry, and prev() would decode its whole block.
-    for (auto key = before; at.seek_before(key) && at.key().starts_with(prefix); ++searched_.at(finder).skipped) {
-      key = at.key();
-      if (is_matched(tail_number(key))) return key;
-    }
+    for (bool there = at.seek_before(before); there && at.key().starts_with(prefix); there = at.prev(), ++searched_.at(finder).skipped)
+      if (is_matched(tail_number(at.key()))) return std::string(at.key());
     return {};
   }
 
