@@ -597,6 +597,20 @@ TEST_CASE("verify: given views that are behind the journal, then they are compar
   CHECK(report.view_records_behind == 1);
 }
 
+TEST_CASE("verify: given a spilled view row, then the projection still reads it") {
+  const auto disk = make_memory_store();
+  hand h(*disk);
+  h.add(cups, 5, {made("010", 1)});
+  h.add(cups, 5, {filled(2)});
+  h.flush();
+  h.project(5000);
+  // A missing row stays unmatched. The second row's total depends on it.
+  change(*disk, [](transaction& tx) { tx.erase(table::views, row_key(the_system().views.front().resource.id, 1)); });
+  const auto faults = all_of(verify(*disk, the_system(), quiet, 1));
+  CHECK_THAT(faults, Catch::Contains("/1 is missing"));
+  CHECK(faults == all_of(verify(*disk, the_system(), quiet)));
+}
+
 TEST_CASE("verify: given damaged views, when they are rebuilt, then it is clean") {
   played p;
   change(*p.disk, [](transaction& tx) {
