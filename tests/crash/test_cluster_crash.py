@@ -3,7 +3,6 @@
     pytest tests/crash/test_cluster_crash.py --rounds 1000
 """
 
-import signal
 import threading
 
 import pytest
@@ -97,7 +96,7 @@ class Troubled(AsOneNode):
         return self.rng.choice(list(self.cluster.nodes.values())).base
 
     def pause(self, name):
-        self.cluster.nodes[name].process.send_signal(signal.SIGSTOP)
+        self.cluster.nodes[name].pause()
 
     def kill(self, name):
         self.cluster.nodes[name].kill9()
@@ -130,7 +129,7 @@ class Troubled(AsOneNode):
             if flaps > 1:
                 threading.Event().wait(self.rng.uniform(0.02, 0.5))
         for node in self.cluster.running():
-            node.process.send_signal(signal.SIGCONT)
+            node.resume()
 
     def start(self):
         for node in self.cluster.nodes.values():

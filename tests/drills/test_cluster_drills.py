@@ -4,7 +4,6 @@ import concurrent.futures
 import itertools
 import os
 import shutil
-import signal
 import subprocess
 import threading
 import time
@@ -113,9 +112,9 @@ def test_a_leader_whose_disk_is_full_lets_another_one_lead(tmp_path, small_disk,
 def test_a_leader_that_was_paused_finds_another_one_in_its_place(cluster, phone):
     paused, followers = cluster.leader(), cluster.followers()
     for count in range(1, 4):
-        paused.process.send_signal(signal.SIGSTOP)
+        paused.pause()
         order_id = place(followers[0], phone)
-        paused.process.send_signal(signal.SIGCONT)
+        paused.resume()
         # It was the leader a moment ago, as far as it knows: it must not answer from what it had.
         assert paused.get(f"/orders/{order_id}").json()["phoneNumber"] == phone
         assert place(paused, phone) > order_id
@@ -150,10 +149,10 @@ def test_a_group_that_is_deleted_without_a_majority_is_not_said_to_be_kept(clust
     receipt = answered(lambda: leader.get("/events", params={"group": "billing", "waitMs": 20_000})).headers["Crema-Receipt"]
     assert leader.post("/events/acknowledgements", json={"group": "billing", "receipt": receipt}).status_code == 204
     for node in followers:
-        node.process.send_signal(signal.SIGSTOP)
+        node.pause()
     refused = leader.delete("/actuator/groups/billing", timeout=60)
     for node in followers:
-        node.process.send_signal(signal.SIGCONT)
+        node.resume()
     assert refused.status_code == 503
     assert refused.json()["outcome"] == "unknown" or "billing" in answered(lambda: leader.get("/actuator/groups")).text
 

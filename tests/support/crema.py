@@ -174,6 +174,14 @@ class Node:
             self.process.kill()
             self.wait_for_exit()
 
+    def pause(self):
+        """Returns when all threads have stopped. On a busy machine, some still run for milliseconds after SIGSTOP was sent."""
+        self.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
+    def resume(self):
+        self.process.send_signal(signal.SIGCONT)
+
     def restart(self):
         self.stop()
         return self.start()
