@@ -13,7 +13,7 @@ import threading
 
 import requests
 
-from crema import books_balance, id_of, run
+from crema import books_balance, id_of, run, wait_until
 
 RECENT = 300
 REPLAYED_MAX = 3000
@@ -42,6 +42,13 @@ class Asked:
         else:
             assert self.answer is None, f"key {self.key} is refused now: {reply.text}"
         return reply
+
+    def ask_until_answered(self, node, refusals):
+        """Nodes need some time to reconnect after a network fault. Without `refusals`, this sends one request."""
+        def answered():
+            reply = self.ask(node.session, node.base)
+            return reply.status_code not in refusals and [reply]
+        return wait_until(answered, 60, f"an answer for key {self.key}")[0]
 
     def made(self):
         return id_of(self.answer[1])
@@ -176,7 +183,7 @@ def kill_9_at_random_moments(node, story, rng, rounds, stop_and_get_data=stopped
         print(f"round {number}: killed after {moment:.3f} s, {len(load.asked)} requests, {len(lost)} without an answer")
         # Who got no answer finds the whole of it or nothing, and may ask again: both kinds of people are simulated.
         for a in lost[: len(lost) // 2 + 1]:
-            reply = a.ask(node.session, node.base)
+            reply = a.ask_until_answered(node, refusals)
             assert a.status in a.usual, reply.text
             if a.status == 201:
                 story.known.append(a.made())

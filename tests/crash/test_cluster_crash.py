@@ -8,8 +8,7 @@ import threading
 import pytest
 
 import network
-from cluster import NAMES, Cluster
-from crema import run
+from cluster import NAMES, Cluster, answered, back_up
 from rounds import kill_9_at_random_moments, verify
 from test_crash import Cafeteria
 
@@ -37,7 +36,8 @@ class AsOneNode:
         return self.door.as_manager
 
     def get(self, path, **options):
-        return self.door.get(path, **{"headers": self.as_manager, **options})
+        """For the checks after a crash, while leadership is still being rebalanced."""
+        return answered(lambda: self.door.get(path, **{"headers": self.as_manager, **options}))
 
     def kill9(self):
         self.dead = self.rng.choice([self.cluster.leader(), *self.cluster.running()])
@@ -61,8 +61,7 @@ class AsOneNode:
 def backed_up_data(node):
     """A replica's directory is its cluster's only; a backup is anybody's."""
     directory = node.cluster.directory / "backup"
-    told = run("backup", directory, "--url", node.door.base, "--token", TOKEN)
-    assert told.returncode == 0, told.stderr
+    back_up(node.door, directory, "--token", TOKEN)
     node.stop()
     return directory
 

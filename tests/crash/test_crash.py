@@ -8,7 +8,7 @@ payment and one drink, its month counted once.
 
 import collections
 
-from crema import all_rows, order_body, total, wait_until
+from crema import all_rows, nothing_under_way, order_body, total, wait_until, wait_until_equal
 from rounds import Story, kill_9_at_random_moments
 
 CUSTOMERS, CANCELERS, BARISTAS = 6, 1, 2
@@ -18,6 +18,15 @@ PROGRESS = ["PaymentApproved", "Receipted", "Made"]
 
 def month_of(row):
     return row["createTime"][:7].replace("-", "")
+
+
+def ledger_of(node):
+    ledger = collections.Counter()
+    for _, row in sorted(all_rows(node, "salePages")):
+        of = row["phoneNumber"], row["yyyymm"]
+        ledger[of] += row["amt"]
+        assert ledger[of] == row["sumAmt"]
+    return ledger
 
 
 class Cafeteria(Story):
@@ -47,6 +56,7 @@ class Cafeteria(Story):
     def check(self, node):
         settled(node)
         wait_until(lambda: cancels_are_settled(node), 30, "every cancel is settled", pause_s=0.2)
+        nothing_under_way(node)
         orders, payments, drinks = (dict(all_rows(node, c)) for c in ("orders", "payments", "drinks"))
 
         # Every order that was answered exists, once; none exists twice, and none that nobody asked for.
@@ -57,8 +67,7 @@ class Cafeteria(Story):
         # One payment and one drink for each, in agreement with it.
         assert sorted(p["orderId"] for p in payments.values()) == sorted(orders) == sorted(d["orderId"] for d in drinks.values())
         drink_of = {d["orderId"]: d for d in drinks.values()}
-        standing, pages = collections.Counter(), {r["orderId"]: r for _, r in all_rows(node, "mypages")}
-        infos = {r["orderId"]: r for _, r in all_rows(node, "orderinfos")}
+        standing, pages, infos = collections.Counter(), {}, {}
         for payment in payments.values():
             order, drink = orders[payment["orderId"]], drink_of[payment["orderId"]]
             gone = order["status"] == "OrderCanceled"
@@ -66,18 +75,14 @@ class Cafeteria(Story):
             assert payment["amt"] == order["amt"]
             standing[payment["phoneNumber"], month_of(payment)] += 0 if gone else payment["amt"]
             shown = "OrderCanceled" if gone else {"PaymentApproved": "Ordered"}.get(drink["status"], drink["status"])
-            assert pages[payment["orderId"]]["status"] == shown
-            assert infos[payment["orderId"]]["status"] == drink["status"]
+            pages[payment["orderId"]], infos[payment["orderId"]] = shown, drink["status"]
+        for view, statuses in [("mypages", pages), ("orderinfos", infos)]:
+            wait_until_equal(lambda: {r["orderId"]: r["status"] for _, r in all_rows(node, view)}, lambda: statuses, view)
 
         # The sums of sales are the sums of standing payments, and the ledger says how they came about.
         sales = {(s["phoneNumber"], s["yyyymm"]): s["sumAmt"] for _, s in all_rows(node, "sales")}
         assert sales == dict(standing)
-        ledger = collections.Counter()
-        for _, row in sorted(all_rows(node, "salePages")):
-            of = row["phoneNumber"], row["yyyymm"]
-            ledger[of] += row["amt"]
-            assert ledger[of] == row["sumAmt"]
-        assert ledger == standing
+        wait_until_equal(lambda: ledger_of(node), lambda: standing, "salePages")
 
         # What the barista and the cancelers were answered holds.
         for drink_id, status in self.patched:

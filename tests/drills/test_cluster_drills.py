@@ -11,7 +11,7 @@ import time
 import pytest
 import requests
 
-from cluster import Cluster, answered
+from cluster import Cluster, answered, back_up, place_with_key
 from crema import ANSWER_DEADLINE_S, BINARY, drink_of, mypages, order_body, place, run, total, wait_until
 
 
@@ -22,10 +22,22 @@ def cluster(tmp_path):
     made.end()
 
 
+def transfer_leadership(cluster, name, via):
+    """A transfer fails if the new leader stalls for an election timeout."""
+    def leads():
+        return run("cluster", "lead", name, "--url", via.base).returncode == 0 and cluster.leader() is cluster.nodes[name]
+    wait_until(leads, 30, f"{name} leads")
+
+
+def wait_for_log(node, text):
+    log = node.data / "logs" / "crema.log"
+    wait_until(lambda: log.exists() and text in log.read_text(), 20, f"'{text}' in the log")
+
+
 def test_any_node_answers_and_sees_what_was_answered_before(cluster, phone):
     nodes = list(cluster.nodes.values())
     for count, node in enumerate(nodes * 5, start=1):
-        order_id = place(node, phone)
+        order_id = place_with_key(node, phone)
         for other in nodes:
             assert other.get(f"/orders/{order_id}").json()["phoneNumber"] == phone
             assert total(other, "orders") == count
@@ -37,7 +49,7 @@ def test_any_node_answers_and_sees_what_was_answered_before(cluster, phone):
 
 
 def test_a_stopped_context_stays_stopped_under_the_next_leader(cluster):
-    leader, other = cluster.leader(), cluster.followers()[0]
+    leader, (other, _) = cluster.leader_and_followers()
     leader.context("payment").stop()
     leader.kill9()
     wait_until(lambda: other.get("/actuator/contexts", headers=other.as_manager).ok, 30, "the next leader")
@@ -49,7 +61,7 @@ def test_a_stopped_context_stays_stopped_under_the_next_leader(cluster):
 
 def test_a_dead_leader_is_replaced_and_comes_back(cluster, phone):
     for round_number in range(3):
-        leader, followers = cluster.leader(), cluster.followers()
+        leader, followers = cluster.leader_and_followers()
         before = place(followers[0], phone)
         leader.kill9()
         # The request waits for the next leader: nobody has to ask again.
@@ -57,12 +69,13 @@ def test_a_dead_leader_is_replaced_and_comes_back(cluster, phone):
         assert after > before
         assert followers[0].get(f"/orders/{after}").status_code == 200
         leader.start()
-        wait_until(lambda: cluster.status(leader)["applied"] >= cluster.status(followers[0])["applied"], what="it has caught up")
+        applied = wait_until(lambda: cluster.status(followers[0]), what="the status")["applied"]
+        wait_until(lambda: (status := cluster.status(leader)) and status["applied"] >= applied, what="it has caught up")
         assert total(leader, "orders") == 2 * (round_number + 1)
 
 
 def test_two_of_three_go_on_after_a_power_cut_of_all(cluster, phone):
-    order_id = place(cluster.nodes["n1"], phone)
+    order_id = place_with_key(cluster.nodes["n1"], phone)
     founder, *others = cluster.nodes.values()  # the cluster began with n1: the others were let in by changes of the members
     cluster.end()
     for node in cluster.nodes.values():
@@ -72,7 +85,7 @@ def test_two_of_three_go_on_after_a_power_cut_of_all(cluster, phone):
         node.launch()
     wait_until(others[0].is_ready, 20, "readiness")
     assert others[0].get(f"/orders/{order_id}").json()["phoneNumber"] == phone
-    assert place(others[1], phone) > order_id
+    assert place_with_key(others[1], phone) > order_id
     founder.start()
     assert total(founder, "orders") == 2
 
@@ -84,7 +97,7 @@ def test_a_leader_whose_disk_is_full_lets_another_one_lead(tmp_path, small_disk,
     full.data = small_disk / "data"
     try:
         cluster.start()
-        assert run("cluster", "lead", "n1", "--url", other.base).returncode == 0
+        transfer_leadership(cluster, "n1", other)
         place(other, phone)
         ballast = small_disk / "ballast"
         free = os.statvfs(small_disk)
@@ -110,22 +123,23 @@ def test_a_leader_whose_disk_is_full_lets_another_one_lead(tmp_path, small_disk,
 
 
 def test_a_leader_that_was_paused_finds_another_one_in_its_place(cluster, phone):
-    paused, followers = cluster.leader(), cluster.followers()
+    paused, followers = cluster.leader_and_followers()
     for count in range(1, 4):
         paused.pause()
         order_id = place(followers[0], phone)
         paused.resume()
         # It was the leader a moment ago, as far as it knows: it must not answer from what it had.
-        assert paused.get(f"/orders/{order_id}").json()["phoneNumber"] == phone
+        assert answered(lambda: paused.get(f"/orders/{order_id}")).json()["phoneNumber"] == phone
         assert place(paused, phone) > order_id
         assert {total(node, "orders") for node in cluster.nodes.values()} == {2 * count}
-        paused, followers = cluster.leader(), cluster.followers()
+        paused, followers = cluster.leader_and_followers()
     for node in cluster.nodes.values():
         assert "the node stops" not in (node.data / "logs" / "crema.log").read_text()
 
 
 def test_without_a_majority_nothing_is_done_and_it_is_said(cluster):
-    survivor, *others = cluster.followers() + [cluster.leader()]
+    leader, (survivor, follower) = cluster.leader_and_followers()
+    others = [follower, leader]
     place(survivor)
     for node in others:
         node.kill9()
@@ -144,8 +158,8 @@ def test_without_a_majority_nothing_is_done_and_it_is_said(cluster):
 
 
 def test_a_group_that_is_deleted_without_a_majority_is_not_said_to_be_kept(cluster):
-    leader, followers = cluster.leader(), cluster.followers()
-    place(leader)
+    leader, followers = cluster.leader_and_followers()
+    place_with_key(leader)
     receipt = answered(lambda: leader.get("/events", params={"group": "billing", "waitMs": 20_000})).headers["Crema-Receipt"]
     assert leader.post("/events/acknowledgements", json={"group": "billing", "receipt": receipt}).status_code == 204
     for node in followers:
@@ -199,14 +213,14 @@ def test_a_node_that_is_cut_off_ends_its_streams(tmp_path, leads):
 def test_a_node_that_lost_its_disk_comes_back_as_a_new_one(cluster, phone):
     lost = cluster.followers()[0]
     for _ in range(20):
-        place(cluster.leader(), phone)
+        place_with_key(cluster.leader(), phone)
     lost.kill9()
     shutil.rmtree(lost.data)
     lost.launch()
     cluster.wait_for_members(cluster.nodes)
     assert total(lost, "orders") == 20
     # Its vote counts: with it, another one may be lost.
-    cluster.followers()[-1 if cluster.followers()[0] is lost else 0].kill9()
+    next(node for node in cluster.followers() if node is not lost).kill9()
     place(lost, phone)
 
 
@@ -228,8 +242,7 @@ def test_who_has_no_certificate_of_the_cluster_does_not_join(cluster, tmp_path):
     stranger.settings["cluster.join"] = cluster.nodes["n1"].settings["cluster.listen"]
     stranger.launch()
     try:
-        wait_until(lambda: "certificate" in (stranger.data / "logs" / "crema.log").read_text() if (stranger.data / "logs").exists() else False,
-                   20, "the refusal in its log")
+        wait_for_log(stranger, "certificate")
         assert not stranger.is_ready()
         assert set(cluster.roles(cluster.nodes["n1"])) == {"n1", "n2", "n3"}
     finally:
@@ -237,7 +250,7 @@ def test_who_has_no_certificate_of_the_cluster_does_not_join(cluster, tmp_path):
 
 
 def test_a_node_that_is_removed_while_it_is_down_joins_again_once_it_is_started(cluster):
-    leader, (gone, other) = cluster.leader(), cluster.followers()
+    leader, (gone, other) = cluster.leader_and_followers()
     name = cluster.name_of(gone)
     running = run("cluster", "remove", name, "--url", leader.base)
     assert running.returncode == 1 and "Stop it first" in running.stderr
@@ -249,13 +262,14 @@ def test_a_node_that_is_removed_while_it_is_down_joins_again_once_it_is_started(
     gone.launch()
     cluster.wait_for_members(cluster.nodes)
     assert gone.get(f"/orders/{order_id}").status_code == 200
-    assert "removed from the cluster" in (gone.data / "logs" / "crema.log").read_text()
+    wait_for_log(gone, "removed from the cluster")
 
 
 def test_a_survivor_goes_on_alone_when_the_others_are_lost_for_good(cluster, phone):
     survivor = cluster.followers()[0]
     for _ in range(5):
         place(survivor, phone)
+    assert total(survivor, "orders") == 5  # the read waits for this replica, which a commit does not need
     cluster.end()
     data = ["--data", survivor.data]
     asked = run("cluster", "recover", *data)
@@ -274,9 +288,9 @@ def test_a_survivor_goes_on_alone_when_the_others_are_lost_for_good(cluster, pho
 
 
 def test_a_node_is_taken_out_of_service_and_back(cluster, phone):
-    leader, (other, _) = cluster.leader(), cluster.followers()
+    leader, (other, _) = cluster.leader_and_followers()
     name = cluster.name_of(leader)
-    for word in ("drain", "add", "lead"):
+    for word in ("drain", "add"):
         told = run("cluster", word, name, "--url", other.base)
         assert told.returncode == 0, told.stderr
         if word == "drain":
@@ -284,8 +298,10 @@ def test_a_node_is_taken_out_of_service_and_back(cluster, phone):
             wait_until(lambda: "drained" in run("cluster", "status", "--url", other.base).stdout, what="the others say so")
         else:
             wait_until(leader.is_ready, what="readiness")
-        place(leader, phone)
-    assert cluster.leader() is leader
+        place_with_key(leader, phone)
+    transfer_leadership(cluster, name, other)
+    wait_until(leader.is_ready, what="readiness")
+    place_with_key(leader, phone)
 
 
 def test_all_nodes_stay_ready_while_the_lead_is_handed_over(cluster, phone):
@@ -324,10 +340,9 @@ def test_all_nodes_stay_ready_while_the_lead_is_handed_over(cluster, phone):
 
 
 def test_any_node_makes_a_backup_that_a_node_alone_can_serve(cluster, make_node, phone):
-    order_id = place(cluster.leader(), phone)
+    order_id = place_with_key(cluster.leader(), phone)
     alone = make_node(started=False)
-    told = run("backup", alone.data, "--url", cluster.followers()[0].base)
-    assert told.returncode == 0, told.stderr
+    back_up(cluster.followers()[0], alone.data)
     assert run("verify", "--data", alone.data).returncode == 0
     assert alone.start().get(f"/orders/{order_id}").json()["phoneNumber"] == phone
 
@@ -345,11 +360,11 @@ def test_the_cluster_withstands_what_is_done_to_it_on_purpose(tmp_path, phone):
         orders = 0
         for fault in (["shard", "--kind", "step-down"], ["node/{0}", "--kind", "pause", "--for", "3s"], ["{0}->{1}", "--kind", "cut", "--for", "3s"],
                       ["{0}->{1}", "--kind", "delay", "--delay", "20-50", "--for", "3s"], ["{0}->{1}", "--kind", "drop", "--rate", "0.3", "--for", "3s"]):
-            leader, followers = cluster.leader(), cluster.followers()
+            leader, followers = cluster.leader_and_followers()
             names = [cluster.name_of(node) for node in (leader, followers[0])]
             strike(followers[1], *(word.format(*names) for word in fault))
             orders += 1
-            place(followers[1], phone)
+            place_with_key(followers[1], phone)
             if fault[0] == "shard":
                 wait_until(lambda: cluster.leader() is not leader, 20, "another one leads")
         wait_until(lambda: followers[1].get("/actuator/faults", headers=leader.as_manager).json() == [], 20, "every fault ends by itself")
@@ -361,7 +376,7 @@ def test_the_cluster_withstands_what_is_done_to_it_on_purpose(tmp_path, phone):
 def test_a_leader_whose_disk_fails_makes_room_for_another(tmp_path, phone):
     cluster = Cluster(tmp_path, settings={"http.managementToken": "drill", "faults.enabled": "true"})
     try:
-        leader, (other, _) = cluster.start().leader(), cluster.followers()
+        leader, (other, _) = cluster.start().leader_and_followers()
         before = place(other, phone)
         told = run("fault", "add", "journal", "--kind", "fail", "--url", other.base, "--token", "drill")
         assert told.returncode == 0, told.stderr

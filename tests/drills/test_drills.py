@@ -185,13 +185,13 @@ def test_plain_siege(make_node, tmp_path, connection):
 
 @pytest.fixture
 def inherited(tmp_path):
-    node = InheritedNode(tmp_path).start()
+    node = InheritedNode(tmp_path, {"http.drainIdleMs": 10_000}).start()  # a stalled client must not count as idle
     yield node
     node.kill9()
 
 
 def test_graceful_restart_under_siege(inherited, tmp_path):
-    siege = Siege(tmp_path, inherited.base + "/orders", order_body(), seconds=max(SECONDS, 10), connection="close").start()
+    siege = Siege(tmp_path, inherited.base + "/orders", order_body(), seconds=max(SECONDS, 15), connection="close").start()
     restart_under(inherited, siege.running)
     figures = siege.result()
     assert figures["availability"] == 100.0 and figures["failed_transactions"] == 0

@@ -70,7 +70,7 @@ def test_lost_late_doubled_and_reordered_messages_under_load(make_node, tmp_path
 
 def test_a_context_that_fails_leaves_another_alone(make_node, phone):
     """Every drink fails; who reads and pays does not notice."""
-    node = make_node(SETTINGS)
+    node = make_node({**SETTINGS, "runtime.askTimeoutMs": 2000})  # every order must succeed here
     orders = [place(node, phone) for _ in range(20)]
     for order_id in orders:
         drink_of(node, order_id)

@@ -9,7 +9,7 @@ import threading
 
 import pytest
 
-from cluster import Cluster, answered, back_up
+from cluster import Cluster, answered, back_up, place_with_key
 from crema import all_events, all_rows, books_balance, nothing_under_way, order_body, place, run, set_status, total, wait_until
 
 FIVE = ["n1", "n2", "n3", "n4", "n5"]
@@ -55,7 +55,7 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     wait_until(lambda: [on_disk(node) for node in nodes] == [{0}, {0, 1}, {1}, set()], 30, "each has its own shards only")
     empty = nodes[-1]
     following = empty.lines("/events?follow=true")
-    orders = [place(node, phone) for phone, node in zip(PHONES, itertools.cycle(nodes))]
+    orders = [place_with_key(node, phone) for phone, node in zip(PHONES, itertools.cycle(nodes))]
     assert set_status(empty, f"/orders/{orders[0]}", "OrderCanceled").status_code == 200
     nothing_under_way(empty)
     books_balance(empty)

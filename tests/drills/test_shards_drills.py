@@ -9,8 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from cluster import NAMES, Cluster, an_order_in_each_shard, answered, back_up, leader_of_three_shards
-from crema import all_events, all_rows, books_balance, drink_of, id_of, order_body, place, run, set_status, total, wait_until
+from cluster import NAMES, Cluster, an_order_in_each_shard, answered, back_up, leader_of_three_shards, place_with_key
+from crema import all_events, all_rows, books_balance, drink_of, id_of, nothing_under_way, order_body, place, run, set_status, total, wait_until
 
 PHONES = [f"010{n:08}" for n in range(6)]
 SHARDS = {"cluster.shards": 3}
@@ -69,7 +69,7 @@ def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_w
     again = n2.post("/orders", json=order_body(PHONES[1]), headers={"Idempotency-Key": f"{PHONES[1]}-0"})
     assert id_of(again.headers["Location"]) == orders[1] and total(n1, "orders") == len(orders)
     assert set_status(n3, f"/orders/{orders[2]}", "OrderCanceled").status_code == 200
-    new = [place(node, phone) for node in (n1, n2, n3) for phone in PHONES]
+    new = [place_with_key(node, phone) for node in (n1, n2, n3) for phone in PHONES]
     assert not set(new) & set(orders)
     books_balance(n2)
     assert sum(months(n1).values()) == sum(sums.values()) + 1000 * (len(new) - 1)
@@ -189,11 +189,12 @@ def test_who_lives_elsewhere_is_told(tmp_path, names, replicas):
         nodes = list(cluster.nodes.values())
         for n in range(1, 13):
             stay = {"roomId": n, "price": 1000, "startDate": 20210505, "endDate": 20210508, "guestId": 3, "hostId": 4}
-            answer = nodes[n % 3].post("/books", json=stay)
+            answer = nodes[n % 3].post("/books", json=stay, headers={"Idempotency-Key": f"stay-{n}"})
             assert answer.status_code == 201, answer.text
         wait_until(lambda: total(nodes[0], "notifications") == 4 * 12, 30, "all were told")
         nodes[1].kill9()
         assert nodes[0].delete(f"/books/{id_of(answer.headers['Location'])}").status_code in (200, 204)
+        nothing_under_way(nodes[0])  # also waits until each shard has a leader
         wait_until(lambda: total(nodes[2], "notifications") == 4 * 12 + 2, 30, "two were told of the end")
         trace = nodes[0].get(f"/books/{id_of(answer.headers['Location'])}/trace").json()
         told = [step for tree in trace["steps"] for step in tree["steps"] if step["aggregate"].startswith("alarm/")]
@@ -270,7 +271,9 @@ def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
         restore(tmp_path / "backup", restored.nodes["n1"].data, "--shards", str(shards))
         del restored.nodes["n1"].settings["cluster.join"]
         try:
-            check(restored.start().nodes["n1"])
+            node = restored.start().nodes["n1"]
+            answered(lambda: node.get("/orders"))
+            check(node)
         finally:
             restored.end()
 
@@ -349,7 +352,8 @@ def test_a_fault_of_a_node_strikes_the_node_that_is_asked(tmp_path):
         wait_until(lambda: 0.01 in [f.get("rate") for f in answered(lambda: n2.get("/actuator/faults", headers=n2.as_manager)).json()])
         operate(n3, "fault", "add", "node", "--kind", "kill", fails=True)
         assert n3.process.wait(20) == -9 and n1.process.poll() is None
-        wait_until(lambda: cluster.status(n1)["nodes"][2]["link"] == "DOWN", 20, "n1 misses n3")
-        assert "1 of 3 voters would remain" in operate(n1, "cluster", "drain", "n2", fails=True)
+        wait_until(lambda: (status := cluster.status(n1)) and status["nodes"][2]["link"] == "DOWN", 20, "n1 misses n3")
+        # While a leader changes, the command fails for that reason instead.
+        wait_until(lambda: "1 of 3 voters would remain" in operate(n1, "cluster", "drain", "n2", fails=True), 30, "the verdict")
     finally:
         cluster.end()

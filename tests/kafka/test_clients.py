@@ -97,7 +97,7 @@ def test_five_members_share_the_work_and_one_that_dies_is_replaced(make_node, ma
     readers.kill(members[0])
     order(node, 40)
     read_all(readers, node)
-    assert shared_by(4)
+    readers.read_until(lambda: shared_by(4), "four members")
 
 
 @pytest.fixture
@@ -131,7 +131,7 @@ def test_a_reader_survives_the_loss_of_any_node(make_cluster, make_readers, clie
 
 def test_a_dead_node_stays_a_replica_and_is_not_in_sync(make_cluster):
     cluster = make_cluster(1)
-    asked, lost = cluster.leader(), cluster.followers()[0]
+    asked, (lost, _) = cluster.leader_and_followers()
 
     def described():
         """Brokers, replicas, and those in sync. A client that knew the dead node could wait for its answer until the time limit."""

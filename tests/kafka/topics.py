@@ -6,7 +6,8 @@ import struct
 
 from confluent_kafka import TopicPartition
 
-from crema import nothing_under_way, place, wait_until
+from cluster import place_with_key
+from crema import nothing_under_way, wait_until
 from kafka_clients import address_of
 
 PHONES = (f"0102{n:07d}" for n in itertools.count())
@@ -15,7 +16,7 @@ PHONES = (f"0102{n:07d}" for n in itertools.count())
 def order(node, count):
     """Returns when all that the orders cause has happened."""
     for _ in range(count):
-        place(node, next(PHONES))
+        place_with_key(node, next(PHONES))
     nothing_under_way(node)
 
 

@@ -143,5 +143,5 @@ def test_a_reconciliation_names_each_difference(open_shop, sandbox, provider):
 
     wait_until(lambda: len(differences()) == 2, what="two differences")
     assert {difference["of"] for difference in differences()} == {f"checkout/{altered}", f"checkout/{removed}"}
-    [(_, unmatched)] = all_rows(shop.node, "unmatchedPayments")
+    [(_, unmatched)] = wait_until(lambda: all_rows(shop.node, "unmatchedPayments"), what="the unmatched payment")
     assert (unmatched["reference"], unmatched["price"]["amount"]) == (stranger, 7000)

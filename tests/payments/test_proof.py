@@ -72,7 +72,7 @@ class Shop:
             except requests.RequestException:
                 return None
             is_passing = answer.status_code in (503, 504) or answer.status_code == 409 and "Retry-After" in answer.headers
-            return None if is_passing else [answer]
+            return None if is_passing or "Crema-Missing-Shards" in answer.headers else [answer]
 
         return wait_until(answered, DEADLINE_S, f"an answer to {method} {path}", pause_s=0.05)[0]
 

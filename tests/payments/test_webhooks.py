@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from cluster import Cluster
+from cluster import Cluster, answered, from_all_shards
 from crema import id_of, order_body, run, wait_until
 from paying_shop import WAIT, PayingShop, quick
 from people import People
@@ -116,10 +116,11 @@ def test_any_node_of_a_cluster_takes_webhooks_and_waits_for_results(tmp_path, sa
             again = reader.post("/orders", **request)
             assert (again.headers["Idempotency-Replayed"], again.json()["paymentUrl"]) == ("true", answer.json()["paymentUrl"])
             number = id_of(answer.headers["Location"])
-            assert send(receiver, event_of(receiver, number)).status_code == 200
+            event = event_of(receiver, number)
+            assert answered(lambda: send(receiver, event)).status_code == 200  # Stripe retries after 503 too
             PayingShop(reader, sandbox).wait_for(f"/orders/{number}", status="Ordered")
         assert send(nodes[0], paid_event(f"9000-{'0' * 32}")).status_code == send(nodes[0], paid_event(f"9001-{'0' * 32}")).status_code == 200
-        assert len(nodes[1].get("/actuator/deadletters").json()) == 2
+        assert len(from_all_shards(nodes[1], "/actuator/deadletters").json()) == 2
     finally:
         cluster.end()
 

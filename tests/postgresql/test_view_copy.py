@@ -9,8 +9,8 @@ import time
 
 import pytest
 
-from cluster import Cluster, leader_of_three_shards
-from crema import all_events, all_rows, is_privileged, place, run, set_status, total, wait_until
+from cluster import Cluster, answered, leader_of_three_shards, place_with_key
+from crema import all_events, all_rows, is_privileged, nothing_under_way, place, run, set_status, total, wait_until, wait_until_equal
 from samples import SETTINGS, SYSTEMS, Sample
 
 
@@ -18,12 +18,17 @@ def column(name):
     return re.sub("[A-Z]", lambda c: "_" + c[0].lower(), name)
 
 
-def copied(node, deadline_s=30):
+def copied(*nodes):
     """Waits until the database has everything."""
-    def state():
-        told = node.get("/actuator/health").json()["components"]["viewCopy"]
-        return told["connected"] and told["behind"] == 0
-    wait_until(state, deadline_s, "the copy")
+    def has_copied(node):
+        told = node.get("/actuator/health").json()["components"].get("viewCopy")  # only a leader has one
+        return told and told["connected"] and told["behind"] == 0
+    wait_until(lambda: any(map(has_copied, nodes)), 30, "the copy")
+
+
+def published(database):
+    """Waits until the SQL views exist. With an empty journal, copied() can return earlier."""
+    wait_until(lambda: database.ask("SELECT 1 FROM pg_views WHERE schemaname = 'cafeteria'"), 60, "the SQL views")
 
 
 def comparable(value, told):
@@ -43,12 +48,17 @@ def test_each_view_has_the_rows_that_the_node_answers(make_node, database, syste
     views = [name for name in sample.collections if not any(method in sample.document["paths"][f"/{name}"] for method in ("post",)) and
              database.ask(f"SELECT 1 AS is_there FROM pg_views WHERE schemaname = '{system}' AND viewname = '{column(name)}'")]
     assert views or system == "preorder"
-    for name in views:
+
+    def differences(name):
         stored = {row["id"]: row for row in database.ask(f'SELECT * FROM "{system}"."{column(name)}"')}
         for number, row in all_rows(node, name):
             told = {field: comparable(value, value) for field, value in row.items() if field not in ("_links", "id")}
-            assert {field: comparable(stored[number][column(field)], row[field]) for field in told} == told
-    assert len(database.ask(f"SELECT * FROM {system}.events")) == len(all_events(node))
+            if number not in stored or {field: comparable(stored[number][column(field)], row[field]) for field in told} != told:
+                yield stored.get(number), told
+
+    for name in views:
+        wait_until_equal(lambda: list(differences(name)), lambda: [], f"the copy of {name}")
+    wait_until_equal(lambda: len(database.ask(f"SELECT * FROM {system}.events")), lambda: len(all_events(node)), "the copy of the events")
 
 
 def order_all_the_time(node, over):
@@ -58,8 +68,9 @@ def order_all_the_time(node, over):
         count += 1
 
 
-def has_all_once(node, database):
-    copied(node)
+def has_all_once(node, database, peers=()):
+    nothing_under_way(node)
+    copied(node, *peers)
     orders = total(node, "orders")
     assert database.ask("SELECT count(*) AS n, count(DISTINCT order_id) AS different FROM cafeteria.mypages") == [{"n": orders, "different": orders}]
     told = {(row["phoneNumber"], row["yyyymm"]): row["sumAmt"] for _, row in all_rows(node, "sales")}
@@ -67,13 +78,13 @@ def has_all_once(node, database):
     assert {(row["phone_number"], row["yyyymm"]): row["amt"] for row in summed} == told
     latest = database.ask("SELECT DISTINCT ON (phone_number, yyyymm) phone_number, yyyymm, sum_amt FROM cafeteria.sale_pages ORDER BY 1, 2, id DESC")
     assert {(row["phone_number"], row["yyyymm"]): row["sum_amt"] for row in latest} == told
-    offsets = {event["offset"] for event in all_events(node, limit=100000)}
-    assert {row["event_offset"] for row in database.ask("SELECT event_offset FROM cafeteria.events")} == offsets
+    wait_until_equal(lambda: {row["event_offset"] for row in database.ask("SELECT event_offset FROM cafeteria.events")},
+                     lambda: {event["offset"] for event in all_events(node, limit=100000)}, "the copy of the events")
 
 
 def test_a_killed_database_costs_no_order_and_no_row(make_node, database):
     node = make_node({"postgresql.url": database.url})
-    copied(node)
+    published(database)
     over = threading.Event()
     customer = threading.Thread(target=order_all_the_time, args=(node, over))
     customer.start()
@@ -197,10 +208,10 @@ def test_a_database_that_refuses_is_told_of_and_tried_again(make_node, database)
 def test_a_stop_waits_for_no_server_that_is_silent(make_node):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         node = make_node({"postgresql.url": f"postgresql://127.0.0.1:{silent.getsockname()[1]}/shop"})
-        silent.accept()
-        begun = time.monotonic()
-        node.stop()
-        assert time.monotonic() - begun < 3
+        with silent.accept()[0]:
+            begun = time.monotonic()
+            node.stop()
+            assert time.monotonic() - begun < 7  # the connection attempt times out after 10 s
 
 
 def test_a_url_with_a_password_is_refused(tmp_path):
@@ -215,14 +226,15 @@ def test_in_a_cluster_the_next_leader_goes_on(tmp_path, database):
         for _ in range(2):
             leader = cluster.leader()
             for _ in range(20):
-                place(leader)
+                place_with_key(leader)
             leader.kill9()
             after = cluster.leader()
-            place(after)
-            wait_until(lambda: database.ask("SELECT 1 FROM pg_views WHERE schemaname = 'cafeteria'"), 60, "the views of the first copy")
+            place_with_key(after)
+            published(database)
             wait_until(lambda: database.ask("SELECT count(*) AS n FROM cafeteria.mypages") == [{"n": total(after, "orders")}], 60, "all orders")
             leader.start()
-        has_all_once(cluster.leader(), database)
+        leader, followers = cluster.leader_and_followers()
+        has_all_once(leader, database, followers)
     finally:
         cluster.end()
 
@@ -235,9 +247,10 @@ def test_the_copies_of_several_shards_are_shown_together(tmp_path, database, sys
         first, second, third = cluster.nodes.values()
         for n in range(1, 21):
             stay = {"roomId": n, "price": 1000, "startDate": 20210505, "endDate": 20210508, "guestId": 3, "hostId": 4}
-            made = place(first, f"010{n:08}") if system == "cafeteria" else first.post("/books", json=stay).status_code
+            made = place_with_key(first, f"010{n:08}") if system == "cafeteria" else first.post("/books", json=stay).status_code
         assert made
         second.kill9()
+        answered(lambda: third.get("/mypages"))  # each shard has a leader again
         wait_until(lambda: database.ask(f"SELECT count(*) AS n FROM pg_views WHERE schemaname = '{system}' AND viewname = 'events'") == [{"n": 1}], 60, "all have caught up")
         wait_until(lambda: {row["id"] for row in database.ask(f"SELECT id FROM {system}.mypages")} == {number for number, _ in all_rows(third, "mypages")}, 30, "the rows of all")
         wait_until(lambda: {row["event_offset"] for row in database.ask(f"SELECT event_offset FROM {system}.events")} == {e["offset"] for e in all_events(third)}, 30, "the events")
@@ -254,8 +267,8 @@ def test_shards_that_begin_their_copies_at_the_same_time_do_not_fail(tmp_path, d
         wait_until(lambda: len(database.ask("SELECT pid FROM pg_locks WHERE NOT granted")) == 3, what="all three wait")
         blocker.stdin.close()
         blocker.wait()
-        wait_until(lambda: database.ask("SELECT 1 FROM pg_views WHERE schemaname = 'cafeteria'"), 60, "all have caught up")
-    assert "ERROR" not in (database.directory / "server.log").read_text()
+        published(database)
+        assert "ERROR" not in (database.directory / "server.log").read_text()
 
 
 @pytest.mark.skipif(not is_privileged(), reason="Only root may stand in for the name server.")

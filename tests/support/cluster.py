@@ -7,6 +7,7 @@ import pathlib
 import re
 import subprocess
 import threading
+import uuid
 
 import requests
 
@@ -18,6 +19,19 @@ NAMES = ["n1", "n2", "n3"]
 def answered(ask):
     """The first answer that is not "try again": on a busy machine, a shard may be without a leader at any moment."""
     return wait_until(lambda: [answer] if (answer := ask()).status_code != 503 else None, 60, "an answer")[0]
+
+
+def from_all_shards(node, path):
+    """The first response of a management endpoint that omits no shard. A shard can be missing while its leader changes."""
+    def complete():
+        answer = node.get(path, headers=node.as_manager)
+        return answer.status_code != 503 and "Crema-Missing-Shards" not in answer.headers and [answer]
+    return wait_until(complete, 60, f"{path} from all shards")[0]
+
+
+def place_with_key(node, *phone):
+    """Sends one request. With a key, a leader that loses its term forwards the order; without one, it returns 503."""
+    return place(node, *phone, headers={"Idempotency-Key": str(uuid.uuid4())})
 
 
 def back_up(node, directory, *options):
@@ -77,7 +91,7 @@ class Cluster:
             ring = sorted(m["node"] for m in shard["nodes"] if not (replicas and m["drained"]))
             placed = {ring[(number + i) % len(ring)] for i in range(min(replicas or len(ring), len(ring)))}
             votes = {m["node"]: m["role"] in ("leader", "follower") for m in shard["nodes"] if m["role"] != "none"}
-            return {m["node"] for m in shard["nodes"]} == set(names) and votes == dict.fromkeys(placed, True)
+            return shard["leader"] and {m["node"] for m in shard["nodes"]} == set(names) and votes == dict.fromkeys(placed, True)
 
         def together():
             seen = [self.status(self.nodes[name]) for name in names]
@@ -115,9 +129,13 @@ class Cluster:
             return leaders.pop() if len(leaders) == 1 else None
         return self.nodes[wait_until(lambda: (name := agreed()) and self.nodes[name].process is not None and name, 20, "a leader")]
 
-    def followers(self):
+    def leader_and_followers(self):
+        """From one observation, because an election can happen between two."""
         leader = self.leader()
-        return [node for node in self.running() if node is not leader]
+        return leader, [node for node in self.running() if node is not leader]
+
+    def followers(self):
+        return self.leader_and_followers()[1]
 
     def end(self):
         for node in self.nodes.values():
@@ -131,6 +149,7 @@ def leader_of_three_shards(directory, settings):
     try:
         node = cluster.start().nodes["n1"]
         wait_until(node.is_ready_or_dead, 30, "readiness")
+        from_all_shards(node, "/actuator/contexts")  # readiness needs only one shard
         yield node
     finally:
         cluster.end()

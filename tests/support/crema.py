@@ -36,6 +36,20 @@ def wait_until(condition, deadline_s=10.0, what="the condition", pause_s=0.02):
         never.wait(pause_s)
 
 
+def wait_until_equal(actual, expected, what, deadline_s=30):
+    """Calls both functions until their results are equal. A failure shows the last results."""
+    last = []
+
+    def are_equal():
+        last[:] = actual(), expected()
+        return last[0] == last[1]
+
+    try:
+        wait_until(are_equal, deadline_s, what)
+    except AssertionError as error:
+        raise AssertionError("\n".join(map(str, [error, *last]))) from error
+
+
 def make_random():
     """A seeded source of random choices; prints its seed, which pytest shows with a failure."""
     seed = int(os.environ.get("CREMA_SEED") or random.SystemRandom().randrange(2**32))

@@ -22,6 +22,7 @@ class InheritedNode(Node):
 
     def replace(self):
         before = self.generation()
+        self.session.close()  # the node would wait for this idle connection
         self.process.send_signal(signal.SIGHUP)
         wait_until(lambda: self.generation() == before + 1, 60, "the next generation")
         wait_until(self.is_ready_or_dead, 60, "readiness of the next generation")

@@ -20,7 +20,7 @@ def wrk(directory, url, body, seconds, connections=100):
     """Figures over all answers, whatever their status."""
     script = directory / "post.lua"
     script.write_text(SCRIPT % json.dumps(json.dumps(body)))
-    line = [shutil.which("wrk") or "wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "-s", str(script), url]
+    line = [shutil.which("wrk") or "wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "10s", "-s", str(script), url]
     said = subprocess.run(line, capture_output=True, text=True, timeout=seconds + 60)
     assert said.returncode == 0, said.stderr
     figures = json.loads(said.stdout.splitlines()[-1])
