@@ -224,6 +224,7 @@ if(CREMA_WEB)
       set_property(TEST ${suite} ${browser} APPEND PROPERTY RESOURCE_LOCK "${suite} or ${browser}")
     endforeach()
   endforeach()
+  set_property(TEST "pages: types, style and units" web:console APPEND PROPERTY RESOURCE_LOCK checked_web)  # both rebuild that directory
 endif()
 # Tools that nobody here wrote, on each system by itself.
 foreach(system none ${systems})

@@ -41,7 +41,7 @@ def shop(answer=b'{"paymentUrl":"http://pay"}', sessions_of_an_order=1):
 
 def test_every_order_that_is_sent_is_answered_and_counted():
     with shop() as server:
-        done = orders(server, server.server_port, "/orders", clients=4, seed=1, seconds=0.2)
+        done = orders(server, server.server_port, "/orders", clients=4, seed=1, seconds=2)
     assert done.requests == len(server.sessions) > 4 and done.seconds < 10
 
 
@@ -49,7 +49,7 @@ def test_every_order_that_is_sent_is_answered_and_counted():
                                         ({"sessions_of_an_order": 0}, "sessions")])
 def test_an_order_needs_its_page_and_exactly_one_session(wrong, why):
     with shop(**wrong) as server, pytest.raises(MeasuredWrongly, match=why):
-        orders(server, server.server_port, "/orders", clients=4, seed=1, seconds=0.2)
+        orders(server, server.server_port, "/orders", clients=4, seed=1, seconds=2)
 
 
 def test_an_exact_number_of_orders_is_placed():

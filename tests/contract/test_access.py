@@ -451,12 +451,20 @@ def test_the_audit_log_says_who_managed_and_who_was_refused(serve, token):
     node = serve()
     operator, barista = Caller(node, token("operator", sub="kim")), Caller(node, token("barista", sub="lee"))
     json_body = {"Content-Type": "application/json"}
+    log = node.data / "logs" / "audit.log"
+
+    def wait_for_lines(count):
+        """A line is written after its response, so the next connection could overtake it."""
+        wait_until(lambda: log.read_text().count("\n") == count, what=f"{count} lines")
+
     assert operator.post("/actuator/contexts/drink/stop", headers=json_body).status_code == 200
+    wait_for_lines(1)
     assert barista.post("/actuator/contexts/drink/start", headers=json_body).status_code == 403
+    wait_for_lines(2)
     assert Caller(node).get("/orders").status_code == 401
     assert barista.get("/drinks").status_code == 200
-    log = node.data / "logs" / "audit.log"
-    lines = wait_until(lambda: len(found := [json.loads(line) for line in log.read_text().splitlines()]) == 3 and found, what="the lines")
+    wait_for_lines(3)
+    lines = [json.loads(line) for line in log.read_text().splitlines()]
     assert [(line["who"], line["method"], line["target"], line["status"]) for line in lines] == [
         ("kim", "POST", "/actuator/contexts/drink/stop", 200), ("lee", "POST", "/actuator/contexts/drink/start", 403), ("", "GET", "/orders", 401)]
     whole = run("audit", "verify", "--data", node.data)
@@ -513,17 +521,20 @@ def test_a_key_ends_though_another_file_is_wrong(make_node, token, tmp_path):
 def test_who_tries_secrets_slows_himself_down(make_node):
     node = make_node({"http.managementToken": "the-one", "http.rateLimitPerSecond": 1, "http.rateLimitBurst": 50})
     answers = [Caller(node, f"guess-{n}").get("/actuator/contexts").status_code for n in range(10)]
-    assert answers[:5] == [401] * 5 and answers[-1] == 429
+    assert answers[:5] == [401] * 5 and 429 in answers[5:]  # each second allows one more
     assert Caller(node).get("/actuator/health").status_code == 200
 
 
 def test_each_person_has_a_rate_by_role_and_is_told_what_is_left(serve, token):
     node = serve(**{"security.rateLimits": "customer=1", "http.rateLimitBurst": 5})
     hasty, other = (Caller(node, token("customer", sub=name, phoneNumber=MINE)) for name in ("kim", "lee"))
-    answers = [hasty.get("/orders/1") for _ in range(8)]
-    assert [a.status_code for a in answers[:5]] == [404] * 5 and answers[-1].status_code == 429
-    assert [int(a.headers["RateLimit-Remaining"]) for a in answers[:5]] == [4, 3, 2, 1, 0]
-    assert int(answers[-1].headers["Retry-After"]) >= 1
+    began = time.monotonic()
+    answers = [hasty.get("/orders/1") for _ in range(20)]
+    refilled = int(time.monotonic() - began + 0.001)  # one request per second, so usually 0
+    for answer, left in zip(answers, [4, 3, 2, 1, 0]):
+        assert answer.status_code == 404 and left <= int(answer.headers["RateLimit-Remaining"]) <= left + refilled
+    refused = [answer for answer in answers if answer.status_code == 429]
+    assert len(refused) >= 15 - refilled and int(refused[0].headers["Retry-After"]) >= 1
     assert other.get("/orders/1").status_code == 404
     barista = Caller(node, token("barista"))
     assert {barista.get("/drinks").status_code for _ in range(10)} == {200}

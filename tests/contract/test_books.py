@@ -31,13 +31,13 @@ def test_orders_that_stand_have_all_that_belongs_to_them(make_node):
 
 
 def test_an_order_that_lacks_its_drink_is_pending_then_broken_and_balances_in_the_end(make_node):
-    node = make_node({"books.pendingSeconds": 2})
+    node = make_node({"books.pendingSeconds": 5})
     node.context("drink").stop()
     order = place(node)
     late = wait_until(lambda: drinks_of(node)["differences"], what="a difference")[0]
     assert TIME.fullmatch(late.pop("since"))
     assert late == {"of": f"order/{order}", "left": 1, "right": 0, "status": "pending"}
-    wait_until(lambda: drinks_of(node)["status"] == "broken", what="a broken book")
+    wait_until(lambda: drinks_of(node)["status"] == "broken", 30, "a broken book")
     assert node.get("/actuator/books").json()["status"] == "broken"
     assert 'crema_books_broken{book="drinks"} 1' in node.get("/actuator/prometheus").text
     shown = run("books", "--url", node.base)

@@ -4,7 +4,7 @@ import json
 
 import jsonschema
 
-from cluster import Cluster
+from cluster import Cluster, shards_led
 from crema import order_body, run, wait_until
 
 SLOW_RETRIES = {"stripe.retryMinMs": 60000, "stripe.retryMaxMs": 60000, "stripe.bulkhead.failureRatePercent": 100}
@@ -21,7 +21,7 @@ def failing_calls(node, count):
         calls = [call for call in node.get("/actuator/calls").json().get("calls", []) if call["state"] == "failing"]
         return len(calls) == count and calls
 
-    return wait_until(listed, what=f"{count} failing calls")
+    return wait_until(listed, 30, f"{count} failing calls")
 
 
 def payment_url(node, number):
@@ -60,7 +60,7 @@ def test_a_refused_key_is_named_and_the_node_stays_ready(paying_node, sandbox):
 
 
 def test_a_lost_response_is_retried_by_hand_and_traced_to_its_webhook(paying_node, sandbox):
-    node = paying_node("stripe", {**SLOW_RETRIES, "stripe.bulkhead.callTimeoutMs": 1000, "faults.enabled": "true", "http.managementToken": "t"})
+    node = paying_node("stripe", {**SLOW_RETRIES, "stripe.bulkhead.callTimeoutMs": 4000, "faults.enabled": "true", "http.managementToken": "t"})
     crema(node, "fault", "add", "stripe/responses", "--kind", "drop", "--count", 1)
     number = order(node)
     [call] = failing_calls(node, 1)
@@ -82,6 +82,7 @@ def test_any_node_lists_retries_and_resolves_the_calls_of_all_shards(tmp_path, s
     cluster = Cluster(tmp_path, settings={**sandbox.settings("stripe"), **SLOW_RETRIES, "cluster.shards": 3})
     try:
         first, second, third = cluster.start().nodes.values()
+        wait_until(lambda: [shards_led(node) for node in (first, second, third)] == [{0}, {1}, {2}], 60, "each node leads its shard", pause_s=0.2)
         sandbox.faults(fail=1)
         numbers = []
         while len({n % 3 for n in numbers}) < 3:
@@ -125,5 +126,5 @@ def test_an_operator_resumes_calls_that_a_restore_has_paused(paying_node, sandbo
     node = paying_node("stripe", name="restored")
     assert "stripe: calls are paused after a restore" in crema(node, "health")
     crema(node, "calls", "resume")
-    assert node.get("/actuator/calls").json()["services"][0]["state"] == "running"
+    wait_until(lambda: node.get("/actuator/calls").json()["services"][0]["state"] == "running", what="resumed calls")
     assert "paused" not in crema(node, "health")

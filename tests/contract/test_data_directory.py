@@ -149,7 +149,7 @@ def test_a_killed_nodes_copy_is_checked_and_served(make_node):
     copy = make_node(name="copy", started=False)
     shutil.copytree(node.data, copy.data)
     copy.start()
-    assert "all data is verified before 'cafeteria' is served" in copy.tail()
+    wait_until(lambda: "all data is verified before 'cafeteria' is served" in copy.tail(), what="the line in the log")
     assert total(copy, "orders") == 20
     node.start()
     assert "is verified before" not in node.tail()

@@ -232,11 +232,15 @@ def test_a_partner_that_times_out_is_504_and_nothing_remains(make_node):
 
 
 def test_an_overloaded_partner_is_503_with_retry_after(make_node):
-    full = make_node({"payment.slow.minMs": 500, "payment.slow.maxMs": 500, "payment.bulkhead.maxConcurrent": 1, "payment.bulkhead.maxQueued": 0})
-    with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        answers = list(pool.map(lambda _: full.post("/orders", json=order_body()), range(8)))
-    refused = [a for a in answers if a.status_code != 201]
-    assert len(refused) == 7
+    full = make_node({"faults.enabled": "true", "http.managementToken": "t", "payment.bulkhead.maxConcurrent": 1, "payment.bulkhead.maxQueued": 0,
+                      "payment.bulkhead.callTimeoutMs": 20000, "runtime.askTimeoutMs": 20000, "runtime.requestTimeoutMs": 20000})
+    hang = full.post("/actuator/faults", json={"target": "payment", "kind": "hang", "count": 1}, headers=full.as_manager).headers["Location"]
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        first = pool.submit(full.post, "/orders", json=order_body())
+        wait_until(lambda: full.get(hang, headers=full.as_manager).json()["fired"], what="a payment that holds the only slot")
+        refused = [full.post("/orders", json=order_body()) for _ in range(7)]
+        assert full.delete(hang, headers=full.as_manager).ok
+    assert first.result().status_code == 201
     for answer in refused:
         is_problem(answer, 503, "/orders")
         assert int(answer.headers["Retry-After"]) >= 1

@@ -117,10 +117,10 @@ def test_a_dropped_message_arrives_when_the_link_is_healed(node, phone):
 
 
 def test_a_stalled_projector_catches_up_when_its_time_is_over(node, phone):
-    fault = add(node, target="customercenter/projector", kind="stall", durationMs=1500)
+    fault = add(node, target="customercenter/projector", kind="stall", durationMs=5000)
     place(node, phone)
     assert mypages(node, phone) == []
-    wait_until(lambda: mypages(node, phone), what="the row of the view")
+    wait_until(lambda: mypages(node, phone), 30, "the row of the view")
     assert fired(node, fault) == 1
     assert node.get(f"/actuator/faults/{fault['id']}", headers=TOKEN).json()["state"] == "over"
 

@@ -37,6 +37,7 @@ def test_a_phone_number_is_forgotten_everywhere(make_node, restored):
     for phone in (HIS, OTHERS, HIS):
         order(node, phone)
     wait_until(lambda: len(node.get("/salePages?size=10").json()["_embedded"]["salePages"]) == 3, what="the sales")
+    nothing_under_way(node)
     before = node.get("/events").text
     assert HIS in before
     there = restored(node, f"phoneNumber={HIS}")

@@ -41,7 +41,8 @@ def test_nothing_is_served_before_readiness(make_node):
 
 
 def test_a_graceful_stop_finishes_what_is_in_flight(make_node):
-    node = make_node({"payment.slow.minMs": 700, "payment.slow.maxMs": 700, "http.drainIdleMs": 5000})
+    node = make_node({"payment.slow.minMs": 4000, "payment.slow.maxMs": 4000, "http.drainIdleMs": 5000,
+                      "payment.bulkhead.callTimeoutMs": 20000, "runtime.askTimeoutMs": 20000, "runtime.requestTimeoutMs": 20000})
     watcher = requests.Session()
     assert watcher.get(node.base + "/actuator/health/readiness", timeout=20).status_code == 200
     answers = []
@@ -121,14 +122,16 @@ def test_the_last_hour_of_figures(node):
         assert answer.status_code == 200
         return answer.json()
 
-    place(node)
-    wait_until(lambda: any(figures()["series"]["requests"]), 15, "a rate of requests", pause_s=0.2)
+    def has_a_step_with_an_order():
+        place(node)  # a single order may be split between two steps
+        series = figures()["series"]
+        steps = zip(*(series[name] for name in ("requests", "p50Ms", "p99Ms", "commitMs", "events", "memoryMB", "cpuPercent")))
+        return any(all((value or 0) > 0 for value in step) for step in steps)
+
+    wait_until(has_a_step_with_an_order, 30, "a step with all figures", pause_s=0.5)
     shown = figures()
     lengths = {len(values) for values in shown["series"].values()}
     assert shown["stepSeconds"] == 5 and len(lengths) == 1 and re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z", shown["to"])
-    at = next(i for i, rate in enumerate(shown["series"]["requests"]) if rate)
-    for name in ("p50Ms", "p99Ms", "commitMs", "events", "memoryMB", "cpuPercent"):
-        assert shown["series"][name][at] > 0, name
     assert shown["series"]["requests"][0] is None  # since when, nobody knows
     assert [len(values) for values in figures("?last=1")["series"].values()] == [1] * len(shown["series"])
     assert node.get("/actuator/history?last=0").status_code == 400

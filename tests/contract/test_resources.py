@@ -337,10 +337,10 @@ def test_options_and_405_name_the_allowed_verbs(node, path, allowed):
         same_type(refused, "application/problem+json")
 
 
-@pytest.mark.parametrize("path", ["/", "/orders", "/orders/1", "/orders/search", "/profile/orders", "/openapi.json",
+@pytest.mark.parametrize("path", ["/", "/orders", "/orders/{id}", "/orders/search", "/profile/orders", "/openapi.json",
                                   pytest.param("/actuator/health", marks=pytest.mark.one_process)])
 def test_head_answers_as_get_without_a_body(node, path):
-    place(node)
+    path = path.format(id=place(node))
     got, head = node.get(path), node.request("HEAD", path)
     assert head.status_code == got.status_code == 200
     assert head.content == b""
@@ -362,8 +362,7 @@ def test_content_type_follows_accept(node, accept, expected):
     session = requests.Session()
     session.headers["Accept"] = accept
     headers = {} if accept is not None else {"Accept": None}
-    place(node)
-    for path in ("/orders", "/orders/1"):
+    for path in ("/orders", f"/orders/{place(node)}"):
         same_type(session.get(node.base + path, headers=headers, timeout=20), expected)
     created = session.post(node.base + "/orders", json=order_body(), headers=headers, timeout=20)
     assert created.status_code == 201

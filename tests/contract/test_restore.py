@@ -39,7 +39,7 @@ def fill_and_back_up(node, backup):
         back_up(node, backup, "--incremental")
         reports = [json.loads(line) for line in run("verify", "--data", backup, "--json").stdout.splitlines()]
         return reports and not any(r["outboxEntries"] for r in reports) and lists_of(node) == before
-    wait_until(has_everything, what="a backup of the idle system")
+    wait_until(has_everything, 60, "a backup of the idle system")
     return orders, lists_of(node), history_of(node)
 
 

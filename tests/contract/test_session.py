@@ -174,7 +174,7 @@ def test_each_system_has_a_session_of_its_own(make_node, secrets, token):
 def test_who_tries_tokens_at_the_door_slows_himself_down(serve, token):
     browser = Browser(serve(**{"http.rateLimitPerSecond": 1, "http.rateLimitBurst": 50}).base)
     answers = [browser.post("/session", json={"token": f"guess-{n}"}).status_code for n in range(10)]
-    assert answers[:5] == [401] * 5 and answers[-1] == 429
+    assert answers[:5] == [401] * 5 and 429 in answers[5:]  # each second allows one more
 
 
 def test_one_client_has_only_so_much_open(serve, token, make_node):

@@ -1,5 +1,6 @@
 """A door with TLS: who gets in, what it speaks, and what it says to who comes by http."""
 
+import errno
 import os
 import resource
 import signal
@@ -203,8 +204,8 @@ def test_a_thousand_broken_greetings_do_no_harm(serve, certificates, rng):
                 client.shutdown(socket.SHUT_WR)
                 while client.recv(4096):  # to its end: the node waits for nobody who has said all he had to say
                     pass
-            except ConnectionError:
-                pass
+            except OSError as error:  # after a reset, shutdown() fails with ENOTCONN
+                assert isinstance(error, ConnectionError) or error.errno == errno.ENOTCONN, error
     assert caller.request("GET", "/orders").status_code == 200
     assert "an io handler failed" not in (node.data / "logs" / "crema.log").read_text()
     wait_until(lambda: "crema_http_connections 1\n" in caller.request("GET", "/actuator/prometheus").text, what="the end of the others")

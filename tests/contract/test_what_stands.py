@@ -48,6 +48,7 @@ def test_a_dead_request_is_sent_again_under_its_key_only(make_node):
     body = order_body()
     for headers in ({"Idempotency-Key": "mine"}, {}):
         assert node.post("/orders", json=body, headers=headers).status_code == 500
+    wait_until(lambda: len(letters(node)) >= 2, what="both dead letters")
     by_state = {letter["state"]: letter["id"] for letter in letters(node)}
     refused = node.post(f"/actuator/deadletters/{by_state['given up']}/replay", headers=TOKEN)
     assert refused.status_code == 409 and "Idempotency-Key" in refused.json()["detail"]
@@ -55,7 +56,8 @@ def test_a_dead_request_is_sent_again_under_its_key_only(make_node):
     assert replayed.status_code == 200, replayed.text
     again = node.post("/orders", json=body, headers={"Idempotency-Key": "mine"})
     assert again.status_code == 201
-    assert total(node, "orders") == 1 and [letter["state"] for letter in letters(node)] == ["given up"]
+    wait_until(lambda: [letter["state"] for letter in letters(node)] == ["given up"], what="the removal of the replayed letter")
+    assert total(node, "orders") == 1
 
 
 def test_a_refusal_waits_for_what_it_rests_on(make_node):
@@ -118,4 +120,4 @@ def test_an_undo_that_fails_is_shown_and_holds_readiness(make_node):
     assert node.delete(throws, headers=TOKEN).status_code == 204
     wait_until(node.is_ready, what="readiness")
     wait_until(lambda: total(node, "payments") == 0, what="the payment taken back")
-    assert undos() == [] and node.get("/actuator/holds").json()["holds"] == []
+    wait_until(lambda: undos() == [] and node.get("/actuator/holds").json()["holds"] == [], what="no undo and no hold")

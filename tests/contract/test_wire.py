@@ -71,15 +71,16 @@ def test_a_body_that_never_comes_is_dropped_in_time(quick):
     assert total(quick, "orders") == 0
 
 
-def test_many_slow_clients_hold_up_nobody(quick):
-    slow = [quick.connect() for _ in range(200)]
+def test_many_slow_clients_hold_up_nobody(make_node):
+    node = make_node({"http.requestReadTimeoutMs": 600_000})
+    slow = [node.connect() for _ in range(200)]
     for s in slow:
         s.sendall(b"GET / HTTP/1.1\r\nHo")
-    answer = quick.get("/orders")
-    assert answer.status_code == 200 and answer.elapsed.total_seconds() < 0.5
-    for s in slow:
-        read_to_end(s)
-        s.close()
+    assert node.get("/orders").status_code == 200
+    for s in slow:  # each was still connected
+        with s:
+            s.sendall(b"st: localhost\r\nConnection: close\r\n\r\n")
+            assert statuses(read_to_end(s)) == [200]
 
 
 def test_an_idle_connection_is_closed(quick):

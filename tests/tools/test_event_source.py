@@ -5,7 +5,7 @@ import os
 import subprocess
 import threading
 
-from crema import all_events, place, wait_until
+from crema import all_events, nothing_under_way, place, wait_until
 from tools import HERE, TOOLS
 
 
@@ -45,6 +45,7 @@ def test_it_follows_over_a_crash_and_misses_and_doubles_nothing(make_node):
         node.kill9()
         node.start()
         place(node)
+        nothing_under_way(node)
         wait_until(lambda: follower.opened >= 2, 30, "the second connection")
         wait_until(lambda: len(follower.events) >= len(all_events(node)), 30, "what happened after the crash")
         told = all_events(node)

@@ -91,6 +91,7 @@ def test_nothing_moves_below_a_finger_while_others_work(bar, touch):
     drinks = new_drinks(bar, 4)
     page = touch(bar, "barista")
     where = middle_of(card(page, drinks[2]))
+    page.evaluate("new Promise(done => requestAnimationFrame(() => setTimeout(done)))")  # the board adds its listeners after a frame
     page.evaluate("document.querySelector('.work').dispatchEvent(new PointerEvent('pointerdown'))")
     assert set_status(bar, f"/drinks/{drinks[0]}", "Receipted").ok  # by a colleague
     assert set_status(bar, f"/orders/{drinks[1]}", "OrderCanceled").ok

@@ -139,7 +139,7 @@ def test_a_context_is_stopped_only_after_a_question(make_node, visit):
 
 def test_an_open_circuit_says_why(make_node, visit):
     slow = {"payment.slow.minMs": 200, "payment.slow.maxMs": 200, "payment.bulkhead.callTimeoutMs": 50, "payment.bulkhead.windowCallsMin": 3}
-    node = make_node(slow)
+    node = make_node({**slow, "payment.bulkhead.openMs": 600_000})
     for _ in range(3):
         assert node.post("/orders", json=order_body()).status_code == 504
     page = visit(node, "console")
@@ -194,7 +194,7 @@ def test_settings_are_found_by_what_they_mean(make_node, visit):
     page = visit(make_node({"http.threads": 3}), "console/settings")
     page.get_by_role("searchbox", name="Find a setting").fill("circuit rejects payment")
     expect(page.get_by_role("row").filter(has_text="CREMA_PAYMENT__BULKHEAD__OPEN_MS")).to_contain_text("5000 ms")
-    assert "find=circuit" in page.url
+    expect(page).to_have_url(re.compile("find=circuit"))
     page.get_by_role("searchbox", name="Find a setting").fill("")
     page.get_by_label("Only non-default values").check()
     expect(page.get_by_role("row").filter(has_text="http.threads")).to_contain_text("--set")

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from chromium import PHONE
-from crema import nothing_under_way, order_body, place, total, unused_collections
+from crema import nothing_under_way, order_body, place, unused_collections
 from resources import create
 from wrk import wrk
 
@@ -149,21 +149,21 @@ def test_a_long_list_scrolls_to_its_end_and_stays_up_to_date(make_node, visit, t
     node = make_node()
     wrk(tmp_path, node.base + "/orders", order_body(), 3)
     nothing_under_way(node)
-    count = total(node, "orders")
+    last = place(node, phone)  # rejected orders may have left gaps in the numbers
     page = visit(node, "console/data/orders")
-    newest = page.get_by_role("link", name=str(count), exact=True)
+    newest = page.get_by_role("link", name=str(last), exact=True)
     expect(newest).to_be_visible()
     assert page.get_by_role("row").count() < 100
     rows = page.get_by_role("region", name="Rows of orders")
     rows.evaluate("e => e.scrollTo(0, e.scrollHeight)")
     expect(page.get_by_role("link", name="1", exact=True)).to_be_visible()
-    place(node, phone)
+    last = place(node, phone)
     page.get_by_role("button", name="1 new").click()
-    expect(page.get_by_role("link", name=str(count + 1), exact=True)).to_be_visible()
+    expect(page.get_by_role("link", name=str(last), exact=True)).to_be_visible()
     node.kill9()
     node.start()
-    place(node, phone)
-    expect(page.get_by_role("link", name=str(count + 2), exact=True)).to_be_visible()
+    last = place(node, phone)
+    expect(page.get_by_role("link", name=str(last), exact=True)).to_be_visible()
 
 
 @pytest.mark.parametrize("colours", ["light", "dark"])

@@ -12,6 +12,7 @@ def test_events_appear_as_they_happen_also_after_a_crash(make_node, visit, phone
     node = make_node()
     page = visit(node, "console/events")
     expect(page.get_by_text("No events yet")).to_be_visible()
+    expect(page.get_by_text("Live", exact=True)).to_be_visible()
     first = place(node, phone)
     expect(page.get_by_role("link", name=f"drink/{first}", exact=True)).to_be_visible()
     node.kill9()
@@ -31,6 +32,8 @@ def test_filters_stand_in_the_address(node, visit, phone):
     page.get_by_label("Number").press("Enter")
     shared = visit(node, page.url.split("/ui/")[1])
     expect(shared.get_by_text("No recent events match")).to_be_visible()
+    for one in (page, shared):
+        expect(one.get_by_text("Live", exact=True)).to_be_visible()
     set_status(node, f"/drinks/{drink_of(node, order_id)}", "Receipted")
     place(node, phone)
     for one in (page, shared):
@@ -41,7 +44,9 @@ def test_filters_stand_in_the_address(node, visit, phone):
 def test_an_event_is_opened_while_others_go_on(node, visit, phone):
     order_id = place(node, phone)
     page = visit(node, "console/events")
-    place(node, phone)
+    expect(page.get_by_text("Live", exact=True)).to_be_visible()
+    second = place(node, phone)
+    expect(page.get_by_role("link", name=f"drink/{second}", exact=True)).to_be_visible()  # or its events would count as new
     page.get_by_role("button", name="DrinkOrdered").first.click()
     expect(page.get_by_text("Paused")).to_be_visible()
     expect(page.get_by_text(f'"phoneNumber": "{phone}"')).to_be_visible()

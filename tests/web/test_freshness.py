@@ -124,7 +124,7 @@ def test_a_board_whose_token_expires_says_so_and_misses_nothing(open_shop, on_ph
     shop = open_shop()
     page = on_phone(shop.node, "barista")
     expect(page.get_by_label("Token")).to_be_visible()
-    sign_in(page, shop.people.expiring(shop.people.token("barista"), 6))
+    sign_in(page, shop.people.expiring(shop.people.token("barista"), 12))
     expect(expired(page)).to_be_in_viewport()
     shop.ask(*COFFEE)
     shop.sign_in(page, "barista")

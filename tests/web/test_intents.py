@@ -65,12 +65,13 @@ SHOPS = [cafeteria, breakfast, hotel, preorder, rewards, console]
 
 def shop_of(shop, make_node, visit, **options):
     node = make_node(system="cafeteria" if shop is console else shop.__name__)
-    return node, *shop(node, visit, **options)
+    page, collection, button = shop(node, visit, **options)
+    expect(button).to_be_enabled()  # before a test kills the node
+    return node, page, collection, button
 
 
 def press_again_and_again(page, button, tap, collection):
     """Twice at once, and twice after the answer. By the page's own clock: on a busy machine, presses may be seconds apart."""
-    expect(button).to_be_enabled()
     button.scroll_into_view_if_needed()
     box = button.bounding_box()
     place = (box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)

@@ -57,6 +57,7 @@ def test_dead_letters_are_sent_again_or_dropped(make_node, visit, phone):
     page.get_by_role("button", name="Send again (2)").click()
     expect(page.get_by_text("Nothing is stuck")).to_be_visible()
     assert dead_letters(node) == []
+    wait_until(lambda: total(node, "drinks") >= 2, what="the drinks")
     assert len([order_id for order_id in orders if node.get(f"/drinks/{order_id}").status_code == 200]) == 2
 
 

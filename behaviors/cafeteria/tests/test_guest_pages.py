@@ -6,7 +6,7 @@ import zoneinfo
 
 import pytest
 from chromium import PHONE, TOUCH, expect, go_to
-from crema import drink_of, id_of, set_status, total
+from crema import drink_of, id_of, set_status, total, wait_until
 from guests import basket_button, choose, count_taps, order, order_button, order_number, pay, pickup_number
 from people import People, sign_in
 
@@ -76,7 +76,7 @@ def test_she_orders_two_drinks_in_eight_taps_and_follows_them(make_cafe, visit, 
 
     page.evaluate("() => { window.print = () => { window.wasPrinted = true; }; }")  # in place of the browser's dialog
     page.get_by_role("button", name="Print").first.tap()
-    assert page.evaluate("window.wasPrinted")
+    wait_until(lambda: page.evaluate("window.wasPrinted"), what="the print dialog")
     widths = re.findall(rb"/MediaBox \[0 0 ([\d.]+)", page.pdf(prefer_css_page_size=True))
     assert [round(float(points) / 72 * 25.4) for points in widths] == [80]
     page.emulate_media(media="print")

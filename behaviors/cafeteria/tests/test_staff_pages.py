@@ -70,7 +70,8 @@ def test_the_owner_sets_up_shop_and_menu(make_node, visit, check_accessibility, 
     expect(page.get_by_label("Product name")).to_have_count(0)
     saved = node.get("/products/1").json()
     assert (saved["productName"], saved["price"], saved["options"]) == ("Flat white", 380, [{"name": "Oat", "price": 60, "group": "Milk"}])
-    assert (saved["pictureId"], total(node, "pictures")) == (2, 1)
+    assert saved["pictureId"] == 2
+    wait_until(lambda: total(node, "pictures") == 1, what="the removal of the old picture")
 
     button(page, "Arrange").click()
     button(page, "Move Bakery up").click()

@@ -241,7 +241,7 @@ def test_a_cancel_takes_the_payment_back_and_tells_the_guest(node, number):
     assert node.get(f"/books/{booking}").json()["status"] == "BookCanceled"
     wait_until(lambda: node.get(f"/payments/{booking}").json()["status"] == "PayCanceled", what="PayCanceled")
     assert is_canceled(node, booking)
-    after = told(node, booking, 5)
+    after = told(node, booking, 6)
     further = [line for line in after if line not in before]
     assert further and all(to == f"guest {number}" and text.startswith("Hello") for to, text in further)
     assert len(after) == len(before) + len(further)
@@ -265,10 +265,10 @@ def test_canceling_twice_is_204_and_one_cancellation(node, number):
     assert [node.delete(f"/books/{booking}").status_code for _ in range(2)] == [204, 204]
     assert is_canceled(node, booking)
     nothing_under_way(node)
-    said = told(node, booking, 5)
+    said = told(node, booking, 6)
     assert node.delete(f"/books/{booking}").status_code == 204
     nothing_under_way(node)
-    assert told(node, booking, 5) == said
+    assert told(node, booking, 6) == said
     counts = collections.Counter(e["eventType"] for e in all_events(node, id=booking) if e["context"] in ("book", "pay"))
     assert counts == {"Booked": 1, "BookCanceled": 1, "PaymentApproved": 1, "PaymentCanceled": 1}
 

@@ -71,7 +71,7 @@ def test_a_guest_finds_a_room_and_books_free_days(node, visit, number):
     page.get_by_role("button", name="Book and pay").click()
     expect_day(page, 7, "booked")
     expect_day(page, 8, "free")
-    booked = list(find(node, "mypages", "findByGuestId", guestId=number).values())
+    booked = wait_until(lambda: find(node, "mypages", "findByGuestId", guestId=number), what="the view").values()
     assert [(b["startDate"], b["endDate"], b["price"], b["hostId"]) for b in booked] == [(day(5), day(8), 4500, number)]
     page.get_by_role("link", name="My stays").first.click()
     expect(page.get_by_role("listitem").filter(has_text=f"Room {room}")).to_contain_text("Booked and paid")
