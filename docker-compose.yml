@@ -5,7 +5,7 @@
 # One profile at a time, as each has a node behind that address. `down` instead of `up` ends it. With the cluster:
 #   docker compose kill n1                 the others go on
 #   docker compose exec n2 crema cluster status
-# Debian's podman-compose knows no profiles. Name the services: podman-compose up crema, up door, or up traced grafana.
+# Debian's podman-compose knows no profiles. Name the services: podman-compose up crema, up haproxy, or up traced grafana.
 x-confined: &confined
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -80,7 +80,7 @@ services:
       CREMA_CLUSTER__KEY_FILE: /certificates/n3-key.pem
     volumes: ["n3:/data", "certificates:/certificates:ro"]
 
-  door:
+  haproxy:
     image: haproxy:2.6
     profiles: [cluster]
     ports: ["127.0.0.1:${CREMA_PORT:-8080}:8080"]

@@ -60,8 +60,8 @@ struct runtime_settings {
   std::uint16_t partitions = 16;
   std::size_t threads = 0;              ///< 0: one per core
   milliseconds idle{30000};             ///< an aggregate unused for this long is passivated
-  std::uint64_t awake_max = 10000;      ///< requests are rejected above 1.5 times this number
-  std::uint64_t kept_awake_max = 512;   ///< idle aggregates are passivated above this number, or above awake_max
+  std::uint64_t active_max = 10000;     ///< requests are rejected above 1.5 times this number
+  std::uint64_t passivate_above = 512;  ///< idle aggregates are passivated above this number, or above active_max
   std::uint64_t cached_max = 16384;     ///< of one context: states of passivated aggregates, and as many keys
   std::uint32_t mailbox_max = 10000;    ///< waiting messages of one aggregate
   std::uint64_t in_flight_max = 20000;  ///< requests through the system facade

@@ -91,7 +91,7 @@ actors::runtime_settings settings_for_bulk() {
   s.clock_jump_min = days * 24h;
   s.batch_wait = 2ms;
   s.batch_items_max = 100000;
-  s.awake_max = 4 * under_way_max;
+  s.active_max = 4 * under_way_max;
   s.in_flight_max = 2 * under_way_max;
   s.ask_time_limit = 60s;
   s.notify_concurrent_max = 1000;

@@ -66,9 +66,9 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
        "Number of threads that run actors. 0 uses one per core, within the container's CPU limit.");
   bind(s.idle, "runtime.idleMs", integer(10, 24 * hour_ms, "ms"),
        "Time without a message after which an aggregate is passivated (removed from memory).");
-  bind(s.awake_max, "runtime.activeMax", integer(16, 10000000),
+  bind(s.active_max, "runtime.activeMax", integer(16, 10000000),
        "Soft limit on active aggregates, busy or idle. Above 1.5 times this number, requests are rejected (503).");
-  bind(s.kept_awake_max, "runtime.passivateAbove", integer(16, 10000000),
+  bind(s.passivate_above, "runtime.passivateAbove", integer(16, 10000000),
        "Number of active aggregates above which idle ones are passivated, least recently used first. A small number makes better use of "
        "the CPU cache.");
   bind(s.cached_max, "runtime.cachedStatesMax", integer(0, 10000000),

@@ -281,7 +281,7 @@ std::string to_string(const simulation_report& report) {
   std::string out = report.seed != 0 ? "Seed " + std::to_string(report.seed) + " fails.\n"
                                      : std::string("The simulation ") + (report.passed() ? "passed: " : "failed: ") +
                                            std::to_string(report.runs) + " runs, " + std::to_string(report.faults) + " faults.\n";
-  append_section(out, "Findings", report.violations);
+  append_section(out, "Violations", report.violations);
   append_section(out, "Requests", report.requests);
   append_section(out, "Events", report.events);
   append_section(out, "External services", report.services);

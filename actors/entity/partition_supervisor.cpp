@@ -261,7 +261,7 @@ class active_entities {
 
   bool too_many_active() const {
     return shared_.active.load() + std::ssize(slots_) - counted_ >
-           static_cast<std::int64_t>(std::min(shared_.settings.kept_awake_max, shared_.settings.awake_max));
+           static_cast<std::int64_t>(std::min(shared_.settings.passivate_above, shared_.settings.active_max));
   }
 
   // Idle means no delivery in flight or queued, and all records durable, since reactivation reads from disk.
@@ -466,7 +466,7 @@ class partition_supervisor : public base_actor {
       ++d->attempts;
       return give_up(std::move(d), std::string("cannot look up the aggregate by its key: ") + e.what());
     }
-    const auto limit = static_cast<std::int64_t>(shared_.settings.awake_max);
+    const auto limit = static_cast<std::int64_t>(shared_.settings.active_max);
     if (d->kind == delivery_kind::request && shared_.active.load() > limit + limit / 2 && !entities_.contains(id))
       return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are active (runtime.activeMax)."));
     d->to.id = id;

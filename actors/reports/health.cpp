@@ -81,7 +81,7 @@ json children_of(const std::string& path, const std::map<std::string, supervisio
     if (!below.starts_with(path + "/")) continue;
     const auto name = below.substr(path.size() + 1);
     auto j = json_of(name, child);
-    if (name.starts_with(partition)) j["awake"] = s.active_in[std::stoul(name.substr(partition.size()))].load();
+    if (name.starts_with(partition)) j["active"] = s.active_in[std::stoul(name.substr(partition.size()))].load();
     children.push_back(std::move(j));
   }
   return children;
@@ -195,7 +195,7 @@ json supervisors_report(const services& shared) {
       const auto& s = shared.contexts[c->index];
       add_strategy(child, shared.board.failures_of(path + "/"), shared.settings, now);
       child["running"] = s.running.load();
-      child["awake"] = s.active.load();
+      child["active"] = s.active.load();
       child["mailbox"] = s.mailbox.load();
       child["entityAndChildRestarts"] = s.restarts.load();
       child["children"] = children_of(path, board, s);
@@ -219,7 +219,7 @@ json contexts_report(const services& shared) {
     const auto* state = !s.running ? "stopped" : s.lanes_closed > 0 ? "starting" : "running";
     all.push_back({{"name", c.name},
                    {"state", state},
-                   {"awake", s.active.load()},
+                   {"active", s.active.load()},
                    {"outbox", s.all_waiting()},
                    {"mailbox", s.mailbox.load()},
                    {"restarts", s.restarts.load()},

@@ -30,7 +30,7 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
   for (const auto& context : shared.system.contexts) {
     const auto& c = shared.contexts[context.index];
     const telemetry::labels of{{"context", context.name}};
-    gauge("crema_context_awake", "Aggregates in memory, by context", value_of(c.active), of);
+    gauge("crema_context_active", "Aggregates in memory, by context", value_of(c.active), of);
     gauge("crema_mailbox_depth", "Messages in transit or queued, by context", value_of(c.mailbox), of);
     gauge(
         "crema_outbox_depth", "Durable messages not consumed yet, by receiving context", [&c] { return c.all_waiting(); }, of);
@@ -51,7 +51,7 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     gauge("crema_bulkhead_in_flight", "Asks being handled", value_of(c.bulkhead.in_flight), of);
     gauge("crema_bulkhead_queued", "Asks queued in the bulkhead", value_of(c.bulkhead.queued), of);
   }
-  gauge("crema_awake_aggregates", "Aggregates in memory", value_of(shared.active));
+  gauge("crema_active_aggregates", "Aggregates in memory", value_of(shared.active));
   gauge("crema_journal_queue", "Steps waiting for the journal", [&shared] { return shared.journal.depth(); });
   gauge("crema_undos_failing", "Undos that failed repeatedly and are being retried", [&shared] { return shared.undos.stuck(); });
   gauge("crema_requests_in_flight", "Requests being handled", value_of(shared.in_flight));

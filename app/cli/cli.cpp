@@ -319,7 +319,7 @@ class command_line {
   void add_context() {
     auto& group = add_group("context", "List, stop and start the contexts of a running node");
     add_remote(group, "list", "List the contexts and their states", [this] {
-      return node().list("/actuator/contexts", "contexts", {"name", "state", "awake", "outbox"}, "This node has no contexts.");
+      return node().list("/actuator/contexts", "contexts", {"name", "state", "active", "outbox"}, "This node has no contexts.");
     });
     for (const bool running : {false, true}) {
       auto& c =

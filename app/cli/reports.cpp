@@ -47,13 +47,13 @@ std::string words_of_failure(const json& item, const std::string& open_since = {
   return words + ": " + text_at(item, "lastError");
 }
 
-// "restarting in 40 ms, 3 awake, 2 restarts, 1 of 10 in 10 s, last failure: …"
+// "restarting in 40 ms, 3 active, 2 restarts, 1 of 10 in 10 s, last failure: …"
 std::string words_of_child(const json& child) {
   auto words = text_at(child, "state");
   if (member_at(child, "running") == false) words = "stopped";
   if (const auto wait = number_at(child, "backoffMs"); wait > 0) words += " in " + std::to_string(wait) + " ms";
   if (const auto kind = text_at(child, "lifetime"); !kind.empty() && kind != "permanent") words += ", " + kind;
-  if (child.contains("awake")) words += ", " + std::to_string(number_at(child, "awake")) + " awake";
+  if (child.contains("active")) words += ", " + std::to_string(number_at(child, "active")) + " active";
   if (const auto n = number_at(child, "mailbox"); n > 0) words += ", " + counted(n, "message waits", "messages wait");
   if (const auto n = std::max(number_at(child, "restarts"), number_at(child, "entityAndChildRestarts")); n > 0)
     words += ", " + counted(n, "restart", "restarts");
@@ -88,8 +88,8 @@ void print_children(std::ostream& out, const json& parent, const std::string& in
     const bool last = end == children.end();
     out << indent << (last ? "└─ " : "├─ ");
     if (const auto n = std::distance(at, end); n > 1) {
-      const auto awake = std::accumulate(at, end, std::uint64_t{0}, [](auto sum, const json& c) { return sum + number_at(c, "awake"); });
-      out << kind_of(name) << "…  " << n << " " << state << (awake > 0 ? ", " + std::to_string(awake) + " awake" : "") << '\n';
+      const auto active = std::accumulate(at, end, std::uint64_t{0}, [](auto sum, const json& c) { return sum + number_at(c, "active"); });
+      out << kind_of(name) << "…  " << n << " " << state << (active > 0 ? ", " + std::to_string(active) + " active" : "") << '\n';
       continue;
     }
     out << name << "  " << words_of_child(*at) << '\n';

@@ -68,7 +68,7 @@ void time_series::take(const reading& r, totals& t, point& p) const {
   }
   if (r.name == "crema_restarts_total") t.restarts += r.value;
   if (r.name == "crema_dead_letters_total") t.dead_letters += r.value;
-  if (r.name == "crema_awake_aggregates") at(p, series_id::active) += r.value;
+  if (r.name == "crema_active_aggregates") at(p, series_id::active) += r.value;
   if (r.name == "crema_mailbox_depth" || r.name == "crema_journal_queue") at(p, series_id::queue) += r.value;
 }
 

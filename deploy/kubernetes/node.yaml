@@ -47,7 +47,7 @@ metadata:
     app.kubernetes.io/name: crema
     app.kubernetes.io/instance: crema
     app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/component: door
+    app.kubernetes.io/component: api
 spec:
   selector:
     app.kubernetes.io/name: crema

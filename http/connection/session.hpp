@@ -152,7 +152,7 @@ class session : public std::enable_shared_from_this<session> {
   std::function<void()> waker();
   void write_chunk(bool last);
   void on_chunk_written(const error_code& ec, bool last);
-  void stream_sleep();
+  void stream_wait();
   void stream_end();
   void leave_stream();
   void watch_peer();

@@ -171,7 +171,7 @@ void session::stream_page(std::optional<stream_update> next_update) {
   stream_->behind = !found->at_end;
   if (found->at_end && !found->waits && !stream_->plan.follow) return write_chunk(true);
   if (!body_.empty() || !stream_->head_sent) return write_chunk(false);
-  if (found->at_end) return stream_->confirmed || steady::now() >= stream_->heartbeat_at ? send_heartbeat() : stream_sleep();
+  if (found->at_end) return stream_->confirmed || steady::now() >= stream_->heartbeat_at ? send_heartbeat() : stream_wait();
   net::post(socket_.get_executor(), [self = shared_from_this()] { self->stream_step(); });  // nothing matched yet: others first
 }
 
@@ -181,7 +181,7 @@ void session::send_heartbeat() {
   if (at_->facade.may_lag()) {
     if (!stream_->confirmed) return confirm_state();
     const auto answer = stream_->confirmed->load();
-    if (answer == confirmation::pending && steady::now() < stream_->heartbeat_at) return stream_sleep();
+    if (answer == confirmation::pending && steady::now() < stream_->heartbeat_at) return stream_wait();
     if (answer != confirmation::given) return stream_->plan.follow ? write_chunk(true) : hard_close();
   }
   body_ = stream_->plan.sse ? ": heartbeat\n\n" : "\n";
@@ -201,7 +201,7 @@ void session::confirm_state() {
     at_->facade.await_linearizable_of(*query.id, std::move(go));
   else
     at_->facade.await_linearizable(std::move(go));
-  stream_sleep();
+  stream_wait();
 }
 
 void session::write_chunk(bool last) {
@@ -235,7 +235,7 @@ void session::on_chunk_written(const error_code& ec, bool last) {
   next_request();
 }
 
-void session::stream_sleep() {
+void session::stream_wait() {
   phase_ = phase::stream_idle;
   set_deadline(stream_->plan.read_row ? std::min(stream_->heartbeat_at, steady::now() + view_row_interval) : stream_->heartbeat_at);
   // Posted, because many commits with few matches would otherwise recurse without bound.

@@ -67,7 +67,7 @@ void add_supervision_schemas(json& all) {
                              {strategy,
                               intensity,
                               children,
-                              {{"backoffMs", "awake", "mailbox", "entityAndChildRestarts"}, number},
+                              {{"backoffMs", "active", "mailbox", "entityAndChildRestarts"}, number},
                               {"lastFailure", text},
                               {"undos", several("failingUndo")},
                               {"running", boolean_schema}});
@@ -77,7 +77,7 @@ void add_supervision_schemas(json& all) {
 void add_context_schemas(json& all) {
   all["context"] = object({{"name", text},
                            {"state", one_of({"running", "starting", "stopped"})},
-                           {{"awake", "outbox", "mailbox", "restarts", "deadLetters"}, number}},
+                           {{"active", "outbox", "mailbox", "restarts", "deadLetters"}, number}},
                           {{"builds", several("build")}, {"kind", one_of({"service"})}});
   all["build"] = object({{"name", text}, {"state", one_of({"clearing", "building", "removing", "failed"})}, {{"done", "total"}, number}});
   all["contextState"] = object({{"name", text}, {"state", one_of({"running", "stopped"})}});

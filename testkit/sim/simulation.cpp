@@ -62,7 +62,7 @@ furniture configure_system(const workload& s, std::uint64_t seed, const fault_li
   n.partitions = static_cast<std::uint16_t>(1U << random.below(3));
   n.batch_items_max = random.one_in(3) ? 1 : 4096;
   n.idle = milliseconds(random.one_in(2) ? 20 : 30000);
-  n.awake_max = random.one_in(3) ? 4 : 10000;
+  n.active_max = random.one_in(3) ? 4 : 10000;
   n.cached_max = seed % 2 == 0 ? 8 : n.cached_max;
   n.mailbox_max = random.one_in(4) ? 2 : 10000;
   n.restart_intensity = random.one_in(5) ? 10 : 1000;

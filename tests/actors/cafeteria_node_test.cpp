@@ -294,9 +294,9 @@ TEST_CASE("node: given idle aggregates, when time passes, then they sleep, and w
   CHECK(n.row<sale>("sale", 1)->sum_amt == 0);
 }
 
-TEST_CASE("node: given more aggregates than may be awake, when orders come, then the oldest sleep and nothing is lost") {
+TEST_CASE("node: given more aggregates than may be active, when orders come, then the oldest are passivated and nothing is lost") {
   actors::runtime_settings s;
-  s.awake_max = 128;  // more than twice the partitions: each keeps its latest one
+  s.active_max = 128;  // more than twice the partitions: each keeps its latest one
   stepped_node n(crema::cafeteria::cafeteria(), s);
   n.run_until_idle();
   for (int i = 0; i < 200; ++i) CHECK_FALSE(n.ask("order", {}, coffee(1)).refused);

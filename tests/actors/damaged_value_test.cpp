@@ -35,7 +35,7 @@ struct node_on_damage : stepped_node {
 
   std::uint64_t opened(std::int64_t amt = 100) { return ask("account", {}, deposit{amt, "open"}).resource.id; }
   // Nobody is awake who would know better than the disk.
-  void fall_asleep() {
+  void passivate_all() {
     advance(milliseconds(1500));
     REQUIRE(shared().active.load() == 0);
   }
@@ -63,7 +63,7 @@ std::string key_on_disk(std::uint8_t n) { return std::string(16, static_cast<cha
 TEST_CASE("damaged value: given a state row that cannot be read, then requests to it fail, nothing is recorded, and others go on") {
   node_on_damage n;
   const auto damaged = n.opened(), sound = n.opened();
-  n.fall_asleep();
+  n.passivate_all();
   n.spoilt->damage(table::state, storage::row_key({false, stored_id_of("account")}, damaged));
   const auto events = n.event_names().size();
   CHECK(n.refusal_of(n.send("account", damaged, deposit{1, "lost"})) == rejection_kind::failed);
@@ -79,7 +79,7 @@ TEST_CASE("damaged value: given a state row that cannot be read, then requests t
 TEST_CASE("damaged value: given a message to an aggregate whose row cannot be read, then it becomes a dead letter that says why") {
   node_on_damage n;
   const auto id = n.opened();
-  n.fall_asleep();
+  n.passivate_all();
   n.spoilt->damage(table::state, storage::row_key({false, stored_id_of("shadow")}, id));
   CHECK_FALSE(n.ask("account", id, deposit{1, "told"}).refused);
   n.advance(milliseconds(3000));
@@ -94,7 +94,7 @@ TEST_CASE("damaged value: given an index that cannot tell who has a key, then no
   node_on_damage n;
   const auto id = n.opened();
   CHECK_FALSE(n.ask("account", id, transfer{5, "first", "books"}).refused);
-  n.fall_asleep();
+  n.passivate_all();
   n.spoilt->damage(table::index, storage::unique_key(stored_id_of("ledger"), "books"));
   CHECK(n.refusal_of(n.send("account", id, transfer{5, "second", "books"})) == rejection_kind::failed);
   CHECK_FALSE(n.ask("account", id, transfer{5, "third", "other books"}).refused);
@@ -179,7 +179,7 @@ TEST_CASE("damaged value: given a row that a view cannot go on from, then what c
 TEST_CASE("cached states: as many aggregates as runtime.cachedStatesMax says come back without a read, each as it was left") {
   auto s = settings();
   s.partitions = 1;
-  s.kept_awake_max = 1;
+  s.passivate_above = 1;
   s.cached_max = GENERATE(0U, 2U, 3U, 100U);  // the last is never full, so nothing clears it
   const auto disk = std::make_shared<damaged_store>(std::shared_ptr<storage::store>(storage::make_memory_store()));
   stepped_node n(test_system(), s, disk);

@@ -1,4 +1,4 @@
-// One aggregate's life: found by number or key, gone and made anew, asleep and awake, at its limits.
+// One aggregate's life: found by number or key, gone and made anew, asleep and active, at its limits.
 #include <caf/send.hpp>
 #include <nlohmann/json.hpp>
 
@@ -77,13 +77,13 @@ TEST_CASE(
 }
 
 TEST_CASE("entity: given an aggregate that is gone, then it is not found, and a new command makes it anew under its number") {
-  for (const bool asleep : {false, true}) {
+  for (const bool passivated : {false, true}) {
     auto s = few_partitions();
     s.idle = milliseconds(500);
     plain_node n(s);
     REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).refused);
     REQUIRE_FALSE(n.ask("account", 1, close_account{}).refused);
-    if (asleep) n.advance(milliseconds(2000));
+    if (passivated) n.advance(milliseconds(2000));
     CHECK_FALSE(n.row<account>("account", 1));
     CHECK(n.ask("account", 1, deposit{1, "b"}).refused->kind == rejection_kind::not_found);
     CHECK(n.ask("account", 1, close_account{}).refused->kind == rejection_kind::not_found);
@@ -141,10 +141,10 @@ TEST_CASE("entity: given two callers who send back what both have read, when one
   CHECK(second->answer->refused->field == account::fields()[0].name);
 }
 
-TEST_CASE("entity: given chains under way, when their aggregates would be put to sleep, then they stay awake and finish") {
+TEST_CASE("entity: given chains under way, when their aggregates would be passivated, then they stay active and finish") {
   auto s = few_partitions();
   s.idle = milliseconds(500);
-  s.awake_max = 4;
+  s.active_max = 4;
   s.contexts["ledger"].slow_min = s.contexts["ledger"].slow_max = milliseconds(1500);
   plain_node n(s);
   answers all;
@@ -160,7 +160,7 @@ TEST_CASE("entity: given chains under way, when their aggregates would be put to
   check_at_rest(n);
 }
 
-TEST_CASE("entity: given an aggregate that fell asleep with messages on their way, then they wake it, in order") {
+TEST_CASE("entity: given an aggregate that was passivated with messages on their way, then they activate it, in order") {
   auto s = few_partitions();
   s.idle = milliseconds(500);
   for (int step = 0; step < 60; ++step) {
@@ -287,26 +287,26 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE("limits: given idle aggregates, when as many are awake as are kept, then none sleeps, with one more, the longest idle does") {
+TEST_CASE("limits: given idle aggregates, when one more than the limit is active, then only the longest idle is passivated") {
   auto s = few_partitions();
   s.partitions = 1;
-  s.kept_awake_max = 8;
+  s.passivate_above = 8;
   plain_node n(s);
-  const auto awake = [&] { return n.shared().active.load(); };
+  const auto active = [&] { return n.shared().active.load(); };
   std::uint64_t placed = 0;
-  while (awake() < 8) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "t" + std::to_string(++placed)}).refused);
-  CHECK(awake() == 8);
-  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "again"}).refused);  // awake still, and now the one that was used last
-  CHECK(awake() == 8);
+  while (active() < 8) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "t" + std::to_string(++placed)}).refused);
+  CHECK(active() == 8);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "again"}).refused);  // active still, and now the one that was used last
+  CHECK(active() == 8);
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "one more"}).refused);
-  CHECK(awake() <= 8);
+  CHECK(active() <= 8);
   CHECK(n.row<account>("account", 1)->balance == 2);
   check_at_rest(n);
 }
 
-TEST_CASE("limits: given more at work than are kept awake, when all of them wait, then nobody is refused and all finish") {
+TEST_CASE("limits: given more at work than are kept active, when all of them wait, then nobody is refused and all finish") {
   auto s = few_partitions();
-  s.kept_awake_max = 4;
+  s.passivate_above = 4;
   s.contexts["ledger"].slow_min = s.contexts["ledger"].slow_max = milliseconds(1000);
   plain_node n(s);
   answers all;
@@ -320,10 +320,10 @@ TEST_CASE("limits: given more at work than are kept awake, when all of them wait
 }
 
 TEST_CASE(
-    "limits: given more aggregates awake than half over the limit, when a request needs one more, then it is refused, and taken again "
+    "limits: given more aggregates active than half over the limit, when a request needs one more, then it is refused, and taken again "
     "later") {
   auto s = few_partitions();
-  s.awake_max = 4;
+  s.active_max = 4;
   s.contexts["ledger"].slow_min = s.contexts["ledger"].slow_max = milliseconds(1000);
   plain_node n(s);
   answers all;

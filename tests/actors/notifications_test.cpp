@@ -215,7 +215,7 @@ TEST_CASE(
     "nothing was slowed") {
   constexpr int letters = 11500;  // beyond what the dispatcher keeps in memory
   auto s = few_partitions();
-  s.awake_max = 1000;
+  s.active_max = 1000;
   stepped_node n(test_system(), s);
   n.run_until_idle();
   n.sink->failures_left = for_ever;

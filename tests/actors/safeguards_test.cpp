@@ -32,7 +32,7 @@ TEST_CASE("safeguard: given a step that is not on disk yet, when its aggregate w
     auto s = few_partitions();
     s.partitions = 1;
     s.idle = milliseconds(500);
-    s.kept_awake_max = for_room ? 1 : 512;
+    s.passivate_above = for_room ? 1 : 512;
     plain_node n(s);
     const auto a = n.send("account", {}, deposit{1, "a"});
     n.run_actors();

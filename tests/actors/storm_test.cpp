@@ -29,7 +29,7 @@ void work_for_a_millisecond(stepped_node& n) {
 figures beside_accounts(bool that_fail) {
   auto s = few_partitions();
   s.faults_enabled = true;
-  s.awake_max = 2 * arrivals;
+  s.active_max = 2 * arrivals;
   stepped_node n(test_system(), s);
   n.run_until_idle();
   if (that_fail) REQUIRE(n.node().add_fault({{"target", "account"}, {"kind", "throw"}}));

@@ -109,7 +109,7 @@ struct running_node {
     parts.sink = std::make_shared<silent_sink>();
     parts.copy = std::move(copy);
     parts.transport = std::make_shared<prompt_toss>();
-    settings.awake_max = 400;  // aggregates sleep and wake all the time
+    settings.active_max = 400;  // aggregates sleep and wake all the time
     settings.faults_enabled = faults;
     if (faults) settings.poison_attempts = 1000;
     node = std::make_unique<actors::node>(parts, settings);

@@ -120,12 +120,12 @@ def test_a_backup_can_be_taken_out_of_a_container(containers):
 
 
 def test_three_nodes_behind_one_address_survive_the_loss_of_one(containers):
-    door = f"http://127.0.0.1:{containers.port}"
+    base = f"http://127.0.0.1:{containers.port}"
 
     def place(key):
         """An answer of 201, with the number of the order; None while there is none."""
         try:
-            answer = requests.post(f"{door}/orders", json=order_body("01012345678"), headers={"Idempotency-Key": key}, timeout=10)
+            answer = requests.post(f"{base}/orders", json=order_body("01012345678"), headers={"Idempotency-Key": key}, timeout=10)
             return answer.headers["Location"].rsplit("/", 1)[1] if answer.status_code == 201 else None
         except requests.RequestException:
             return None
@@ -134,9 +134,9 @@ def test_three_nodes_behind_one_address_survive_the_loss_of_one(containers):
         status = containers.attempt("podman", "exec", "crema-test_n2_1", "crema", "cluster", "status", "--json").stdout
         return [shard.get("leader") for shard in json.loads(status)["shards"]]
 
-    containers.up("door")
+    containers.up("haproxy")
     try:
-        first = wait_until(lambda: place("first"), 60, "an order through the door")
+        first = wait_until(lambda: place("first"), 60, "an order through HAProxy")
         spread = wait_until(lambda: set(now := leaders()) == {"n1", "n2", "n3"} and now, 60, "each node leads a shard", pause_s=0.5)
         leader = spread[int(first) % len(spread)]
         containers.run("podman", "kill", f"crema-test_{leader}_1")
@@ -147,5 +147,5 @@ def test_three_nodes_behind_one_address_survive_the_loss_of_one(containers):
         containers.run("podman", "stop", "-t", "30", f"crema-test_{leader}_1")
         assert containers.run("podman", "inspect", "--format", "{{.State.ExitCode}}", f"crema-test_{leader}_1").strip() == "0"
     finally:
-        for name in ("n1", "n2", "n3", "door"):
+        for name in ("n1", "n2", "n3", "haproxy"):
             print(containers.attempt("podman", "logs", "--tail", "20", f"crema-test_{name}_1").stderr)

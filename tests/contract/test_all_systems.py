@@ -73,8 +73,8 @@ def test_health_and_metrics_of_all(house):
     assert health["status"] == "UP" and set(health["components"]) == set(FIRST)
     text = house.get("/actuator/prometheus").text
     for system in FIRST:
-        assert f'crema_awake_aggregates{{system="{system}"}}' in text
-    assert 'crema_context_awake{context="order",system="breakfast"}' in text
+        assert f'crema_active_aggregates{{system="{system}"}}' in text
+    assert 'crema_context_active{context="order",system="breakfast"}' in text
 
 
 def test_settings_of_contexts_carry_the_system(house):

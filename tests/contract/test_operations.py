@@ -109,7 +109,7 @@ def test_prometheus_counts_requests_by_route_and_status(node):
     assert node.get("/orders/99999999").status_code == 404
     assert count("/orders/{id}", 404) >= 1
     assert "/orders/99999999" not in metrics()  # one series a route, not a resource
-    for part in ("_bucket{", "mailbox", "batch", "commit", "awake", "restart", "dead_letter", "outbox"):
+    for part in ("_bucket{", "mailbox", "batch", "commit", "active_aggregates", "restart", "dead_letter", "outbox"):
         assert part in metrics(), part
     for line in metrics().splitlines():
         assert line.startswith("#") or re.match(r'^[a-zA-Z_:][a-zA-Z0-9_:]*(\{.*\})? [-+0-9.eE]+(Inf|NaN)?$', line), line
@@ -161,9 +161,9 @@ def test_supervisors_are_listed(node):
     assert tree["name"] == "root" and tree["strategy"] == "one_for_one" and tree["restartsInPeriod"] == 0
     payment = next(c for c in tree["children"] if c["name"] == "payment")
     assert payment["strategy"] == "one_for_one" and payment["lifetime"] == "permanent"
-    assert {"awake", "mailbox", "intensity", "periodMs", "restartsInPeriod"} <= payment.keys()
+    assert {"active", "mailbox", "intensity", "periodMs", "restartsInPeriod"} <= payment.keys()
     partitions = [c for c in payment["children"] if c["name"].startswith("partition-")]
-    assert len(partitions) == 16 and sum(c["awake"] for c in partitions) <= payment["awake"]
+    assert len(partitions) == 16 and sum(c["active"] for c in partitions) <= payment["active"]
 
 
 def test_traces(node):

@@ -291,7 +291,7 @@ export type components = {
         };
         context: {
             /** Format: int64 */
-            awake: number;
+            active: number;
             builds?: components["schemas"]["build"][];
             /** Format: int64 */
             deadLetters: number;
@@ -768,7 +768,7 @@ export type components = {
         };
         supervised: {
             /** Format: int64 */
-            awake?: number;
+            active?: number;
             /** Format: int64 */
             backoffMs?: number;
             children?: components["schemas"]["supervised"][];

@@ -7,7 +7,7 @@ import { problemsOf } from "../console/overview/problems";
 const context = (name: string, more: Partial<ContextState> = {}): ContextState => ({
   name,
   state: "running",
-  awake: 0,
+  active: 0,
   outbox: 0,
   mailbox: 0,
   restarts: 0,

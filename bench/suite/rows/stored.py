@@ -13,7 +13,7 @@ from suite.steady import wait_until_steady
 
 ORDERS = 3_000_000
 MIB = 2**20
-WARM_UP_ORDERS, AWAKE_ORDERS = 30_000, 100_000
+WARM_UP_ORDERS, ACTIVE_ORDERS = 30_000, 100_000
 SLEEPLESS = {"runtime.idleMs": 24 * 3600 * 1000, "runtime.activeMax": 10_000_000, "runtime.passivateAbove": 10_000_000}
 
 
@@ -30,8 +30,8 @@ def private_bytes(crema_node):
         return int(re.search(r"^RssAnon:\s*(\d+) kB", status.read(), re.M)[1]) * 1024
 
 
-def awake(crema_node):
-    return sum(c["awake"] for c in crema_node.get("/actuator/contexts").json())
+def active(crema_node):
+    return sum(c["active"] for c in crema_node.get("/actuator/contexts").json())
 
 
 def place_orders(crema_node, count):
@@ -49,15 +49,15 @@ def settled_memory(crema_node):
     return wait_until_steady(lambda: private_bytes(crema_node), 0.005, 3, 60, "memory")
 
 
-def awake_cost(bench, directory):
-    """Bytes an aggregate: how memory grows with those awake, so that what a node takes anyway is left out."""
+def active_cost(bench, directory):
+    """Bytes an aggregate: how memory grows with those active, so that what a node takes anyway is left out."""
     with node(directory, {**SLEEPLESS, **bench.settings}, keep=True) as crema_node:
         place_orders(crema_node, bench.scaled(WARM_UP_ORDERS))
-        bytes_before, awake_before = settled_memory(crema_node), awake(crema_node)
-        place_orders(crema_node, bench.scaled(AWAKE_ORDERS))
-        bytes_after, awake_after = settled_memory(crema_node), awake(crema_node)
-        bench.progress(f"memory: {awake_after:,} aggregates are awake")
-        return (bytes_after - bytes_before) / (awake_after - awake_before)
+        bytes_before, active_before = settled_memory(crema_node), active(crema_node)
+        place_orders(crema_node, bench.scaled(ACTIVE_ORDERS))
+        bytes_after, active_after = settled_memory(crema_node), active(crema_node)
+        bench.progress(f"memory: {active_after:,} aggregates are active")
+        return (bytes_after - bytes_before) / (active_after - active_before)
 
 
 def idle_memory(bench, directory):
@@ -69,7 +69,7 @@ def idle_memory(bench, directory):
         run(crema_node.port, "post", seconds=bench.seconds)
         crema.nothing_under_way(crema_node)
         bench.progress("memory: waiting until the node is idle")
-        crema.wait_until(lambda: awake(crema_node) == 0, 300, "every aggregate sleeps", pause_s=0.5)
+        crema.wait_until(lambda: active(crema_node) == 0, 300, "every aggregate is passivated", pause_s=0.5)
         idle = wait_until_steady(crema_node.resident_bytes, 0.02, 12, 180, "memory")
         return idle, started, idle - private_bytes(crema_node)
 
@@ -77,9 +77,9 @@ def idle_memory(bench, directory):
 def measure_memory(bench):
     directory = stored(bench)
     idle, started, of_the_file = idle_memory(bench, directory)
-    cost = awake_cost(bench, directory)
+    cost = active_cost(bench, directory)
     return RowResult("memory", [
-        Metric("an awake aggregate", "B", [cost], at_most(2000)),
+        Metric("an active aggregate", "B", [cost], at_most(2000)),
         Metric("idle node", "MiB", [idle / MIB], at_most(250)),
         Metric("of it mapped files", "MiB", [of_the_file / MIB]),
         Metric("just started", "MiB", [started / MIB]),

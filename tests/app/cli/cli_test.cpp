@@ -283,8 +283,8 @@ TEST_CASE("cli: config explain prints values with their origin") {
 
 TEST_CASE("cli: supervisors as a tree, in which the healthy ones of a kind are one line") {
   const std::string body = R"({"name":"root","strategy":"one_for_one","intensity":10,"periodMs":10000,"children":[
-    {"name":"drink","state":"running","running":false,"awake":0,"mailbox":0,"restarts":0,"entityAndChildRestarts":0,"children":[]},
-    {"name":"payment","state":"running","running":true,"awake":3,"mailbox":1,"restarts":0,"entityAndChildRestarts":2,"children":[
+    {"name":"drink","state":"running","running":false,"active":0,"mailbox":0,"restarts":0,"entityAndChildRestarts":0,"children":[]},
+    {"name":"payment","state":"running","running":true,"active":3,"mailbox":1,"restarts":0,"entityAndChildRestarts":2,"children":[
       {"name":"bulkhead","state":"running","restarts":0},
       {"name":"partition-0","state":"running","restarts":0},
       {"name":"partition-1","state":"running","restarts":0},
@@ -297,26 +297,26 @@ TEST_CASE("cli: supervisors as a tree, in which the healthy ones of a kind are o
   CHECK_THAT(node.request(), Catch::Matchers::StartsWith("GET /actuator/supervisors "));
   CHECK(tree.out ==
         "root  one_for_one, escalates after more than 10 restarts in 10000 ms\n"
-        "├─ drink  stopped, 0 awake\n"
-        "├─ payment  running, 3 awake, 1 message waits, 2 restarts\n"
+        "├─ drink  stopped, 0 active\n"
+        "├─ payment  running, 3 active, 1 message waits, 2 restarts\n"
         "│  ├─ bulkhead  running\n"
         "│  ├─ partition-…  2 running\n"
         "│  ├─ partition-2  restarting, 2 restarts, last failure: a bad day\n"
         "│  └─ partition-3  running\n"
         "└─ timers  running\n");
   const std::string troubled = R"({"name":"root","strategy":"one_for_one","intensity":10,"periodMs":10000,"restartsInPeriod":1,"children":[
-    {"name":"payment","state":"running","lifetime":"permanent","running":true,"awake":7,"mailbox":0,"restarts":0,"entityAndChildRestarts":2,
+    {"name":"payment","state":"running","lifetime":"permanent","running":true,"active":7,"mailbox":0,"restarts":0,"entityAndChildRestarts":2,
      "strategy":"one_for_one","intensity":10,"periodMs":10000,"restartsInPeriod":2,"children":[
-      {"name":"partition-0","state":"running","lifetime":"permanent","restarts":0,"awake":3},
-      {"name":"partition-1","state":"running","lifetime":"permanent","restarts":0,"awake":4},
-      {"name":"partition-2","state":"restarting","lifetime":"permanent","restarts":2,"backoffMs":40,"awake":0,"lastFailure":"killed"}]},
+      {"name":"partition-0","state":"running","lifetime":"permanent","restarts":0,"active":3},
+      {"name":"partition-1","state":"running","lifetime":"permanent","restarts":0,"active":4},
+      {"name":"partition-2","state":"restarting","lifetime":"permanent","restarts":2,"backoffMs":40,"active":0,"lastFailure":"killed"}]},
     {"name":"helper","state":"ended","lifetime":"temporary","restarts":0}]})";
   canned_node in_trouble("200 OK", troubled);
   CHECK(crema({"supervisors", "--url", in_trouble.url()}).out ==
         "root  one_for_one, escalates after more than 10 restarts in 10000 ms; lately 1\n"
-        "├─ payment  running, 7 awake, 2 restarts, of its children 2 of 10 in 10 s\n"
-        "│  ├─ partition-…  2 running, 7 awake\n"
-        "│  └─ partition-2  restarting in 40 ms, 0 awake, 2 restarts, last failure: killed\n"
+        "├─ payment  running, 7 active, 2 restarts, of its children 2 of 10 in 10 s\n"
+        "│  ├─ partition-…  2 running, 7 active\n"
+        "│  └─ partition-2  restarting in 40 ms, 0 active, 2 restarts, last failure: killed\n"
         "└─ helper  ended, temporary\n");
   canned_node again("200 OK", body);
   CHECK_THAT(crema({"supervisors", "--all", "--url", again.url()}).out, Contains("├─ partition-0  running\n") && !Contains("…"));
@@ -342,11 +342,11 @@ TEST_CASE("cli: given a change whose answer is lost, then the operator is told t
 
 TEST_CASE("cli: contexts as a table, or as JSON") {
   const std::string body =
-      R"([{"name":"order","state":"running","awake":3,"outbox":0},{"name":"payment","state":"stopped","awake":0,"outbox":12}])";
+      R"([{"name":"order","state":"running","active":3,"outbox":0},{"name":"payment","state":"stopped","active":0,"outbox":12}])";
   {
     canned_node node("200 OK", body);
     const auto r = crema({"context", "list", "--url", node.url(), "--token", "t0ken"});
-    CHECK(r.out == "name     state    awake  outbox\norder    running  3      0\npayment  stopped  0      12\n");
+    CHECK(r.out == "name     state    active  outbox\norder    running  3       0\npayment  stopped  0       12\n");
     CHECK_THAT(node.request(), Contains("GET /actuator/contexts HTTP/1.1") && Contains("Authorization: Bearer t0ken"));
   }
   canned_node node("200 OK", body);

@@ -74,8 +74,8 @@ TEST_CASE("history: each of several systems has its own figures") {
   k.answer("/hotel/books", "201", 0.001, 5);
   k.answer("/hotels/books", "201", 0.001, 50);
   k.answer("/cafeteria/orders", "201", 0.001, 50);
-  k.m.make_gauge("crema_awake_aggregates", "", {{"system", "hotel"}}).set(7);
-  k.m.make_gauge("crema_awake_aggregates", "", {{"system", "cafeteria"}}).set(70);
+  k.m.make_gauge("crema_active_aggregates", "", {{"system", "hotel"}}).set(7);
+  k.m.make_gauge("crema_active_aggregates", "", {{"system", "cafeteria"}}).set(70);
   k.take();
   CHECK(k.last(series_id::requests) == 1);
   CHECK(k.last(series_id::active) == 7);
@@ -89,7 +89,7 @@ TEST_CASE("history: what waits is in mailboxes and before the journal, and the s
   k.take();
   for (const int shard : {1, 2}) {
     const labels of{{"shard", std::to_string(shard)}};
-    k.m.make_gauge("crema_awake_aggregates", "", of).set(9);
+    k.m.make_gauge("crema_active_aggregates", "", of).set(9);
     k.m.make_histogram("crema_journal_commit_seconds", "", latency_bounds(), of).observe(shard);
   }
   k.m.make_gauge("crema_cluster_leads", "", {{"shard", "0"}}).set(0);

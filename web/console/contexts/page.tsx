@@ -81,10 +81,10 @@ const LOOK_MS = 1000;
 const tones = { running: "good", starting: "busy", stopped: "bad" } as const;
 
 function Counts({ context }: { context: ContextState }) {
-  const { awake, outbox, mailbox, restarts, deadLetters } = context;
+  const { active, outbox, mailbox, restarts, deadLetters } = context;
   return (
     <p class="facts">
-      {say("active", { count: number(awake) })} · {say("underWay", { count: number(mailbox) })} ·{" "}
+      {say("active", { count: number(active) })} · {say("underWay", { count: number(mailbox) })} ·{" "}
       {outbox > 0 ? (
         <a href={href("console/stuck")}>{say("waiting", { count: number(outbox) })}</a>
       ) : (

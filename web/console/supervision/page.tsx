@@ -60,7 +60,7 @@ const stateOf = ({ state = "running", running }: Supervised): State => (running 
 function factsOf(one: Supervised): string[] {
   const facts: string[] = [];
   if (one.backoffMs) facts.push(say("startsIn", { time: duration(one.backoffMs) }));
-  if (one.awake !== undefined) facts.push(say("active", { count: number(one.awake) }));
+  if (one.active !== undefined) facts.push(say("active", { count: number(one.active) }));
   if (one.mailbox) facts.push(say("waiting", { count: number(one.mailbox) }));
   const restarts = Math.max(one.restarts ?? 0, one.entityAndChildRestarts ?? 0);
   if (restarts > 0) facts.push(say("restarts", { count: number(restarts) }));
@@ -85,7 +85,7 @@ function Cell({ one, justRestarted }: { one: Supervised; justRestarted: boolean 
   const about = [one.name, say(state), ...factsOf(one)].join(", ");
   return (
     <li class={`cell ${state} ${one.restarts ? "failed" : ""} ${justRestarted ? "flash" : ""}`} title={about}>
-      <span aria-hidden="true">{signs[state] || number(one.awake ?? 0)}</span>
+      <span aria-hidden="true">{signs[state] || number(one.active ?? 0)}</span>
       <span class="unseen">{about}</span>
     </li>
   );

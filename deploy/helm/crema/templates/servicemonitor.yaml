@@ -13,7 +13,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: crema
       app.kubernetes.io/instance: {{ .Release.Name }}
-      app.kubernetes.io/component: door
+      app.kubernetes.io/component: api
   endpoints:
     - port: http
       path: /actuator/prometheus

@@ -5,7 +5,7 @@ metadata:
   name: {{ .Release.Name }}
   labels:
     {{- include "crema.labels" . | nindent 4 }}
-    app.kubernetes.io/component: door
+    app.kubernetes.io/component: api
 spec:
   selector: {{- include "crema.nodes" . | nindent 4 }}
   ports:
