@@ -30,7 +30,7 @@ groups:
         annotations:
           summary: "In the book '{{ $labels.book }}' of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}, {{ $value }} numbers do not balance"
           description: "`crema books` names them. A context is stopped, or a message failed: `crema outbox`, `crema deadletters list`."
-          runbook_url: docs/operations.md#the-books
+          runbook_url: docs/operations.md#consistency-checks
 
       - alert: CremaUndosFail
         expr: crema_undos_failing > 0
@@ -57,7 +57,7 @@ groups:
         annotations:
           summary: "{{ $value }} messages wait for {{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}, and the backlog is growing"
           description: "`crema outbox` says why they wait. At runtime.outboxMax, requests that would add to them are refused."
-          runbook_url: docs/stuck.md#which-messages-wait
+          runbook_url: docs/stuck.md#pending-messages
 
       - alert: CremaServiceMisconfigured
         expr: crema_service_misconfigured > 0
@@ -120,7 +120,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} cannot copy its views to PostgreSQL"
           description: The node's log has the database's error. The node keeps serving, and the copy resumes from its last position.
-          runbook_url: docs/postgresql.md#when-the-database-is-slow-or-away
+          runbook_url: docs/postgresql.md#if-postgresql-is-slow-or-unavailable
 
       - alert: CremaDiskSlow
         expr: |
@@ -140,7 +140,7 @@ groups:
         annotations:
           summary: "No node of {{ $labels.job }} reports that it leads{{ with $labels.shard }} shard {{ . }}{{ end }}"
           description: "Requests that need a shard without a leader fail. `crema cluster status` names the missing nodes: start them."
-          runbook_url: docs/cluster.md#what-may-happen
+          runbook_url: docs/cluster.md#recovering-from-failures
 
       # `for` is longer than the chart's cluster.removeAfterMs, so a node that was scaled away raises no alert.
       - alert: CremaClusterNodeLost
@@ -150,7 +150,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach {{ $value }} of the other nodes"
           description: "`crema cluster status` names them. Start them, repair the network, or run `crema cluster remove`."
-          runbook_url: docs/cluster.md#what-may-happen
+          runbook_url: docs/cluster.md#recovering-from-failures
 
       # Each shard has its own log. No node can catch up in a shard without a leader, which has its own alert.
       - alert: CremaClusterNodeBehind
@@ -162,4 +162,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} is more than a minute behind the other nodes"
           description: The node's disk, CPU or network is too slow. While it is behind, the cluster may not survive the loss of another node.
-          runbook_url: docs/cluster.md#what-may-happen
+          runbook_url: docs/cluster.md#recovering-from-failures

@@ -225,7 +225,7 @@ std::string problem_reference() {
       "text.\n"
       "Made from the table in `http/message/problem.cpp`: change it there (`CREMA_WRITE_DOCS=1 http_tests '[handbook]'` writes this "
       "file).\n\n"
-      "| slug | status | [outcome](../http.md#was-it-carried-out) | what happened | what to do |\n| --- | --- | --- | --- | --- |\n";
+      "| slug | status | [outcome](../http.md#request-outcomes) | what happened | what to do |\n| --- | --- | --- | --- | --- |\n";
   for (const auto& k : kinds) {
     out.append("| `").append(k.slug).append("` | ").append(std::to_string(k.status)).append(" | ").append(name_of(k.outcome));
     out.append(" | ").append(k.meaning).append(" | ").append(k.what_to_do).append(" |\n");
