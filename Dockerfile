@@ -1,8 +1,8 @@
 # One node of Crema.
 #   docker build -t crema .
 #   docker run -p 127.0.0.1:8080:8080 -v crema:/data -e CREMA_SECURITY__INSECURE=true crema
-# For others than this machine it needs tokens and TLS instead: docs/access.md
-# Several, behind one address: docker compose --profile cluster up
+# To serve other machines, configure tokens and TLS instead: docs/access.md
+# A cluster behind one address: docker compose --profile cluster up
 FROM debian:bookworm-slim AS built
 WORKDIR /src
 COPY tools/install-deps.sh tools/find-rust.sh tools/with-progress.sh tools/
@@ -32,7 +32,7 @@ WORKDIR /data
 VOLUME /data
 EXPOSE 8080 7000
 ENV CREMA_DATA__DIRECTORY=/data CREMA_HTTP__LISTEN=0.0.0.0:8080
-# A node that only waits for its cluster is healthy: to restart it would help nobody.
+# A node that is waiting for its cluster is healthy: a restart would not help.
 HEALTHCHECK --interval=5s --start-period=30s CMD ["crema", "health", "--live"]
 ENTRYPOINT ["crema"]
 CMD ["serve"]

@@ -1,4 +1,4 @@
-"""For all Python suites."""
+"""Hooks and fixtures for all Python suites."""
 
 import os
 import re
@@ -7,13 +7,13 @@ import shutil
 import _pytest.runner
 import pytest
 
-# pytest sets and removes PYTEST_CURRENT_TEST around each test, and has no option against that. A fixture's thread that copies the
-# environment at that moment, as starting a process or sending a request does, ends with a KeyError.
+# pytest sets and removes PYTEST_CURRENT_TEST around each test, and has no option to disable that. A fixture's thread that copies the
+# environment at that moment (to start a process or send a request) would fail with a KeyError.
 _pytest.runner._update_current_test_var = lambda item, when: None
 
 
 def pytest_collection_modifyitems(config, items):
-    """test.sh leaves out the nightly tests. A run by hand has them all."""
+    """Leaves out the nightly tests when test.sh asks for it. A manual run includes them."""
     if not os.environ.get("CREMA_SKIP_NIGHTLY"):
         return
     patterns = [line for line in (config.rootpath / "tests" / "nightly.txt").read_text().splitlines() if line and not line.startswith("#")]
@@ -24,7 +24,7 @@ def pytest_collection_modifyitems(config, items):
 
 @pytest.fixture
 def tmp_path(tmp_path, request):
-    """Only a test that failed keeps its files. A killed node holds 100 MB of the disk, and a run has hundreds of them."""
+    """Keeps the files of failed tests only. A killed node uses 100 MB of disk space, and a run has hundreds of them."""
     failed_before = request.session.testsfailed
     yield tmp_path
     if request.session.testsfailed == failed_before:
@@ -39,6 +39,6 @@ def tmp_path_factory(tmp_path_factory, request):
 
 
 def pytest_terminal_summary(terminalreporter):
-    """test.sh repeats these lines: ctest shows nothing of a suite that passed."""
+    """test.sh repeats these lines, because ctest hides the output of a suite that passed."""
     for report in terminalreporter.stats.get("skipped", []):
         terminalreporter.write_line(f"Left out: {report.nodeid} ({report.longrepr[2].removeprefix('Skipped: ')})")

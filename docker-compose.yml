@@ -1,9 +1,9 @@
-# Everything is reached from this machine only.
+# All services are reachable only from this machine.
 #   docker compose up                      one node, http://127.0.0.1:8080
 #   docker compose --profile cluster up    three nodes that serve one system, behind the same address
-#   docker compose --profile observe up    one node whose traces and metrics are shown: docs/observe.md
-# One profile at a time, as each has a node behind that address. `down` instead of `up` ends it. With the cluster:
-#   docker compose kill n1                 the others go on
+#   docker compose --profile observe up    one node with UIs for its traces and metrics: docs/observe.md
+# Run one profile at a time, because they share that address. To stop it, replace `up` with `down`. With the cluster:
+#   docker compose kill n1                 the other nodes keep serving
 #   docker compose exec n2 crema cluster status
 # Debian's podman-compose knows no profiles. Name the services: podman-compose up crema, up haproxy, or up traced grafana.
 x-confined: &confined
@@ -30,7 +30,7 @@ services:
     <<: *node
     profiles: [default]
     environment: &open
-      CREMA_SECURITY__INSECURE: "true" # only this machine reaches it
+      CREMA_SECURITY__INSECURE: "true" # reachable only from this machine
     ports: ["127.0.0.1:${CREMA_PORT:-8080}:8080"]
     volumes: ["crema:/data"]
 
@@ -51,11 +51,11 @@ services:
       CREMA_CLUSTER__LISTEN: 0.0.0.0:7000
       CREMA_CLUSTER__ADVERTISE: n1:7000
       CREMA_CLUSTER__JOIN: n1:7000,n2:7000,n3:7000
-      CREMA_CLUSTER__SHARDS: "5" # up to five nodes each lead one; only a restore changes the number
+      CREMA_CLUSTER__SHARDS: "5" # up to five nodes can each lead a shard; only a restore changes the number
       CREMA_CLUSTER__AUTHORITY_FILE: /certificates/authority.pem
       CREMA_CLUSTER__CERTIFICATE_FILE: /certificates/n1.pem
       CREMA_CLUSTER__KEY_FILE: /certificates/n1-key.pem
-      CREMA_TRACE__OTLP__URL: # as in the shell that starts them
+      CREMA_TRACE__OTLP__URL: # inherited from the shell
     volumes: ["n1:/data", "certificates:/certificates:ro"]
 
   n2:
@@ -100,7 +100,7 @@ services:
       <<: *open
       CREMA_TRACE__OTLP__URL: http://jaeger:4318/v1/traces
 
-  # An OpenTelemetry collector that also keeps traces, in memory, and shows them.
+  # An OpenTelemetry collector that also stores traces in memory and displays them.
   jaeger:
     <<: *confined
     image: jaegertracing/jaeger:2.13.0
@@ -116,7 +116,7 @@ services:
       - ./deploy/observe/prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - ./deploy/observe/alerts.yml:/etc/prometheus/alerts.yml:ro
 
-  # Everybody who reaches it may look at everything, and nobody may change anything.
+  # Anonymous, read-only access.
   grafana:
     <<: *confined
     image: grafana/grafana:12.4.11
@@ -126,7 +126,7 @@ services:
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_AUTH_BASIC_ENABLED: "false"
       GF_AUTH_DISABLE_LOGIN_FORM: "true"
-      GF_USERS_VIEWERS_CAN_EDIT: "true" # opens "Explore", without the right to save
+      GF_USERS_VIEWERS_CAN_EDIT: "true" # enables "Explore", without permission to save
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/overview.json
     volumes:
       - ./deploy/observe/grafana/datasources.yml:/etc/grafana/provisioning/datasources/crema.yml:ro

@@ -1,4 +1,4 @@
-"""For the tests of one system that drive the real binary: of its contract, and of its pages in a browser."""
+"""Fixtures for each system's contract tests and browser tests, which run the real binary."""
 
 import pathlib
 import sys

@@ -1,5 +1,5 @@
-# The programs of the benchmarks. None is part of the default build: bench/run.sh asks for what it needs.
-add_compile_options(-Wno-missing-field-initializers)  # as the tests: a record may get more fields
+# The benchmark programs. They are not part of the default build: bench/run.sh builds the ones that it needs.
+add_compile_options(-Wno-missing-field-initializers)  # as in the tests: a record may gain fields
 
 function(crema_bench name)
   add_executable(${name} EXCLUDE_FROM_ALL ${name}.cpp)
@@ -11,15 +11,15 @@ crema_bench(many_customers Boost::headers)
 crema_bench(commit_cost storage)
 crema_bench(bulk_load behaviors actors)
 
-# crema for perf, whose unwinder loses its way in what mold links: there, code lies elsewhere in the file than in memory. The flag is
-# given as a library, so that it comes after the other linker's.
+# A crema binary for perf, which cannot unwind binaries linked by mold: their code has different offsets in the file and in memory. The flag
+# is passed as a library, so that it follows the default linker flag.
 crema_add_program(crema_profiled SOURCES ${PROJECT_SOURCE_DIR}/app/main.cpp)
 set_target_properties(crema_profiled PROPERTIES EXCLUDE_FROM_ALL ON)
 target_link_libraries(crema_profiled PRIVATE ${crema_parts} -fuse-ld=bfd)
 
 add_custom_target(bench DEPENDS bare_server many_customers commit_cost bulk_load crema_profiled)
 
-# Micro-benchmarks: `ninja bench`, then build/release/bench/micro. Only where Google Benchmark is installed.
+# Micro-benchmarks: `ninja bench`, then build/release/bench/micro. Requires Google Benchmark.
 find_package(benchmark QUIET)
 if(benchmark_FOUND)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/micro/*_bench.cpp)

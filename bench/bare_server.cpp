@@ -1,7 +1,7 @@
-// The yardstick of the benchmarks: a keep-alive HTTP server on Beast that does nothing. Every request is read whole and answered with a
-// fixed JSON body of the size that crema's has: an order, 201 for a POST and 200 otherwise; ten rows for a target below /mypages.
+// The benchmark baseline: a keep-alive HTTP server on Beast that does no work. It reads each request and returns a fixed JSON body of the
+// same size as crema's: an order (201 for a POST, otherwise 200), or ten rows for a target under /mypages.
 //
-//   bare_server PORT [THREADS]     by default as many threads as cores, as crema's http.threads. Ends on SIGTERM and SIGINT.
+//   bare_server PORT [THREADS]     one thread per core by default, like crema's http.threads. Exits on SIGTERM and SIGINT.
 #include <algorithm>
 #include <boost/asio/dispatch.hpp>
 #include <boost/asio/io_context.hpp>

@@ -2,13 +2,13 @@
 //
 //   bulk_load [--year] DIRECTORY ORDERS [ORDERS_A_PHONE]
 //
-// DIRECTORY is what `crema serve --data` takes; orders that are there count. Progress is on stderr. With --year, the orders are spread
-// evenly over the days of 2025, with three products and 499 amounts; suite/rows/query.py gives PostgreSQL the same.
+// DIRECTORY is the argument of `crema serve --data`. Existing orders count towards ORDERS. Progress goes to stderr. With --year, the orders
+// are spread evenly over the days of 2025, with three products and 499 amounts; suite/rows/query.py loads the same into PostgreSQL.
 //
-// How: a real node in this process, asked through its front door, with no HTTP before it. What it writes is then what a node writes, by
-// construction, down to checksums, outbox and checkpoints; records made up here would have to be kept like it by hand. Many orders are
-// under way at once, and a commit waits a little for more of them, so that one takes in thousands of records.
-// Phone numbers lie far from each other, as customers' do: phone_of is also known to requests.lua.
+// The loader runs a real node in this process and calls its system facade, without HTTP. The data is therefore exactly what a node writes,
+// including checksums, outbox and checkpoints; generated records would have to be kept in sync by hand. Many orders are in flight at once,
+// and each commit waits briefly for more, so that it contains thousands of records.
+// Phone numbers are scattered, like those of real customers. requests.lua has a copy of phone_of.
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -41,7 +41,7 @@ constexpr std::uint64_t under_way_max = 8000;
 constexpr std::int64_t year_begins_ms = 1'735'689'600'000, day_ms = 86'400'000;
 constexpr std::uint64_t days = 365;
 
-// The machine's clock, until a day of the year is begun. That day passes in time lapse, and stops at its last millisecond.
+// Follows the system clock until a simulated day is started. That day runs at high speed, and stops at its last millisecond.
 class time_lapse_clock final : public actors::clock {
  public:
   void begin_day(std::uint64_t day) {
@@ -66,7 +66,7 @@ class silent_sink final : public notification_sink {
 };
 
 std::string phone_of(std::uint64_t customer) {
-  constexpr std::uint64_t step = 61803399, numbers = 100000000;  // no common factor: numbers repeat only after all were there
+  constexpr std::uint64_t step = 61803399, numbers = 100000000;  // coprime: no number repeats until all were used
   char text[16];
   std::snprintf(text, sizeof text, "010%08llu", static_cast<unsigned long long>(customer * step % numbers));
   return text;
@@ -118,7 +118,7 @@ class loader {
   loader(const loader&) = delete;
   loader& operator=(const loader&) = delete;
 
-  /// Places orders until there are `count`, and waits until each has all its parts. False: one was refused; why is on stderr.
+  /// Places orders until there are `count`, and waits until all are complete. Returns false if one was rejected; the reason is on stderr.
   bool load(std::uint64_t count, std::uint64_t orders_a_phone) {
     const auto context = system_.context_named("order").index;
     wait_until([this] { return node_.ready(); });
@@ -137,7 +137,7 @@ class loader {
       std::fprintf(stderr, "\nbulk_load: an order was refused: %s\n", refused_.c_str());
       return false;
     }
-    wait_until([&] { return complete(count); });  // drinks, views and notifications come after the answer
+    wait_until([&] { return complete(count); });  // drinks, views and notifications follow the response
     show(count, count);
     std::fputc('\n', stderr);
     return true;
@@ -159,7 +159,7 @@ class loader {
     return p;
   }
 
-  // Waits for a place among those under way. False: an earlier one was refused.
+  // Blocks while too many orders are in flight. Returns false if an earlier order was rejected.
   bool place(command_request order) {
     {
       std::unique_lock lock(mutex_);
@@ -176,7 +176,7 @@ class loader {
     return true;
   }
 
-  // For what the node tells nobody: looked at again and again.
+  // Polls a condition for which the node has no notification.
   template <class Condition>
   void wait_until(Condition condition) {
     std::unique_lock lock(mutex_);
@@ -219,7 +219,7 @@ class loader {
   std::uint64_t under_way_ = 0;
   std::string refused_;
 
-  std::uint64_t first_ = 0;  // orders that were there before
+  std::uint64_t first_ = 0;  // number of existing orders
   const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   std::chrono::steady_clock::time_point shown_ = begun_;
 };

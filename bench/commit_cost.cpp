@@ -1,5 +1,5 @@
-// What one durable commit costs: the yardstick of the row `single`. The store that a node has, with its flags and its tables, and one
-// record of 250 bytes appended to the journal by each commit. Nothing else is written.
+// Measures the cost of one durable commit, the baseline of the row `single`. It uses a node's store, with the same flags and tables. Each
+// commit appends one 250-byte record to the journal, and writes nothing else.
 //
 //   commit_cost DIRECTORY SECONDS     a new directory. Prints {"commits", "p50_us", "p99_us"}.
 #include <algorithm>

@@ -1,9 +1,10 @@
-// Many customers who each place one order after the other on a connection of their own: the load of the row `inflight`. wrk would let all
-// of them begin in one moment, and what that wave meets would be the result; these come one by one, and are measured once all are there.
+// The load generator of the row `inflight`. Each customer places orders sequentially on its own connection. wrk would start all customers
+// at once, and that burst would dominate the result. This program ramps them up, and measures once all are connected.
 //
-//   many_customers PORT CUSTOMERS COME_S SECONDS     they come over COME_S seconds, as many are let pass before SECONDS are measured.
-//                                                    Prints one line of JSON; errors are answers of 400 and more, and connections that
-//                                                    failed.
+//   many_customers PORT CUSTOMERS COME_S SECONDS
+//
+// Ramps up for COME_S seconds, waits equally long, then measures for SECONDS. Prints one line of JSON. Errors are responses with status 400
+// or higher, and failed connections.
 #include <algorithm>
 #include <array>
 #include <boost/asio/buffer.hpp>
@@ -33,7 +34,7 @@ using asio::ip::tcp;
 using error_code = boost::system::error_code;
 using steady = std::chrono::steady_clock;
 
-// What all customers have seen. One thread.
+// The combined results of all customers. Single-threaded.
 struct tally {
   steady::time_point from, to;  ///< answers in between count
   std::vector<double> took_ms;
@@ -43,7 +44,7 @@ struct tally {
   bool counts(steady::time_point at) const { return at >= from && at < to; }
 };
 
-// The bytes of a whole answer at the beginning of `text`; nothing while more of it must come.
+// The length of the response at the start of `text`, or nullopt if it is incomplete.
 std::optional<std::size_t> answer_bytes(std::string_view text) {
   constexpr std::string_view name = "\r\nContent-Length: ";
   const auto head = text.find("\r\n\r\n");
@@ -115,7 +116,7 @@ class customer : public std::enable_shared_from_this<customer> {
   steady::time_point begun_;
 };
 
-// Lets one customer after the other in, evenly over the time.
+// Starts the customers at even intervals during the ramp-up.
 class facade {
  public:
   facade(asio::io_context& io, tally& all, tcp::endpoint to, unsigned customers, std::chrono::nanoseconds over)

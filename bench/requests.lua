@@ -1,15 +1,16 @@
--- What wrk asks for, and how it reports. Arguments: a seed, then
+-- Request generators and the report for wrk. Arguments: a seed, then
 --   post                an order with a random phone number
---   again PHONES        an order with a random phone number of so many, who come back
+--   again PHONES        an order from one of PHONES returning customers, chosen at random
 --   get HIGHEST         GET /orders/{id} with a random id from 1 to HIGHEST
 --   path PATH           GET PATH
 --   book [PATH]         a stay in a hotel's room with a random even number, for a random guest and host
---   finder PHONES       the page of a random phone number of those that bulk_load gives out
---   orders PATH COUNT   so many orders at PATH
---   paid PATH SECONDS   orders at PATH for so long; each waits for its payment page
+--   finder PHONES       the page of a random phone number among those that bulk_load generates
+--   orders PATH COUNT   COUNT orders at PATH
+--   paid PATH SECONDS   orders at PATH for SECONDS; each waits for its payment page
 --   session PATH        the request for a Checkout Session that such an order causes
 -- AUTHORIZATION in the environment is sent with each order.
--- The last line is one of JSON; latencies in ms, errors are answers of 400 and more or without the page, and connections that failed.
+-- The last line of output is JSON, with latencies in ms. Errors are responses with status 400 or higher or without the payment page, and
+-- failed connections.
 local headers = { ["Content-Type"] = "application/json", ["Authorization"] = os.getenv("AUTHORIZATION") }
 local body = '{"phoneNumber":"010%08d","productName":"coffee","qty":2,"amt":1000}'
 local highest, path = 1, nil
@@ -26,7 +27,7 @@ local function now_s()
   return tonumber(moment.s) + tonumber(moment.ns) / 1e9
 end
 
--- Left to itself, wrk abandons the last request of each connection. Here it ends only when all that was sent is answered.
+-- By default, wrk abandons the last request of each connection. Here it stops only when every request has a response.
 local sent, answered, is_over = -1, 0, nil  -- wrk makes one request that it does not send
 without_page = 0
 
@@ -72,7 +73,7 @@ local ask = {
     return wrk.format("GET", path)
   end,
   finder = function()
-    -- As phone_of in bulk_load.cpp: numbers that lie far from each other.
+    -- Scattered numbers; must match phone_of in bulk_load.cpp.
     local number = (math.random(0, highest - 1) * 61803399) % 100000000
     return wrk.format("GET", string.format("/mypages/search/findByPhoneNumber?phoneNumber=010%08d", number))
   end,

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# Measures Crema and prints the table of docs/benchmarks.md. Installs what is missing, builds what it needs.
+# Runs the benchmarks and prints the table of docs/benchmarks.md. Installs missing packages and builds the required programs.
 #   bench/run.sh                          every row
-#   bench/run.sh post get --rounds 3      some of them; --help lists rows and options
-#   bench/run.sh growth --scale 0.1       a quick try of a large one
-#   bench/run.sh draw DIRECTORY FILE…     charts of what --json FILE wrote
-# CREMA_BIN names another binary to measure; the benchmark's own programs are then taken from the folder bench/ beside it.
+#   bench/run.sh post get --rounds 3      selected rows; --help lists rows and options
+#   bench/run.sh growth --scale 0.1       a quick run of a large row
+#   bench/run.sh draw DIRECTORY FILE…     charts from the output of --json FILE
+# CREMA_BIN selects another binary to measure. The benchmark programs are then taken from the bench/ directory next to it.
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
 "$source_dir/tools/install-deps.sh" bench >&2
-# The rows with a browser and with Java have them from the tests.
+# Rows that need a browser or Java use the tests' installation.
 if [[ $# -eq 0 || " $* " == *" pages "* || " $* " == *" kafka "* ]]; then
   "$source_dir/tools/install-deps.sh" all >&2
   "$source_dir/tests/tools/install.sh"

@@ -1,16 +1,16 @@
-# One Catch2 binary a folder (tests/<folder>/*_test.cpp), and the Python suites that drive the real binary.
+# One Catch2 binary per folder (tests/<folder>/*_test.cpp), and the Python suites that run the real binary.
 find_package(Catch2 REQUIRED)
 include(Catch)
 if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
   include_directories(support/catch3)
 else()
-  set(fail_without_a_test -w NoTests)  # version 3 does that by itself
+  set(fail_without_a_test -w NoTests)  # the default in version 3
 endif()
 
-# A field that is added at the end of a record leaves the tests as they are that do not name it.
+# Adding a field at the end of a record must not break tests that do not initialize it.
 add_compile_options(-Wno-missing-field-initializers)
 
-# The only file that knows where the tree is: ccache finds all others again in another checkout.
+# Only this file is compiled with the path of the source tree, so ccache can reuse all others in another checkout.
 add_library(test_support STATIC ${CMAKE_SOURCE_DIR}/tests/support/source_directory.cpp)
 target_link_libraries(test_support PUBLIC crema_flags)
 target_compile_definitions(test_support PRIVATE CREMA_SOURCE_DIRECTORY="${CMAKE_SOURCE_DIR}")
@@ -25,8 +25,8 @@ crema_precompile(test_headers OPTIONS -O0 HEADERS <catch2/catch.hpp>)
 function(crema_test_binary target folder links)
   add_executable(${target} ${ARGN})
   target_link_libraries(${target} PRIVATE crema_flags test_support Catch2::Catch2WithMain ${links})
-  crema_compile_together(${target} 8 test_headers)  # few, so that what changed reaches its test soon
-  target_compile_options(${target} PRIVATE -O0)  # what is tested is compiled as it ships; the tests themselves are compiled in half the time
+  crema_compile_together(${target} 8 test_headers)  # small groups keep incremental builds short
+  target_compile_options(${target} PRIVATE -O0)  # halves the tests' compile time; the code under test keeps its optimization
   if(folder MATCHES "^(actors|sim|testkit)$")
     set(cost COST 20)  # some take a minute, so they begin before the short tests
   endif()
@@ -34,14 +34,14 @@ function(crema_test_binary target folder links)
   if(target IN_LIST default_binaries)
     set(label default-cases)
   endif()
-  # Started far from the tree, so that no test comes to depend on the directory that it is started from.
-  # A name that ctest does not hand over whole (one with a semicolon) would find no test, and pass.
+  # Tests run outside the source tree, so that none can depend on its working directory.
+  # A name that ctest splits (one with a semicolon) would match no test, and pass.
   catch_discover_tests(${target} EXTRA_ARGS ${fail_without_a_test} TEST_PREFIX "${folder}:" WORKING_DIRECTORY / PROPERTIES TIMEOUT 900
                        ${cost} LABELS ${label} SKIP_REGULAR_EXPRESSION left.out:)
 endfunction()
 
-# crema_tests(folder LINKS … WITH FILES… APART FILE LINKS…): those of a/b are the target b_tests, and named "b:…". WITH is what they share.
-# The tests of APART's file are a binary of their own, <folder>_<file>_tests, so that a sanitizer builds them alone.
+# crema_tests(folder LINKS … WITH FILES… APART FILE LINKS…): builds the tests in a/b as the target b_tests, with names "b:…".
+# WITH lists shared sources. APART's file becomes a separate binary, <folder>_<file>_tests, so that a sanitizer can build it alone.
 function(crema_tests name)
   cmake_parse_arguments(arg "" "" "LINKS;WITH;APART" ${ARGN})
   get_filename_component(room ${name} NAME)
@@ -70,7 +70,7 @@ crema_tests(feed LINKS feed)
 crema_sources(sources ${CMAKE_SOURCE_DIR}/tests cluster/transport *_test.cpp)
 crema_test_binary(cluster_transport_tests cluster cluster_transport ${sources})
 crema_tests(actors LINKS actors behaviors_breakfast behaviors_cafeteria behaviors_rewards WITH test_system.cpp scenarios.cpp APART threads actors behaviors_cafeteria)
-# Apart from its tests, which are compiled without optimisation: a thousand runs are the shortest of them.
+# Separate from its tests, which are compiled without optimization: even the shortest test runs it a thousand times.
 add_library(simulated_cluster STATIC ${CMAKE_SOURCE_DIR}/tests/cluster/simulated_shard.cpp ${CMAKE_SOURCE_DIR}/tests/cluster/simulated_replicas.cpp)
 crema_compile_together(simulated_cluster 1 common_headers)
 target_link_libraries(simulated_cluster PUBLIC cluster)
@@ -78,7 +78,7 @@ crema_tests(cluster LINKS simulated_cluster cluster_member faulty_disk APART thr
 crema_tests(http LINKS http ZLIB::ZLIB zstd::zstd APART server http)
 crema_tests(app/outbound LINKS app_outbound Boost::headers OpenSSL::SSL)
 
-# What Crema's own simulations add to the test kit: the systems' workloads, and shards.
+# Additions to the test kit for Crema's own simulations: the systems' workloads, and shards.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/sim/*.cpp)
 list(FILTER sources EXCLUDE REGEX "(_test|/main)\\.cpp$")
 file(GLOB workloads_of_systems CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/workload.cpp)
@@ -102,7 +102,7 @@ crema_test_binary(cafe_tests cafe "simulation;faulty_disk" ${sources})
 add_test(NAME "simulation: 300 seeds of a café" COMMAND cafe_tests "simulated: *")
 set_tests_properties("simulation: 300 seeds of a café" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-300 TIMEOUT 1800)
 crema_tests(testkit LINKS testkit behaviors WITH box_office.cpp)
-# Of an inline function, mold keeps the first copy on its command line. With the tests' unoptimised copies, the engine is 2.5 times as slow.
+# mold keeps the first copy of an inline function on its command line. The tests' unoptimized copies make the engine 2.5 times as slow.
 foreach(target actors_tests cafe_tests cluster_tests crema-sim sim_tests storage_tests testkit_tests)
   target_link_options(${target} PRIVATE $<TARGET_FILE:core> $<TARGET_FILE:storage>)
   if(NOT target STREQUAL storage_tests)
@@ -132,7 +132,7 @@ add_test(NAME "simulation: two processes come to the same hashes"
 
 add_test(NAME "layering: every include is allowed" COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/tests/layering_test.py)
 add_test(NAME "links: every file that is named exists" COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/links_test.py)
-# The program's memory is jemalloc's. So it must call no function of the C library's allocator.
+# The program uses jemalloc, so it must not call any function of the C library's allocator.
 if(NOT CREMA_SANITIZE)
   set(one_allocator "allocator: the program calls no other than jemalloc")
   add_test(NAME ${one_allocator} COMMAND ${CMAKE_NM} --dynamic --undefined-only $<TARGET_FILE:crema>)
@@ -143,9 +143,9 @@ add_test(NAME "mutants: each patch applies" COMMAND /usr/bin/python3 -B ${CMAKE_
 set_tests_properties("simulation: 200 seeds over every system" "simulation: 20 seeds of clusters" "simulation: 20 seeds of payments"
   "layering: every include is allowed" "links: every file that is named exists" "mutants: each patch applies" PROPERTIES LABELS default)
 
-# The real binary over HTTP, killed and restarted. pytest finds it by CREMA_BIN. name: the folder, "tools" or "tools:hotel".
-# They wait more than they work, so they begin first, beside each other and everything else. A busy machine may take three times as long.
-# One test that takes as long as its whole suite should has hung: it fails with the stacks of all threads, and the others go on.
+# Tests of the real binary over HTTP, with kills and restarts. pytest finds it in CREMA_BIN. name: the folder, "tools" or "tools:hotel".
+# These suites mostly wait, so they start first and run in parallel with all other tests. A busy machine may take three times as long.
+# A test that exceeds the time for its whole suite has hung: it fails with the stacks of all threads, and the suite continues.
 function(crema_pytest name expected_s)
   math(EXPR timeout_s "3 * ${expected_s}")
   string(REGEX REPLACE ":.*" "" folder ${name})
@@ -207,7 +207,7 @@ crema_pytest(crash 900 --rounds 30)
 crema_pytest(crash:everyday 300 --rounds 4 EXCEPT ${default_crash})
 crema_pytest(payments 300)
 crema_pytest(payments:proof 2700 -k test_proof --orders 10000)
-# The browser pages: their types, style and units where they were built, and all of them in a browser.
+# The web UI: type checks, style checks and unit tests in its build directory, and browser tests of all pages.
 if(CREMA_WEB)
   add_test(NAME "pages: types, style and units" COMMAND ${CMAKE_SOURCE_DIR}/tools/build-pages.sh ${CMAKE_BINARY_DIR}/checked_web check test)
   set_tests_properties("pages: types, style and units" PROPERTIES COST 60)
@@ -218,7 +218,7 @@ if(CREMA_WEB)
   crema_pytest(web:day 1500 ${pages_of_systems} -k test_whole_day)
   crema_pytest(web:freshness 900 -m "not drill" -k test_freshness)
   crema_pytest(web:console 900 -m "not drill" -k "not (_pages.py or test_freshness or ${everyday})")
-  # Chromium gives up its requests when the machine gets or loses a network address (ERR_NETWORK_CHANGED). These suites add some.
+  # Chromium aborts its requests when the machine gains or loses a network address (ERR_NETWORK_CHANGED). These suites add addresses.
   foreach(suite containers crash crash:everyday packages)
     foreach(browser web:everyday web:day web:systems web:freshness web:console)
       set_property(TEST ${suite} ${browser} APPEND PROPERTY RESOURCE_LOCK "${suite} or ${browser}")
@@ -226,7 +226,7 @@ if(CREMA_WEB)
   endforeach()
   set_property(TEST "pages: types, style and units" web:console APPEND PROPERTY RESOURCE_LOCK checked_web)  # both rebuild that directory
 endif()
-# Tools that nobody here wrote, on each system by itself.
+# Third-party tools, run against each system separately.
 foreach(system none ${systems})
   crema_pytest(tools:${system} 300 --system ${system} -k "not test_schemathesis_finds")
 endforeach()

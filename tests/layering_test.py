@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Holds every #include to the layering of docs/ARCHITECTURE.md ("Layering").
+"""Checks every #include against the layering in docs/ARCHITECTURE.md ("Layering").
 
-A folder at the top is a layer, or a folder in it that has a rule of its own. For each, RULES says which of the project's folders and which libraries it may include; a folder
-without a rule may hold no C++ at all. Run by ctest and by `ninja check`; the canaries at the end prove that it can fail.
+A layer is a top-level folder, or a subfolder with its own rule. RULES lists the project folders and libraries that each layer may include.
+A folder without a rule must contain no C++. Run by ctest and `ninja check`; the canaries at the end prove that the check can fail.
 """
 
 import pathlib
@@ -14,7 +14,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 
-# Libraries by the beginning of what is written between < and >.
+# Libraries, by the prefix of the path between < and >.
 LIBRARIES = {
     "caf/": "CAF",
     "lmdb.h": "LMDB",
@@ -57,12 +57,12 @@ class Rule:
         self.not_folders = tuple(not_folders)
         self.posix = posix
         self.public = public  # may include <crema/…>
-        self.beside = beside  # may include the files beside it by their names
+        self.beside = beside  # may include files in the same folder by name
 
 
 RULES = {
     "include": Rule([], posix=False),
-    # A system has the public headers and its own files, as one in another repository has.
+    # A system may use only the public headers and its own files, like a system in another repository.
     "behaviors": Rule([], posix=False, beside=True),
     "devices": Rule(["devices"], posix=False),
     "kakaotalk": Rule([], ["nlohmann/json"], posix=False),
@@ -79,10 +79,10 @@ RULES = {
     "http/identity": Rule([*CORE, "http/identity", "base/process", "storage"], ["cjose", "nlohmann/json", "OpenSSL"]),
     "feed": Rule([*CORE, "base/process", "base/telemetry", "feed"], ["nlohmann/json"], not_folders=["feed/kafka/"]),
     "feed/kafka": Rule([*CORE, "base/process", "base/telemetry", "http", "feed"], ["nlohmann/json"], only={"Boost": lambda path: path == "feed/kafka/listener.cpp"}),
-    # The structs that each part keeps its settings in are filled where the settings are listed.
+    # Each component's settings struct is filled where the settings are declared.
     "config": Rule([*CORE, "base/calendar", "config"], ["nlohmann/json", "libphonenumber"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
     "app/cli": Rule([*CORE, "config", "app/outbound", "app/cli"], ["nlohmann/json", "CLI11"]),
-    # Ports only: which store is behind them is the composition root's business.
+    # Ports only: the composition root chooses the store.
     "actors": Rule([*CORE, "base/calendar", "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
     "cluster": Rule([*CORE, "base", "storage", "actors", "cluster"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
                     only={"Boost": lambda path: path.startswith("cluster/transport/")}, not_folders=STORES),
@@ -91,10 +91,10 @@ RULES = {
     "app/drill": Rule(["app/drill", "app/outbound", "base/process"], ["nlohmann/json"], beside=True),
     "app/new": Rule(["app/new"], posix=False, beside=True),
     "app/serve": Rule([*CORE, "app/cli", "app/commands", "app/outbound", "base", "config", "feed", "http", "storage"], ["nlohmann/json"]),
-    # What app/serve runs: it puts the parts together, and asks no library for anything.
+    # The commands that app/serve runs. They assemble the components, and use no library directly.
     "app/commands": Rule([*CORE, "actors", "app/cli", "app/commands", "app/outbound", "base", "cluster", "config", "devices", "feed", "http", "storage"]),
     "app/outbound": Rule([*CORE, "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path in ("app/outbound/client.cpp", "app/outbound/notifications.cpp"), "libpq": lambda path: path == "app/outbound/postgresql_copy.cpp"}),
-    # Puts nodes together as app/ does, for tests. It knows no system and no test framework.
+    # Assembles nodes for tests, as app/ does. It depends on no system and no test framework.
     "testkit": Rule([*CORE, "actors", "base", "cluster", "config", "feed", "http", "payments", "storage", "testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
     # A test of pure rules links no node.
     "testkit/rules": Rule([*CORE, "testkit/rules"], posix=False),
@@ -102,8 +102,8 @@ RULES = {
 FREE = ("tests", "bench", "examples")
 PROGRAM = ("app/main.cpp", "app/systems.hpp")  # the program `crema`, which names its systems
 
-# What stands inside a layer, lowest first: folders, and files beside them. Each may include itself and what stands before it; a file that is
-# not named stands above them all.
+# The order of folders and files within a layer, lowest first. Each may include itself and earlier entries. An unlisted file ranks above all
+# of them.
 ROOMS = {
     "actors": ["settings", "runtime", "messaging", "calls", "entity", "background", "supervision", "reports"],
     "http": ["identity", "page_file", "settings", "message", "access", "resources", "openapi", "handlers", "connection", "server"],
@@ -118,7 +118,7 @@ def judge_angle(path, rule, name):
     if name.startswith("crema/"):
         return None if rule.public else "the public headers stand above this layer"
     library = library_of(name)
-    if library == "the sanitizers":  # a build under one may tell it what it cannot see
+    if library == "the sanitizers":  # any layer may use sanitizer annotations
         return None
     if library is None:
         if "/" in name and not name.startswith(SYSTEM_FOLDERS):
@@ -132,7 +132,7 @@ def judge_angle(path, rule, name):
 
 
 def height(path):
-    """Of a file among the rooms of its layer."""
+    """The rank of a file within its layer."""
     folder, room = path.split("/")[:2]
     rooms = ROOMS[folder]
     room = room.split(".")[0]
@@ -186,7 +186,7 @@ class Layering(unittest.TestCase):
 
 
 class Canaries(unittest.TestCase):
-    """A made-up tree with one include in it."""
+    """Each case checks a synthetic tree with one include."""
 
     def found(self, path, include):
         with tempfile.TemporaryDirectory() as root:

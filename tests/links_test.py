@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Every link in a page leads somewhere, and every path that a page or a comment names exists.
+"""Every link in a page resolves, and every path in a page or a comment exists.
 
 Checked: links to files and headings in Markdown, paths in backticks (`storage/log/`, `actors/node.*`), and paths in C++ comments.
-Decisions and the changelog describe their own day, so only their links are checked. README.ko.md has the commands, the code and the links of
+ADRs and the changelog are historical, so only their links are checked. README.ko.md must have the same commands, code and links as
 README.md. The canaries at the end prove that this test can fail.
 """
 
@@ -25,7 +25,7 @@ HISTORY = ("docs/adr/", "CHANGELOG.md")
 
 
 def anchor_of(heading):
-    """As GitHub makes it."""
+    """The anchor that GitHub generates for a heading."""
     return re.sub(r"[^\w\- ]", "", heading.strip().lower()).replace(" ", "-")
 
 
@@ -45,7 +45,7 @@ def is_there(folder, path):
     wanted = re.sub(r"<\w+>|\b[A-Z]{2,}\b", "*", path)
     if wanted.endswith("/"):
         return any(found.is_dir() for found in folder.glob(wanted.rstrip("/")))
-    # Also by the beginning of a name: docs/adr/0027, and http/message/problem, which is a pair of files.
+    # A prefix matches too: docs/adr/0027, or http/message/problem, which is a pair of files.
     return any(folder.glob(wanted)) or any(folder.glob(wanted + "[-.]*"))
 
 
@@ -73,7 +73,7 @@ def faults(root, names):
 
 
 def untranslated(text):
-    """What a page has in every language: its code, and where its links lead."""
+    """The language-independent parts of a page: its code and link targets."""
     return FENCE.findall(text), sorted(target for target in LINK.findall(FENCE.sub("", text)) if not target.startswith("README"))
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs ctest, and says every 20 seconds how many tests are left, and which ones run. Of ctest's own lines it shows failures and the summary.
+"""Runs ctest, and reports the remaining and running tests every 20 seconds. From ctest's output, it shows failures and the summary.
 
     tests/progress.py ctest --test-dir build/release
 """
@@ -24,11 +24,11 @@ def minutes(seconds):
 class Progress:
     def __init__(self, names):
         self.began, self.names = time.monotonic(), names  # by number
-        self.running = {}  # by number: since when
+        self.running = {}  # start times, by test number
         self.left, self.failed = len(names), 0
 
     def take(self, line):
-        """True if the line is worth showing. A test may run a ctest of its own, whose tests do not count."""
+        """Returns whether to show the line. The tests of a nested ctest run are not counted."""
         if started := STARTED.match(line):
             if self.names.get(started[1]) == started[2]:
                 self.running[started[1]] = time.monotonic()

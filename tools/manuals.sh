@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Writes the manual pages of a built crema, one for itself and one for each command. They are what --help says. CMake runs it.
+# Generates manual pages from the --help output of a built crema: one for the program and one for each command. Called by CMake.
 #   tools/manuals.sh BINARY DIRECTORY
 set -euo pipefail
 
@@ -9,7 +9,7 @@ rm -rf "$directory"
 mkdir -p "$directory"
 version=$("$binary" version)
 
-# write_manual NAME COMMAND...: the first line of the help says what it is for; a line such as "Options:" begins a section.
+# write_manual NAME COMMAND...: the first line of the help is the summary; a line such as "Options:" starts a section.
 write_manual() {
   local name=$1
   shift

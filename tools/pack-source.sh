@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Writes the source archive for FetchContent: the files that git knows, and the generic pages as they were built, in web/generic.
+# Writes the source archive for FetchContent: the files tracked by git, and the built generic pages in web/generic.
 #   tools/pack-source.sh BUILD_DIRECTORY ARCHIVE.tar.gz
 set -euo pipefail
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints what CHANGELOG.md says of a version.
+# Prints a version's section of CHANGELOG.md.
 #   tools/release-notes.sh 0.1.0
 set -euo pipefail
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Writes deploy/kubernetes/*.yaml from the Helm chart, for those who do without Helm. Needs Go.
+# Renders deploy/kubernetes/*.yaml from the Helm chart, for deployments without Helm. Needs Go.
 set -euo pipefail
 
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../tests/kubernetes"

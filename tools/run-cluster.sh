@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the nodes of a cluster on this machine, until Ctrl-C. Called by ./run.sh.
 #   ./run.sh --cluster 3 [--only n1] [--payments stripe] [crema serve arguments]
-# Doors: 8080, 8081 …; links: 7000, 7001 …, with certificates in data/certificates; data: data/n1, data/n2 …
+# HTTP ports: 8080, 8081 …; peer ports: 7000, 7001 …, with certificates in data/certificates; data: data/n1, data/n2 …
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
@@ -20,7 +20,7 @@ while (($#)); do
     --data) data=${2:-} && shift ;;
     *) arguments+=("$1") ;;
   esac
-  shift || true  # an option without its value was the last word
+  shift || true  # the last argument may be an option without its value
 done
 if [[ ! $nodes =~ ^[1-9]$ ]]; then
   echo "--cluster needs the number of nodes, 1 to 9: ./run.sh --cluster 3" >&2
@@ -47,12 +47,12 @@ for ((i = 1; i <= nodes; i++)); do names+=("n$i"); done
 certificates=$data/certificates
 [[ -f $certificates/n$nodes.pem ]] || "$crema" certs "$certificates" "${names[@]}" >/dev/null
 
-# A shard a node, so that each leads one; data that are there stay in as many as they are.
+# One shard per node, so that each node leads one. Existing data keeps its number of shards.
 shards=$nodes
 [[ -f $data/n1/data.mdb ]] && shards=1
 [[ -d $data/n1/shard-0 ]] && shards=$(find "$data/n1" -maxdepth 1 -name 'shard-*' | wc -l)
 [[ " ${arguments[*]} " == *" cluster.shards="* ]] || arguments+=(--set "cluster.shards=$shards")
-# Three copies of each, however many nodes there are.
+# Three replicas per shard, regardless of the number of nodes.
 ((nodes <= 3 || shards == 1)) || [[ " ${arguments[*]} " =~ \ cluster\.(replicas=|shards=1\ ) ]] || arguments+=(--set cluster.replicas=3)
 
 if [[ -n $provider || -d $data/sandbox ]]; then
@@ -61,7 +61,7 @@ if [[ -n $provider || -d $data/sandbox ]]; then
   arguments+=("${payment_settings[@]}")
 fi
 
-# run_node NUMBER: becomes that node.
+# run_node NUMBER: replaces this process with that node.
 run_node() {
   local name=n$1 others=() i
   for ((i = 1; i <= nodes; i++)); do ((i == $1)) || others+=(--join "127.0.0.1:$((6999 + i))"); done
@@ -82,7 +82,7 @@ done
 trap 'trap - INT TERM; kill -TERM "${processes[@]}" 2>/dev/null || true' INT TERM
 
 is_up() { curl -fs -o /dev/null --max-time 1 "http://127.0.0.1:$((8079 + $1))/actuator/health/readiness"; }
-# None of them is ready before the others are there, so one that has ended would be waited for.
+# No node is ready until all are running, so the others would keep waiting for a node that has exited.
 require_all() {
   local i
   for ((i = 1; i <= nodes; i++)); do

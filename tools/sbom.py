@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""Prints what a built crema is made of, as a CycloneDX document: a software bill of materials.
+"""Prints the software bill of materials of a built crema, as a CycloneDX document.
 
     tools/sbom.py BUILD_DIRECTORY VERSION
 
-Debian's packages are those whose headers were compiled and whose libraries the program loads. Crates and npm packages are those of the
-lock files. SOURCE_DATE_EPOCH is its time.
+It lists the Debian packages whose headers were compiled or whose libraries the program loads, and the crates and npm packages from the lock
+files. SOURCE_DATE_EPOCH sets the timestamp.
 """
 
 import datetime
@@ -24,7 +24,7 @@ def output_of(*command, check=True):
 
 
 def compiled_headers(build):
-    """Of the program: the tests' objects are below tests/ and bench/."""
+    """The headers compiled into the program. Objects under tests/ and bench/ are excluded."""
     for entry in output_of("ninja", "-C", build, "-t", "deps").split("\n\n"):
         if not entry.startswith(("tests/", "bench/")):
             yield from re.findall(r"^    (/usr/\S+)$", entry, re.MULTILINE)
@@ -37,7 +37,7 @@ def loaded_libraries(build):
 
 def debian_packages(build):
     files = sorted({os.path.normpath(path) for path in [*compiled_headers(build), *loaded_libraries(build)]})
-    # Some files belong to no package's list under this name, because /lib is a link to /usr/lib: then it has the shorter one.
+    # /lib is a symlink to /usr/lib, and some packages list their files under the shorter path.
     files += [path.removeprefix("/usr") for path in files if path.startswith("/usr/lib/")]
     names = sorted({line.split(": ")[0] for line in output_of("dpkg", "-S", *files, check=False).splitlines() if not line.startswith("diversion")})
     for line in output_of("dpkg-query", "-W", "-f", "${Package} ${Version} ${Architecture}\n", *names).splitlines():
@@ -46,14 +46,14 @@ def debian_packages(build):
 
 
 def crates():
-    """Those that are part of the library; others only help to build it."""
+    """The crates linked into the library, without build dependencies."""
     listed = output_of("cargo", "tree", "--locked", "--offline", "--manifest-path", ROOT / "base/rust/Cargo.toml", "--edges", "no-build,no-dev", "--prefix", "none")
     for name, version in sorted(set(re.findall(r"^(\S+) v(\S+)(?: \(\*\)| \(proc-macro\))*$", listed, re.MULTILINE))):
         yield component(name, version, "cargo")
 
 
 def npm_packages():
-    """Those whose code is in the pages: not esbuild, which makes them."""
+    """The packages bundled into the pages. This excludes esbuild, the bundler."""
     for path, package in json.loads((ROOT / "web/package-lock.json").read_text())["packages"].items():
         if path and not package.get("dev") and "esbuild" not in path:
             yield component(path.rpartition("node_modules/")[2], package["version"], "npm")

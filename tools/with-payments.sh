@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a node whose orders are paid: at the provider if its key file is set, and otherwise at the sandbox, which this starts.
+# Runs a node with payments. It uses the real provider if its key file is set, and otherwise starts the sandbox.
 #   tools/with-payments.sh stripe|toss DATA_DIRECTORY NODE_URL -- CREMA serve [ARGUMENTS]
 # The sandbox listens on $CREMA_SANDBOX_LISTEN (127.0.0.1:8090) and keeps its ledger in DATA_DIRECTORY/sandbox. It ends with Ctrl-C, or
 # ten minutes after the node. run.sh and run-cluster.sh source this file for its functions.
@@ -43,7 +43,7 @@ take_payment_options() {
 
 # prepare_payments PROVIDER DATA_DIRECTORY "NODE_URLS" CREMA ARGUMENTS...: sets `payment_settings`, the arguments to add to ARGUMENTS, and
 # `sandbox_url`, which is empty with a key. An empty DATA_DIRECTORY means the one of the settings. The sandbox's owner is this process.
-# Without a PROVIDER it only names the currency again, which stays with data that were served with payments.
+# Without a PROVIDER it only sets the currency, because data that was served with payments keeps its currency.
 prepare_payments() {
   local provider=$1 data=$2 urls=($3) crema=$4 explained explaining=()
   shift 4

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Runs a command that takes long, and says every 20 seconds on stderr how far it is. Its output is shown only if it fails; the exit code is its own.
+# Runs a long command, and reports progress on stderr every 20 seconds. Shows the command's output only if it fails, and exits with its exit
+# code.
 #   tools/with-progress.sh "Building crema" ninja crema
-# How far it is, is the last line that it has said. From lines like ninja's, "[12/60] …", follows the time that is left.
+# The progress is the command's last line of output. Lines like ninja's "[12/60] …" also give an estimate of the remaining time.
 set -uo pipefail
 
 what=$1
@@ -18,14 +19,14 @@ how_far() {
   if [[ $line =~ ^\[([0-9]+)/([0-9]+)\] ]]; then
     finished=${BASH_REMATCH[1]} all=${BASH_REMATCH[2]}
     printf '%s of %s steps' "$finished" "$all"
-    # The first steps say little about the others.
+    # The first steps are too few for an estimate.
     ((finished * 5 < all)) || printf ', about %s left' "$(duration $((SECONDS * (all - finished) / finished)))"
   else
     printf '%s' "$line"
   fi
 }
 
-# Speaks until its input ends, which is when this process does, however it ends.
+# Reports progress until its input closes, which happens when this process exits for any reason.
 speak() {
   until read -rt "$every_s" || (($? <= 128)); do echo "$what: $(duration "$SECONDS"). $(how_far)" >&2; done
 }

@@ -1,4 +1,4 @@
-# A tag such as v0.1.0 makes a release: Debian packages, source archive, list of parts, checksums, image, and who built them from what.
+# A tag such as v0.1.0 publishes a release: Debian packages, source archive, SBOM, checksums, image, and build provenance.
 name: release
 on:
   push: { tags: ["v*"] }

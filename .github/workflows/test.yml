@@ -1,4 +1,4 @@
-# What .ci/run does, on a Debian 12 as a user has it: build, tests, sanitizers. Each night every test, and the fuzzers.
+# The steps of .ci/run on a plain Debian 12: build, tests, sanitizers. The nightly run has every test and the fuzzers.
 name: test
 on:
   push: { branches: [main] }
@@ -13,7 +13,7 @@ jobs:
     timeout-minutes: 360
     container:
       image: debian:12
-      options: --privileged # containers, network namespaces and a machine that systemd boots are part of the tests
+      options: --privileged # the tests use containers and network namespaces, and boot systemd in a container
     env:
       CCACHE_DIR: ${{ github.workspace }}/.ccache
     steps:

@@ -28,7 +28,7 @@ type stripe string
 
 var client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 1000}}
 
-// Each try must send the same body. A shop would record this time with the order; the rivals are spared that.
+// Each attempt must send the same body. A real shop would record this time with the order; the rivals skip that work.
 var expiry = strconv.FormatInt(time.Now().Add(23*time.Hour).Unix(), 10)
 
 // createSession sends the request that Crema sends. The key is the same for each try of an order.

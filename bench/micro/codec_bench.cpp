@@ -1,4 +1,4 @@
-// The binary form of an order's row and of its journal record: written and read.
+// Encodes and decodes an order's row and its journal record.
 #include <benchmark/benchmark.h>
 
 #include "bench/micro/orders.hpp"

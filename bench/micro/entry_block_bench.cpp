@@ -1,4 +1,4 @@
-// A block of index entries: written, taken apart, and looked into. Thirty phone numbers with the six entries that an order adds to each.
+// Encodes, decodes and searches an index block: thirty phone numbers, each with the six entries that an order adds.
 #include <benchmark/benchmark.h>
 
 #include <limits>

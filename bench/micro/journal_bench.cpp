@@ -1,5 +1,5 @@
-// Records appended to the journal and durable: its two threads, one LMDB commit for a batch of 1, 10 and 100 orders with their rows.
-// The data is in a directory of its own below the present one, so start it on the disk that is to be measured.
+// Durable appends through the journal's two threads: one LMDB commit for a batch of 1, 10 or 100 orders with their rows.
+// The data goes into a subdirectory of the working directory, so run this on the disk to be measured.
 #include <benchmark/benchmark.h>
 
 #include <atomic>
@@ -28,7 +28,7 @@ class journal_on_disk {
   journal_on_disk(const journal_on_disk&) = delete;
   journal_on_disk& operator=(const journal_on_disk&) = delete;
 
-  /// Appends so many new orders; returns once all are durable.
+  /// Appends `orders` new orders, and returns when all are durable.
   void place(std::int64_t orders) {
     std::atomic<std::int64_t> left = orders;
     for (std::int64_t n = 0; n < orders; ++n) {

@@ -1,4 +1,4 @@
-// A message that goes from one actor's mailbox to another's and back, on CAF's scheduler as a node sets it up.
+// The round trip of a message between two actors, on CAF's scheduler with a node's configuration.
 #include <benchmark/benchmark.h>
 
 #include <atomic>
@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::int64_t hops_a_game = 10000;
 
-// Gives what it gets to the sender, one less; at nothing the game is over.
+// Decrements the counter and returns it to the sender. Stops at zero.
 caf::behavior player(caf::event_based_actor* self, std::atomic<bool>* over) {
   return {[self, over](std::int64_t left) {
     if (left > 0) return self->send(caf::actor_cast<caf::actor>(self->current_sender()), left - 1);

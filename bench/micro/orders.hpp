@@ -1,4 +1,4 @@
-// The order that the micro-benchmarks take apart and put together: as the cafeteria records and shows it.
+// The sample order of the micro-benchmarks, as the cafeteria records and returns it.
 #pragma once
 
 #include <string>

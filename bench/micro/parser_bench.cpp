@@ -1,4 +1,4 @@
-// The bytes of a POST /orders as wrk sends them, into a request that is used again for the next, as a session does.
+// Parses a POST /orders as wrk sends it. The request object is reused, as in a session.
 #include <benchmark/benchmark.h>
 
 #include <boost/asio/buffer.hpp>

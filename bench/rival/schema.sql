@@ -1,4 +1,4 @@
--- The cafeteria without a history, idempotency keys, a ledger or a report: the least that takes an order.
+-- The minimal schema for taking an order: the cafeteria without event history, idempotency keys, ledger or report.
 CREATE SEQUENCE numbers;
 CREATE TABLE orders (id bigint PRIMARY KEY, phone text, product text, qty int, amt bigint, status text, created timestamptz DEFAULT now());
 CREATE TABLE payments (id bigint PRIMARY KEY, phone text, amt bigint, status text, created timestamptz DEFAULT now());

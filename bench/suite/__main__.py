@@ -46,7 +46,7 @@ def run_row(bench, row):
         return ROWS[row](bench)
     except MeasuredWrongly as wrong:
         return RowResult(row, failed=str(wrong))
-    except Exception as error:  # one row that breaks must not take the others' figures with it
+    except Exception as error:  # a failing row must not discard the results of the others
         traceback.print_exc()
         return RowResult(row, failed=repr(error))
 

@@ -1,4 +1,4 @@
-"""What every row is given: how long and how often to measure, where data goes, and what other rows have made already."""
+"""The context passed to every row: duration and number of rounds, the data directory, and results shared between rows."""
 
 import pathlib
 import sys
@@ -7,7 +7,7 @@ import crema
 
 
 class Bench:
-    """rounds, seconds: of each measurement. scale: of the large rows. directory: where data goes, on the disk to be measured.
+    """rounds, seconds: per measurement. scale: the size factor for large rows. directory: for data, on the disk to be measured.
     before: the program that rows compare with, instead of building an earlier commit."""
 
     def __init__(self, rounds, seconds, scale, directory, settings=None, before=None):
@@ -31,7 +31,7 @@ class Bench:
         print(text, file=sys.stderr, flush=True)
 
     def once(self, key, make):
-        """What make() returns, made by the first row that asks. If it fails, it fails for the others too: it would take as long again."""
+        """Caches the result of make() across rows. A failure is cached too, because a retry would take as long again."""
         if key not in self._made:
             try:
                 self._made[key] = make(), None

@@ -7,7 +7,7 @@ from suite.figures import MeasuredWrongly
 
 
 def bulk_load(bench, directory, orders, orders_a_phone=1, keep=False, flags=()):
-    """A data directory, at DIRECTORY/data as a crema.Node has it, with so many complete orders. With `keep` those that are there count."""
+    """Fills DIRECTORY/data, the layout of a crema.Node, with `orders` complete orders. With `keep`, existing orders count."""
     if not keep:
         shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir(parents=True, exist_ok=True)

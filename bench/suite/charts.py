@@ -1,6 +1,6 @@
-"""Draws the charts of docs/benchmarks.md from what --json wrote, and prints its tables.
+"""Draws the charts of docs/benchmarks.md from --json output, and prints its tables.
 
-    bench/run.sh draw DIRECTORY FILE…     what a later file says of a row replaces what an earlier one said
+    bench/run.sh draw DIRECTORY FILE…     a row in a later file replaces the same row in an earlier file
 """
 
 import pathlib
@@ -14,7 +14,7 @@ from suite.results import merged, to_markdown
 matplotlib.use("svg")
 matplotlib.rcParams.update({"svg.hashsalt": "crema", "svg.fonttype": "none", "font.size": 9, "axes.grid": True, "grid.alpha": 0.3})
 
-import matplotlib.pyplot  # noqa: E402  after the choice of what draws
+import matplotlib.pyplot  # noqa: E402  after selecting the backend
 
 SIZE = (8, 3.2)
 
@@ -30,7 +30,7 @@ def save(figure, file):
 
 
 def panel(axes, title, x_label, y_label, lines, log=""):
-    """lines: {legend: [(x, y)]}; a legend of "" shows none. log: the axes that are logarithmic, of "xy"."""
+    """lines: {legend: [(x, y)]}; an empty legend is hidden. log: the logarithmic axes, a subset of "xy"."""
     for legend, points in lines.items():
         axes.plot(*zip(*points), marker="o", markersize=3, label=legend)
     axes.set(title=title, xlabel=x_label, ylabel=y_label, **{f"{axis}scale": "log" for axis in log})

@@ -17,7 +17,7 @@ from suite.servers import listens, running
 SOURCES, BUILT = crema.REPOSITORY / "bench" / "durable", crema.REPOSITORY / "build" / "durable"
 PATH = "/orders/place"
 START_DEADLINE_S = 60
-# For one small machine: one partition instead of 24, the log that needs no other node, and no statistics.
+# Tuned for one small machine: one partition instead of 24, the local log, and no statistics.
 RESTATE_TUNED = {"DEFAULT_NUM_PARTITIONS": 1, "BIFROST__DEFAULT_PROVIDER": "local", "DISABLE_PROMETHEUS": "true", "DISABLE_TELEMETRY": "true",
                  "ROCKSDB_PERF_LEVEL": "disable", "WORKER__STORAGE__ROCKSDB_DISABLE_STATISTICS": "true",
                  "BIFROST__LOCAL__ROCKSDB_DISABLE_STATISTICS": "true", "LOG_FILTER": "warn,octocrab=off"}
@@ -45,7 +45,7 @@ def wait_until_accepted(port, path, body):
 
 @contextlib.contextmanager
 def restate(directory, stripe_url):
-    """The port that takes orders."""
+    """Yields the port that accepts orders."""
     port, admin, fabric, handler = (crema.free_port() for _ in range(4))
     settings = {"BASE_DIR": directory, "LISTEN_MODE": "tcp", "BIND_IP": "127.0.0.1", "ADVERTISED_HOST": "127.0.0.1", "BIND_PORT": fabric,
                 "ADMIN__BIND_PORT": admin, "INGRESS__BIND_PORT": port, **RESTATE_TUNED}
@@ -62,7 +62,7 @@ def restate(directory, stripe_url):
 
 @contextlib.contextmanager
 def dbos(directory, stripe_url):
-    """The port that takes orders. `directory`: one on the disk that is measured."""
+    """Yields the port that accepts orders. `directory` must be on the disk to be measured."""
     port = crema.free_port()
     with contextlib.ExitStack() as end:
         database = Database(TUNED)

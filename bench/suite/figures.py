@@ -1,11 +1,11 @@
-"""What a row measured: metrics with a value a round, held to a goal."""
+"""The results of a row: metrics with one value per round, compared with a goal."""
 
 import dataclasses
 import statistics
 
 
 class MeasuredWrongly(Exception):
-    """A measurement that says nothing, because something failed in it. Fails its row."""
+    """A failure has invalidated the measurement. Its row fails."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -29,7 +29,7 @@ def at_most(value):
 
 
 def number(value):
-    """Three digits that count, without an exponent: 0.123, 4.56, 78.9, 12,345."""
+    """Three significant digits, without an exponent: 0.123, 4.56, 78.9, 12,345."""
     size = abs(value)
     if size >= 100:
         return f"{value:,.0f}"
@@ -40,7 +40,7 @@ def number(value):
 
 @dataclasses.dataclass
 class Metric:
-    """`values` has one entry a round. `gate` is a weaker goal, that of an earlier promise, looked at by --check-gates."""
+    """`values` has one entry per round. `gate` is an earlier, weaker goal, which --check-gates enforces."""
 
     name: str
     unit: str
@@ -66,7 +66,7 @@ class Metric:
 
 @dataclasses.dataclass
 class RowResult:
-    """`detail` is what the charts need beyond the metrics. `failed` says why there is nothing to believe."""
+    """`detail` has additional data for the charts. `failed` is the reason why the row has no valid result."""
 
     row: str
     metrics: list = dataclasses.field(default_factory=list)

@@ -1,4 +1,4 @@
-"""A flame graph as SVG: what calls what from the bottom up, as wide as its share of the samples."""
+"""A flame graph as SVG. Callers are below callees, and a frame's width is its share of the samples."""
 
 import html
 import zlib
@@ -34,7 +34,7 @@ def colour(name):
 
 
 def boxes(frame, total, x=0.0, level=0):
-    """(name, samples, x, width, level) of each frame that can be seen."""
+    """(name, samples, x, width, level) of each visible frame."""
     width = WIDTH * frame.samples / total
     if width < LEAST_PX:
         return

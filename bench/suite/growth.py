@@ -1,8 +1,8 @@
-"""Throughput over what is stored already: from samples of (seconds, orders), taken while orders come in without a pause."""
+"""Throughput as a function of stored orders, from samples of (seconds, orders) taken under continuous load."""
 
 
 def seconds_at(samples, orders):
-    """When the count of orders was reached, on a straight line between the samples around it."""
+    """The time at which the order count was reached, by linear interpolation between samples."""
     for (t0, n0), (t1, n1) in zip(samples, samples[1:]):
         if n0 <= orders <= n1 and n1 > n0:
             return t0 + (t1 - t0) * (orders - n0) / (n1 - n0)
@@ -10,11 +10,11 @@ def seconds_at(samples, orders):
 
 
 def throughput(samples, begin, end):
-    """Orders a second between two counts of orders."""
+    """Orders per second between two order counts."""
     return (end - begin) / (seconds_at(samples, end) - seconds_at(samples, begin))
 
 
 def cost_curve(samples, total, steps):
-    """[(orders stored, µs an order)], one entry for each of so many equal parts."""
+    """[(orders stored, µs per order)] for `steps` equal intervals."""
     edges = [total * n // steps for n in range(steps + 1)]
     return [(end, 1e6 / throughput(samples, max(begin, samples[0][1]), end)) for begin, end in zip(edges, edges[1:])]

@@ -1,4 +1,4 @@
-"""wrk on one thread, and what it reports."""
+"""Runs wrk on one thread, and parses its report."""
 
 import dataclasses
 import json
@@ -16,7 +16,7 @@ ENDLESS_S = 7200
 
 @dataclasses.dataclass(frozen=True)
 class Load:
-    """Figures of one run. errors: answers of 400 and more, and connections that failed."""
+    """The results of one run. errors: responses with status 400 or higher, and failed connections."""
 
     requests: int
     seconds: float
@@ -38,7 +38,7 @@ def parse(said):
 
 
 class Wrk:
-    """One wrk at work. what: the arguments of requests.lua, such as "get", HIGHEST."""
+    """A running wrk process. what: the arguments of requests.lua, such as "get", HIGHEST."""
 
     def __init__(self, port, *what, seed=1, connections=100, seconds=ENDLESS_S, timeout_s=10, scheme="http", token=None):
         line = ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", f"--timeout={timeout_s}s", "--latency", "-s", SCRIPT,
@@ -54,12 +54,12 @@ class Wrk:
         return parse(said)
 
     def stop(self):
-        """Ends it before its time; it reports what it has."""
+        """Stops wrk early. It reports its results so far."""
         self.process.send_signal(signal.SIGINT)
         return self.result()
 
     def kill(self):
-        """Ends it where it is still at work; what it measured is lost."""
+        """Kills wrk if it is still running, and discards its results."""
         if self.running():
             self.process.kill()
             self.process.communicate()
@@ -72,5 +72,5 @@ def faultless(load):
 
 
 def measure(port, *what, **options):
-    """One run to its end, in which nothing may fail."""
+    """Runs wrk to completion. No request may fail."""
     return faultless(Wrk(port, *what, **options).result())

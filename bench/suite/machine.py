@@ -1,4 +1,4 @@
-"""What the figures were measured on: they mean nothing without it."""
+"""Describes the machine, which is needed to interpret the results."""
 
 import datetime
 import os

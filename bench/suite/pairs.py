@@ -1,9 +1,9 @@
-"""Crema and something else measured in turn, so that a machine's moods meet both: a round is one of each."""
+"""Measures Crema and a reference alternately, so that noise on the machine affects both. A round is one run of each."""
 
 
 def measure_in_turn(bench, name, *sides):
-    """What the sides return, one tuple a round: usually (other's Load, crema's Load). Each is called with a round's number and its
-    seconds. Round 0 warms up."""
+    """Returns one tuple of results per round: usually (reference's Load, crema's Load). Each side is called with the round's number and
+    duration in seconds. Round 0 is a warm-up."""
     rounds = []
     for n in range(bench.rounds + 1):
         seconds = bench.seconds if n > 0 else bench.warm_up_s

@@ -1,4 +1,4 @@
-"""Results that --json wrote, read again."""
+"""Reads results that --json wrote."""
 
 import json
 import pathlib
@@ -7,7 +7,7 @@ from suite.figures import number
 
 
 def merged(files):
-    """{row: its JSON} of several files of --json; a later one replaces what an earlier one says. Rows that failed are left out."""
+    """Merges --json files into {row: its JSON}. Later files override earlier ones. Failed rows are omitted."""
     rows = {}
     for file in files:
         rows.update(json.loads(pathlib.Path(file).read_text(encoding="utf-8"))["rows"])
@@ -15,7 +15,7 @@ def merged(files):
 
 
 def to_markdown(rows):
-    """The table as Markdown, one line a metric."""
+    """The table as Markdown, one line per metric."""
     lines = ["| row | what | median | range | goal | met |", "| --- | --- | --- | --- | --- | --- |"]
     for name, row in rows.items():
         for m in row["metrics"]:

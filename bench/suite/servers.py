@@ -35,7 +35,7 @@ def running(command, **options):
 
 @contextlib.contextmanager
 def bare_server(bench):
-    """Its port."""
+    """Yields the server's port."""
     port = crema.free_port()
     process = subprocess.Popen([bench.binary("bare_server"), str(port)])
     try:
@@ -48,7 +48,7 @@ def bare_server(bench):
 
 @contextlib.contextmanager
 def node(directory, settings=None, keep=False, make=crema.Node):
-    """A crema.Node that is ready, or what `make` gives. With `keep` what is in the directory stays, before and after."""
+    """Yields a ready crema.Node, or the result of `make`. With `keep`, the directory is not cleared before or after."""
     if not keep:
         shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir(parents=True, exist_ok=True)
@@ -62,7 +62,7 @@ def node(directory, settings=None, keep=False, make=crema.Node):
 
 
 def allow_open_files(wanted):
-    """So many for each process from here on; returns how many there may be, at least 1,000 or MeasuredWrongly."""
+    """Raises the open file limit for this process and new children. Returns the limit, or raises MeasuredWrongly if it is below 1,000."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if soft >= wanted:
         return soft

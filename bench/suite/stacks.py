@@ -1,4 +1,4 @@
-"""Stacks of `perf script`: folded, and each sample given to the part of the program that spends it."""
+"""Folds the stacks of `perf script`, and attributes each sample to a component of the program."""
 
 import collections
 import re
@@ -21,7 +21,7 @@ def plain_name(symbol):
 
 
 def part_of(name, library):
-    """The part that a frame belongs to; None for one that works for its caller (std, libc)."""
+    """The component of a frame, or None if its time is attributed to its caller (std, libc)."""
     if library.startswith("[") and "vdso" not in library:
         return "kernel"
     if "jemalloc" in library or ALLOCATOR.match(name):
@@ -38,7 +38,7 @@ def part_of(name, library):
 
 
 def parse(script):
-    """[(frames from the inside out, as (plain name, library))] of the text of `perf script -F comm,ip,sym,dso`."""
+    """Parses the output of `perf script -F comm,ip,sym,dso` into stacks of (plain name, library), innermost frame first."""
     stacks, frames = [], []
     for line in script.splitlines():
         found = re.match(r"^\s+[0-9a-f]+ (.+) \(([^()]*)\)$", line)
@@ -51,7 +51,7 @@ def parse(script):
 
 
 def spent_by(frames):
-    """The part to which a sample's time belongs: of the innermost frame that belongs to one."""
+    """Attributes a sample to the component of the innermost frame that has one."""
     return next((part for part in (part_of(*frame) for frame in frames) if part), "other")
 
 
@@ -62,7 +62,7 @@ def shares(stacks):
 
 
 def fold(stacks, least=0.0005):
-    """[(frames from the outside in, samples)]. Frames without a name are left out; a stack ends where less than `least` of all go further."""
+    """[(frames, outermost first; samples)]. Omits unnamed frames, and truncates branches with a share of samples below `least`."""
     named = [tuple(name for name, _ in reversed(frames) if name != "[unknown]") for frames in stacks]
     through = collections.Counter(names[:depth] for names in named for depth in range(1, len(names) + 1))
     wanted = least * len(stacks)

@@ -1,4 +1,4 @@
-"""Waiting for a figure to stop changing."""
+"""Waits for a measured value to stabilize."""
 
 import time
 
@@ -6,7 +6,7 @@ import crema
 
 
 def wait_until_steady(read, tolerance, quiet_s, deadline_s, what):
-    """The figure once it has stayed within `tolerance` (a share of it) for `quiet_s`; AssertionError after the deadline."""
+    """Returns the value once it has stayed within the relative `tolerance` for `quiet_s`. Raises AssertionError after the deadline."""
     held = {"value": read(), "since": time.monotonic()}
 
     def is_steady():

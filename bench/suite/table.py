@@ -1,4 +1,4 @@
-"""The results as people and as programs read them."""
+"""Formats the results in human-readable and machine-readable form."""
 
 from suite.figures import number
 
@@ -17,7 +17,7 @@ def lines_of(result):
 
 
 def to_text(machine, results, scale):
-    """The machine above, then one line a metric, then what there is to say of a row."""
+    """The machine description, then one line per metric, then the notes of each row."""
     head = [f"{name}: {value}" for name, value in machine.items()]
     if scale != 1:
         head.append(f"SCALED: the large rows ran with {number(scale)} of their orders and connections; goals are those of the whole")

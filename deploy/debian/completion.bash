@@ -14,7 +14,7 @@ _crema() {
     commands+=("$help")
   done
   help=$(crema "${commands[@]}" --help 2>/dev/null) || return
-  # Options by their long names, then the first word of each subcommand, and what a positional may be.
+  # Long option names, then the first word of each subcommand, and the allowed values of positional arguments.
   mapfile -t COMPREPLY < <(compgen -W "$(sed -n \
     -e 's/^  \(-.,\)\{0,1\}\(--[a-z-]*\).*/\2/p' \
     -e '/^Subcommands:/,/^$/s/^  \([a-z]*\) .*/\1/p' \

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Writes Grafana's dashboards from the list below: one file for each in dashboards/. Run it after a change of the list or of docs/metrics.md.
+"""Generates the Grafana dashboards in dashboards/ from the list below. Run it after changing the list or docs/metrics.md.
 
-A panel is explained by what docs/metrics.md says of its metrics. Each expression counts only the jobs and instances that the reader chose.
+Panel descriptions come from docs/metrics.md. Each expression is restricted to the jobs and instances that the user selected.
 """
 
 import json
@@ -110,7 +110,7 @@ METRIC = re.compile(r"\b(crema_\w+|up\b)(?:\{(.*?)\})?")
 
 
 def meanings():
-    """What docs/metrics.md says of each metric: the last column of its row."""
+    """Returns each metric's description: the last column of its row in docs/metrics.md."""
     rows = re.findall(r"^\| `(crema_\w+)` \|.*\| (.+) \|$", METRICS.read_text(encoding="utf-8"), re.MULTILINE)
     return dict(rows)
 
@@ -153,7 +153,7 @@ def make_graph(known, title, unit, expressions, states=None):
 
 
 def placed(panels):
-    """From left to right, in rows of panels of one height."""
+    """Lays out the panels from left to right, in rows of equal height."""
     x = y = 0
     for number, (panel, width, height) in enumerate(panels, 1):
         yield {"id": number, "gridPos": {"x": x, "y": y, "w": width, "h": height}, **panel}

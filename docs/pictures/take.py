@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Takes the pictures of the README and the docs from a running node. After ./test.sh --all, which installs the browser:
+"""Takes the screenshots for the README and the docs from a running node. Run it after ./test.sh --all, which installs the browser:
     docs/pictures/take.py
 """
 
@@ -38,7 +38,7 @@ MENU = [("Coffee", "Americano", 4000), ("Coffee", "Latte", 4500), ("Coffee", "Mo
         ("Tea and more", "Green tea", 4500), ("Tea and more", "Hot chocolate", 5000), ("Tea and more", "Lemonade", 5500)]
 OPTIONS = {"Iced": 500, "Large": 1000, "Extra shot": 500}
 COLOURS = [("#dfe7e2", "#3b2113"), ("#f1dfc8", "#c08a58"), ("#e9d3cd", "#7a4630"), ("#d9e1ea", "#d3a877"), ("#e4ead0", "#9db04f"),
-           ("#efd9c9", "#5d3223"), ("#d5e9ec", "#f2d455")]  # of the table and the drink
+           ("#efd9c9", "#5d3223"), ("#d5e9ec", "#f2d455")]  # colours of the table and the drink
 # In place of a photo: a cup from above.
 DRAW_A_CUP = """([table, drink]) => {
   const canvas = Object.assign(document.createElement("canvas"), { width: 320, height: 320 }), pen = canvas.getContext("2d");
@@ -90,7 +90,7 @@ def order_a_coffee(page):
     page.get_by_text("message sent").wait_for()
 
 
-# The page's address, and what must have happened on it.
+# Each page's URL, and the actions to perform before the screenshot.
 PICTURES = {
     "welcome": ("", order_a_coffee),
     "books": ("console/books", lambda page: page.get_by_text("Everything agrees.").wait_for()),

@@ -1,6 +1,6 @@
-"""A real program gets a view and a finder after there are data (box_office.cpp): what clients and operators see, alone and in a cluster.
+"""Adds a view and a finder to a real program with existing data (box_office.cpp), on a standalone node and in a cluster.
 
-The edition "throws" cannot take in an order of 2,500. So its build stands still there, for as long as a test needs."""
+The edition "throws" fails to apply an order of 2,500. Its build therefore stalls at that order for as long as a test needs."""
 
 import contextlib
 import os

@@ -1,4 +1,4 @@
-"""The shipped Dockerfile and docker-compose.yml, run by podman. Debian's images are made here, as no registry may be in reach.
+"""The shipped Dockerfile and docker-compose.yml, run by podman. Debian images are built locally, as a registry may be unreachable.
 
 Debian has no Grafana and no Jaeger, so these are not run.
 """
@@ -37,7 +37,7 @@ class Containers(Podman):
         super().__init__(directory, {"CREMA_PORT": str(self.port), "PROMETHEUS_PORT": str(self.prometheus_port)})
 
     def up(self, *services):
-        """These, and what they depend on: Debian's podman-compose knows no profiles."""
+        """Starts these services and their dependencies. Debian's podman-compose does not support profiles."""
         self.run("podman-compose", "-p", "crema-test", "up", "-d", "--no-build", *services)
 
     def make_images(self):
@@ -75,7 +75,7 @@ def containers(tmp_path_factory):
 
 
 def test_the_image_adds_little_to_debian(containers):
-    # Debian's own slim image has 75 MB. libphonenumber with ICU takes some 40 of what is added.
+    # Debian's own slim image is 75 MB. libphonenumber and ICU account for about 40 MB of the addition.
     assert containers.size_mb("crema") - containers.size_mb("debian:bookworm-slim") < 85
 
 
@@ -123,7 +123,7 @@ def test_three_nodes_behind_one_address_survive_the_loss_of_one(containers):
     base = f"http://127.0.0.1:{containers.port}"
 
     def place(key):
-        """An answer of 201, with the number of the order; None while there is none."""
+        """Returns the order's number after a 201 response, otherwise None."""
         try:
             answer = requests.post(f"{base}/orders", json=order_body("01012345678"), headers={"Idempotency-Key": key}, timeout=10)
             return answer.headers["Location"].rsplit("/", 1)[1] if answer.status_code == 201 else None

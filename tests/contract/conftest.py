@@ -16,7 +16,7 @@ def pytest_addoption(parser):
 
 
 def pytest_collection_modifyitems(config, items):
-    """A cluster keeps the promises of a node. What a test has to know of one process stays with one."""
+    """With --cluster, runs the same contract against a cluster, except for tests that depend on a single process."""
     if config.getoption("--cluster"):
         not_for = ["one_process"] + ["one_shard"] * (config.getoption("--shards") > 1)
         kept = [i for i in items if "node" in i.fixturenames and "make_node" not in i.fixturenames and not any(map(i.get_closest_marker, not_for))]

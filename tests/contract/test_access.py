@@ -1,4 +1,4 @@
-"""Who may do what: every role, in every system, against every collection; and whose tokens count."""
+"""Authorization of every role against every collection in every system, and token validation."""
 
 import base64
 import http.server
@@ -38,7 +38,7 @@ def token(secrets):
 
 
 class Caller:
-    """Somebody with a token, or without one."""
+    """A client with or without a token."""
 
     def __init__(self, node, token=None):
         self.node, self.headers = node, {"Authorization": f"Bearer {token}"} if token else {}
@@ -59,7 +59,7 @@ class Caller:
 
 @pytest.fixture
 def serve(make_node, secrets, token):
-    token("nobody")  # makes the keys
+    token("nobody")  # creates the keys
     return lambda system="cafeteria", **settings: make_node({"security.keysFile": secrets / "tokens.json", **settings}, system=system)
 
 
@@ -74,7 +74,7 @@ def test_a_customer_has_what_is_hers_and_learns_of_nothing_else(serve, token):
     assert mine.get(f"/orders/search/findByPhoneNumber?phoneNumber={MINE}").json()["_embedded"]["orders"]
     wait_until(lambda: mine.get(f"/mypages/search/findByPhoneNumber?phoneNumber={MINE}").json(), what="her page")
 
-    # What there is of hers, and what there never was, are the same to somebody else.
+    # To another user, the owner's resources are indistinguishable from resources that do not exist.
     missing = path.replace("/1", "/999")
     for below in ("", "/events", "/trace"):
         seen, unseen = (other.get(p + below) for p in (path, missing))
@@ -150,7 +150,7 @@ def test_who_repeats_the_request_that_removed_what_was_hers_gets_her_answer(serv
     key = {"Idempotency-Key": "cancel"}
     answers = [mine.request("DELETE", made[0], headers=key) for _ in range(2)]
     assert [a.status_code for a in answers] == [204, 204] and answers[1].headers["Idempotency-Replayed"] == "true"
-    # Nobody else learns of it, or does anything by that key.
+    # Another user can neither discover the resource nor change anything with that key.
     missing = other.request("DELETE", "/preReservations/999", headers=key)
     for path in made:
         refused = other.request("DELETE", path, headers=key)
@@ -201,7 +201,7 @@ def test_a_guest_is_not_taken_at_her_word(serve, token):
     assert (booked["price"], booked["hostId"]) == (4500, 2) and host.get("/books/1").ok
     over = manager.post("/books", json={**stay, "startDate": "2021-05-05", "endDate": "2021-05-08"}).json()
     assert (over["price"], over["hostId"]) == (1, 2)
-    # She is a host, too, but not this room's.
+    # A host, but not of this room.
     also_a_host = Caller(node, token("guest", "host", guestId=3, hostId=5))
     assert [who.request("DELETE", "/books/2").status_code for who in (guest, also_a_host, host)] == [409, 409, 204]
     assert guest.request("DELETE", "/books/1").status_code == 204
@@ -227,7 +227,7 @@ def test_a_host_finds_the_rooms_that_are_hers(serve, token):
 
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_what_is_not_said_is_refused(serve, token, system):
-    """Every role against every collection: nothing is open but what /actuator/permissions says, and nothing without a token."""
+    """Every role against every collection: only operations listed in /actuator/permissions are allowed, and none without a token."""
     node = serve(system)
     said = Caller(node, token("operator")).get("/actuator/permissions").json()
     assert said["asked"]
@@ -240,7 +240,7 @@ def test_what_is_not_said_is_refused(serve, token, system):
             all_of = {what for grant in grants if grant["role"] == role and "own" not in grant for what in grant["may"]}
             methods = document["paths"][f"/{collection}"]
             assert caller.get(f"/{collection}").status_code == (200 if "read" in all_of else 403), (role, collection)
-            if "post" in methods:  # a good body, and nothing in it is her own: she has no claims
+            if "post" in methods:  # the body is valid, but the caller has no claims and so owns nothing in it
                 examples = methods["post"]["requestBody"]["content"]["application/json"]["examples"]
                 body = next(iter(examples.values()))["value"]
                 assert caller.post(f"/{collection}", json=body).status_code == (201 if "create" in all_of else 403), (role, collection)
@@ -251,7 +251,7 @@ def test_what_is_not_said_is_refused(serve, token, system):
 
 
 def changes_of(item, words):
-    """What can be done to one resource: (method, body, what grants call it)."""
+    """The possible changes to one resource: (method, body, the operation's name in grants)."""
     if "patch" in item:
         yield from (("PATCH", {"status": word}, word) for word in sorted(words) if word[0].isupper())
         yield "PATCH", {}, "change"
@@ -263,7 +263,7 @@ def changes_of(item, words):
 
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
-    """Every role, with nothing of its own, somebody else's and its own, against every change of every row."""
+    """Every role against every change of every row: without claims, with another user's claims, and with the owner's."""
     node = serve(system, **SAMPLES[system].settings)
     manager = Caller(node, token("manager"))
     for method, path, body in SAMPLES[system].requests:
@@ -283,7 +283,7 @@ def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
             continue
         wait_until(lambda: manager.get(f"/{collection}/1").ok, what=f"a row in /{collection}")
         row = {name: value for name, value in manager.get(f"/{collection}/1").json().items() if name != "_links"}
-        own = {grant["own"]: 1 for grant in grants if "own" in grant}  # of a field that is not shown: the row's number
+        own = {grant["own"]: 1 for grant in grants if "own" in grant}  # for a hidden field, use the row's number
         own.update({name: row[name] for name in own if name in row})
         persons = ({}, {name: 987654 for name in own}, own)
         for method, body, what in changes:
@@ -292,7 +292,7 @@ def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
                     if any(g["role"] == role and what in g["may"] and ("own" not in g or claims.get(g["own"]) == own[g["own"]]) for g in grants):
                         continue
                     answer = Caller(node, token(role, **claims)).request(method, f"/{collection}/1", json=row if method == "PUT" else body)
-                    # A change of nothing is none where only a status can be changed.
+                    # An empty change is invalid if only the status can be changed.
                     assert answer.status_code in ((403, 404, 422) if body == {} else (403, 404)), (role, claims, method, collection, body)
                     tried += 1
         assert manager.get(f"/{collection}/1").json() | {"_links": 0} == row | {"_links": 0}
@@ -325,7 +325,7 @@ def test_operators_and_probes(serve, token):
     nobody = Caller(node)
     for path in ("/", "/openapi.json", "/profile", "/problems", "/actuator/health", "/actuator/health/readiness"):
         assert nobody.get(path).status_code == 200, path
-    assert nobody.get("/ui/").status_code != 401  # pages are no secret
+    assert nobody.get("/ui/").status_code != 401  # the pages are public
     for path in ("/actuator/prometheus", "/actuator/history", "/actuator/settings", "/actuator/traces", "/actuator/contexts", "/events", "/orders"):
         refused = nobody.get(path)
         assert refused.status_code == 401 and refused.headers["WWW-Authenticate"] == "Bearer", path
@@ -367,7 +367,7 @@ def openssl(*words, data=b""):
 
 @pytest.mark.parametrize("algorithm", ["EdDSA", "RS256"])
 def test_tokens_of_others_tools_count(make_node, tmp_path, algorithm):
-    """Keys and signatures as OpenSSL makes them."""
+    """Uses keys and signatures generated by OpenSSL."""
     key = tmp_path / "key.pem"
     openssl("genpkey", "-algorithm", *(["ed25519"] if algorithm == "EdDSA" else ["RSA", "-pkeyopt", "rsa_keygen_bits:2048"]), "-out", key)
     if algorithm == "EdDSA":
@@ -388,7 +388,7 @@ def test_tokens_of_others_tools_count(make_node, tmp_path, algorithm):
 
 
 def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):
-    """He gets new ones, answers nonsense, and goes away; the node is restarted meanwhile."""
+    """The issuer rotates its keys, returns garbage, and goes down. The node is restarted meanwhile."""
     ours, next_ones = tmp_path / "ours", tmp_path / "next"
     old, new = token("manager", directory=ours), token("manager", directory=next_ones)
     served = {"body": (ours / "tokens.json").read_bytes(), "asked": 0}
@@ -433,7 +433,7 @@ def test_a_public_address_needs_tokens_and_tls(tmp_path, secrets, token):
 
 
 def test_an_inherited_socket_that_others_reach_stops_the_start_as_well(tmp_path):
-    """http.listen has its default, and is not where the node would listen."""
+    """http.listen has its default value, which is not the address that the node would listen on."""
     command = [sys.executable, SOCKET_PARENT, f"0.0.0.0:{free_port()}", "--", BINARY, "serve", "--data", tmp_path / "data"]
     done = subprocess.run(command, capture_output=True, text=True, timeout=30)
     assert done.returncode == 2
@@ -483,7 +483,7 @@ def test_nobody_fills_the_audit_log(serve, token):
     log = node.data / "logs" / "audit.log"
     lines = wait_until(lambda: (found := [json.loads(line) for line in log.read_text().splitlines()])[-1]["who"] == "kim" and found,
                        what="the operator's line")
-    assert sum(line.get("refusalsOmitted", 0) for line in lines) >= 80  # two minutes may have begun
+    assert sum(line.get("refusalsOmitted", 0) for line in lines) >= 80  # the test may span two minutes
     assert len(log.read_text()) < 100_000
 
 

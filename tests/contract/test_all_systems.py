@@ -53,7 +53,7 @@ def test_what_belongs_to_a_system_is_not_above_it(house, path):
 
 @pytest.mark.parametrize("path", ["/%63afeteria/orders", "/cafeteri%61/%6frders", "/cafeteria/orders/"])
 def test_a_path_has_many_spellings_and_one_meaning(house, path):
-    with house.connect() as s:  # as it is: a library would spell it anew
+    with house.connect() as s:  # a raw request, because a library would normalize the URL
         s.sendall(f"GET {path} HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n".encode())
         answer = s.makefile("rb").read()
     assert answer.startswith(b"HTTP/1.1 200 ") and b'"http://h/cafeteria/orders{?page,size,sort}"' in answer
@@ -87,7 +87,7 @@ def test_settings_of_contexts_carry_the_system(house):
 
 
 def test_no_two_systems_use_the_same_notification_id(house):
-    """An id is SYSTEM-HISTORY-SEQUENCE-INDEX. Each system counts from 1, so that SEQUENCE-INDEX alone soon comes twice."""
+    """An id is SYSTEM-HISTORY-SEQUENCE-INDEX. Each system counts from 1, so SEQUENCE-INDEX alone is not unique."""
     log = house.data / "logs" / "crema.log"
     book = {"roomId": 1, "price": 1, "startDate": 20210505, "endDate": 20210508, "guestId": 4}
 

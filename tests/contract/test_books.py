@@ -1,4 +1,4 @@
-"""What must agree in a system, as a node counts it: /actuator/books and `crema books`."""
+"""A system's consistency checks: /actuator/books and `crema books`."""
 
 import re
 

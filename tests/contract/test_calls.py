@@ -1,4 +1,4 @@
-"""docs/operations.md, "External services": what operators see of calls and do with them, with the sandbox as the provider."""
+"""docs/operations.md, "External services": inspecting and managing calls, with the sandbox as the provider."""
 
 import json
 

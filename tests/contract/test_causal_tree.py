@@ -1,4 +1,4 @@
-"""GET /{collection}/{id}/trace and `crema trace`: what led to what for one aggregate, from the journal."""
+"""GET /{collection}/{id}/trace and `crema trace`: the causal tree of one aggregate, from the journal."""
 
 import json
 
@@ -16,7 +16,7 @@ def every_step(steps, cause=None):
 
 
 def settled_tree(node, path):
-    """As soon as nothing of it is on its way."""
+    """Returns the tree once none of its messages is in flight."""
 
     def read():
         answer = node.get(path)
@@ -83,7 +83,7 @@ def test_what_was_voided_still_has_its_tree(make_node):
     nothing_under_way(node)
     assert node.get("/payments/1").status_code == 404
     answer = node.get("/payments/1/trace")
-    if answer.status_code == 200:  # the payment had time to record its step before it learnt that nobody waits for it
+    if answer.status_code == 200:  # the payment recorded its step before it learned that the caller had given up
         assert any(step.get("undone") for step, _ in every_step(answer.json()["steps"]))
     else:
         assert answer.status_code == 404

@@ -1,4 +1,4 @@
-"""Pages of other origins (CORS): off unless they are listed, and never everybody together with credentials."""
+"""CORS: disabled unless origins are listed, and the wildcard is never combined with credentials."""
 
 import pytest
 

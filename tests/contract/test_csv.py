@@ -1,4 +1,4 @@
-"""Rows as files for a spreadsheet."""
+"""CSV export of rows."""
 
 import csv
 import io
@@ -45,7 +45,7 @@ def test_a_page_that_is_asked_for_is_what_comes(node, phone):
 
 def test_a_page_has_the_rows_that_it_has_as_json(node, phone):
     orders = sorted(place(node, phone) for _ in range(3))
-    finder = f"/mypages/search/findByPhoneNumber?phoneNumber={phone}"  # whose pages count from the newest row
+    finder = f"/mypages/search/findByPhoneNumber?phoneNumber={phone}"  # its pages start at the newest row
     wait_until(lambda: len(node.get(finder).json()) == 3, what="her page")
     for paging, expected in (("size=2", orders[1:]), ("size=2&page=1", orders[:1])):
         assert [row["orderId"] for row in node.get(f"{finder}&{paging}").json()] == expected

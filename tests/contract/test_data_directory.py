@@ -1,4 +1,4 @@
-"""A data directory that is not whole, or is not the one that was meant, is never served as another one, nor as an empty one."""
+"""An incomplete or wrong data directory is never served as if it were another one, or an empty one."""
 
 import json
 import os
@@ -19,7 +19,7 @@ REFUSAL_DEADLINE_S = 60
 
 @pytest.fixture
 def mounted(tmp_path):
-    """mounted(options…) is a directory that is a file system of its own."""
+    """mounted(options…) returns the mount point of a new file system."""
     made = []
 
     def mount(*options):
@@ -36,14 +36,14 @@ def mounted(tmp_path):
 
 
 def refused(node):
-    """Starts it, which must fail; the line that says why."""
+    """Starts the node, which must fail. Returns the error line."""
     node.launch()
     assert node.wait_for_exit(REFUSAL_DEADLINE_S) == 1, node.tail()
     return [line for line in node.tail().splitlines() if line.startswith("crema: ")][-1]
 
 
 def start_or_refusal(node):
-    """None where it started, else the line that says why not."""
+    """Returns None if the node started, otherwise the error line."""
     node.launch()
     wait_until(lambda: node.process.poll() is not None or node.is_ready(), REFUSAL_DEADLINE_S, "a start or a refusal")
     if node.process.poll() is None:
@@ -53,7 +53,7 @@ def start_or_refusal(node):
 
 
 class Orders:
-    """Customers who order until they are told to stop; `placed` is what was answered."""
+    """Customers who order until they are stopped. `placed` tracks the acknowledged orders."""
 
     def __init__(self, node, threads=4):
         self.node, self.placed, self._end, self._lock = node, 0, threading.Event(), threading.Lock()
@@ -77,7 +77,7 @@ class Orders:
 
 
 def copy_slowly(source, target):
-    """As cp does it on a busy machine."""
+    """Simulates cp on a busy machine."""
     with open(source, "rb") as from_, open(target, "wb") as to:
         while piece := from_.read(64 * 1024):
             to.write(piece)
@@ -137,7 +137,7 @@ def test_copies_taken_while_the_node_writes_are_whole_or_refused(make_node, tmp_
             assert run("verify", "--data", copy.data).returncode == 0
         else:
             assert "is incomplete" in why or "damaged" in why, why
-            assert start_or_refusal(copy) is not None  # it was not taken for whole the second time either
+            assert start_or_refusal(copy) is not None  # the second start rejects the incomplete copy too
 
 
 def test_a_killed_nodes_copy_is_checked_and_served(make_node):
@@ -160,7 +160,7 @@ def test_a_killed_nodes_copy_with_damaged_pages_is_refused_with_the_place(make_n
     for _ in range(20):
         place(node)
     nothing_under_way(node)
-    node.restart()  # what was in the log only is in the data file
+    node.restart()  # moves the log's entries to the data file
     place(node)
     nothing_under_way(node)
     node.kill9()
@@ -212,7 +212,7 @@ def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_wh
     outcomes = set()
     for n in range(12):
         target = make_node(name=f"restored{n}", started=False)
-        if n < 2:  # chance alone may miss the time in which it writes
+        if n < 2:  # random timing alone may miss the write phase
             killed_once_begun(target.data)
         else:
             killed_at(rng.random(), "restore", source, "--data", target.data)
@@ -243,7 +243,7 @@ def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_wh
 
 
 def total_of(data):
-    """Rows of orders in a directory that no node runs on."""
+    """Counts the orders in a directory that is not being served."""
     node = Node(data.parent)
     node.data = data
     node.start()
@@ -338,7 +338,7 @@ def test_a_backup_leaves_the_reserve_of_the_disk(make_node, mounted):
 
 
 def test_a_stop_ends_a_backup_that_is_under_way(make_node, tmp_path):
-    """Whether the copy was finished before that or not: there is a whole one, or none, and the node ends as ever."""
+    """Whether or not the copy finished first, it is either complete or absent, and the node exits normally."""
     node = make_node()
     with Orders(node) as orders:
         wait_until(lambda: orders.placed >= 100, 60, "orders")

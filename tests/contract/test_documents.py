@@ -56,7 +56,7 @@ def test_every_collection_finder_and_verb_is_in_it(document):
 
 
 def test_what_operators_are_told_satisfies_the_document(make_node):
-    """On a node in trouble, where there is most to tell: a stopped context, messages that were given up, failing ones and restarts."""
+    """Uses an unhealthy node, which reports the most: a stopped context, dead letters, failing messages and restarts."""
     node = make_node({"faults.enabled": "true", "http.managementToken": "t", "runtime.poisonAttempts": 1, "security.insecure": "true"})
     told = node.get("/openapi.json").json()
     assert node.post("/actuator/faults", json={"target": "drink", "kind": "throw"}, headers=node.as_manager).status_code == 201

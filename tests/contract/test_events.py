@@ -12,7 +12,7 @@ SSE = {"Accept": "text/event-stream"}
 
 
 class Sse:
-    """Server-sent events from a stream, one at a time; comments and what is no event are skipped."""
+    """Reads server-sent events from a stream, one at a time. Skips comments and other non-events."""
 
     def __init__(self, node, path, **headers):
         self.answer = node.get(path, headers={**SSE, **headers}, stream=True)
@@ -31,7 +31,7 @@ class Sse:
             if not line:
                 if "data" in event:
                     return event
-                event = {}  # "retry:" alone is no event
+                event = {}  # "retry:" alone is not an event
                 continue
             name, _, text = line.partition(":")
             event[name] = text.removeprefix(" ")
@@ -127,7 +127,7 @@ def test_from_the_end_there_is_only_what_comes_next(told):
 
 
 def test_who_began_at_the_end_and_saw_nothing_can_come_back_to_his_place(told):
-    """A browser that loses its connection asks for the same URL again, and says only which id came last."""
+    """A browser reconnects to the same URL, and sends only the last event id."""
     with Sse(told, "/events?context=order&from=end") as stream:
         place_id = next(line for line in stream.lines if line.startswith(b"id: ")).decode().removeprefix("id: ")
     begins = told.get("/events?from=end", headers=NDJSON).headers["Crema-From"]
@@ -152,7 +152,7 @@ def test_sse_resumes_after_last_event_id(told):
     with Sse(told, "/events") as stream:
         seen = [stream.next()["id"] for _ in range(3)]
         history = stream.history
-    for last in (seen[-1], seen[-1].removeprefix(f"{history}-")):  # a plain number is of the present history
+    for last in (seen[-1], seen[-1].removeprefix(f"{history}-")):  # a plain number refers to the current history
         for path in ("/events", "/events?from=1"):
             with Sse(told, path, **{"Last-Event-ID": last}) as stream:
                 assert stream.next()["id"] == f"{history}-{events[3]['offset']}"
@@ -172,7 +172,7 @@ def test_a_place_ahead_of_the_end_is_lost(told):
 
 
 def test_after_a_restore_a_followers_place_is_lost(make_node, tmp_path):
-    """Ahead of the cut or behind it: what the follower saw is not what is served now."""
+    """The reader's position is invalid whether it is before or after the restore point, because the history has changed."""
     first = make_node()
     for _ in range(5):
         place(first)

@@ -1,4 +1,4 @@
-"""Injected faults over HTTP and by the command line: /actuator/faults, `crema fault`, and what a customer sees of each kind."""
+"""Fault injection through /actuator/faults and `crema fault`, and the effect of each kind on clients."""
 
 import pytest
 
@@ -161,7 +161,7 @@ def test_a_node_that_is_killed_or_whose_disk_fails_recovers_what_it_answered(mak
         add(node, target=target, kind=kind)
         node.post("/orders", json=order_body(phone))
     except OSError:
-        pass  # the process is gone before it answers
+        pass  # the process exits before it responds
     code = node.wait_for_exit(10)
     assert code == (-9 if kind == "kill" else code) and code != 0
     node.session.close()

@@ -1,4 +1,4 @@
-"""spec/http.md: finders page as collections do, plain arrays too, and every row can be reached."""
+"""spec/http.md: finders are paginated like collections, also as plain arrays, and every row is reachable."""
 
 import pytest
 

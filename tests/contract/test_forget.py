@@ -1,4 +1,4 @@
-"""Somebody is forgotten: his orders stay in the books, and nothing tells whose they were."""
+"""Erasing a person: the orders stay in the books, but no longer identify the person."""
 
 import shutil
 
@@ -17,7 +17,7 @@ def order(node, phone):
 
 @pytest.fixture
 def restored(make_node, tmp_path):
-    """Stops the node, and starts another on what is left without those people."""
+    """Stops the node, and starts another on a restore that erases those people."""
     def go_on(node, *whom, system="cafeteria"):
         nothing_under_way(node)
         node.stop()
@@ -53,7 +53,7 @@ def test_a_phone_number_is_forgotten_everywhere(make_node, restored):
         assert sorted(sums().values()) == [1000, 2000]
         assert there.patch("/orders/1", json={"status": "OrderCanceled"}).status_code == 200
         wait_until(lambda: set(sums().values()) == {1000}, what="the sale without what he canceled")
-        order(there, HIS)  # he may come back, as somebody new
+        order(there, HIS)  # the person can return as a new customer
         wait_until(lambda: len(there.get(f"/mypages/search/findByPhoneNumber?phoneNumber={HIS}").json()) == 1, what="his new page")
     finally:
         there.kill9()

@@ -1,4 +1,4 @@
-"""spec/http.md: X-Forwarded-* from a trusted proxy and from nobody else; traceparent."""
+"""spec/http.md: X-Forwarded-* is accepted only from trusted proxies; traceparent."""
 
 import re
 
@@ -49,7 +49,7 @@ def test_problems_and_the_document_carry_the_prefix(behind_proxy):
 def test_a_forwarded_header_is_not_believed_from_anybody(node):
     created = node.post("/orders", json=order_body(), headers={"Forwarded": "for=192.0.2.1;host=coffee.example;proto=https"})
     assert created.headers["Location"].startswith(f"{node.base}/orders/")
-    assert node.get("/actuator/contexts", headers={"Forwarded": "for=192.0.2.1"}).status_code == 403  # a proxy on this machine speaks for others
+    assert node.get("/actuator/contexts", headers={"Forwarded": "for=192.0.2.1"}).status_code == 403  # a local proxy relays remote clients
 
 
 def test_nobody_else_is_believed(node):

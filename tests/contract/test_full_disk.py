@@ -1,4 +1,4 @@
-"""A disk that runs full under a node: callers are refused before anything fails, and let in again where room is made."""
+"""A full disk: requests are rejected before any write fails, and accepted again once space is freed."""
 
 import os
 
@@ -8,7 +8,7 @@ from crema import START_DEADLINE_S, nothing_under_way, order_body, place, run, t
 
 MIB = 1024 * 1024
 RESERVE = 4 * MIB
-LOOK_DEADLINE_S = 20  # the housekeeper looks every five seconds
+LOOK_DEADLINE_S = 20  # the housekeeper checks every five seconds
 
 
 def bytes_free(path):
@@ -17,7 +17,7 @@ def bytes_free(path):
 
 
 def fill(node, placed=0):
-    """Orders until a refusal stands: one that comes while a flush lags ends with that flush. How many orders there are, and the refusal."""
+    """Orders until a rejection persists; one caused by a lagging flush is temporary. Returns the order count and the rejection."""
     for _ in range(20000):
         answer = node.post("/orders", json=order_body())
         if answer.status_code == 201:

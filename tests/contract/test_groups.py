@@ -1,4 +1,4 @@
-"""Consumer groups by HTTP: GET /events?group=, and what operators see of them."""
+"""Consumer groups over HTTP: GET /events?group=, and their management endpoints."""
 
 import concurrent.futures
 import json
@@ -11,7 +11,7 @@ from crema import all_events, nothing_under_way, place, run, wait_until
 
 
 def take(node, group, **parameters):
-    """Events of orders, and their receipt. A change of the lead is waited for."""
+    """Returns a batch of order events, and its receipt. Waits out a leader change."""
     answer = wait_until(lambda: node.get("/events", params={"group": group, "context": "order", **parameters}), 30, "a batch")
     assert answer.headers["Cache-Control"] == "no-store" and answer.headers["Content-Type"] == "application/x-ndjson"
     return [json.loads(line) for line in answer.text.splitlines()], answer.headers.get("Crema-Receipt")
@@ -65,7 +65,7 @@ def test_a_partition_has_one_reader_until_it_acknowledges(make_node):
     node = make_node()
     for _ in range(9):
         place(node)
-    assert node.request("HEAD", "/events?group=billing&context=order").status_code == 200  # and takes nothing
+    assert node.request("HEAD", "/events?group=billing&context=order").status_code == 200  # and claims no batch
     receipts = {events[0]["id"]: receipt for events, receipt in (take(node, "billing", size=1, member="till") for _ in range(8))}
     assert sorted(receipts) == list(range(1, 9)) and take(node, "billing") == ([], None)
     [group] = node.get("/actuator/groups").json()
@@ -75,7 +75,7 @@ def test_a_partition_has_one_reader_until_it_acknowledges(make_node):
     assert acknowledge(node, "billing", receipts[1]) == 204
     events, receipt = take(node, "billing")
     assert ids(events) == [9]
-    assert acknowledge(node, "billing", receipts[1]) == 204 and take(node, "billing") == ([], None)  # a repetition frees nothing
+    assert acknowledge(node, "billing", receipts[1]) == 204 and take(node, "billing") == ([], None)  # a repeat releases no claim
     assert acknowledge(node, "another", receipt) == 409
     assert acknowledge(node, "billing", receipt + "x") == acknowledge(node, "", receipt) == 422
 

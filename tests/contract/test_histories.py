@@ -1,4 +1,4 @@
-"""Whatever can give an offset or a number out again begins a new history, and every way of reading shows it."""
+"""Every operation that can reuse an offset or a number starts a new history, and every read API reports it."""
 
 import json
 import shutil
@@ -18,7 +18,7 @@ def assert_is_lost(node, place_before):
 
 
 def read_as_a_group(node):
-    """The phone numbers of the orders that the group has not had."""
+    """The phone numbers of the orders that the group has not consumed yet."""
     phones = []
     while receipt := (batch := wait_until(lambda: node.get("/events?group=billing&context=order"), 30, "a batch")).headers.get("Crema-Receipt"):
         phones += [json.loads(line)["phoneNumber"] for line in batch.text.splitlines()]

@@ -1,11 +1,11 @@
-"""`crema backup --incremental`: one directory that is brought up to date, whole at every moment, whatever becomes of the node meanwhile."""
+"""`crema backup --incremental` updates one directory, which stays consistent at all times, even if the node fails."""
 
 import threading
 
 from crema import all_rows, nothing_under_way, order_body, place, run, total, wait_until
 
 MIB = 1024 * 1024
-# Flushes are frequent and segments short, so that what a backup needs is only in what the log keeps.
+# Frequent flushes and small segments, so that the backup depends on log retention.
 SMALL = {"data.logKeptBytes": 64 * MIB, "data.logSegmentBytes": 65536, "data.flushBytes": 65536}
 
 
@@ -20,14 +20,14 @@ def place_many(node, count=150):
 
 
 def rows_of(node):
-    """What customers see, without the links, which name the node."""
+    """The rows that clients see, without the links, which contain the node's address."""
     return {name: [(number, {k: v for k, v in fields.items() if k != "_links"}) for number, fields in all_rows(node, name)]
             for name in ("orders", "payments", "drinks", "mypages")}
 
 
 def test_it_follows_a_node_that_is_killed_and_stopped_and_is_served(make_node, tmp_path):
     node = make_node(SMALL)
-    copy = tmp_path / "copy" / "data"  # where a node called copy has its data
+    copy = tmp_path / "copy" / "data"  # the data directory of a node named copy
     copy.parent.mkdir()
     place_many(node)
     assert backup(node, copy).returncode == 0

@@ -1,4 +1,4 @@
-"""Notifications as e-mails, at a mail server that is not ours (aiosmtpd)."""
+"""Notifications by e-mail, against a third-party mail server (aiosmtpd)."""
 
 import email
 import email.policy
@@ -14,7 +14,7 @@ from test_webhook import make_certificate
 
 
 class Mailbox:
-    """`replies`: to the next e-mails, which are kept all the same."""
+    """`replies`: the SMTP replies to the next e-mails, which are recorded regardless."""
 
     def __init__(self):
         self.mails, self.replies = [], []
@@ -57,7 +57,7 @@ def test_a_customer_is_written_to_in_her_language_and_nobody_reads_her_address(p
     assert (last["To"], last["From"], last.get_content().strip()) == ("kim@example.com", "cafe@example.com", text) and last["Date"].datetime
     assert not any("kim@" in node.get(path).text for path in ("/orders", "/drinks", "/events", "/orders/1/trace"))
     place(node, "01044445555")
-    logged(node, "01044445555")  # who gave no address
+    logged(node, "01044445555")  # this customer gave no address
 
 
 def test_a_guest_gets_her_receipt_by_mail_where_customers_get_kakaotalk_messages(post_office, tmp_path):

@@ -1,4 +1,4 @@
-"""A menu with prices, and the report of what was sold: the same on one node, in a cluster, and in several shards."""
+"""The menu and the sales report behave the same on one node, in a cluster, and with several shards."""
 
 import csv
 import io
@@ -43,7 +43,7 @@ def test_the_menu_says_what_can_be_ordered_and_for_how_much(node, offer, phone):
 
 def test_a_new_price_counts_for_every_customer_once_it_is_answered(node, offer):
     mocha = offer("mocha", 1)
-    phones = [f"0102000000{n}" for n in range(6)]  # of all shards
+    phones = [f"0102000000{n}" for n in range(6)]  # covers all shards
     for price in (1, 2, 3):
         for phone in phones:
             place(node, phone, product="mocha", qty=1, amt=price)

@@ -1,4 +1,4 @@
-"""Numbers and lengths as JSON says them: exact, or refused. Nothing is rounded on its way from a caller's digits to the answer's."""
+"""JSON numbers and lengths are handled exactly or rejected. Nothing is rounded between request and response."""
 
 import json
 
@@ -20,7 +20,7 @@ def offer(node, price, stock="10"):
 
 
 def amount_of_order(node, price, qty):
-    """As it is shown, digit by digit."""
+    """The amount's exact digits in the response."""
     catalog = int(offer(node, price, stock=str(qty)).headers["Location"].rsplit("/", 1)[1])
     customer, _ = create(node, "/customers", {"name": "Kim"})
     order, _ = create(node, "/orders", {"qty": qty, "foodcaltalogid": catalog, "customerid": customer})
@@ -65,7 +65,7 @@ def test_a_whole_number_has_many_spellings(node, stock, kept):
 def test_a_number_that_a_double_cannot_tell_is_not_rounded(node):
     assert offer(node, "1", "2.5").status_code == 400
     refused(offer(node, "1", "9007199254740993.0"), 422, "stock")
-    # Without a bound it is kept as it is: here, the number of a customer that is not there.
+    # An unbounded value is preserved exactly: here, the number of a customer that does not exist.
     answer = post(node, "/orders", '{"qty":1,"foodcaltalogid":1,"customerid":9223372036854775808.0}')
     refused(answer, 422, "customerid")
 
@@ -76,7 +76,7 @@ def test_lengths_count_characters(node):
     refused(node.post("/customers", json={"name": longest + "x"}), 422, "name")
     schema = node.get("/profile/customers", headers={"Accept": "application/schema+json"}).json()
     assert schema["properties"]["name"]["maxLength"] == 100
-    assert "minLength" not in schema["properties"]["name"]  # a personal text may be empty in an answer
+    assert "minLength" not in schema["properties"]["name"]  # personal data may be empty in a response
 
 
 @pytest.mark.parametrize("body, key", [

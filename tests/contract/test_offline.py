@@ -1,4 +1,4 @@
-"""Offline work on a damaged data directory, or up to a point that cannot be meant, ends within seconds with a word that helps."""
+"""Given a damaged data directory or an invalid target point, offline commands exit within seconds with a helpful message."""
 
 import json
 import os
@@ -27,7 +27,7 @@ def data(tmp_path_factory):
 
 @pytest.fixture
 def cut(data, tmp_path):
-    """A copy of a backup, cut to 80 %. Its very last pages may be free, and then nothing is lost."""
+    """A copy of a backup, truncated to 80 %. Removing only the last pages might lose nothing, because they may be free."""
     copy = tmp_path / "cut"
     shutil.copytree(data.parent / "backup", copy)
     file = copy / "data.mdb"
@@ -125,7 +125,7 @@ def test_a_dry_run_says_what_a_restore_does_and_writes_nothing(data, tmp_path):
 
 
 def test_what_is_derived_and_damaged_is_made_anew_by_a_restore(data, tmp_path):
-    """One page after the other is overwritten; where the report says that the journal can be read, a restore brings everything back."""
+    """Overwrites each page in turn. If the report says that the journal is readable, a restore recovers everything."""
     whole = (data / "data.mdb").read_bytes().rstrip(b"\0")
     tried = restored = 0
     for page in range(2, len(whole) // 4096, 5):
@@ -174,7 +174,7 @@ def test_a_damaged_log_is_refused_and_cut_only_when_told_to(tmp_path):
     said = crema("verify", "--repair", "--yes", "--data", node.data)
     assert said.returncode == 0 and "clean" in said.stdout, said
     assert (node.data / "log.lost" / segment.name).read_bytes() == spoilt
-    assert crema("verify", "--repair", "--data", node.data).returncode == 0  # nothing is left to mend
+    assert crema("verify", "--repair", "--data", node.data).returncode == 0  # nothing is left to repair
     node.start()
     kept = node.get("/orders").json()["page"]["totalElements"]
     assert 0 < kept < len(orders)

@@ -19,7 +19,7 @@ def test_health_shapes(node):
 
 
 def test_nothing_is_served_before_readiness(make_node):
-    """From launch on, whoever is answered at all sees DOWN or UP, and UP once only."""
+    """From launch on, every response is DOWN or UP, and the status changes to UP only once."""
     node = make_node()
     for _ in range(200):
         place(node)
@@ -52,7 +52,7 @@ def test_a_graceful_stop_finishes_what_is_in_flight(make_node):
     node.terminate()
 
     def down():
-        # On a connection that was open before: the listener is closed from the first moment.
+        # Uses an existing connection, because the listener closes immediately.
         try:
             answer = watcher.get(node.base + "/actuator/health/readiness", timeout=5)
         except requests.ConnectionError:
@@ -64,7 +64,7 @@ def test_a_graceful_stop_finishes_what_is_in_flight(make_node):
     poster.join(20)
     assert [a.status_code for a in answers] == [201]
     assert answers[0].headers.get("Connection", "").lower() == "close"
-    for idle in (watcher, node.session):  # else the node gives them http.drainIdleMs
+    for idle in (watcher, node.session):  # otherwise the node waits http.drainIdleMs for them
         idle.close()
     assert node.wait_for_exit() == 0
     node.settings.clear()
@@ -190,7 +190,7 @@ def test_contexts_can_be_stopped_and_started(make_node):
 
 
 def test_a_stopped_context_is_still_stopped_for_the_customers_reads(make_node):
-    """Stopping a context stops its work; what is on disk can be read."""
+    """A stopped context handles no messages, but its stored data stays readable."""
     node = make_node()
     order_id = place(node)
     node.context("order").stop()
@@ -236,10 +236,10 @@ def test_management_asks_for_its_token_where_one_is_set(make_node):
 
 
 @pytest.mark.parametrize("headers, status", [
-    ({"X-Forwarded-For": "10.0.0.1"}, 403),  # a proxy on this machine is no reason to let its clients in
+    ({"X-Forwarded-For": "10.0.0.1"}, 403),  # clients of a local proxy do not count as local
     ({"Host": "rebound.example"}, 403),
     ({"Origin": "http://localhost:3000", "Sec-Fetch-Site": "same-site"}, 403),
-    ({"Content-Type": "text/plain"}, 415),  # as a page may send it without asking first
+    ({"Content-Type": "text/plain"}, 415),  # a page can send this type without a preflight
 ])
 def test_management_without_a_token_is_for_programs_of_this_machine_only(node, headers, status):
     refused = node.post("/actuator/contexts/drink/stop", headers={**node.as_manager, **headers})

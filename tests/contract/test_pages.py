@@ -1,4 +1,4 @@
-"""The browser pages that are in the binary: who is led to them, how they may be kept, and what guards them."""
+"""The web UI embedded in the binary: redirects, caching and security headers."""
 
 import re
 
@@ -24,7 +24,7 @@ def test_a_browser_is_led_to_the_pages_and_a_program_gets_links(node):
 
 
 def test_every_file_that_the_page_names_is_there_and_guarded(node):
-    page = node.get("/ui/orders/17")  # a route of the pages' own
+    page = node.get("/ui/orders/17")  # a client-side route
     assert 'data-system="cafeteria"' in page.text and 'data-heartbeat-ms="15000"' in page.text
     named = files_of(page.text)
     assert {path.rsplit(".", 1)[1] for path in named} >= {"js", "css", "svg"}

@@ -32,7 +32,7 @@ def test_all_spellings_are_stored_and_found_as_one(node):
 
 @pytest.fixture
 def before(make_node):
-    """A stopped node that stored each number as it came. Order 3 is canceled, and the cancel of order 4 is still under way."""
+    """A stopped node that stored phone numbers without normalizing them. Order 3 is canceled; order 4's cancellation is in flight."""
     node = make_node({"shop.country": ""})
     for n, spelling in enumerate([*SPELLINGS, SPELLINGS[0], OTHERS, "abc"]):
         place(node, spelling, {"Idempotency-Key": f"order {n + 1}"})
@@ -85,7 +85,7 @@ def test_she_is_forgotten_in_every_spelling(before, make_node):
     assert before.post("/orders", json={**order_body(HERS), "email": "her@example.com"}).ok
     nothing_under_way(before)
     before.stop()
-    for attempt in range(2):  # her pseudonym is random, and decides in which lane her cancels lie
+    for attempt in range(2):  # the pseudonym is random, and determines the lane of the customer's cancellations
         restore(before.data, before.directory / f"shards{attempt}", "--shards", 3, "--forget", f"phoneNumber={HERS}")
     node = make_node(started=False)
     restore(before.data, node.data, "--forget", "phoneNumber=010.1234.5678", "--forget", f"phoneNumber={HERS}")
@@ -108,7 +108,7 @@ def test_a_request_from_before_is_known_again(before):
 
 def test_a_chain_that_was_undone_stays_undone_in_a_merged_sale(make_node):
     old = make_node({"shop.country": "", "runtime.outboxMax": 100})
-    old.context("drink").stop()  # once its outbox is full, a payment is refused behind its sale
+    old.context("drink").stop()  # once the outbox is full, a payment is rejected after its sale was counted
     taken = sum(old.post("/orders", json=order_body(SPELLINGS[n % 2])).ok for n in range(104))
     wait_until(lambda: any(event["eventType"] == "SaleUncounted" for event in all_events(old)), what="the undo")
     old.stop()

@@ -1,4 +1,4 @@
-"""The process as its surroundings treat it: streams, signals, limits, secrets."""
+"""The process and its environment: standard streams, signals, limits, secrets."""
 
 import os
 import resource
@@ -19,7 +19,7 @@ def readiness(node):
 
 
 def launch(node, **options):
-    """Without the node's own redirection of output."""
+    """Launches the process without Node's output redirection."""
     assert node.process is None
     node.process = subprocess.Popen(node.command(), **options)
     wait_until(node.is_ready_or_dead, 30, "readiness")
@@ -53,7 +53,7 @@ def test_an_address_that_is_taken_is_refused_with_what_to_do(make_node):
 
 
 def test_the_limit_of_a_files_size_is_an_error_with_words(make_node):
-    """SIGXFSZ would end the process without one."""
+    """By default, SIGXFSZ would end the process without a message."""
     node = make_node({"data.preallocateBytes": 0, "data.logSegmentBytes": 65536, "data.flushBytes": 65536, "log.access": "false"}, started=False)
     limit = 512 << 10
     node.output.touch()
@@ -90,13 +90,13 @@ def test_sighup_takes_a_new_token_from_its_file(make_node, tmp_path):
 
 
 def test_sighup_opens_the_log_files_anew(make_node):
-    """As logrotate does it: the files are moved away, then the process is told."""
+    """Like logrotate: renames the files, then signals the process."""
     node = make_node()
     logs = {name: node.data / "logs" / name for name in ("crema.log", "access.log")}
     moved = {name: file.with_suffix(".moved") for name, file in logs.items()}
 
     def leave_lines(phone):
-        """One in each file: a notification, and a request that names the number."""
+        """Causes one line in each file: a notification, and a request that contains the number."""
         place(node, phone)
         node.get(f"/nothing-of-{phone}")
 
@@ -152,7 +152,7 @@ def test_told_to_stop_a_node_says_so_to_its_probes_before_the_door_closes(make_n
     answer = node.post("/orders", json=order_body())
     assert answer.status_code == 201 and answer.headers["Connection"] == "close"
     assert node.get("/actuator/health/liveness").status_code == 200
-    node.terminate()  # again: at once
+    node.terminate()  # a second signal skips the delay
     assert node.wait_for_exit(20) == 0
 
 
@@ -183,7 +183,7 @@ def test_a_stop_with_too_few_descriptors_ends(make_node):
 
 
 def test_a_node_that_starts_says_that_it_is_starting(make_node):
-    """Whoever asks from the first moment on is answered, or told that the node starts; nobody hears of a stopped context."""
+    """A request during startup is served, or told that the node is starting. None reports a stopped context."""
     node = make_node()
     for _ in range(3):
         node.stop()

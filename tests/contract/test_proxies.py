@@ -1,4 +1,4 @@
-"""Behind real proxies: as docs/operate/proxies.md sets them up, and an nginx that nobody has told anything."""
+"""A node behind real proxies: configured as in docs/operate/proxies.md, and nginx with its defaults."""
 
 import json
 import os
@@ -21,7 +21,7 @@ def of_page(file):
 
 
 class Proxy:
-    """One that leads to a node. Only the addresses of its configuration are changed."""
+    """A proxy in front of a node. Only the addresses in its configuration are changed."""
 
     def __init__(self, kind, text, node, directory):
         self.port = free_port()
@@ -80,7 +80,7 @@ as_told = pytest.mark.parametrize("kind", FILES)
                          ids=["nginx-as-it-comes", *FILES])
 @pytest.mark.parametrize("accept", ["text/event-stream", "application/x-ndjson"])
 def test_a_new_event_comes_through_at_once(make_node, start_proxy, kind, text, accept):
-    node = make_node({"http.sseHeartbeatMs": 600_000})  # nothing else pushes the event along
+    node = make_node({"http.sseHeartbeatMs": 600_000})  # so that no heartbeat flushes the event
     proxy = start_proxy(kind, text, node)
     for path in ("/events", "/orders/{}/events"):
         order_id = place(node)
@@ -109,7 +109,7 @@ def test_a_slow_upload_is_waited_for_by_the_proxy(make_node, start_proxy, kind):
     with node.connect() as direct, socket.create_connection(("127.0.0.1", proxy.port), timeout=ANSWER_DEADLINE_S) as through:
         through.sendall(head + body[:9])
         direct.sendall(head + body[:9])
-        assert direct.recv(65536).startswith(b"HTTP/1.1 408 ")  # so that much time has passed
+        assert direct.recv(65536).startswith(b"HTTP/1.1 408 ")  # proves that the read timeout has elapsed
         through.sendall(body[9:])
         assert through.recv(65536).startswith(b"HTTP/1.1 201 ")
 
@@ -124,7 +124,7 @@ def test_who_is_refused_as_a_proxy_has_compressed_is_told_so_and_what_helps(make
     assert refused.status_code == 412 and "has not changed" in refused.json()["detail"]
     version = refused.json()["detail"].rsplit(" ", 1)[1].rstrip(".")
     assert proxy.request("PATCH", path, json={"status": "OrderCanceled"}, headers={"If-Match": version}).status_code == 200
-    # With the page's nginx, tags stay as they are.
+    # The documented nginx configuration preserves ETags.
     proxy = start_proxy("nginx", GZIP + of_page(FILES["nginx"]), node)
     tag = proxy.request("GET", path).headers["ETag"]
     assert proxy.request("GET", path, headers={"If-Match": tag}).status_code == 200

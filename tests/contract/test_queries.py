@@ -1,4 +1,4 @@
-"""Filters, ranges, sorting and cursors. Lists are compared with the same question put to the rows in Python."""
+"""Filters, ranges, sorting and cursors. Each result is compared with the same query evaluated in Python."""
 
 import csv
 import datetime
@@ -14,7 +14,7 @@ from crema import SETTABLE_CLOCK, all_rows, embedded, id_of, make_random, place,
 from people import People
 
 COMPARISONS = {"": operator.eq, "[gt]": operator.gt, "[gte]": operator.ge, "[lt]": operator.lt, "[lte]": operator.le}
-AMOUNTS = [1, 255, 256, 1000, 65536]  # few, so that pages end among equal ones; around the ends of bytes
+AMOUNTS = [1, 255, 256, 1000, 65536]  # few values, so that pages end within ties; near byte boundaries
 PRODUCTS = ["tea", "tea ", "teapot", "유자차 & 50%+[x]=?"]
 MINE, OTHERS = "01011111111", "01022222222"
 FINDER = "/orders/search/findByPhoneNumber?phoneNumber="
@@ -34,7 +34,7 @@ def link_of(page, link="next"):
 
 
 def follow(node, url, link="next", **options):
-    """Each page from this one on. The next is read only when it is asked for."""
+    """Lazily yields each page, starting at `url`."""
     for _ in range(300):
         page = node.get(url, **options)
         assert page.status_code == 200, (url, page.text)
@@ -133,7 +133,7 @@ def test_a_cursor_belongs_to_its_question(node, placed):
 
 
 def forgeries(cursor):
-    """Changed in each byte, cut and extended. Each has the right checksum: FNV-1a can be run backwards to its seed."""
+    """The cursor with each byte changed, truncated, and extended. Checksums are valid, because FNV-1a can be reversed to find its seed."""
     prime, whole = 0x100000001b3, bytes.fromhex(cursor)
     body, seed = whole[:-8], int.from_bytes(whole[-8:], "little")
     for byte in reversed(body):

@@ -1,4 +1,4 @@
-"""spec/http.md: which representation is sent, who may keep it, and how a reader asks whether it is still right."""
+"""spec/http.md: content negotiation, cache policy and conditional requests."""
 
 import json
 import re
@@ -159,7 +159,7 @@ def test_long_answers_are_compressed_where_that_is_asked_for(node):
     for _ in range(10):
         place(node)
     plain = node.get(LONG, headers={"Accept-Encoding": "identity"})
-    zipped = node.get(LONG, headers={"Accept-Encoding": "gzip"})  # requests unpacks it
+    zipped = node.get(LONG, headers={"Accept-Encoding": "gzip"})  # requests decompresses it
     assert zipped.headers["Content-Encoding"] == "gzip" and zipped.json() == plain.json()
     assert int(zipped.headers["Content-Length"]) * 3 < len(plain.content)
     assert zipped.headers["ETag"] not in ("", plain.headers["ETag"]) and "Accept-Encoding" in listed(plain, "Vary")

@@ -44,7 +44,7 @@ def fill_and_back_up(node, backup):
 
 
 def restore(backup, target, *options):
-    """What it printed on standard error."""
+    """Returns the command's standard error."""
     planned, done = (run("restore", backup, "--data", target, *options, *more) for more in (["--dry-run"], []))
     assert done.returncode == 0, done.stderr
     assert planned.stdout.removeprefix("would restore ") in done.stdout and "calls are paused" in planned.stdout
@@ -53,7 +53,7 @@ def restore(backup, target, *options):
 
 
 def check_goes_on(node, orders, lists, history):
-    wait_until(lambda: lists_of(node) == lists, what="the original's lists")  # views go on from their checkpoints
+    wait_until(lambda: lists_of(node) == lists, what="the original's lists")  # views resume from their checkpoints
     assert history_of(node) != history
     assert order_each(node, "first") == orders
     assert not set(order_each(node, "third")) & dict(lists["orders"]).keys()

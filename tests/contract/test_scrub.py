@@ -1,4 +1,4 @@
-"""Damage in stored data is told before anybody asks for what is damaged."""
+"""Corruption of stored data is reported before a client requests that data."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""/session: somebody signs in by a browser with a token, and what others cannot do with his cookie."""
+"""/session: browser sign-in with a token, and protection of the cookie against misuse."""
 
 import json
 
@@ -29,7 +29,7 @@ def token(secrets):
 
 @pytest.fixture
 def serve(make_node, secrets, token):
-    token("nobody")  # makes the keys
+    token("nobody")  # creates the keys
     return lambda system="cafeteria", **settings: make_node({"security.keysFile": secrets / "tokens.json", **settings}, system=system)
 
 
@@ -53,7 +53,7 @@ def test_the_cookie_is_as_good_as_the_token(serve, token):
     assert who == {"asks": True, "signedIn": True, "name": "kim", "roles": ["customer"], "own": {"phoneNumber": MINE}}
     assert browser.post("/orders", json=order_body(MINE)).status_code == 201
     assert browser.get("/orders/1").status_code == 200 and browser.get("/orders").status_code == 403
-    # Another node with the same keys knows the browser as well.
+    # Another node with the same keys accepts the cookie too.
     assert requests.get(serve().base + "/orders/1", cookies={"crema-session": kim}, timeout=ANSWER_DEADLINE_S).status_code == 404
 
 
@@ -85,8 +85,8 @@ def test_what_is_no_token_signs_nobody_in(serve, token):
 @pytest.mark.parametrize("headers", [
     {"Crema-Page": None},                                       # a form, or a page that may not send headers
     {"Crema-Page": "1", "Origin": "https://evil.example"},
-    {"Crema-Page": "1", "Origin": "null"},                      # a frame in a sandbox
-    {"Crema-Page": "1", "Origin": "http://127.0.0.1:1"},        # another program of this machine, to which the cookie goes, too
+    {"Crema-Page": "1", "Origin": "null"},                      # a sandboxed frame
+    {"Crema-Page": "1", "Origin": "http://127.0.0.1:1"},        # another local program, which also receives the cookie
     {"Crema-Page": "1", "Origin": None, "Sec-Fetch-Site": "cross-site"},
     {"Crema-Page": "1", "Origin": None, "Sec-Fetch-Site": "same-site"},
 ])
@@ -99,15 +99,15 @@ def test_a_foreign_page_changes_nothing_by_the_cookie(serve, token, headers):
         assert refused.status_code == 403, (method, path)
     assert browser.get("/orders").json()["page"]["totalElements"] == 0
     assert browser.who()["signedIn"] and all(c["state"] == "running" for c in browser.get("/actuator/contexts").json())
-    # It may read nothing either: a browser does not let it, as no answer allows it to.
+    # The other origin cannot read either: no response has the CORS header that a browser requires.
     assert "Access-Control-Allow-Origin" not in browser.get("/orders", headers={"Origin": "https://evil.example"}).headers
-    # A token is no browser's to add: whoever sends it means it.
+    # Browsers never add a bearer token automatically, so it needs no CSRF check.
     meant = {"Authorization": f"Bearer {token('manager')}", "Crema-Page": None, "Origin": "https://partner.example", "Sec-Fetch-Site": "cross-site"}
     assert browser.post("/orders", json=order_body(), headers=meant).status_code == 201
 
 
 def test_a_page_whose_name_was_bent_to_this_machine_manages_nothing(serve, token, make_node):
-    """DNS rebinding: for the browser it is the page's own origin, so only Host tells; and the cookie stays with the true name."""
+    """DNS rebinding: the browser sees a same-origin request, so only Host reveals the attack. The cookie stays with the real host name."""
     bent = {"Host": "rebound.example", "Origin": "http://rebound.example", "Sec-Fetch-Site": "same-origin", "Crema-Page": "1"}
     asking, open_to_all = serve(), make_node()
     signed_in = sign_in(asking, token("operator"))
@@ -115,7 +115,7 @@ def test_a_page_whose_name_was_bent_to_this_machine_manages_nothing(serve, token
     for node, status in ((asking, 401), (open_to_all, 403)):
         for path in ("/actuator/contexts/drink/stop", "/actuator/backup"):
             assert requests.post(node.base + path, json={"directory": "/x"}, headers=bent, timeout=ANSWER_DEADLINE_S).status_code == status
-    # Somebody's cookie of the true name, if a browser sent it, would not make the bent one true.
+    # Even a cookie for the real host name would not make the rebound name acceptable.
     with_cookie = {"Host": "rebound.example", "Cookie": f"crema-session={signed_in.cookie()}"}
     assert signed_in.post("/actuator/contexts/drink/start", json={}, headers=with_cookie).status_code == 403
 
@@ -135,7 +135,7 @@ def test_who_signs_out_is_out_with_all_that_is_open(serve, token):
     silent = [stream.iter_lines(chunk_size=1) for stream in streams]
     assert [next(lines) for lines in silent] == [b"", b""]
     assert browser.request("DELETE", "/session").status_code == 204
-    assert set(silent[0]) <= {b""}  # it ends
+    assert set(silent[0]) <= {b""}  # the stream ends
     others.post("/orders", json=order_body())
     assert next(line for line in silent[1] if line)
     assert browser.who() == NOBODY and browser.cookie() is None
@@ -144,7 +144,7 @@ def test_who_signs_out_is_out_with_all_that_is_open(serve, token):
     lines = [json.loads(line) for line in (node.data / "logs" / "audit.log").read_text().splitlines()]
     assert [(line["who"], line["method"], line["target"], line["status"]) for line in lines[:3]] == [
         ("kim", "POST", "/session", 200), ("lee", "POST", "/session", 200), ("kim", "DELETE", "/session", 204)]
-    node.stop()  # then its logs are whole
+    node.stop()  # flushes the log files
     told = "".join(file.read_text() for file in (node.data / "logs").iterdir()) + node.output.read_text()
     assert kim.rsplit(".", 1)[1] not in told
 
@@ -167,7 +167,7 @@ def test_each_system_has_a_session_of_its_own(make_node, secrets, token):
     assert browser.get("/hotel/session").json() == NOBODY and browser.get("/session").status_code == 404
     assert browser.request("DELETE", "/cafeteria/session").status_code == 204
     assert browser.get("/cafeteria/drinks").status_code == 401
-    # The node knows of the end, whichever system it is.
+    # The revocation applies to all systems on the node.
     assert Browser(house.base).post("/hotel/session", json={"token": barista}).status_code == 401
 
 
@@ -178,7 +178,7 @@ def test_who_tries_tokens_at_the_door_slows_himself_down(serve, token):
 
 
 def test_one_client_has_only_so_much_open(serve, token, make_node):
-    """At the edge of http.inFlightPerClientMax, and back."""
+    """Reaches the limit http.inFlightPerClientMax, then drops below it."""
     asking, open_to_all = serve(**{"http.inFlightPerClientMax": 3}), make_node({"http.inFlightPerClientMax": 3})
     kim, lee = ({"Authorization": f"Bearer {token('manager', sub=name)}"} for name in ("kim", "lee"))
 

@@ -1,4 +1,4 @@
-"""Spans over HTTP: traceparent in and out, the request's own span, what is kept, and the export to a collector."""
+"""Spans over HTTP: incoming and outgoing traceparent, the request's span, retention, and export to a collector."""
 
 import http.server
 import json
@@ -92,7 +92,7 @@ def test_sampling_is_a_share_of_the_requests(make_node):
 
 
 class Collector:
-    """Keeps what is posted to it; answers with the next status, the last one for ever."""
+    """Records each POST, and responds with the next status. The last status repeats."""
 
     def __init__(self, statuses):
         self.statuses, self.posts, self.lock = list(statuses), [], threading.Lock()

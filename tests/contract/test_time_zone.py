@@ -1,4 +1,4 @@
-"""Days and months begin when they do where the shop is."""
+"""Days and months follow the shop's time zone."""
 
 import datetime
 

@@ -1,4 +1,4 @@
-"""A door with TLS: who gets in, what it speaks, and what it says to who comes by http."""
+"""The HTTP API with TLS: client authentication, protocols, and the response to plain HTTP."""
 
 import errno
 import os
@@ -18,7 +18,7 @@ from crema import ANSWER_DEADLINE_S, order_body, run, wait_until
 
 @pytest.fixture(scope="module")
 def certificates(tmp_path_factory):
-    """The directory of an authority, with one certificate for the door and one for a client."""
+    """The directory of a CA, with one server certificate and one client certificate."""
     directory = tmp_path_factory.mktemp("certificates")
     assert run("certs", directory, "localhost", "barista").returncode == 0
     return directory
@@ -29,12 +29,12 @@ def door(certificates, **more):
 
 
 class Secure:
-    """A client that trusts the authority, and shows a certificate where it has one."""
+    """A client that trusts the CA, and presents a certificate if it has one."""
 
     def __init__(self, node, certificates, client=None):
         self.base = f"https://localhost:{node.port}"
         self.session = requests.Session()
-        self.session.trust_env = False  # the environment may name other authorities, which would win
+        self.session.trust_env = False  # a CA bundle in the environment would take precedence
         self.session.verify = str(certificates / "authority.pem")
         if client:
             self.session.cert = (str(certificates / f"{client}.pem"), str(certificates / f"{client}-key.pem"))
@@ -60,7 +60,7 @@ def serve(make_node, certificates):
 
 
 def handshake(node, certificates, **options):
-    """The connection of a client that wants it so."""
+    """Connects with the given TLS options."""
     context = ssl.create_default_context(cafile=certificates / "authority.pem")
     for name, value in options.items():
         if name == "alpn":
@@ -91,7 +91,7 @@ def test_who_comes_by_http_is_sent_to_https(serve, certificates):
     assert followed.status_code == 201
 
 
-@pytest.mark.filterwarnings("ignore:ssl.TLSVersion")  # old versions are what it asks for
+@pytest.mark.filterwarnings("ignore:ssl.TLSVersion")  # the test requests old versions on purpose
 def test_only_modern_tls_is_spoken(serve, certificates):
     node, _ = serve()
     with handshake(node, certificates) as newest:
@@ -119,7 +119,7 @@ def test_a_certificate_tells_who_a_machine_is(serve, certificates, tmp_path):
     node, barista = serve("barista", **settings)
     assert barista.request("GET", "/drinks").status_code == 200
     assert barista.request("GET", "/actuator/prometheus").status_code == 403
-    # A gateway's certificate says nothing of those for whom it asks.
+    # A gateway's certificate does not identify the users whose requests it forwards.
     assert barista.request("GET", "/drinks", headers={"X-Forwarded-For": "10.0.0.1"}).status_code == 401
     assert Secure(node, certificates, "localhost").request("GET", "/drinks").status_code == 401
 
@@ -148,7 +148,7 @@ def test_a_greeting_that_does_not_come_to_its_end_is_not_waited_for(serve):
 
 
 def test_slow_greetings_keep_nobody_else_waiting(serve, certificates):
-    """Two hundred clients send one byte after the other. All of them together have no more time than one."""
+    """Two hundred clients send their handshakes byte by byte. Their timeouts run concurrently."""
     node, caller = serve(**{"http.requestReadTimeoutMs": 1000})
     hello, begun = client_hello(certificates), time.monotonic()
     slow = [node.connect() for _ in range(200)]
@@ -159,7 +159,7 @@ def test_slow_greetings_keep_nobody_else_waiting(serve, certificates):
         for s in list(slow):
             try:
                 s.sendall(hello[at:at + 1])
-            except OSError:  # the node has hung up
+            except OSError:  # the node has closed the connection
                 slow.remove(s)
         at += 1
         assert at < len(hello) and time.monotonic() - begun < 20, f"{len(slow)} still greet"
@@ -168,12 +168,12 @@ def test_slow_greetings_keep_nobody_else_waiting(serve, certificates):
         assert time.monotonic() - asked < 2
         return not slow
 
-    wait_until(all_are_dropped, 20, "the end of all greetings")  # its pauses make the bytes last longer than the limit
+    wait_until(all_are_dropped, 20, "the end of all greetings")  # polling sends the bytes too slowly for the timeout
     assert time.monotonic() - begun > 0.9
 
 
 def client_hello(certificates):
-    """What a client says first."""
+    """The bytes of a TLS ClientHello."""
     sent = ssl.MemoryBIO()
     client = ssl.create_default_context(cafile=certificates / "authority.pem").wrap_bio(ssl.MemoryBIO(), sent, server_hostname="localhost")
     with pytest.raises(ssl.SSLWantReadError):
@@ -182,7 +182,7 @@ def client_hello(certificates):
 
 
 def broken(hello, rng):
-    """The greeting, damaged in one of many ways; or noise that begins like one."""
+    """A randomly corrupted ClientHello, or noise that starts like one."""
     kind = rng.randrange(4)
     if kind == 0:
         return hello[:3] + rng.randbytes(rng.randrange(1, 2000))
@@ -202,7 +202,7 @@ def test_a_thousand_broken_greetings_do_no_harm(serve, certificates, rng):
             try:
                 client.sendall(broken(hello, rng))
                 client.shutdown(socket.SHUT_WR)
-                while client.recv(4096):  # to its end: the node waits for nobody who has said all he had to say
+                while client.recv(4096):  # until EOF: the node does not wait for a client that has finished sending
                     pass
             except OSError as error:  # after a reset, shutdown() fails with ENOTCONN
                 assert isinstance(error, ConnectionError) or error.errno == errno.ENOTCONN, error
@@ -218,7 +218,7 @@ def test_ten_thousand_idle_connections_keep_nobody_waiting(serve, certificates):
     resource.setrlimit(resource.RLIMIT_NOFILE, (count + 200, hard))
     node, caller = serve(**{"http.connectionsMax": count + 50, "http.keepAliveIdleMs": 600_000})
     context = ssl.create_default_context(cafile=certificates / "authority.pem")
-    context.maximum_version = ssl.TLSVersion.TLSv1_2  # in which a client that comes again costs next to nothing
+    context.maximum_version = ssl.TLSVersion.TLSv1_2  # session resumption is very cheap in this version
     known = None
 
     def connect(_):
@@ -263,7 +263,7 @@ def test_a_refusal_is_read_though_the_client_is_still_sending(serve, certificate
             for _ in range(100):
                 client.sendall(b" " * 16384)
         except OSError:
-            pass  # it has closed: what it said is there
+            pass  # the node has closed the connection; its response was received
         assert client.recv(100).startswith(b"HTTP/1.1 413 ")
 
 
@@ -289,7 +289,7 @@ def test_a_new_certificate_holds_without_a_restart(serve, certificates, tmp_path
     for name in ("localhost.pem", "localhost-key.pem"):
         (own / name).write_bytes((certificates / name).read_bytes())
     node, caller = serve(**{key: own / value.name for key, value in door(certificates).items()})
-    assert run("certs", own, "localhost").returncode == 0  # by another authority
+    assert run("certs", own, "localhost").returncode == 0  # signed by another CA
 
     def shown(directory):
         try:
@@ -300,7 +300,7 @@ def test_a_new_certificate_holds_without_a_restart(serve, certificates, tmp_path
     assert not shown(own)
     node.process.send_signal(signal.SIGHUP)
     wait_until(lambda: shown(own), what="the new certificate")
-    assert caller.request("GET", "/orders").status_code == 200  # its connection was there before
+    assert caller.request("GET", "/orders").status_code == 200  # on its existing connection
     (own / "localhost-key.pem").write_text("nothing")
     node.process.send_signal(signal.SIGHUP)
     log = node.data / "logs" / "crema.log"

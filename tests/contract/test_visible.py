@@ -1,4 +1,4 @@
-"""What a customer sends cannot drive the terminal of whoever looks at it, nor hide in a log."""
+"""Customer input cannot inject terminal control sequences, or hide text in a log."""
 
 import json
 

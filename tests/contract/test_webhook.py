@@ -1,5 +1,4 @@
-"""Notifications as POSTs: to a receiver that speaks TLS, with a certificate as people make one for themselves, and to one that takes
-some and refuses others."""
+"""Notifications by webhook: to a TLS receiver with a self-signed certificate, and to a receiver that rejects some of them."""
 
 import base64
 import hashlib
@@ -18,7 +17,7 @@ from crema import order_body, place, run, wait_until
 
 
 def make_certificate(directory):
-    """(certificate, key): made out to 127.0.0.1, signed by itself."""
+    """Returns a self-signed (certificate, key) for 127.0.0.1."""
     certificate, key = directory / "certificate.pem", directory / "key.pem"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=receiver",
                     "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate], check=True, capture_output=True)
@@ -32,7 +31,7 @@ def certificate(tmp_path_factory):
 
 @pytest.fixture
 def receiver(certificate):
-    """Takes what is posted; `taken` is that, in order."""
+    """Accepts all POSTs, and records them in order in `taken`."""
     taken = []
 
     class Handler(http.server.BaseHTTPRequestHandler):
@@ -45,7 +44,7 @@ def receiver(certificate):
             pass
 
     class Server(http.server.ThreadingHTTPServer):
-        def handle_error(self, *_):  # a client that does not trust it is no fault of its own
+        def handle_error(self, *_):  # a client that distrusts the certificate is expected
             pass
 
     server = Server(("127.0.0.1", 0), Handler)
@@ -215,7 +214,7 @@ def test_a_log_that_cannot_be_written_holds_notifications_back(tmp_path, make_no
 
 
 def test_each_post_is_signed_with_each_key(make_node, hook, tmp_path):
-    """As the receiver's side of Standard Webhooks checks it."""
+    """Verifies the signature as a Standard Webhooks receiver does."""
     keys = [bytes([n]) * 32 for n in (1, 2)]
     file = tmp_path / "webhook.key"
     file.write_text(",".join("whsec_" + base64.b64encode(key).decode() for key in keys) + "\n")

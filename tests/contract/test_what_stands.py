@@ -1,5 +1,5 @@
-"""What a caller was told stands, and what did not happen is not told: dead letters that are sent again, refusals before their ground is
-on disk, undos that fail. Each with the real binary and its injected faults."""
+"""Responses stay true, and report nothing that did not happen. Covers replayed dead letters, rejections based on state that is not yet
+durable, and failing undos, using the real binary with injected faults."""
 
 import concurrent.futures
 import time
@@ -78,7 +78,7 @@ def test_a_refusal_waits_for_what_it_rests_on(make_node):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         both = [pool.submit(ask) for _ in range(2)]
         wait_until(lambda: "crema_requests_in_flight 2" in node.get("/actuator/prometheus").text, what="two orders under way")
-        time.sleep(0.3)  # a hundred times what the refusal took when it did not wait
+        time.sleep(0.3)  # 100 times the latency of a rejection that does not wait for the disk
         assert told == []
         node.kill9()
         concurrent.futures.wait(both)
@@ -88,7 +88,7 @@ def test_a_refusal_waits_for_what_it_rests_on(make_node):
 
 
 def test_an_undo_that_fails_is_shown_and_holds_readiness(make_node):
-    """An order ends while its payment is on its way, and the payment's handler throws when it is to be taken back."""
+    """An order ends while its payment is in flight, and the payment's handler throws during the undo."""
     node = make_node({**SETTINGS, "runtime.undoRetryMaxMs": "500", "payment.bulkhead.callTimeoutMs": "8000", "runtime.askTimeoutMs": "8000",
                       "runtime.requestTimeoutMs": "9000"})
     slow = add(node, target="payment", kind="slow", delayMinMs=2000, delayMaxMs=2000, count=1)

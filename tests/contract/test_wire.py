@@ -1,4 +1,5 @@
-"""Requests no HTTP library would send: slow, cut, pipelined, oversized, garbage. Answered or dropped within limits, and the node lives on."""
+"""Requests that no HTTP library would send: slow, truncated, pipelined, oversized, garbage. The node answers or drops them within its
+limits, and keeps running."""
 
 import json
 import re
@@ -15,9 +16,9 @@ GET = b"GET /orders?size=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
 
 @pytest.fixture(scope="module")
 def quick(tmp_path_factory):
-    """A node that waits for nobody for long."""
+    """A node with short timeouts."""
     node = Node(tmp_path_factory.mktemp("wire"), {"http.requestReadTimeoutMs": 500, "http.keepAliveIdleMs": 700}).start()
-    node.session.headers["Connection"] = "close"  # else the node may close it just when a test, having waited as long, asks again
+    node.session.headers["Connection"] = "close"  # otherwise the idle timeout may race with a test's next request
     yield node
     node.stop()
 
@@ -33,7 +34,7 @@ def read_to_end(connection):
 
 
 def read_answer(file):
-    """One answer from a connection that stays open: (status, headers, body)."""
+    """Reads one response from a keep-alive connection: (status, headers, body)."""
     status = int(file.readline().split()[1])
     headers = {}
     while (line := file.readline()) not in (b"\r\n", b""):
@@ -249,7 +250,7 @@ def framed(*lines, body=b"", version=b"HTTP/1.1"):
     (400, b"GET / HTTP/1.1\nHost: a\n\n"),
 ], ids=lambda r: repr(r[-60:]) if isinstance(r, bytes) else str(r))
 def test_where_a_request_ends_is_never_guessed(quick, status, request_bytes):
-    """One refusal, and the connection ends: what follows is never taken for a request of its own."""
+    """The node sends one error and closes the connection. The remaining bytes are never parsed as another request."""
     before = total(quick, "orders")
     with quick.connect() as s:
         s.sendall(request_bytes + SECOND)
@@ -285,7 +286,7 @@ def test_random_bytes_are_refused_or_dropped_and_counted(quick, rng):
 
 
 def test_damaged_requests_are_refused_or_taken_whole(quick, rng):
-    """Single bytes of a good order changed: whatever is answered 201 is an order, and nothing else is."""
+    """Mutates single bytes of a valid request. An order is created if and only if the response is 201."""
     before, taken = total(quick, "orders"), 0
     for _ in range(100):
         damaged = bytearray(POST.replace(b"\r\n\r\n", b"\r\nConnection: close\r\n\r\n", 1))
@@ -301,7 +302,7 @@ def test_damaged_requests_are_refused_or_taken_whole(quick, rng):
 def test_more_connections_than_the_limit_are_turned_away(make_node):
     node = make_node({"http.connectionsMax": 10})
 
-    def taken():  # not at once: who asked for readiness may still have a place
+    def taken():  # polled, because the readiness check may still hold a connection slot
         s = node.connect()
         s.sendall(GET)
         return s if s.recv(65536).startswith(b"HTTP/1.1 200") else s.close()

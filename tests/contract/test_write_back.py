@@ -1,4 +1,4 @@
-"""spec/http.md: what was read can be written back; what is read-only is compared with what is so now."""
+"""spec/http.md: a representation can be written back. Read-only fields are compared with their current values."""
 
 import pytest
 
@@ -31,7 +31,7 @@ def test_another_value_of_a_read_only_field_is_refused(node, drink, field, value
 
 
 def test_a_representation_that_is_old_is_refused(node, drink):
-    """status is read-only where the status of a PATCH does not choose it: here it is sent within a whole order."""
+    """status is read-only unless the PATCH uses it to select a command. Here it is sent as part of a whole order."""
     order = f"/orders/{node.get(drink).json()['orderId']}"
     old = node.get(order).json()
     assert set_status(node, order, "OrderCanceled").status_code == 200
@@ -41,7 +41,7 @@ def test_a_representation_that_is_old_is_refused(node, drink):
 def test_a_repeated_request_gets_the_first_answer_though_what_it_had_read_is_not_so_any_more(make_node):
     fresh = make_node(system="breakfast")
     customer = fresh.post("/customers", json={"name": "Kim"}).headers["Location"]
-    whole = {**fresh.get(customer).json(), "name": "Lee"}  # phone, address and age: null, and null here means as it is
+    whole = {**fresh.get(customer).json(), "name": "Lee"}  # phone, address and age are null, which means unchanged here
     first = fresh.patch(customer, json=whole, headers={"Idempotency-Key": "one"})
     assert first.status_code == 200, first.text
     assert fresh.patch(customer, json={"age": 30}).status_code == 200

@@ -1,8 +1,8 @@
-"""kill -9 at random moments under load, and what must be true afterwards: what all systems have in common.
+"""The crash test shared by all systems: kill -9 at random moments under load, then check the invariants.
 
-A Story is one system: who asks for what, and what must be true of the node in the end. People ask under idempotency keys. The node
-is killed, started again, and half of those who got no answer ask again under the same key. In the end every key answers as it did,
-what the story says is true, also after a stop and a start, and `crema verify` is clean.
+A Story defines one system's clients and invariants. Clients send requests with idempotency keys. The node is killed and restarted, and half
+of the unanswered requests are retried with the same key. At the end, every key must return its original response, the invariants must hold
+before and after a restart, and `crema verify` must be clean.
 """
 
 import collections
@@ -21,21 +21,21 @@ REPLAYED_MAX = 3000
 
 @dataclasses.dataclass
 class Asked:
-    """One request under a key, as its sender knows it."""
+    """One request with an idempotency key, from the client's point of view."""
 
     method: str
     path: str
     body: dict
     key: str
-    usual: set  # the statuses that are no surprise
+    usual: set  # the expected statuses
     status: int | None = None
-    answer: tuple | None = None  # status, Location and body, as soon as it was answered 2xx
+    answer: tuple | None = None  # status, Location and body of the 2xx response
 
     def ask(self, session, base, timeout_s=30):
         reply = session.request(self.method, base + self.path, json=self.body, headers={"Idempotency-Key": self.key}, timeout=timeout_s)
         self.status = reply.status_code
         if reply.ok:
-            # Without the door's address: another node of a cluster answers the same under its own.
+            # Strip the node's address: another node of a cluster returns the same response with its own address.
             said = reply.status_code, reply.headers.get("Location", "").replace(base, ""), json.loads(reply.text.replace(base, ""))
             assert self.answer in (None, said), f"key {self.key} has another answer now: {said} instead of {self.answer}"
             self.answer = said
@@ -55,14 +55,14 @@ class Asked:
 
 
 class Person:
-    """One thread's way to the node."""
+    """One client thread's access to the node."""
 
     def __init__(self, load, number, rng):
         self.load, self.story, self.number, self.rng = load, load.story, number, rng
         self.session, self.count = requests.Session(), 0
 
     def send(self, method, path, body, usual):
-        """A request under a key of its own."""
+        """Sends a request with a new idempotency key."""
         self.count += 1
         asked = Asked(method, path, body, f"r{self.load.round}-p{self.number}-{self.count}", usual)
         self.load.asked.append(asked)
@@ -72,7 +72,7 @@ class Person:
         return asked
 
     def delete(self, path, usual):
-        """Without a key: whoever deletes twice wants the same as whoever deletes once."""
+        """Sends no key, because DELETE is idempotent."""
         reply = self.session.delete(self.load.node.base + path, timeout=30)
         self.note(reply, "DELETE", path, usual)
         return reply.status_code
@@ -82,7 +82,7 @@ class Person:
             self.load.odd[f"{method} {path.split('/')[1]} {reply.status_code} {reply.text}"] += 1
 
     def someone(self):
-        """The number of something that was made lately."""
+        """The number of a recently created resource."""
         known = self.story.known
         if not known:
             threading.Event().wait(0.01)  # nobody has ordered yet
@@ -91,7 +91,7 @@ class Person:
 
 
 class Load:
-    """The people of one round. They stop at the first broken connection: that is the crash; but go on where refusals are to be expected."""
+    """The clients of one round. They stop at the first broken connection, which marks the crash, unless rejections are expected."""
 
     def __init__(self, node, story, rng, number, refusals=frozenset()):
         self.node, self.story, self.round, self.refusals = node, story, number, refusals
@@ -111,8 +111,8 @@ class Load:
                 except requests.RequestException:
                     if not self.refusals:
                         return
-                    self.over.wait(0.1)  # and then tries another door
-        except BaseException as error:  # shown by end(): a thread's own assertions would be lost
+                    self.over.wait(0.1)  # then try another node
+        except BaseException as error:  # reported by end(); an assertion in a thread would otherwise be lost
             self.errors.append(repr(error))
 
     def end(self):
@@ -125,18 +125,18 @@ class Load:
 
 
 class Story:
-    """One system: its people and what must be true of it. `known`: the numbers of what was made; `asked`: every request."""
+    """One system's clients and invariants. `known`: the numbers of created resources; `asked`: every request."""
 
-    may_be_gone = False  # whether what was made can leave its collection
+    may_be_gone = False  # whether a created resource can leave its collection
 
     def __init__(self):
         self.known, self.asked = [], []
 
     def open(self, node):
-        """Whatever has to be there first."""
+        """Creates the initial data."""
 
     def people(self):
-        """One function for each person; it is called again and again with the Person."""
+        """Returns one function per client, which is called repeatedly with the Person."""
         raise NotImplementedError
 
     def check(self, node):
@@ -149,7 +149,8 @@ class Story:
         return [a for a in self.asked if a.answer and a.method == method]
 
     def exist_once(self, marks, mark_of):
-        """Every POST that was answered made one thing, and nothing exists that nobody asked for. `marks`: those of all that exists."""
+        """Checks that each acknowledged POST created one resource, and that none exists without a request. `marks` identifies all existing
+        resources."""
         by_mark = collections.Counter(marks)
         assert not [m for m, n in by_mark.items() if n != 1], "made twice"
         posts = [a for a in self.asked if a.method == "POST"]
@@ -158,7 +159,7 @@ class Story:
 
 
 def stopped_data(node):
-    """The node's data, as a stop leaves it."""
+    """Stops the node, and returns its data directory."""
     node.stop()
     return node.data
 
@@ -169,19 +170,20 @@ def verify(system, data, *more):
 
 
 def kill_9_at_random_moments(node, story, rng, rounds, stop_and_get_data=stopped_data, refusals=frozenset()):
-    """`stop_and_get_data`: None where it has verified them itself. `refusals`: statuses that people get while the trouble lasts, without knowing what became of their request."""
+    """`stop_and_get_data` returns None if it has verified the data itself.
+    `refusals`: the statuses that clients may get during a fault, and that leave the request's outcome unknown."""
     story.open(node)
     for number in range(1, rounds + 1):
         load = Load(node, story, rng, number, refusals)
         moment = rng.uniform(0.02, 1.0)
-        threading.Event().wait(moment)  # the moment of the crash; nothing is waited for
+        threading.Event().wait(moment)  # randomizes the crash time; not a wait for a result
         node.kill9()
         load.end()
         node.start()
         story.asked += load.asked
         lost = [a for a in load.asked if a.status is None or a.status in refusals]
         print(f"round {number}: killed after {moment:.3f} s, {len(load.asked)} requests, {len(lost)} without an answer")
-        # Who got no answer finds the whole of it or nothing, and may ask again: both kinds of people are simulated.
+        # An unanswered request took effect completely or not at all. Some clients retry it, and others do not.
         for a in lost[: len(lost) // 2 + 1]:
             reply = a.ask_until_answered(node, refusals)
             assert a.status in a.usual, reply.text
@@ -198,7 +200,7 @@ def kill_9_at_random_moments(node, story, rng, rounds, stop_and_get_data=stopped
     print(f"{len(answered)} requests answered, {sum(a.status is None for a in story.asked)} never, the others refused")
     assert answered
     for a in rng.sample(answered, min(REPLAYED_MAX, len(answered))):
-        a.ask(node.session, node.base)  # the answer is compared in there
+        a.ask(node.session, node.base)  # ask() compares the response
     story.check(node)
 
     if data := stop_and_get_data(node):

@@ -1,4 +1,4 @@
-"""kill -9 at random moments under load: the breakfast. What is not in the stock is in orders that stand; no unit is lost or made."""
+"""kill -9 at random moments under load: the breakfast. Every unit is either in stock or in an uncanceled order."""
 
 import collections
 import itertools
@@ -7,7 +7,7 @@ from crema import all_events, all_rows, nothing_under_way, total, wait_until
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "breakfast"
-OPEN_CHAINS = {"pay.slow.minMs": 1, "pay.slow.maxMs": 15}  # so that many are halfway when the crash comes
+OPEN_CHAINS = {"pay.slow.minMs": 1, "pay.slow.maxMs": 15}  # so that the crash interrupts many chains
 CUSTOMERS, CANCELERS, COURIERS = 5, 2, 2
 SUPPLIED = {1: 10**9, 2: 10**9, 3: 200_000}  # the last one may run out
 COMPLETED, CANCELLED = "Delivery Completed", "Cancelled-delivery"
@@ -16,7 +16,7 @@ COMPLETED, CANCELLED = "Delivery Completed", "Cancelled-delivery"
 class Breakfast(Story):
     def __init__(self):
         super().__init__()
-        self.quantities = itertools.count(1)  # each order has a quantity of its own, so that a second order would show
+        self.quantities = itertools.count(1)  # unique quantities reveal duplicate orders
         self.canceled = []
 
     def open(self, node):
@@ -51,7 +51,7 @@ class Breakfast(Story):
         for a in self.answered("POST"):
             assert {k: orders[a.made()][k] for k in a.body} == a.body
 
-        # Each order has its payment and its delivery, in agreement with it.
+        # Each order has a matching payment and delivery.
         pay_of, delivery_of = {p["orderid"]: p for p in pays.values()}, {d["orderId"]: d for d in deliveries.values()}
         assert orders.keys() == pay_of.keys() == delivery_of.keys() and len(pays) == len(deliveries) == len(orders)
         standing = collections.Counter()
@@ -62,7 +62,7 @@ class Breakfast(Story):
             assert pay_of[order_id]["amout"] == placed["qty"] and pay_of[order_id]["amount"] == placed["qty"] * placed["foodcaltalogid"] / 4
             standing[placed["foodcaltalogid"]] += 0 if gone else placed["qty"]
 
-        # Stock and what stands is what was supplied, and the view says the same.
+        # Stock plus uncanceled orders equals the supply, and the view agrees.
         stocks = {i: c["stock"] for i, c in all_rows(node, "foodCatalogs")}
         assert {i: stocks[i] + standing[i] for i in SUPPLIED} == SUPPLIED and min(stocks.values()) >= 0
         wait_until(lambda: sorted((r["foodCatalogId"], r["stock"]) for _, r in all_rows(node, "foodCatalogViews")) == sorted(stocks.items()), 30,
@@ -70,7 +70,7 @@ class Breakfast(Story):
         told = [e["stock"] for e in all_events(node, type="StockChanged")]
         assert min(told, default=0) >= 0
 
-        # What the couriers and the cancelers were answered holds.
+        # Acknowledged deliveries and cancellations persist.
         for a in self.answered("PATCH"):
             assert orders[int(a.path.rsplit("/", 1)[1])]["status"] == COMPLETED
         for order_id in self.canceled:

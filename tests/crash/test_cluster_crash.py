@@ -1,4 +1,4 @@
-"""Nodes die, and the network between them fails, while customers order: no answer is lost, and none is given twice.
+"""Node crashes and network faults under load: no acknowledged request is lost or executed twice.
 
     pytest tests/crash/test_cluster_crash.py --rounds 1000
 """
@@ -16,7 +16,7 @@ TOKEN = "crash"
 
 
 class AsOneNode:
-    """A cluster as kill_9_at_random_moments sees a node: asked at one of its doors; a crash takes any of its nodes."""
+    """Adapts a cluster to kill_9_at_random_moments. Requests go to one of its nodes, and a crash may kill any node."""
 
     def __init__(self, cluster, rng):
         self.cluster, self.rng, self.system = cluster, rng, cluster.system
@@ -59,7 +59,7 @@ class AsOneNode:
 
 
 def backed_up_data(node):
-    """A replica's directory is its cluster's only; a backup is anybody's."""
+    """Returns a backup, because a replica's directory is usable only in its own cluster."""
     directory = node.cluster.directory / "backup"
     back_up(node.door, directory, "--token", TOKEN)
     node.stop()
@@ -67,7 +67,7 @@ def backed_up_data(node):
 
 
 def verified_shards(node):
-    """Several shards have no backup of one moment yet: each node's copy of each is looked at where it is."""
+    """Stops the cluster, and verifies each node's replica of each shard in place."""
     node.stop()
     for one in node.cluster.nodes.values():
         for shard in one.data.glob("shard-*"):
@@ -84,7 +84,7 @@ def test_kill_9_of_any_node(tmp_path, rng, rounds, shards, stop_and_get_data):
 
 
 class Troubled(AsOneNode):
-    """People ask at any of its doors. A crash is whatever may happen to a network and its nodes; it lasts a while."""
+    """Clients use any node. Each "crash" is a random network or node fault that lasts for some time."""
 
     def __init__(self, cluster, rng, wires):
         super().__init__(cluster, rng)
@@ -123,7 +123,7 @@ class Troubled(AsOneNode):
             also(other)
         for _ in range(flaps):
             begin()
-            threading.Event().wait(self.rng.uniform(0.5, 6) / flaps)  # it lasts that long; nothing is waited for
+            threading.Event().wait(self.rng.uniform(0.5, 6) / flaps)  # the fault's duration; not a wait for a result
             self.wires.heal()
             if flaps > 1:
                 threading.Event().wait(self.rng.uniform(0.02, 0.5))

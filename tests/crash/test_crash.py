@@ -2,8 +2,8 @@
 
     pytest tests/crash --rounds 200
 
-Customers post orders, cancel some of them, a barista patches drinks. In the end every order that was answered exists once, with one
-payment and one drink, its month counted once.
+Customers place and cancel orders, and a barista updates drinks. At the end, every acknowledged order exists once, has one payment and one
+drink, and is counted once in its month.
 """
 
 import collections
@@ -38,7 +38,7 @@ class Cafeteria(Story):
         return [self.customer] * CUSTOMERS + [self.canceler] * CANCELERS + [self.barista] * BARISTAS
 
     def customer(self, me):
-        # The product's name is as unlike any other as the key is, so that a second order would show.
+        # The product name is unique, like the key, to reveal duplicate orders.
         name = f"r{me.load.round}-p{me.number}-{me.count}"
         me.send("POST", "/orders", order_body(me.rng.choice(PHONES), name, me.rng.randrange(1, 5), me.rng.randrange(10000)), {201})
 
@@ -49,7 +49,7 @@ class Cafeteria(Story):
 
     def barista(self, me):
         drink_id, status = me.someone(), me.rng.choice(PROGRESS[1:])
-        # Refused: not known yet; made too early; canceled.
+        # Rejected if the drink does not exist yet, is made too early, or was canceled.
         if drink_id is not None and me.send("PATCH", f"/drinks/{drink_id}", {"status": status}, {200, 404, 409}).answer:
             self.patched.append((drink_id, status))
 
@@ -59,12 +59,12 @@ class Cafeteria(Story):
         nothing_under_way(node)
         orders, payments, drinks = (dict(all_rows(node, c)) for c in ("orders", "payments", "drinks"))
 
-        # Every order that was answered exists, once; none exists twice, and none that nobody asked for.
+        # Every acknowledged order exists. No order is duplicated, or exists without a request.
         self.exist_once([o["productName"] for o in orders.values()], lambda body: body["productName"])
         for a in self.answered("POST"):
             assert {k: orders[a.made()][k] for k in a.body} == a.body
 
-        # One payment and one drink for each, in agreement with it.
+        # Each order has one matching payment and drink.
         assert sorted(p["orderId"] for p in payments.values()) == sorted(orders) == sorted(d["orderId"] for d in drinks.values())
         drink_of = {d["orderId"]: d for d in drinks.values()}
         standing, pages, infos = collections.Counter(), {}, {}
@@ -79,12 +79,12 @@ class Cafeteria(Story):
         for view, statuses in [("mypages", pages), ("orderinfos", infos)]:
             wait_until_equal(lambda: {r["orderId"]: r["status"] for _, r in all_rows(node, view)}, lambda: statuses, view)
 
-        # The sums of sales are the sums of standing payments, and the ledger says how they came about.
+        # Sales totals equal the totals of uncanceled payments, and the ledger accounts for them.
         sales = {(s["phoneNumber"], s["yyyymm"]): s["sumAmt"] for _, s in all_rows(node, "sales")}
         assert sales == dict(standing)
         wait_until_equal(lambda: ledger_of(node), lambda: standing, "salePages")
 
-        # What the barista and the cancelers were answered holds.
+        # Acknowledged drink updates and cancellations persist.
         for drink_id, status in self.patched:
             assert PROGRESS.index(status) <= PROGRESS.index(drinks[drink_id]["status"]), (drink_id, status)
         for order_id in self.canceled:
@@ -93,7 +93,7 @@ class Cafeteria(Story):
 
 
 def settled(node):
-    """Nothing is under way any more, and the views have all of it."""
+    """No message is in flight, and the views are current."""
     def quiet():
         if any(c.get("outbox", 0) for c in node.get("/actuator/contexts").json()):
             return False
@@ -102,7 +102,7 @@ def settled(node):
 
 
 def cancels_are_settled(node):
-    """No order is canceled whose payment is not: the saga has come to its end for each."""
+    """Every canceled order has a canceled payment, so all sagas are complete."""
     orders, payments = dict(all_rows(node, "orders")), dict(all_rows(node, "payments"))
     return all((o["status"] == "OrderCanceled") == (payments[i]["status"] == "PaymentCanceled") for i, o in orders.items())
 

@@ -1,4 +1,4 @@
-"""kill -9 at random moments under load: the hotel. A payment stands exactly where its booking stands, and everybody is told once."""
+"""kill -9 at random moments under load: the hotel. Each payment matches its booking's state, and each notification exists once."""
 
 import collections
 import datetime
@@ -8,7 +8,7 @@ from crema import all_rows, nothing_under_way, total, wait_until
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "hotel"
-OPEN_CHAINS = {"pay.slow.minMs": 1, "pay.slow.maxMs": 15}  # so that many are halfway when the crash comes
+OPEN_CHAINS = {"pay.slow.minMs": 1, "pay.slow.maxMs": 15}  # so that the crash interrupts many chains
 GUESTS, CANCELERS = 7, 2
 ROOMS, DAYS = 40, 500
 ASKED_AGAIN_MAX = 40
@@ -16,11 +16,11 @@ STATES = {"Booked": "PayApproved", "BookCanceled": "PayCanceled"}
 
 
 class Hotel(Story):
-    """With overlapping stays refused: a booking that did not come about must not keep its room."""
+    """Overlapping stays are rejected, so a failed booking must release its room."""
 
     def __init__(self):
         super().__init__()
-        self.numbers = itertools.count(1)  # of guests: each books once, so that a second booking would show
+        self.numbers = itertools.count(1)  # each guest books once, to reveal duplicate bookings
         self.canceled = []
 
     def people(self):
@@ -38,7 +38,7 @@ class Hotel(Story):
             self.canceled.append(booking)
 
     def finish(self, node, rng):
-        """Whoever never got an answer asks again, and is refused only where somebody else has the room."""
+        """Retries unanswered requests. They may be rejected only if another guest has the room."""
         for a in [a for a in self.asked if a.status is None][:ASKED_AGAIN_MAX]:
             books = dict(all_rows(node, "books"))
             taken = any(overlap(b, a.body) and b["guestId"] != a.body["guestId"] for b in books.values() if b["status"] == "Booked")
@@ -55,7 +55,7 @@ class Hotel(Story):
         for booking in self.canceled:
             assert books[booking]["status"] == "BookCanceled"
 
-        # A payment stands exactly where its booking stands.
+        # A payment is in effect if and only if its booking is.
         assert books.keys() == payments.keys() and {b["bookId"]: i for i, b in books.items()} == {p["bookId"]: i for i, p in payments.items()}
         for i, b in books.items():
             assert payments[i]["status"] == STATES[b["status"]], (i, b, payments[i])
@@ -69,7 +69,7 @@ class Hotel(Story):
         for stays in by_room.values():
             assert all(one[1] <= next_one[0] for one, next_one in itertools.pairwise(sorted(stays))), stays
 
-        # Everybody is told of everything, once.
+        # Every notification exists exactly once.
         wait_until(lambda: total(node, "notifications") >= sum(4 if b["status"] == "Booked" else 6 for b in books.values()), 60, "all notifications")
         said = [(n["bookId"], n["to"], n["text"]) for _, n in all_rows(node, "notifications")]
         assert len(said) == len(set(said))

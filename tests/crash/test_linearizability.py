@@ -1,4 +1,4 @@
-"""While nodes of a cluster die, each food behaves as if there were one copy of it, asked for one thing at a time. Porcupine judges that.
+"""Reads and writes of each food are linearizable while cluster nodes are killed. Porcupine checks the histories.
 
     pytest tests/crash/test_linearizability.py --rounds 1000
 """
@@ -22,11 +22,11 @@ from test_cluster_crash import AsOneNode
 
 SYSTEM = "breakfast"
 MODULE = REPOSITORY / "tests" / "crash" / "linearizability"
-FOODS = 3  # few, so that many change the same one at once
-CRASHES = 3  # in a round, which has foods of its own: Porcupine takes longer the more writes have no answer
-PATIENCE_S = [30, 30, 30, 30, 0, 0]  # of each person
+FOODS = 3  # few, for high contention
+CRASHES = 3  # per round; each round has new foods, because unanswered writes slow Porcupine down
+PATIENCE_S = [30, 30, 30, 30, 0, 0]  # per client
 NOT_DONE = "not-done"
-VALUES = itertools.count(1)  # each write has a value of its own
+VALUES = itertools.count(1)  # each write has a unique value
 
 
 def go(*arguments):
@@ -35,7 +35,7 @@ def go(*arguments):
 
 @pytest.fixture(scope="module")
 def judge(tmp_path_factory):
-    """A function that says what is wrong with a history. It leaves the history, and pictures of what is wrong, in a directory."""
+    """Returns a function that reports a history's violations. It saves the history and visualizations of the violations in a directory."""
     if not shutil.which("go"):
         pytest.skip("Porcupine needs Go")
     fetched = go("mod", "download")
@@ -55,14 +55,15 @@ def judge(tmp_path_factory):
 
 
 class Person:
-    """One thread's way to the nodes, and the history of what it asked for."""
+    """One client thread's access to the nodes, and its history of operations."""
 
     def __init__(self, number, nodes, rng):
         self.number, self.nodes, self.rng = number, nodes, rng
         self.session, self.history = requests.Session(), []
 
     def ask(self, method, food, **request):
-        """At any node. None if nobody says what became of it; NOT_DONE if a node says that it never will be carried out."""
+        """Sends a request to any node. Returns None if the outcome is unknown, or NOT_DONE if a node says that it will never be
+        executed."""
         url = f"{self.rng.choice(self.nodes).base}/foodCatalogs/{food}"
         try:
             answer = self.session.request(method, url, timeout=ANSWER_DEADLINE_S, **request)
@@ -86,7 +87,7 @@ class Person:
         return answered
 
     def write(self, food):
-        """Asks again under the same key, until there is an answer or no patience left. Says which. Without patience it has no key."""
+        """Retries with the same key for up to PATIENCE_S, and returns whether it got a response. With a patience of 0, it sends no key."""
         asked = {"kind": "write", "value": next(VALUES)}
         headers = {"Idempotency-Key": f"write {asked['value']}"} if PATIENCE_S[self.number] else {}
         if self.rng.random() < 0.5 and (found := self.read(food)):
@@ -97,7 +98,7 @@ class Person:
             answered = self.ask("PATCH", food, json={"stock": asked["value"]}, headers=headers)
             if answered == NOT_DONE:
                 if not may_be_done:
-                    return True  # it stays out of the history, which is not linearizable if its value is ever seen
+                    return True  # omitted from the history, so reading this value would violate linearizability
                 answered = None
             may_be_done = True
             if answered is not None or time.monotonic_ns() > call + PATIENCE_S[self.number] * 10**9:
@@ -106,7 +107,7 @@ class Person:
         return answered is not None
 
     def live(self, foods, over):
-        """Until it is over. Whoever got no answer to a write does not come back."""
+        """Sends requests until `over` is set, or until a write gets no response."""
         while not over.is_set():
             food = self.rng.choice(foods)
             if self.rng.random() < 0.5:
@@ -117,7 +118,7 @@ class Person:
 
 
 def history_of_crashes(node, rng):
-    """What people ask for, and what they are answered, while one node after the other is killed and started again."""
+    """Records requests and responses while the nodes are killed and restarted one at a time."""
     made = [answered(lambda: node.session.post(node.base + "/foodCatalogs", json={"name": "egg", "stock": 0, "price": 1})) for _ in range(FOODS)]
     foods = [id_of(answer.headers["Location"]) for answer in made]
     people = [Person(number, list(node.cluster.nodes.values()), random.Random(rng.random())) for number in range(len(PATIENCE_S))]
@@ -126,7 +127,7 @@ def history_of_crashes(node, rng):
         lives = [pool.submit(person.live, foods, over) for person in people]
         try:
             for _ in range(CRASHES):
-                over.wait(rng.uniform(0.02, 1.0))  # the moment of the crash; nothing is waited for
+                over.wait(rng.uniform(0.02, 1.0))  # randomizes the crash time; not a wait for a result
                 node.kill9()
                 node.start()
             noted = [len(person.history) for person in people]
@@ -137,7 +138,7 @@ def history_of_crashes(node, rng):
 
 
 class Moving(AsOneNode):
-    """Before each crash, a node is drained or added again: replicas are on their way while it happens."""
+    """Drains or re-adds a node before each crash, so that replicas are moving during the crash."""
 
     drained = None
 
@@ -146,11 +147,11 @@ class Moving(AsOneNode):
         path = f"/actuator/cluster/{name}/{'add' if self.drained else 'drain'}"
         wait_until(lambda: self.door.post(path, headers=self.door.as_manager).ok, 30, path)
         self.drained = None if self.drained else name
-        threading.Event().wait(self.rng.uniform(0, 1.5))  # the moment of the crash; nothing is waited for
+        threading.Event().wait(self.rng.uniform(0, 1.5))  # randomizes the crash time; not a wait for a result
         super().kill9()
 
     def start(self):
-        self.dead.launch()  # one that is drained does not get ready
+        self.dead.launch()  # a drained node never becomes ready
         self.dead = None
         self.cluster.wait_for_members(self.cluster.nodes, 60)
 
@@ -170,7 +171,7 @@ def test_histories_are_linearizable_while_nodes_die(tmp_path, rng, rounds, judge
 
 
 def write(answered, **condition):
-    """Of the value 7, from 10 to 20."""
+    """A write of the value 7, from time 10 to 20."""
     return {"key": "food", "client": 0, "call": 10, "return": 20, "input": {"kind": "write", "value": 7, **condition}, "output": answered}
 
 

@@ -1,4 +1,4 @@
-"""kill -9 at random moments under load: the pre-reservation. What stands is paid and has its receipt; what is cancelled has neither."""
+"""kill -9 at random moments under load: the pre-reservation. A reservation has a payment and a receipt; a cancelled one has neither."""
 
 import datetime
 import itertools
@@ -7,7 +7,7 @@ from crema import all_rows, nothing_under_way, total, wait_until
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "preorder"
-OPEN_CHAINS = {"payment.slow.minMs": 1, "payment.slow.maxMs": 15}  # so that many are halfway when the crash comes
+OPEN_CHAINS = {"payment.slow.minMs": 1, "payment.slow.maxMs": 15}  # so that the crash interrupts many chains
 USERS, CANCELERS = 7, 2
 CARD, MASKED = "9876-5432-1098-7654", "9876-****-****-7654"
 
@@ -21,7 +21,7 @@ class Preorder(Story):
 
     def __init__(self):
         super().__init__()
-        self.numbers = itertools.count(1)  # of users: each reserves once, so that a second reservation would show
+        self.numbers = itertools.count(1)  # each user reserves once, to reveal duplicate reservations
         self.canceled = []
 
     def people(self):
@@ -40,7 +40,7 @@ class Preorder(Story):
         nothing_under_way(node)
         standing, payments, receipts = (dict(all_rows(node, c)) for c in ("preReservations", "payments", "receipts"))
 
-        # Every standing reservation has one payment and one receipt, due 21 days after the payment to the millisecond; nothing else has.
+        # Exactly the uncancelled reservations have one payment and one receipt, due 21 days after the payment to the millisecond.
         payment_of = {p["preReservationId"]: i for i, p in payments.items()}
         receipt_of = {r["preReservationId"]: r for r in receipts.values()}
         assert standing.keys() == payment_of.keys() == receipt_of.keys() and len(standing) == len(payments) == len(receipts)
@@ -51,7 +51,7 @@ class Preorder(Story):
             assert all(reserved[k] == paid[k] == receipt[k] for k in ("userId", "price")) and reserved["cardNo"] == paid["cardNo"] == MASKED
             assert instant(receipt["expectedDeliveryAt"]) - instant(paid["createdAt"]) == datetime.timedelta(days=21)
 
-        # The view has every reservation that was ever answered, once; a cancelled one with all of it cancelled.
+        # The view has each acknowledged reservation once. In a cancelled one, all parts are cancelled.
         def shown():
             rows = dict(all_rows(node, "myReservations"))
             return rows.keys() >= standing.keys() and all(

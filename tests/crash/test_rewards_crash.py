@@ -1,4 +1,4 @@
-"""kill -9 at random moments under load: the rewards. A wallet has at most one gift, and everything agrees with it."""
+"""kill -9 at random moments under load: the rewards. A wallet has at most one gift, and all contexts are consistent with it."""
 
 import collections
 import itertools
@@ -7,14 +7,14 @@ from crema import all_rows, nothing_under_way, total, wait_until
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "rewards"
-OPEN_CHAINS = {"gift.slow.minMs": 1, "gift.slow.maxMs": 15}  # so that many are halfway when the crash comes
+OPEN_CHAINS = {"gift.slow.minMs": 1, "gift.slow.maxMs": 15}  # so that the crash interrupts many chains
 CUSTOMERS, EXCHANGERS = 5, 4
 
 
 class Rewards(Story):
     def __init__(self):
         super().__init__()
-        self.numbers = itertools.count(1)  # of customers: each achieves one mission, so that a second one would show
+        self.numbers = itertools.count(1)  # each customer achieves one mission, to reveal duplicates
 
     def people(self):
         return [self.customer] * CUSTOMERS + [self.exchanger] * EXCHANGERS
@@ -41,14 +41,14 @@ class Rewards(Story):
         for wallet in wallets.values():
             assert wallet["customerId"] == rewards[wallet["rewardId"]]["customerId"] == missions[rewards[wallet["rewardId"]]["missionId"]]["customerId"]
 
-        # A wallet has at most one gift; it has one where it is exchanged, and so is its reward.
+        # A wallet has at most one gift. The wallet and its reward are exchanged if and only if the gift exists.
         each = collections.Counter(g["walletId"] for g in gifts.values())
         assert set(each.values()) <= {1}
         exchanged = {i for i, w in wallets.items() if w["status"] == "Exchanged"}
         assert each.keys() == exchanged
         assert {wallets[i]["rewardId"] for i in exchanged} == {i for i, r in rewards.items() if r["status"] == "RewardExchanged"}
 
-        # What the exchangers were answered holds; of the keys for one wallet one was answered.
+        # Acknowledged exchanges persist, and at most one key per wallet succeeded.
         asked = collections.Counter(int(a.path.rsplit("/", 1)[1]) for a in self.answered("PATCH"))
         assert asked.keys() <= exchanged and set(asked.values()) <= {1}
 

@@ -1,4 +1,4 @@
-"""The program paces LMDB's syncs by an fdatasync of its own, which no test in C++ is linked with."""
+"""The program paces LMDB's syncs with its own fdatasync, which is not linked into any C++ test."""
 
 import subprocess
 
@@ -6,7 +6,7 @@ import requests
 
 from crema import order_body, total
 
-# Once the file named by $BROKEN is there, a write-back of the data file fails, and says so only to who waits for it.
+# Once the file named by $BROKEN exists, a write-back of the data file fails. Only a caller that waits for it gets the error.
 FAILING = r"""
 #include <errno.h>
 #include <stdio.h>

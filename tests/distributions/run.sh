@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Does in another distribution what README.md says: ./run.sh in a fresh clone of the last commit, until an order is answered. Says how long that took.
-# As root, with mmdebstrap and podman; about ten minutes on two cores. The container has no privileges, its user is not root, and the
-# folder has a space in its name.
+# Follows README.md on another distribution: runs ./run.sh in a fresh clone of the last commit until an order succeeds, and prints the
+# elapsed time. Requires root, mmdebstrap and podman, and takes about ten minutes on two cores. The container is unprivileged, its user is
+# not root, and the directory name contains a space.
 #   tests/distributions/run.sh trixie                 or: bookworm, noble, resolute
 #   tests/distributions/run.sh trixie ./test.sh       then also this command
 # After a failure, or with CREMA_KEEP=yes, the root file system is kept. To pull new commits into its clone and continue there:
@@ -50,7 +50,7 @@ apt_options=$(apt-config dump | grep -E '^Acquire::(Check-|Retries|https?::Proxy
 "$source_dir/tools/with-progress.sh" "Making $name" \
   mmdebstrap --variant=apt ${apt_options:+--aptopt="$apt_options"} --include=ca-certificates,sudo,passwd "$name" "$root" "${sources[@]}"
 
-# How this machine reaches the network.
+# Copy this machine's configuration for network access.
 cp -r /usr/local/share/ca-certificates/. "$root/usr/local/share/ca-certificates/"
 for file in /etc/npmrc ~/.npmrc; do [[ ! -f $file ]] || { cat "$file" && echo; } >>"$root/etc/npmrc"; done
 [[ ! -f /etc/pip.conf ]] || cp /etc/pip.conf "$root/etc"

@@ -10,7 +10,7 @@ from _pytest.runner import runtestprotocol  # noqa: E402
 
 
 def pytest_runtest_protocol(item, nextitem):
-    """A drill in which siege itself hung is run once more: that is no answer to the drill's question. Any other failure stands."""
+    """Reruns a drill once if siege itself hung, because that result is inconclusive. No other failure is retried."""
     item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
     reports = runtestprotocol(item, nextitem=nextitem, log=False)
     if any(r.failed and "SiegeHung" in str(r.longrepr) for r in reports):

@@ -27,7 +27,7 @@ def start(listener, command):
         signal.pthread_sigmask(signal.SIG_SETMASK, [])
         if listener.fileno() != 3:
             os.dup2(listener.fileno(), 3)
-        os.set_inheritable(3, True)  # dup2 onto itself would leave it to be closed by exec
+        os.set_inheritable(3, True)  # dup2 onto the same descriptor does not clear close-on-exec
         environment = {**os.environ, "LISTEN_FDS": "1", "LISTEN_PID": str(os.getpid())}
         os.execvpe(command[0], command, environment)
     finally:

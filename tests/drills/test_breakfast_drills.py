@@ -1,4 +1,4 @@
-"""spec/breakfast.md, the drills: partners stopped, the saga forth and back, races for the stock, the zombie, load and a redeploy.
+"""spec/breakfast.md, the drills: stopped partners, the saga and its compensation, races for stock, the zombie, load and a redeploy.
 
 The load drills run in a short form; CREMA_DRILL_SECONDS=60 gives them the length of the originals.
 """
@@ -18,7 +18,7 @@ SECONDS = int(os.environ.get("CREMA_DRILL_SECONDS", "3"))
 
 
 def opened(node, stock=100):
-    """A catalogue with so much stock, and two customers."""
+    """Creates a catalogue entry with this stock, and two customers."""
     for name in ("Kim", "Lee"):
         assert node.post("/customers", json={"name": name}).status_code == 201
     assert node.post("/foodCatalogs", json={"name": "egg", "stock": stock, "price": 1000}).status_code == 201
@@ -40,7 +40,7 @@ def stock(node):
 
 
 def chains_are_whole(node, supplied=100):
-    """Each order has its payment, its delivery and its row, in the same state; what is not in the stock is in orders that stand."""
+    """Each order has a payment, a delivery and a row in the same state. Stock plus uncanceled orders equals the supply."""
     wait_until(lambda: len({total(node, c) for c in ("orders", "pays", "deliveries", "myOrders")}) == 1, 60, "one of each for every order")
     nothing_under_way(node)
     orders = dict(all_rows(node, "orders"))
@@ -59,7 +59,7 @@ def chains_are_whole(node, supplied=100):
 
 
 def never_below_zero(node):
-    """The stock as every step told it."""
+    """Checks that no event has a negative stock. Returns the stock after each event."""
     told = [e["stock"] for e in all_events(node, context="foodCatalog")]
     assert told and min(told) >= 0
     return told
@@ -83,7 +83,7 @@ def test_a_partner_stopped(make_node, partner):
 
 
 def test_pay_too_slow(make_node):
-    """Stock and payment are given back, whenever the payment came."""
+    """Stock and payment are reverted, regardless of when the payment arrives."""
     node = opened(make_node({"pay.slow.minMs": 300, "pay.slow.maxMs": 300, "pay.bulkhead.callTimeoutMs": 50}))
     assert [node.post("/orders", json=order_body(10)).status_code for _ in range(3)] == [504] * 3
     wait_until(lambda: stock(node) == 100, what="the stock is given back")
@@ -98,7 +98,7 @@ def test_pay_too_slow(make_node):
 
 @pytest.mark.parametrize("crash", [False, True], ids=["started", "killed and started"])
 def test_delivery_stopped(make_node, crash):
-    """Orders go on; Shipped follows."""
+    """Orders are still accepted, and become Shipped later."""
     node = opened(make_node())
     node.context("delivery").stop()
     orders = [order(node) for _ in range(30)]
@@ -129,7 +129,7 @@ def test_an_order_forth_and_back(make_node):
 
 @pytest.mark.parametrize("later", ["pay", "foodCatalog", "customer"])
 def test_a_cancel_with_a_later_step_stopped(make_node, later):
-    """The cancel is done with the delivery; the rest follows when it can."""
+    """The cancellation succeeds once the delivery is canceled. The other steps follow asynchronously."""
     node = opened(make_node())
     kept, gone = order(node, 3), order(node, 5)
     chains_are_whole(node)
@@ -145,7 +145,7 @@ def test_a_cancel_with_a_later_step_stopped(make_node, later):
 
 
 def test_a_cancel_with_the_delivery_stopped(make_node):
-    """Nobody can say whether it has arrived: refused, and the order stays as it is."""
+    """The delivery's state is unknown, so the cancellation is rejected and the order is unchanged."""
     node = opened(make_node())
     order_id = order(node, 5)
     chains_are_whole(node)
@@ -161,7 +161,7 @@ def test_a_cancel_with_the_delivery_stopped(make_node):
 
 
 def test_deliveries_and_cancels_race(make_node):
-    """Of the delivery's completion and the cancel one wins, and everything agrees with it."""
+    """Either the delivery's completion or the cancellation wins, and all contexts agree on the result."""
     node = opened(make_node())
     orders = [order(node) for _ in range(50)]
     chains_are_whole(node)
@@ -187,7 +187,7 @@ def test_two_hundred_orders_for_a_hundred_units(make_node):
 
 
 def test_orders_race_while_stock_comes_back(make_node):
-    """Orders and cancels at once: never below zero, and nothing is lost on the way."""
+    """Concurrent orders and cancellations: the stock is never negative, and no unit is lost."""
     node = opened(make_node(), stock=20)
 
     def buy_and_return(n):
@@ -205,7 +205,7 @@ def test_orders_race_while_stock_comes_back(make_node):
 
 
 def test_orders_until_the_stock_runs_out(make_node, tmp_path):
-    """The load is wrk's: siege 4.0.7 often never ends after many refusals."""
+    """Uses wrk, because siege 4.0.7 often hangs after many rejections."""
     orders = 100 * SECONDS
     node = opened(make_node(), stock=50 * orders + 49)
     figures = wrk(tmp_path, node.base + "/orders", order_body(50, customer=2), SECONDS)

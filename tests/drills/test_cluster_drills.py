@@ -1,4 +1,4 @@
-"""Three nodes serve one system: any of them answers, and any of them may die."""
+"""A three-node cluster: any node serves requests, and any node may fail."""
 
 import concurrent.futures
 import itertools
@@ -64,7 +64,7 @@ def test_a_dead_leader_is_replaced_and_comes_back(cluster, phone):
         leader, followers = cluster.leader_and_followers()
         before = place(followers[0], phone)
         leader.kill9()
-        # The request waits for the next leader: nobody has to ask again.
+        # The request waits for the next leader, so the client needs no retry.
         after = place(followers[1], phone)
         assert after > before
         assert followers[0].get(f"/orders/{after}").status_code == 200
@@ -105,15 +105,15 @@ def test_a_leader_whose_disk_is_full_lets_another_one_lead(tmp_path, small_disk,
         placed = 1
 
         def another_leads():
-            nonlocal placed  # what is written takes what room there is; then, for a moment, changes are refused
+            nonlocal placed  # writes use up the remaining space; then they are briefly rejected
             placed += other.post("/orders", json=order_body(phone)).status_code == 201
             return cluster.leader() is not full
 
-        def is_known_as_full():  # a log segment that it can use again may give it room for a while
+        def is_known_as_full():  # a reusable log segment may give the node space for a while
             return ("has a full disk" in run("cluster", "status", "--url", other.base).stdout and
                     "is full" in run("cluster", "lead", "n1", "--url", other.base).stderr)
         wait_until(lambda: another_leads() and is_known_as_full(), 60, "another leader")
-        place(full, phone)  # any node takes changes
+        place(full, phone)  # any node accepts writes
         ballast.unlink()
         wait_until(lambda: run("cluster", "lead", "n1", "--url", other.base).returncode == 0, 20, "n1 may lead again")
         place(other, phone)
@@ -154,7 +154,7 @@ def test_without_a_majority_nothing_is_done_and_it_is_said(cluster):
     for node in others:
         node.launch()
     wait_until(survivor.is_ready, 20, "readiness")
-    assert total(survivor, "orders") in (1, 2)  # what was refused as unknown may be there
+    assert total(survivor, "orders") in (1, 2)  # the order with an unknown outcome may exist
 
 
 def test_a_group_that_is_deleted_without_a_majority_is_not_said_to_be_kept(cluster):
@@ -305,7 +305,7 @@ def test_a_node_is_taken_out_of_service_and_back(cluster, phone):
 
 
 def test_all_nodes_stay_ready_while_the_lead_is_handed_over(cluster, phone):
-    """A node may say DOWN a second after it has lost its leader, and a busy machine may take that long. So only earlier answers count."""
+    """A node may report DOWN one second after losing its leader, and a busy machine may be that slow. Only earlier responses count."""
     grace_s = 0.9
     nodes = list(cluster.nodes.values())
 
@@ -352,7 +352,7 @@ def test_the_cluster_withstands_what_is_done_to_it_on_purpose(tmp_path, phone):
     cluster = Cluster(tmp_path, settings=token)
 
     def strike(node, *fault):
-        """Again where a node that was paused before does not answer yet."""
+        """Retries if a previously paused node does not respond yet."""
         wait_until(lambda: run("fault", "add", *fault, "--url", node.base, "--token", "drill").returncode == 0, 20, f"the fault {fault}")
 
     try:

@@ -1,4 +1,4 @@
-"""spec/cafeteria.md, the drill table: what its authors ran, with their tools (HTTPie, siege), and what must be seen here.
+"""spec/cafeteria.md, the drill table: the original experiments with the original tools (HTTPie, siege), and their expected results.
 
 The load drills run in a short form; CREMA_DRILL_SECONDS=60 gives them the length of the originals.
 """
@@ -28,7 +28,7 @@ def order_tea(node, phone):
 
 
 def chains_are_whole(node):
-    """Every order has its payment, its drink and its rows, and nothing else does."""
+    """Every order has its payment, its drink and its rows, and there are no orphans."""
     wait_until(lambda: len({total(node, c) for c in ("orders", "payments", "drinks", "orderinfos", "mypages")}) == 1, 60, "one of each for every order")
 
 
@@ -67,7 +67,7 @@ def test_drink_stopped(make_node, phone):
 
 
 def test_drink_stopped_through_a_crash(make_node, phone):
-    """What waits for a stopped context waits on disk."""
+    """Messages for a stopped context are queued on disk."""
     node = make_node()
     node.context("drink").stop()
     orders = [place(node, phone) for _ in range(50)]
@@ -117,7 +117,7 @@ def test_customercenter_stopped_and_started(make_node, phone):
 
 
 class Probe(threading.Thread):
-    """One customer after the other, alone on its connection: what each waited, by status."""
+    """Sends sequential orders on a dedicated connection, and records their latencies by status."""
 
     def __init__(self, node):
         super().__init__(daemon=True)
@@ -133,7 +133,7 @@ class Probe(threading.Thread):
 
 
 def mean_of_all_orders(node):
-    """From the node's own histogram: seconds a request to /orders took, whatever its answer. To be read before any GET of it."""
+    """The mean latency of all requests to /orders in seconds, from the node's histogram. Call it before any GET /orders."""
     figures = {}
     for line in node.get("/actuator/prometheus").text.splitlines():
         found = re.match(r'crema_http_request_seconds_(sum|count)\{route="/orders"\} (\S+)', line)
@@ -143,7 +143,7 @@ def mean_of_all_orders(node):
 
 
 def refusals_are_quick(node, probe, figures_mean_s):
-    """What was asked of the breaker, whichever tool made the load. Whatever was refused or timed out leaves nothing behind."""
+    """Checks the breaker's requirements, for any load tool. Rejected and timed-out orders leave no data behind."""
     probe.over.set()
     probe.join(30)
     for status, waited in sorted(probe.waited.items()):
@@ -162,7 +162,8 @@ def refusals_are_quick(node, probe, figures_mean_s):
 
 
 def test_payment_slowed_with_a_breaker(make_node, tmp_path):
-    """The shipped file: a hundred customers for ten places. The load is wrk's: siege 4.0.7 often never ends after many refusals."""
+    """The shipped settings: 100 customers and a concurrency limit of 10. Uses wrk, because siege 4.0.7 often hangs after many
+    rejections."""
     node = make_node(config=REPOSITORY / "config" / "cafeteria-breaker.json")
     probe = Probe(node)
     probe.start()
@@ -201,10 +202,9 @@ def test_graceful_restart_under_siege(inherited, tmp_path):
 
 
 class KeepAliveCustomer(threading.Thread):
-    """Orders on one connection until the answer says close. Repeats nothing: every error counts.
+    """Orders on one connection until a response closes it. Never retries, so every error counts.
 
-    In siege's place: siege 4.0.7 sends its next request on the connection that an answer with `Connection: close` has ended, and
-    counts a failure for each, whatever the server.
+    Replaces siege 4.0.7, which reuses a connection after `Connection: close` and counts that as a failure with any server.
     """
 
     def __init__(self, node, over):
@@ -244,6 +244,6 @@ def test_graceful_restart_under_kept_alive_connections(inherited):
     answers = [status for customer in customers for status in customer.answers]
     assert set(answers) == {201}
     assert total(inherited, "orders") == len(answers)
-    assert all(customer.connections <= 4 for customer in customers)  # one for each generation: nothing else closed them
+    assert all(customer.connections <= 4 for customer in customers)  # one per server process: only restarts closed them
     chains_are_whole(inherited)
     inherited.stop()

@@ -1,4 +1,4 @@
-"""A node that is broken on purpose while customers order: what was answered stands, what was refused left nothing, and it heals."""
+"""Faults injected under load: acknowledged orders persist, rejected orders leave no data, and the node recovers."""
 
 import os
 import threading
@@ -42,7 +42,7 @@ def test_slow_payments_and_crashing_actors_under_load(make_node, tmp_path, phone
     assert all(said.values()), said
     answered = figures["answers"] - figures["refused"]
     assert answered > 100 and figures["broken"] == 0, figures
-    # What the load tool cut off at its end may stand as well.
+    # Requests that the load tool abandoned on exit may also have succeeded.
     assert answered <= total(node, "orders") <= answered + 50
     chains_are_whole(node)
     place(node, phone)

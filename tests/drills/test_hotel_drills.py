@@ -33,7 +33,7 @@ def book_by_hand(node):
 
 
 def chains_are_whole(node):
-    """Each booking has its payment and its row, in the same state, and what is to be said of it has been said once."""
+    """Each booking has a payment and a row in the same state, and each of its notifications exists once."""
     wait_until(lambda: len({total(node, c) for c in ("books", "payments", "mypages")}) == 1, 60, "one of each for every booking")
     nothing_under_way(node)
     books, payments = dict(all_rows(node, "books")), dict(all_rows(node, "payments"))
@@ -62,7 +62,7 @@ def test_pay_stopped(make_node):
 
 
 def test_pay_too_slow(make_node):
-    """Whatever is paid after its time is taken back, and nobody is told."""
+    """A payment that completes after the timeout is undone, and no notification is sent."""
     node = make_node({"pay.slow.minMs": 300, "pay.slow.maxMs": 300, "pay.bulkhead.callTimeoutMs": 50})
     assert [node.post("/books", json=BOOKING).status_code for _ in range(3)] == [504] * 3
     node.stop()
@@ -94,7 +94,7 @@ def test_a_booking_that_fails_does_not_keep_the_room(make_node, settings):
 
 
 def test_pay_stopped_when_a_booking_is_canceled(make_node):
-    """The cancel is the guest's; the payment follows when it can."""
+    """The guest's cancellation succeeds, and the payment is canceled later."""
     node = make_node()
     kept, gone = book(node), book(node)
     chains_are_whole(node)
@@ -109,7 +109,7 @@ def test_pay_stopped_when_a_booking_is_canceled(make_node):
 
 @pytest.mark.parametrize("crash", [False, True], ids=["started", "killed and started"])
 def test_alarm_stopped(make_node, crash):
-    """Bookings go on; each notification comes after the start, once."""
+    """Bookings are still accepted. Each notification is sent once, after the context starts."""
     node = make_node()
     node.context("alarm").stop()
     bookings = [id_of(book_by_hand(node)[1]["location"]) for _ in range(2)] + [book(node) for _ in range(30)]
@@ -160,9 +160,9 @@ def test_beyond_one_pending_request_bookings_are_refused_at_once(make_node):
 
 
 def test_two_errors_in_a_row_open_the_circuit_for_ten_seconds(make_node):
-    """Half of all payments come too late, so two in a row are soon found; once they are in time, the first one closes the circuit again.
+    """Half of all payments time out, so two consecutive timeouts occur soon. The first timely payment afterwards closes the circuit.
 
-    The payments are slowed by a fault in place of the settings, with their figures: it can be ended while the circuit is open.
+    A fault slows the payments, with the same values as the settings. Unlike the settings, it can be removed while the circuit is open.
     """
     node = make_node({"pay.slow.minMs": 0, "pay.slow.maxMs": 0, "faults.enabled": "true", "http.managementToken": "t"}, config=BREAKER)
     slow = {"target": "pay", "kind": "slow", "delayMinMs": 1, "delayMaxMs": 400}
@@ -194,7 +194,7 @@ def test_two_errors_in_a_row_open_the_circuit_for_ten_seconds(make_node):
 
 
 def test_siege_of_bookings(make_node, tmp_path):
-    """They saw 99.98 %, 63 tps, 3.88 s mean."""
+    """The original measured 99.98 %, 63 tps, and a mean of 3.88 s."""
     node = make_node()
     figures = Siege(tmp_path, node.base + "/books", BOOKING, concurrent=255, seconds=SECONDS).run()
     assert figures["availability"] == 100.0 and figures["failed_transactions"] == 0 and figures["transactions"] > 63 * SECONDS
@@ -203,7 +203,7 @@ def test_siege_of_bookings(make_node, tmp_path):
 
 
 def test_the_liveness_probe_restarts_the_node_under_load(tmp_path):
-    """No booking is lost and no guest sees it."""
+    """No booking is lost, and guests see no failure."""
     node = InheritedNode(tmp_path, {"faults.enabled": "true", "http.managementToken": "t"}, system=SYSTEM).start()
     try:
         probe = LivenessProbe(node, node.replace)

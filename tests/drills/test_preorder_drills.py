@@ -33,7 +33,7 @@ def instant(text):
 
 
 def chains_are_whole(node):
-    """Each reservation has its payment and its receipt, which is right about the delivery, and nothing else has; the view says so, too."""
+    """Each reservation has a payment, and a receipt with the correct delivery date. There are no orphans, and the view agrees."""
     wait_until(lambda: len({total(node, c) for c in ("preReservations", "payments", "receipts")}) == 1, 60, "one of each for every reservation")
     nothing_under_way(node)
     reservations, payments, receipts = (dict(all_rows(node, c)) for c in ("preReservations", "payments", "receipts"))
@@ -69,7 +69,7 @@ def test_payment_stopped(make_node):
 
 @pytest.mark.parametrize("crash", [False, True], ids=["started", "killed and started"])
 def test_receipt_stopped(make_node, crash):
-    """Reservations and payments go on; each receipt comes after the start, once, and counts from the payment."""
+    """Reservations and payments continue. Each receipt is created once after the context starts, with a date based on the payment time."""
     node = make_node()
     node.context("receipt").stop()
     reservations = [id_of(httpie(node, "http://HOST/preReservations", "userId=1")[1]["location"])] + [reserve(node) for _ in range(30)]
@@ -113,7 +113,7 @@ def test_myreservation_stopped(make_node):
 
 
 def test_payment_slowed(make_node):
-    """The shipped file: two customers open the circuit. What is answered 201 is paid, what is not is nowhere."""
+    """The shipped settings: two customers open the circuit. Requests that get 201 are paid; the others leave no data."""
     node = make_node(config=REPOSITORY / "config" / "preorder-slow.json")
     over, statuses = threading.Event(), []
 

@@ -1,4 +1,4 @@
-"""More nodes than replicas: a node answers for shards that it does not have, and replicas move as nodes come and go."""
+"""More nodes than replicas: a node serves requests for shards that it does not hold, and replicas move as nodes join and leave."""
 
 import concurrent.futures
 import itertools
@@ -18,7 +18,7 @@ PHONES = [f"010{n:08}" for n in range(12)]
 
 @pytest.fixture
 def make_cluster(tmp_path):
-    """Of `names`, the first `founders` begin it, and know only each other."""
+    """The first `founders` of `names` bootstrap the cluster, and know only each other."""
     made = []
 
     def make(names, shards, replicas, founders=None):
@@ -37,12 +37,12 @@ def make_cluster(tmp_path):
 
 
 def on_disk(node):
-    """The shards of which it has data."""
+    """The shards that the node has on disk."""
     return {int(shard.name.removeprefix("shard-")) for shard in node.data.glob("shard-*") if not (shard / "no-replica").exists()}
 
 
 def operate(node, *arguments):
-    """Leaders move meanwhile, and may say "try again"."""
+    """Leadership is moving meanwhile, so the response may be "try again"."""
     def is_done():
         told = run("cluster", *arguments, "--url", node.base)
         return told.returncode == 0 or (arguments[0] == "remove" and "There is no node" in told.stderr)
@@ -98,14 +98,14 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     assert restored.returncode == 0, restored.stderr
     assert len(all_events(alone.start())) == len(happened)
 
-    # One node's directory is not all the data.
+    # One node's directory does not contain all shards.
     nodes[0].stop()
     assert "shard-1: on other nodes" in run("verify", "--data", nodes[0].data).stdout
     for command in (["restore", nodes[0].data, "--data", tmp_path / "half"], ["cluster", "recover", "--data", nodes[0].data, "--yes"]):
         refused = run(*command)
         assert refused.returncode != 0 and "shard-1 has no data" in refused.stderr, refused.stderr
 
-    # It is with what it lacks from another one, as docs/cluster.md says.
+    # Copying the missing shard from another node completes it, as docs/cluster.md describes.
     nodes[2].stop()
     cluster.end()
     shutil.rmtree(nodes[0].data / "shard-1")
@@ -125,7 +125,7 @@ def test_replicas_move_while_orders_go_on(make_cluster):
     over, orders = threading.Event(), []
 
     def customer(at, reads_at):
-        """Asks again only where a node says so."""
+        """Retries only if a node asks for a retry."""
         for n in itertools.takewhile(lambda _: not over.wait(0.01), itertools.count()):
             key = {"Idempotency-Key": f"{at.port}-{n}"}
             placed = answered(lambda: at.post("/orders", json=order_body(PHONES[n % len(PHONES)]), headers=key))
@@ -175,7 +175,7 @@ def test_the_number_of_replicas_changes_by_restarting_one_node_after_the_other(m
 
 
 def test_nodes_without_a_shard_do_not_begin_it_again(make_cluster):
-    """n1 and n2 are all that cluster.join names. They would found whatever they have no data of."""
+    """cluster.join names only n1 and n2. They must not bootstrap a shard again just because they have no data for it."""
     cluster = make_cluster(FIVE[:3], shards=3, replicas=1, founders=2)
     n1, n2, n3 = nodes = cluster.nodes.values()
     orders = [place(n1, phone) for phone in PHONES]
@@ -233,7 +233,7 @@ def test_an_incremental_backup_goes_on_at_any_node_and_after_replicas_have_moved
     night(n1, "--incremental")
     assert not (backup / "updating").exists()
 
-    # One that fails leaves the earlier manifest, and a backup that can be restored.
+    # A failed backup leaves the earlier manifest, and can still be restored.
     (backup / "manifest").write_text(earlier_manifest)
     (backup / "shard-1").rename(tmp_path / "aside")
     assert run("backup", backup, "--incremental", "--url", n2.base).returncode == 1

@@ -1,4 +1,4 @@
-"""spec/rewards.md, the drills: what goes on while something else is down, and the bulkhead of the gift.
+"""spec/rewards.md, the drills: availability while a context is down, and the gift context's bulkhead.
 
 The load drills run in a short form; CREMA_DRILL_SECONDS=60 gives them the length of the originals.
 """
@@ -26,7 +26,7 @@ def achieve(node, customer=11):
 
 
 def achieve_many(node, count, customer=11):
-    """Missions whose wallets are filled."""
+    """Achieves `count` missions, each of which fills a wallet. Returns their numbers."""
     missions = []
     for _ in range(count):
         answer = node.post("/missions", json={"customerId": customer})
@@ -45,7 +45,7 @@ def exchange(node, wallet, **options):
 
 
 def chains_are_whole(node, missions):
-    """Each mission has its reward, its wallet and its row, once; a wallet is exchanged where its gift is, and so is the reward."""
+    """Each mission has exactly one reward, wallet and row. A wallet and its reward are exchanged if the gift exists."""
     wait_until(lambda: {total(node, c) for c in ("missions", "rewards", "wallets", "mypages")} == {missions}, 60, "one of each for every mission")
     nothing_under_way(node)
     exchanged = {i for i, w in all_rows(node, "wallets") if w["status"] == "Exchanged"}
@@ -87,7 +87,7 @@ def test_every_other_context_stopped(make_node):
 
 @pytest.mark.parametrize("name", ["reward", "wallet", "mypage"])
 def test_stopped_through_a_crash(make_node, name):
-    """What waits for a stopped context waits on disk."""
+    """Messages for a stopped context are queued on disk."""
     node = make_node()
     node.context(name).stop()
     missions = achieve_many(node, 50)
@@ -98,7 +98,7 @@ def test_stopped_through_a_crash(make_node, name):
 
 
 def test_gift_stopped(make_node):
-    """The exchange is refused and the wallet keeps its state; missions and rewards go on."""
+    """The exchange is rejected and the wallet is unchanged. Missions and rewards still work."""
     node = make_node()
     wallet = filled(node, [achieve(node)])[0]
     node.context("gift").stop()
@@ -118,7 +118,7 @@ def test_gift_stopped(make_node):
 
 
 def test_gift_too_slow(make_node):
-    """Whatever the gift does after its time: the wallet keeps its state, no gift is left, and the next exchange works."""
+    """Whatever the gift context does after the timeout, the wallet is unchanged, no gift remains, and the next exchange works."""
     node = make_node({"gift.slow.minMs": 300, "gift.slow.maxMs": 300, "gift.bulkhead.callTimeoutMs": 50})
     wallet = filled(node, achieve_many(node, 1))[0]
     for _ in range(2):
@@ -167,7 +167,7 @@ def test_a_second_user_is_refused_at_once(make_node):
     assert answers == [], "the first exchange was over too early to tell"
     assert refused.status_code == 503 and int(refused.headers["Retry-After"]) >= 1
     assert node.get(f"/wallets/{second}").json()["status"] == "Created"
-    assert node.post("/missions", json={"customerId": 5}).status_code == 201  # goes on meanwhile
+    assert node.post("/missions", json={"customerId": 5}).status_code == 201  # missions still work
     one.join(20)
     assert answers[0].status_code == 200
     assert exchange(node, second).status_code == 200

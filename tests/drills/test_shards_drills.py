@@ -1,4 +1,4 @@
-"""Data in several shards: one system for whoever asks, whichever number of shards it had before."""
+"""Data in several shards: clients see one system, regardless of the previous number of shards."""
 
 import itertools
 import json
@@ -26,7 +26,7 @@ def restore(backup, directory, *options):
 
 @pytest.fixture
 def cluster_with(tmp_path):
-    """Three nodes that begin with these data."""
+    """Starts three nodes from the given data."""
     made = []
 
     def begin(data, replicas):
@@ -65,7 +65,7 @@ def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_w
     assert {number: row["status"] for number, row in all_rows(n2, "orders")} == {number: row["status"] for number, row in before.items()}
     assert months(n3) == sums
     assert [n1.get(f"/orders/{number}").json()["status"] for number in orders] == [before[number]["status"] for number in orders]
-    # Nobody's order is made again, the old ones can be changed, and new ones count with them.
+    # Retried orders are not duplicated, old orders can be changed, and new orders add to the same totals.
     again = n2.post("/orders", json=order_body(PHONES[1]), headers={"Idempotency-Key": f"{PHONES[1]}-0"})
     assert id_of(again.headers["Location"]) == orders[1] and total(n1, "orders") == len(orders)
     assert set_status(n3, f"/orders/{orders[2]}", "OrderCanceled").status_code == 200
@@ -183,7 +183,7 @@ def test_data_that_lack_a_shard_are_refused(tmp_path):
 
 @pytest.mark.parametrize("names, replicas", [(NAMES, 0), (NAMES + ["n4"], 3)])
 def test_who_lives_elsewhere_is_told(tmp_path, names, replicas):
-    """Of the hotel's bookings, in the shards of their rooms, guests and hosts hear in their own."""
+    """A booking is in its room's shard. Guests and hosts are notified in their own shards."""
     cluster = Cluster(tmp_path, "hotel", {"cluster.shards": len(names), "cluster.replicas": replicas}, names=names).start()
     try:
         nodes = list(cluster.nodes.values())

@@ -30,7 +30,7 @@ def make_readers():
 
 @pytest.fixture
 def make_consumer():
-    """librdkafka's, in this process. In the names of its options, _ stands for a dot."""
+    """Creates librdkafka consumers in this process. In option names, _ stands for a dot."""
     from confluent_kafka import Consumer
     made = []
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs Kafka's clients below build/kafka, as clients/ pins them, and compiles their readers. Says nothing when they are there.
-#   tests/kafka/install.sh python node java      tools, flink and go are the others
+# Installs the Kafka clients pinned in clients/ under build/kafka, and compiles their readers. Silent if they are already installed.
+#   tests/kafka/install.sh python node java      also available: tools, flink, go
 set -euo pipefail
 
 clients=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/clients" && pwd)

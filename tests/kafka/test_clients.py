@@ -1,4 +1,4 @@
-"""Real clients read as groups, while nodes and members stop and die."""
+"""Real Kafka clients consume in groups, while nodes and members are stopped and killed."""
 
 import shutil
 import subprocess
@@ -18,7 +18,7 @@ long = pytest.mark.long
 
 
 def has_go():
-    """One that is new enough for the clients, or fetches such a one."""
+    """Whether Go is new enough for the clients, or can download a newer toolchain."""
     return shutil.which("go") and subprocess.run(["go", "list", "."], cwd=SOURCES / "go", capture_output=True).returncode == 0
 
 
@@ -134,7 +134,7 @@ def test_a_dead_node_stays_a_replica_and_is_not_in_sync(make_cluster):
     asked, (lost, _) = cluster.leader_and_followers()
 
     def described():
-        """Brokers, replicas, and those in sync. A client that knew the dead node could wait for its answer until the time limit."""
+        """Brokers, replicas, and in-sync replicas. A client that knew the dead node could wait for it until the timeout."""
         cluster_metadata = AdminClient({"bootstrap.servers": address_of(asked)}).list_topics("cafeteria", 30)
         partition = cluster_metadata.topics["cafeteria"].partitions[0]
         return set(cluster_metadata.brokers), set(partition.replicas), set(partition.isrs)
@@ -176,7 +176,7 @@ def test_a_reader_leaves_a_node_that_is_cut_off_from_the_others(make_cluster, ma
 
 
 def tool(main, node, *arguments, **options):
-    """The class that a script of Kafka's bin/ runs."""
+    """Runs the main class of one of the scripts in Kafka's bin/."""
     done = subprocess.run([*java("tools", f"org.apache.kafka.tools.{main}"), "--bootstrap-server", address_of(node), *map(str, arguments)],
                           capture_output=True, text=True, timeout=120, **options)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -1,4 +1,4 @@
-"""What a topic has, who may read it, and the limits of the listener."""
+"""Topic contents, authorization, and the limits of the Kafka listener."""
 
 import json
 import select
@@ -19,7 +19,7 @@ from topics import Wire, array, event_lines, group_of, order, partitions, short,
 ONE_PARTITION = {"kafka.aliases": "all=cafeteria/1"}
 
 
-@pytest.mark.parametrize("compression, codec", [("none", 0), ("gzip", 1), ("zstd", 0)])  # a fetch as old as Wire's knows no zstd
+@pytest.mark.parametrize("compression, codec", [("none", 0), ("gzip", 1), ("zstd", 0)])  # Wire's Fetch version predates zstd
 def test_a_record_is_an_event_with_its_number_time_and_headers(make_node, make_consumer, compression, codec):
     node = make_node({**listening(), **ONE_PARTITION, "kafka.compression": compression})
     order(node, 20)
@@ -245,7 +245,7 @@ def test_offsets_are_deleted_unless_a_member_reads_the_topic(make_node):
     wire = Wire(node)
 
     def delete(group, topic):
-        """The errors of the group and of partition 0."""
+        """Returns the error codes of the group and of partition 0."""
         answer = wire.ask(47, 0, text(group) + array(text(topic) + array(struct.pack(">i", 0))))
         return short(answer), short(answer, -2)
 

@@ -1,4 +1,4 @@
-"""What the tests of this folder share."""
+"""Helpers for the Kafka tests."""
 
 import itertools
 import socket
@@ -14,7 +14,7 @@ PHONES = (f"0102{n:07d}" for n in itertools.count())
 
 
 def order(node, count):
-    """Returns when all that the orders cause has happened."""
+    """Places orders, and waits until all their effects are complete."""
     for _ in range(count):
         place_with_key(node, next(PHONES))
     nothing_under_way(node)
@@ -27,7 +27,7 @@ def event_lines(node, **parameters):
 
 
 def group_of(node, name="billing"):
-    """As operators see it; without members and partitions while it is not there."""
+    """The group as the management API shows it. A group that does not exist has no members or partitions."""
     answer = wait_until(lambda: node.get("/actuator/groups"), 60, "the list of groups")
     return next((group for group in answer.json() if group["name"] == name), {"state": "Dead", "lag": None, "members": [], "partitions": []})
 
@@ -64,7 +64,7 @@ def short(answer, at=0):
 
 
 class Wire:
-    """A connection for what no client would send, in the oldest versions of the requests."""
+    """A raw connection for requests that no client would send. Uses the oldest request versions."""
 
     HEADER_BYTES = 10
 
@@ -76,7 +76,7 @@ class Wire:
         self.socket.sendall(sized(struct.pack(">hhi", api, version, 7) + text("") + body))
 
     def receive(self):
-        """The body of an answer. None: the node has closed the connection."""
+        """Returns the response body, or None if the node has closed the connection."""
         try:
             with self.socket.makefile("rb") as stream:
                 size = stream.read(4)
@@ -97,7 +97,7 @@ class Wire:
         self.send(1, 4, struct.pack(">iiiib", -1, wait_ms, 1, 1 << 20, 0) + array(text(topic) + array(struct.pack(">iqi", partition, offset, bytes_max))))
 
     def end_fetch(self):
-        """The error, and the record batch."""
+        """Returns the error code and the record batch."""
         answer = self.receive()
         at = 18 + short(answer, 8)
         return short(answer, at), answer[at + 26:]
@@ -107,7 +107,7 @@ class Wire:
         return self.end_fetch()
 
     def commit(self, group, topic, metadata="", offset=0):
-        """The error."""
+        """Returns the error code."""
         entry = text(topic) + array(struct.pack(">iq", 0, offset) + text(metadata))
         return short(self.ask(8, 2, text(group) + struct.pack(">i", -1) + text("") + struct.pack(">q", -1) + array(entry)), -2)
 
@@ -116,6 +116,6 @@ class Wire:
         self.send(11, 0, text(group) + struct.pack(">i", session_ms) + text("") + text("consumer") + array(*[text("range") + sized(subscription)] * assignors))
 
     def join(self, *what, **how):
-        """The error."""
+        """Returns the error code."""
         self.begin_join(*what, **how)
         return short(self.receive())

@@ -1,6 +1,6 @@
-"""Pods of a rendered StatefulSet as processes on this machine: with the environment, settings and files that a kubelet would give them.
+"""Runs the pods of a rendered StatefulSet as local processes, with the environment, settings and files that a kubelet would provide.
 
-Names of other pods lead to this machine's loopback, and what is mounted below /etc/crema lies in a directory of the pod's own.
+Pod names are mapped to loopback, and mounts under /etc/crema to a separate directory for each pod.
 """
 
 import json
@@ -47,7 +47,7 @@ class Pod(Node):
         self.mount()
 
     def localized(self, text):
-        """What names a pod or a path in it, as it is on this machine."""
+        """Replaces pod names and container paths with their local equivalents."""
         text = re.sub(r"([a-z]+-\d+)\.[a-z]+-nodes:7000", lambda found: self.release.link_of(found[1]), text)
         return text.replace("0.0.0.0:7000", self.release.link_of(self.name)).replace("/etc/crema", f"{self.directory}/etc")
 
@@ -55,14 +55,14 @@ class Pod(Node):
         volumes = {volume["name"]: volume for volume in self.spec["volumes"]}
         for mount in self.container["volumeMounts"]:
             if mount["name"] not in volumes:
-                continue  # claimed: /data
+                continue  # the volume claim for /data
             directory = pathlib.Path(self.localized(mount["mountPath"]))
             directory.mkdir(parents=True)
             for path, text in self.release.files_of(volumes[mount["name"]]).items():
                 (directory / path).write_text(self.localized(text))
 
     def environment_of(self, container):
-        """What the image sets, and then what the manifest says: $(NAME) is a variable before it."""
+        """The image's variables, then the manifest's. $(NAME) expands to an earlier variable."""
         image = dict(re.findall(r"(CREMA_\w+)=(\S+)", (REPOSITORY / "Dockerfile").read_text().split("\nENV ")[1].split("\n")[0]))
         given = {**image, "CREMA_DATA__DIRECTORY": str(self.data), "CREMA_HTTP__LISTEN": f"127.0.0.1:{self.port}"}
         assert given.keys() == image.keys()
@@ -80,7 +80,7 @@ class Pod(Node):
         return [str(BINARY), *self.container["args"]]
 
     def settings_taken(self):
-        """What the node makes of its settings."""
+        """The node's effective settings."""
         told = run("config", "explain", "--json", env=self.environment_of(self.container))
         assert told.returncode == 0, told.stderr
         return {setting["name"]: setting for setting in json.loads(told.stdout)}

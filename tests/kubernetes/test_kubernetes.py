@@ -17,7 +17,7 @@ from pods import Release  # noqa: E402
 from siege import Siege  # noqa: E402
 
 MODULE = REPOSITORY / "tests" / "kubernetes"
-COMPILE_S = 900  # Helm and the Kubernetes API, once on each machine
+COMPILE_S = 900  # for compiling Helm and the Kubernetes API, once per machine
 NODES = ["crema-0", "crema-1", "crema-2"]
 VALUES = """
 nodes: 3
@@ -25,7 +25,7 @@ cluster: {secret: crema-links}
 settings: {security.insecure: true, cluster.removeAfterMs: 1000, http.drainDelayMs: 1000}  # the balancer below notices sooner than a Service
 autoscaling: {enabled: true, nodesMax: 4}
 """
-# What a Service does: it takes connections to nodes that are ready, and does not look into them. Nothing is sent again.
+# Emulates a Service: forwards connections to ready nodes, without inspection or retries.
 SERVICE = """
 defaults
   mode tcp
@@ -94,7 +94,7 @@ def test_a_node_takes_all_settings(tmp_path):
 
 
 def test_one_node_becomes_three(tmp_path):
-    """First a cluster of one, with all its data; then the others join it."""
+    """The node first becomes a single-node cluster with all its data. Then the others join."""
     secrets = {"crema-links": certificates(tmp_path / "links", *NODES)}
     running, links = [], {}
 
@@ -106,7 +106,7 @@ def test_one_node_becomes_three(tmp_path):
         return release
 
     def replace(pod):
-        """By one with the same volume."""
+        """Replaces the pod with a new one on the same volume."""
         old = running.pop(0)
         old.stop()
         shutil.move(old.data, pod.data)
@@ -130,7 +130,7 @@ def test_one_node_becomes_three(tmp_path):
 
 @pytest.fixture(scope="module")
 def pods(tmp_path_factory):
-    """Three that have become a cluster, and one that is not started yet."""
+    """Three pods that form a cluster, and one that is not started yet."""
     directory = tmp_path_factory.mktemp("pods")
     (directory / "values.yaml").write_text(VALUES)
     secrets = {"crema-links": certificates(directory / "links", *NODES, "crema-3")}
@@ -148,7 +148,7 @@ def pods(tmp_path_factory):
 
 
 def test_a_rolling_update_fails_no_request(pods, tmp_path):
-    """As a StatefulSet does it: the last pod first, and the next one when that is ready."""
+    """Uses a StatefulSet's order: the last pod first, and the next one when that pod is ready."""
     port = free_port()
     servers = "\n".join(f"  server {pod.name} 127.0.0.1:{pod.port}" for pod in pods[:3])
     (tmp_path / "service.cfg").write_text(SERVICE.format(port=port, servers=servers))
@@ -178,7 +178,7 @@ def test_an_added_node_leads_a_shard_and_is_removed_after_it_was_scaled_away(pod
     wait_until(lambda: all(shards_led(pod) for pod in pods), 60, "each node leads a shard", pause_s=0.2)
 
     def carries_load():
-        """It commits orders that another node was asked for, and the autoscaler's metric shows load."""
+        """Whether the node commits orders sent to another node, and the autoscaler's metric shows load."""
         for customer in range(20):
             assert answered(lambda: first.post("/orders", json=order_body(f"010{customer:08}"))).status_code == 201
         metrics = last.get("/actuator/prometheus").text
@@ -188,7 +188,7 @@ def test_an_added_node_leads_a_shard_and_is_removed_after_it_was_scaled_away(pod
     wait_until(carries_load, 30, "the added node carries load")
     last.stop()
     wait_until(lambda: members() == set(NODES), 30, "the cluster forgets it")
-    last.start()  # scaled out again, on the volume that it had
+    last.start()  # scale out again, on the previous volume
     wait_until(lambda: shards_led(last), 60, "it leads again", pause_s=0.2)
 
 

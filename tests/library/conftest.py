@@ -16,13 +16,13 @@ def pytest_configure(config):
 
 @pytest.fixture(scope="session")
 def installed(tmp_path_factory):
-    """The prefix, and the environment of its user."""
+    """The installation prefix, and the environment for using it."""
     prefix = tmp_path_factory.mktemp("installed") / "prefix"
     return prefix, installation.install(prefix)
 
 
 @pytest.fixture
 def repository(tmp_path):
-    """What `crema new tickets` writes."""
+    """The repository that `crema new tickets` creates."""
     assert crema.run("new", tmp_path / "tickets").returncode == 0
     return tmp_path / "tickets"

@@ -1,4 +1,4 @@
-"""`crema new`. That its repository builds, passes its tests and serves is the tutorial's first step."""
+"""`crema new`. The tutorial's first step checks that the new repository builds, passes its tests and serves."""
 
 import stat
 

@@ -1,4 +1,4 @@
-"""Crema as a part of another build, by the lines of docs/library.md. The user's project is that of `crema new`."""
+"""Crema as a subproject, following docs/library.md. The parent project is created by `crema new`."""
 
 import json
 import os
@@ -15,7 +15,7 @@ from terminal import Terminal
 
 WAYS = ("FetchContent", "add_subdirectory")
 LINES = [block.text for block in extract.blocks((REPOSITORY / "docs/library.md").read_text(encoding="utf-8")) if block.language == "cmake"]
-# Names that Crema's own build has, too.
+# Target names that Crema's own build also uses.
 OWN_TARGETS = "".join(f"add_custom_target({name})\n" for name in ("core", "storage", "http", "config", "pages", "check", "bench", "crema"))
 
 
@@ -33,7 +33,7 @@ def depend_by(way, repository):
     run(REPOSITORY / "tools/pack-source.sh", BINARY.parent, archive)
     if way == "FetchContent":
         return installation.without(("node", "npm"), repository.parent / "bin")
-    run("tar", "--extract", "--file", archive, "--exclude=crema/web/generic", cwd=repository)  # as Git has it
+    run("tar", "--extract", "--file", archive, "--exclude=crema/web/generic", cwd=repository)  # like a Git checkout
     return dict(os.environ)
 
 

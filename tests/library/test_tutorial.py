@@ -1,4 +1,4 @@
-"""docs/tutorial.md as its reader follows it (tests/support/terminal.py), against an installation. It ends with examples/tickets."""
+"""Follows docs/tutorial.md against an installation (tests/support/terminal.py). The result is examples/tickets."""
 
 import os
 import re

@@ -1,6 +1,6 @@
 """One mutant: a small patch that breaks a rule of the product on purpose, and the test that must fail with it.
 
-The file NAME.patch begins with three lines of text, an empty line, and goes on with what `git diff` writes:
+The file NAME.patch has three header lines, an empty line, and the output of `git diff`:
   Breaks: what the patch breaks, in one sentence
   Build: the CMake targets that the test needs
   Fails: a regular expression for `ctest -R`, or `pytest PATH -k EXPRESSION`
@@ -18,7 +18,7 @@ FIELDS = ("Breaks", "Build", "Fails")
 
 
 class MutantError(Exception):
-    """The file does not say what a mutant must say."""
+    """The patch file is not a valid mutant."""
 
 
 class Mutant(NamedTuple):
@@ -30,7 +30,7 @@ class Mutant(NamedTuple):
     ctest: str  # a regular expression, or None
 
     def command(self, tree, build):
-        """What runs the test in this tree; it exits with 0 if and only if the test passed."""
+        """The command that runs the test in this tree. It exits with 0 if and only if the test passed."""
         if self.pytest is not None:
             return ["/usr/bin/python3", "-m", "pytest", "-q", "-x", "-p", "no:cacheprovider", str(tree / self.pytest[0]), *self.pytest[1:]]
         return ["ctest", "--test-dir", str(build), "--output-on-failure", "--no-tests=error", "-R", self.ctest]
@@ -54,7 +54,7 @@ def files(directory=DIRECTORY):
 
 
 def git_apply(file, tree, *options):
-    """`git apply` in a tree that need not be a repository of its own; what it said if it failed, else None."""
+    """Runs `git apply` in a tree that need not be a repository. Returns the error output, or None on success."""
     environment = {**os.environ, "GIT_CEILING_DIRECTORIES": str(tree.parent)}
     done = subprocess.run(["git", "apply", *options, str(file)], cwd=tree, env=environment, capture_output=True, text=True)
     return done.stderr.strip() or f"git apply: exit code {done.returncode}" if done.returncode != 0 else None

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Each mutant says what it must say and applies to the present tree. That it is killed, run.py shows; it takes a build for each."""
+"""Each mutant has a valid header and applies to the current tree. run.py checks that it is killed, which needs one build per mutant."""
 
 import pathlib
 import tempfile

@@ -25,7 +25,7 @@ TEST_LIMIT_S = 900
 
 
 def sync(source, target, left_out=LEFT_OUT_AT_TOP):
-    """Makes target what source is. A file that is the same keeps its time, so that nothing is compiled without need."""
+    """Mirrors source to target. Unchanged files keep their timestamps, to avoid recompilation."""
     target.mkdir(parents=True, exist_ok=True)
     names = {entry.name for entry in source.iterdir() if entry.name not in left_out}
     for entry in target.iterdir():
@@ -41,7 +41,7 @@ def sync(source, target, left_out=LEFT_OUT_AT_TOP):
 
 
 def run(command, limit_s=None):
-    """(exit code, or None where it took too long; what it printed)."""
+    """Returns (exit code or None after a timeout, output)."""
     environment = {**os.environ, "CREMA_BIN": str(BUILD / "crema"), "PYTHONDONTWRITEBYTECODE": "1"}
     try:
         done = subprocess.run(command, cwd=TREE, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace",
@@ -66,7 +66,7 @@ def build(targets, what):
 
 
 def verdict(one):
-    """None if the test failed, as it must; else what is wrong."""
+    """Returns None if the test failed as required, otherwise a description of the problem."""
     if not_applied := mutant.git_apply(one.file, TREE):
         return f"does not apply any more: {not_applied}"
     if wrong := build(one.targets, "it"):

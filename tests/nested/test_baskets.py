@@ -55,7 +55,7 @@ def test_what_was_sent_is_answered_as_the_schemas_say_also_after_a_crash(start):
     row = node.start().get("/baskets/1").json()
     assert {name: row[name] for name in FULL} == FULL
     assert row["total"] == {"amount": 2500, "currency": "EUR"}
-    assert node.patch("/baskets/1", json={**row, "seats": [1]}).status_code == 200  # all else is as it was read
+    assert node.patch("/baskets/1", json={**row, "seats": [1]}).status_code == 200  # all other fields are unchanged
     assert node.patch("/baskets/1", json={"lines": [line()]}).json()["field"] == "lines"
 
     schemas = node.get("/openapi.json").json()["components"]["schemas"]
@@ -156,7 +156,7 @@ def test_postgresql_has_jsonb_that_the_node_reads_back(start):
         create(node, **FULL)
         first = copied(1)[0]
         assert first["lines"] == [{**item, "position": at + 1} for at, item in enumerate(FULL["lines"])]
-        node.restart()  # it remembers no row now
+        node.restart()  # clears the cached rows
         assert node.patch("/baskets/1", json={"seats": [3]}).ok
         for name in (FULL["lines"][1]["name"], "cake", "cake"):
             create(node, lines=[line(name)])

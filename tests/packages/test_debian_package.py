@@ -1,7 +1,7 @@
-"""The Debian package on a machine of its own: a small Debian that systemd boots in a container, without a network.
+"""Tests the Debian package in a minimal Debian container, booted by systemd, without a network.
 
-Each test finds the package installed; the last one removes it. What docs/operate/ tells operators to type is typed here.
-tools/package.sh packs the binary that was built; CREMA_PACKAGE names a package that is ready.
+Each test starts with the package installed; the last one removes it. The tests run the commands in docs/operate/.
+tools/package.sh packages the built binary, unless CREMA_PACKAGE names an existing package.
 """
 
 import json
@@ -24,13 +24,13 @@ from terminal import agrees, steps  # noqa: E402
 
 TOOLS = ("mmdebstrap", "systemd-nspawn", "nsenter", "dpkg-deb")
 ORDER = """curl -sf localhost:8080/orders -H 'Content-Type: application/json' -d '{"phoneNumber":"01012345678","productName":"coffee","qty":2,"amt":1000}'"""
-READS = ("curl ", "journalctl ", "systemctl status ")  # repeated until they print what is shown, for so long:
+READS = ("curl ", "journalctl ", "systemctl status ")  # repeated until their output matches, up to this deadline:
 READ_DEADLINE_S = 10
 
 
 class Machine:
     def __init__(self, root, package):
-        """The package lies in root's home. Questions are answered with yes, and changed settings stay."""
+        """The package is in root's home directory. Prompts are answered with yes, and modified configuration files are kept."""
         self.root, self.home = root, root / "root"
         self.run("mmdebstrap", "--variant=minbase", "--include=systemd,systemd-sysv,curl", "--skip=cleanup/apt",
                  '--aptopt=Apt::Install-Recommends "false"', '--aptopt=Apt::Get::Assume-Yes "true"', "--dpkgopt=force-confold",
@@ -51,7 +51,7 @@ class Machine:
         return done.stdout.strip()
 
     def sh(self, script):
-        """On the machine, by root at home."""
+        """Runs the script in the container as root, in root's home directory."""
         init = subprocess.run(["pgrep", "-P", str(self.container.pid)], capture_output=True, text=True).stdout.split()
         assert init, "the machine has ended"
         return self.run("nsenter", "--target", init[0], "--all", "env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND=noninteractive",
@@ -64,7 +64,7 @@ class Machine:
             return False
 
     def type(self, command, shown):
-        """As the reader of a page types it (tests/support/terminal.py)."""
+        """Runs a documented command, and checks its output (tests/support/terminal.py)."""
         end = time.monotonic() + (READ_DEADLINE_S if command.startswith(READS) else 0)
         while not agrees(shown, said := self.sh(command)):
             assert time.monotonic() < end, f"$ {command}\n{said}\nThe page shows:\n{shown}"
@@ -82,7 +82,8 @@ class Machine:
         return wait_until(lambda: self.sh(f"{ORDER} || true"), 20, "an order")
 
     def end(self):
-        """By its init, whose end ends all of its processes. They would outlive systemd-nspawn, and write while their files are removed."""
+        """Ends the container's init, and with it all its processes. Otherwise they would outlive systemd-nspawn, and write during
+        cleanup."""
         if subprocess.run(["pkill", "-KILL", "-P", str(self.container.pid)]).returncode != 0:
             self.container.kill()
         self.container.wait(60)
@@ -129,7 +130,7 @@ def test_the_same_sources_give_the_same_package(package):
 def test_what_it_is_made_of_is_listed(package):
     parts = {part["name"] for part in json.loads(package.with_suffix(".cdx.json").read_text())["components"]}
     assert parts >= {"libcaf-core0.17", "liblmdb0", "libboost1.81-dev", "raft", "preact"}
-    assert not parts & {"catch2", "typescript"}  # these only help to make it
+    assert not parts & {"catch2", "typescript"}  # build dependencies only
 
 
 @pytest.mark.skipif("CREMA_PACKAGE" in os.environ, reason="CREMA_PACKAGE comes alone")
@@ -140,7 +141,7 @@ def test_the_development_package_depends_on_what_it_links(package, tmp_path):
     linked = re.findall(r'"/.*/(lib.+)"', (tmp_path / "usr/lib/cmake/Crema/CremaLibraries.cmake").read_text())
     owners = {Machine.run("dpkg", "--search", f"*/{name}").split(":")[0] for name in linked}
     assert depends >= {"g++", "cmake", "ninja-build"} and "libcaf-core0.17" in owners
-    for owner in owners:  # by its name, or by one that it provides
+    for owner in owners:  # by package name, or by a name that the package provides
         assert depends & {owner, *re.split(r"[, ]+", Machine.run("dpkg-query", "--show", "--showformat=${Provides}", owner))}, owner
     assert not [name for name in depends if name.endswith("-dev") or name in ("crema", "systemd", "nodejs", "cargo")]
     assert (tmp_path / "usr/include/crema/serve.hpp").is_file() and (tmp_path / "usr/lib/crema/libcrema_testing.a").is_file()

@@ -1,4 +1,4 @@
-"""What a customer and a manager can rely on with each provider: the real binary against the sandbox."""
+"""The guarantees to customers and managers with each provider: the real binary against the sandbox."""
 
 import pytest
 

@@ -1,6 +1,6 @@
-"""Three nodes with three shards take payments while nodes are killed and the provider misbehaves. Then an earlier moment is restored.
+"""Three nodes with three shards take payments while nodes are killed and the provider misbehaves. A point-in-time restore follows.
 
-After both parts, each won at the provider belongs to one order that stands, or has been given back.
+After each phase, all money charged at the provider belongs to exactly one valid order, or has been refunded.
 
     pytest tests/payments/test_proof.py --orders 10000 -s
 """
@@ -28,16 +28,16 @@ FAULTS = {
     "loseAnswers": 0.08, "store500": 0.05, "fail": 0.02, "conflict": 0.02, "rateLimit": 0.02, "failRefunds": 0.05,
     "dropWebhooks": 0.05, "duplicateWebhooks": 0.2, "shuffleWebhooksMs": 1000,
     "lateMs": EXPIRY_MS, "confirmTimeMs": EXPIRY_MS,
-    "keyLifetimeMs": REPEATABLE_MS + CALL_TIMEOUT_MS,  # the shortest that is fair to a request that leaves at the last moment
+    "keyLifetimeMs": REPEATABLE_MS + CALL_TIMEOUT_MS,  # the shortest lifetime that covers a request sent at the last moment
 }
-# What customers do, in turn. Each pays, except the last.
+# Customer behaviors, used in rotation. All but the last one pay.
 PLANS = ["pay"] * 9 + ["close the tab"] * 3 + ["cancel"] * 3 + ["cancel while paying", "refund a part", "decline first", "pay late", "walk away"]
 PART = 300
 DEADLINE_S = 120
 
 
 class Shop:
-    """The cluster behind a load balancer, and what its customers were told."""
+    """The cluster behind a load balancer, and the responses that its customers received."""
 
     def __init__(self, directory, sandbox, provider):
         settings = {**sandbox.settings(provider), **quick(provider), "cluster.shards": 3, "log.access": "false", "payment.pollMs": 1000,
@@ -65,7 +65,7 @@ class Shop:
         self.cluster.wait_for_members(self.cluster.nodes, DEADLINE_S)
 
     def ask(self, method, path, **options):
-        """Asks any node, until one gives an answer that does not mean "try again"."""
+        """Sends the request to any node, until a response does not mean "try again"."""
         def answered():
             try:
                 answer = random.choice(self.nodes).request(method, path, **options)
@@ -88,7 +88,7 @@ class Shop:
         assert answer.status_code in (200, 409), answer.text
 
     def choose(self, page, outcome, returns=True):
-        """Whether the page was still open."""
+        """Returns whether the payment page was still open."""
         answer = self.sandbox.session.post(page, data={"outcome": outcome}, allow_redirects=False, timeout=DEADLINE_S)
         if answer.is_redirect and returns:
             try:
@@ -139,7 +139,7 @@ class Shop:
         return wait_until(read, DEADLINE_S, f"the list of {collection}")[0]
 
     def come_to_rest(self):
-        """Waits until nothing is under way. A manager retries the refunds that failed."""
+        """Waits until nothing is in flight. Retries failed refunds as a manager."""
         def is_at_rest():
             if self.sandbox.health()["pending"]:
                 return False
@@ -153,7 +153,7 @@ class Shop:
         wait_until(is_at_rest, DEADLINE_S, "rest", pause_s=0.25)
 
     def cancel_refunded_orders(self):
-        """Those whose cancel a restore has lost."""
+        """Cancels the refunded orders whose cancellation was lost in a restore."""
         checkouts = self.rows("checkouts")
         for number, order in self.rows("orders").items():
             if order["status"] == "Ordered" and checkouts[number]["refunded"] == order["amt"]:
@@ -171,7 +171,7 @@ class Shop:
 
 
 def differences(shop):
-    """Between the sandbox's ledger and Crema, order by order."""
+    """The differences between the sandbox's ledger and Crema, order by order."""
     ledger = shop.sandbox.ledger()
     unexplained = dict(ledger["references"])
     orders, checkouts = shop.rows("orders"), shop.rows("checkouts")
@@ -209,7 +209,7 @@ def assert_agreement(shop, when):
 
 
 def serve_while_nodes_are_killed(shop, orders, rng):
-    """Serves customers until the provider has so many charges. Returns a moment late in the rush."""
+    """Serves customers until the provider has `orders` charges. Returns a time near the end of the load."""
     kills, is_over, customers = 2 + orders // 500, threading.Event(), iter(range(10 * orders))
 
     def serve():
@@ -232,7 +232,7 @@ def serve_while_nodes_are_killed(shop, orders, rng):
                 wait_for_charges((kill + 0.5) / (kills + 1))
                 node = rng.choice(shop.nodes)
                 node.kill9()
-                is_over.wait(rng.uniform(0, 1 if kill % 4 < 3 else FAULTS["keyLifetimeMs"] / 1000))  # how long it is down; nothing is waited for
+                is_over.wait(rng.uniform(0, 1 if kill % 4 < 3 else FAULTS["keyLifetimeMs"] / 1000))  # the downtime; not a wait for a result
                 moment = datetime.datetime.now(datetime.UTC)
                 node.start()
                 shop.cluster.wait_for_members(shop.cluster.nodes, DEADLINE_S)
@@ -264,7 +264,7 @@ def test_the_ledger_and_the_books_agree_to_the_won(tmp_path, rng, request, provi
             shop.start()
             shop.wait_for_reconciliation()
             wait_until(lambda: all(s["state"] == "running" for s in shop.ask("GET", "/actuator/calls").json()["services"]), DEADLINE_S, "calls resume")
-            shop.serve(0)  # under a number that a lost order had
+            shop.serve(0)  # reuses the number of a lost order
             shop.come_to_rest()
             lost = shop.rows("unmatchedPayments")
             assert lost, "the restore has lost no paid order"

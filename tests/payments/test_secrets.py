@@ -1,4 +1,4 @@
-"""The secrets of external services: where they come from, what happens without them, and where they never are."""
+"""Secrets of external services: their sources, the behavior when they are missing, and checks for leaks."""
 
 import base64
 import signal

@@ -1,4 +1,4 @@
-"""Views and events in PostgreSQL: the same as the node answers, each once, whoever is killed; and no order waits for it."""
+"""The copy of views and events in PostgreSQL matches the node without duplicates, survives kills, and never delays an order."""
 
 import pathlib
 import re
@@ -32,7 +32,7 @@ def published(database):
 
 
 def comparable(value, told):
-    """Only the members that the node has told, as the copy has hidden ones too. Times as both write them, to the second."""
+    """Keeps only the fields that the node returned, because the copy also has hidden ones. Normalizes times to the second."""
     if isinstance(value, list):
         return [comparable(*items) for items in zip(value, told, strict=True)]
     if isinstance(value, dict):
@@ -142,7 +142,7 @@ def test_no_order_waits_for_a_database_that_does(make_node, database):
     blocker.stdin.flush()
     assert blocker.stdout.readline() == "locked\n"
     place(node)
-    node.stop()  # nor does a stop
+    node.stop()  # shutdown does not wait for the database either
     blocker.stdin.close()
     blocker.wait()
 
@@ -165,7 +165,7 @@ def test_restored_data_get_a_new_copy_below_what_people_built_on_the_old_one(mak
 
 
 def test_data_that_went_back_get_a_new_copy(make_node, database):
-    """An older copy of the directory is put in place: the history is the same, and its journal goes on otherwise."""
+    """Replaces the directory with an older copy: the history id is the same, but the journal diverges."""
     node = make_node({"postgresql.url": database.url})
     place(node)
     node.stop()
@@ -241,7 +241,7 @@ def test_in_a_cluster_the_next_leader_goes_on(tmp_path, database):
 
 @pytest.mark.parametrize("system", ["cafeteria", "hotel"])
 def test_the_copies_of_several_shards_are_shown_together(tmp_path, database, system):
-    """Each shard's leader copies its own; who leads does not matter, nor who dies."""
+    """Each leader copies its own shard, across leader changes and node failures."""
     cluster = Cluster(tmp_path, system, {"postgresql.url": database.url, "cluster.shards": 3}).start()
     try:
         first, second, third = cluster.nodes.values()

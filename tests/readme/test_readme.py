@@ -1,4 +1,4 @@
-"""README.md as its reader types it (tests/support/terminal.py)."""
+"""Runs the commands in README.md (tests/support/terminal.py)."""
 
 import contextlib
 
@@ -17,7 +17,7 @@ def terminal(tmp_path):
     sandbox.program()  # built before a node's start is timed
     made = Terminal(tmp_path)
     provider = made.environment["CREMA_SANDBOX_LISTEN"] = made.here("127.0.0.1:8090")
-    run = tmp_path / "run.sh"  # what `./run.sh --payments NAME` comes to, once everything is built
+    run = tmp_path / "run.sh"  # the equivalent of `./run.sh --payments NAME` after the build
     run.write_text(f'#!/bin/sh\nexec {REPOSITORY}/tools/with-payments.sh "$2" data http://{made.address} -- {BINARY.resolve()} serve\n')
     run.chmod(0o755)
     yield made

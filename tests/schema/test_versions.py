@@ -1,4 +1,4 @@
-"""A real program changes while it has data (versions.cpp): on one node, and node by node in a cluster."""
+"""Schema changes of a real program with existing data (versions.cpp): on one node, and as a rolling upgrade of a cluster."""
 
 import contextlib
 import os

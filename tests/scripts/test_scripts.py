@@ -1,4 +1,4 @@
-"""What stands between a clone and the first order, with made-up distributions in place of this machine's."""
+"""The scripts that run between a clone and the first order, tested against fake distributions."""
 
 import os
 import shutil
@@ -13,7 +13,7 @@ TOOLS = REPOSITORY / "tools"
 
 
 class Machine:
-    """Commands that do what a test says, before those that are really there."""
+    """Stub commands that take precedence over the real ones."""
 
     def __init__(self, directory):
         self.directory = directory
@@ -35,7 +35,7 @@ def machine(tmp_path):
 
 
 def distribution(machine, packages, installed=()):
-    """Installs what it is told to, and says so."""
+    """A fake package manager that reports the packages it installs."""
     machine.has("dpkg-query", "\n".join(f"echo '{name} installed'" for name in installed) or ":")
     machine.has("apt-cache", f"[[ ' {' '.join(packages)} ' == *\" $2 \"* ]] && echo '  Candidate: 1.0' || echo '  Candidate: (none)'")
     machine.has("apt-get", f"[[ \" $* \" == *' install '* ]] && echo \"$@\" >>{machine.directory}/installed; exit 0")
@@ -56,7 +56,7 @@ def test_of_two_names_the_one_that_the_distribution_has_is_installed(machine, th
     done = machine.run("install-deps.sh")
     assert done.returncode == 0, done.stderr
     assert chosen in installed(machine) and other not in installed(machine) and "g++" in installed(machine)
-    assert "This distribution has no cmake." in done.stderr  # a word about it, and on with the others
+    assert "This distribution has no cmake." in done.stderr  # warns, and continues with the other packages
 
 
 def test_who_has_one_of_two_gets_no_other(machine):
@@ -105,13 +105,13 @@ def test_without_apt_it_says_what_to_do_instead(machine):
 
 
 def test_what_takes_long_says_how_far_it_is():
-    """The command ends when the test has read about it."""
+    """The command exits only after the test has read its progress report."""
     with subprocess.Popen([TOOLS / "with-progress.sh", "Building", "bash", "-c", "echo '[5/10] some.cpp'; read"], text=True,
                           stdin=subprocess.PIPE, stderr=subprocess.PIPE, env={**os.environ, "CREMA_PROGRESS_S": "0.1"}) as process:
         said = next(line for line in process.stderr if "steps" in line)
         process.stdin.close()
     assert said.startswith("Building: ") and "5 of 10 steps, about " in said
-    assert process.returncode != 0  # that of `read` at its input's end
+    assert process.returncode != 0  # the exit code of `read` at EOF
 
 
 def test_what_fails_shows_its_output(machine):
@@ -160,7 +160,7 @@ def test_help_needs_no_build(tmp_path):
 
 
 def test_the_tests_say_what_runs_and_what_is_left(tmp_path):
-    """Its last test ends when this one has read about it."""
+    """The last inner test ends only after this test has read its progress report."""
     os.mkfifo(tmp_path / "go-on")
     (tmp_path / "inner").mkdir()
     (tmp_path / "inner" / "CTestTestfile.cmake").write_text('add_test(inner bash -c "echo why; exit 1")\n')

@@ -1,4 +1,4 @@
-"""A browser as far as HTTP goes: it keeps cookies, and says what a page's script would say."""
+"""An HTTP client that behaves like a browser: it keeps cookies, and sends the headers that a page's script would send."""
 
 import html
 import http.cookiejar
@@ -13,7 +13,7 @@ REDIRECTS_MAX = 20
 
 
 class Session(requests.Session):
-    """Browsers take this machine for a safe place: what is Secure goes there without TLS, too."""
+    """Sends Secure cookies to localhost without TLS, as browsers do."""
 
     def __init__(self):
         super().__init__()
@@ -34,7 +34,7 @@ class Browser:
         self.session = Session()
 
     def request(self, method, path, **options):
-        """As a page of this node sends it."""
+        """Sends a request as one of the node's pages would."""
         url = urllib.parse.urljoin(self.base + "/", path)
         headers = {"Crema-Page": "1", "Origin": self.base, "Sec-Fetch-Site": "same-origin"} if method not in ("GET", "HEAD") else {}
         return self.session.request(method, url, headers={**headers, **options.pop("headers", {})}, timeout=ANSWER_DEADLINE_S, allow_redirects=False, **options)
@@ -51,11 +51,11 @@ class Browser:
         return answer.json()
 
     def cookie(self, name="crema-session"):
-        """Its value; None: it has none."""
+        """Returns the cookie's value, or None if it is not set."""
         return next((c.value for c in self.session.cookies if c.name == name), None)
 
     def follow(self, url, until, fields):
-        """Goes where it is sent, and fills in each form on the way with what `fields` has, until it is sent to an address that begins with `until`."""
+        """Follows redirects and submits each form with `fields`, until it is redirected to a URL that starts with `until`."""
         answer = self.get(url)
         for _ in range(REDIRECTS_MAX):
             if answer.status_code in (302, 303):

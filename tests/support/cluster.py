@@ -1,4 +1,4 @@
-"""Several nodes that serve one system: started, asked, killed one by one, or behind one address as customers see them."""
+"""A cluster under test. Its nodes can be started, queried and killed individually, or used through a load balancer."""
 
 import contextlib
 import itertools
@@ -17,7 +17,7 @@ NAMES = ["n1", "n2", "n3"]
 
 
 def answered(ask):
-    """The first answer that is not "try again": on a busy machine, a shard may be without a leader at any moment."""
+    """Returns the first response that is not "try again". On a busy machine, a shard may lose its leader at any time."""
     return wait_until(lambda: [answer] if (answer := ask()).status_code != 503 else None, 60, "an answer")[0]
 
 
@@ -35,7 +35,7 @@ def place_with_key(node, *phone):
 
 
 def back_up(node, directory, *options):
-    """Once more where the lead of a shard moves while it is fetched."""
+    """Takes a backup. Retries if a shard's leader changes during the transfer."""
     def is_made():
         made = run("backup", directory, *options, "--url", node.base)
         assert made.returncode == 0 or "try again" in made.stderr, made.stderr
@@ -44,12 +44,12 @@ def back_up(node, directory, *options):
 
 
 def shards_led(node):
-    """In a cluster with several shards."""
+    """The shards that the node leads. Requires a cluster with several shards."""
     return {int(shard) for shard in re.findall(r'^crema_cluster_leads{shard="(\d+)"} 1$', node.get("/actuator/prometheus").text, re.MULTILINE)}
 
 
 class Cluster:
-    """Nodes n1 to n3, or others. Their certificates are made as a newcomer makes them. `network`: theirs, instead of this machine's loopback."""
+    """Nodes n1 to n3 by default, with certificates created as a new user would. `network`: a network to use instead of loopback."""
 
     def __init__(self, directory, system="cafeteria", settings=None, network=None, names=tuple(NAMES)):
         self.directory = pathlib.Path(directory)
@@ -61,7 +61,7 @@ class Cluster:
         for name in names:
             own = self.settings_of(name, links[name], [at for other, at in links.items() if other != name] or [links[name]])
             if network:
-                own["security.insecure"] = "true"  # nobody else is there
+                own["security.insecure"] = "true"  # the network is private
             (self.directory / name).mkdir(parents=True, exist_ok=True)
             self.nodes[name] = Node(self.directory / name, {**own, **(settings or {})}, system=system, host=hosts[name],
                                     prefix=network.prefix(name) if network else ())
@@ -84,7 +84,8 @@ class Cluster:
         return self
 
     def wait_for_members(self, names, deadline_s=30):
-        """Until all of these are voters, as each of them sees it. With fewer replicas: until each shard has them on its nodes of the ring."""
+        """Waits until each of these nodes sees all of them as voters. With fewer replicas than nodes, waits until each shard has its
+        replicas on its nodes of the ring."""
         replicas = int(self.nodes[min(names)].settings.get("cluster.replicas", 0))
 
         def is_settled(number, shard):
@@ -105,7 +106,7 @@ class Cluster:
 
     @staticmethod
     def status(node):
-        """None where it does not answer."""
+        """Returns None if the node does not respond."""
         try:
             answer = requests.get(node.base + "/actuator/cluster", headers=node.as_manager, timeout=2)
             return answer.json() if answer.status_code == 200 else None
@@ -123,7 +124,7 @@ class Cluster:
         return [node for node in self.nodes.values() if node.process is not None]
 
     def leader(self):
-        """The node that leads, as soon as those that run agree on one of them."""
+        """Waits until the running nodes agree on a running leader, and returns it."""
         def agreed():
             leaders = {(self.status(node) or {}).get("leader") for node in self.running()}
             return leaders.pop() if len(leaders) == 1 else None
@@ -144,7 +145,7 @@ class Cluster:
 
 @contextlib.contextmanager
 def leader_of_three_shards(directory, settings):
-    """A cluster of one. No lead moves there, so injected faults stay."""
+    """A single-node cluster. Its leadership never moves, so injected faults stay in effect."""
     cluster = Cluster(directory, settings={**settings, "cluster.shards": 3}, names=["n1"])
     try:
         node = cluster.start().nodes["n1"]
@@ -156,7 +157,7 @@ def leader_of_three_shards(directory, settings):
 
 
 def an_order_in_each_shard(node):
-    """Of three. Their numbers, by shard; on the way there may be more."""
+    """Places orders until each of three shards has at least one. Returns one order number per shard."""
     orders, customers = {}, itertools.count()
     while len(orders) < 3:
         number = place(node, f"010{next(customers):08}")
@@ -165,11 +166,11 @@ def an_order_in_each_shard(node):
 
 
 class BalancedCluster(Node):
-    """Three nodes behind HAProxy: asked like one node, each request is answered by any of them."""
+    """Three nodes behind HAProxy, with the interface of one node. Any of them may serve a request."""
 
     def __init__(self, directory, system, shards=1, replicas=0):
         super().__init__(directory, system=system)
-        # A node that stops is given no more requests before it closes its door.
+        # The delay lets HAProxy stop sending requests to a stopping node before its listener closes.
         self.cluster = Cluster(directory, system, {"http.drainDelayMs": 800, "cluster.shards": shards, "cluster.replicas": replicas})
         self.over, self.restarting, self.failed = threading.Event(), None, None
 
@@ -185,12 +186,12 @@ class BalancedCluster(Node):
         return "\n".join([super().tail(lines), *(node.tail(lines) for node in self.cluster.nodes.values())])
 
     def sends_to_all(self):
-        """HAProxy tells of each node that it leaves out, and that it takes in again."""
+        """HAProxy logs each node that it removes from rotation or adds back."""
         told = self.output.read_text()
         return told.count(" is DOWN") == told.count(" is UP")
 
     def restart_one_after_the_other(self):
-        """Until the end, so that one of three is always about to stop, down, or starting."""
+        """Restarts nodes until the end of the run, so that one of the three is always stopping, down or starting."""
         def restart():
             try:
                 while True:

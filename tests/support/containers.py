@@ -1,4 +1,4 @@
-"""podman with a world of its own, and images that are made here: no registry may be in reach."""
+"""An isolated podman with locally built images, because a registry may be unreachable."""
 
 import os
 import subprocess
@@ -21,7 +21,7 @@ runroot = "{0}/run"
 
 
 class Podman:
-    """Everything is below `directory`. `environment`: variables for its commands."""
+    """Keeps all state under `directory`. `environment`: variables for podman commands."""
 
     def __init__(self, directory, environment=None):
         self.directory = directory
@@ -48,7 +48,7 @@ class Podman:
         self.run("podman", "import", "base.tar", "debian:bookworm-slim")
 
     def make_crema(self, name):
-        """The shipped Dockerfile with the binary under test: only its last stage is used."""
+        """Builds the last stage of the shipped Dockerfile with the binary under test."""
         self.run("strip", "-o", "crema", BINARY)
         (self.directory / "copyright").write_text(self.run(REPOSITORY / "tools" / "notices.sh", BINARY.parent))
         shipped = (REPOSITORY / "Dockerfile").read_text()

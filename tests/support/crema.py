@@ -1,4 +1,4 @@
-"""The real binary under test: started on a free port in its own data directory, stopped, killed, restarted, asked.
+"""Starts, stops, kills, restarts and queries the real binary. Each node has a free port and its own data directory.
 
 Environment: CREMA_BIN names the binary (default build/release/crema), CREMA_SEED repeats a run's random choices.
 Nothing here sleeps for a result: wait_until waits on a condition with a deadline.
@@ -25,7 +25,7 @@ ANSWER_DEADLINE_S = 20
 
 
 def wait_until(condition, deadline_s=10.0, what="the condition", pause_s=0.02):
-    """The first true value of condition(), asked again and again; AssertionError after the deadline."""
+    """Polls condition() and returns its first true value. Raises AssertionError after the deadline."""
     end = time.monotonic() + deadline_s
     never = threading.Event()
     while True:
@@ -58,8 +58,8 @@ def make_random():
 
 
 def own_ports():
-    """Ports of this process alone: of each hundred, its UDP socket on the first one keeps other tests away. They lie below those that Linux gives
-    to connections by itself, so a node that is restarted finds its port free."""
+    """Ports reserved for this process, in blocks of 100. A UDP socket on a block's first port keeps other tests out. The ports are below
+    Linux's ephemeral range, so a restarted node finds its port free."""
     first_ephemeral = int(pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
     claims = []
     while True:
@@ -84,17 +84,17 @@ def free_port():
             try:
                 s.bind(("127.0.0.1", port))
                 return port
-            except OSError:  # a program that is no test has it
+            except OSError:  # in use by an unrelated program
                 continue
 
 
 def is_privileged():
-    """May this process make networks and mounts? Root in an ordinary container may not."""
+    """Whether this process may create networks and mounts. Root in an ordinary container may not."""
     return subprocess.run(["unshare", "--net", "--mount", "true"], capture_output=True).returncode == 0
 
 
 def run(*arguments, timeout=60, **options):
-    """`crema ARGUMENTS`, to its end."""
+    """Runs `crema ARGUMENTS` to completion."""
     return subprocess.run([BINARY, *map(str, arguments)], capture_output=True, text=True, timeout=timeout, **options)
 
 
@@ -118,7 +118,7 @@ class Context:
 
 
 class Node:
-    """One `crema serve`. Its data directory and port outlive a restart. `prefix`: of its command, where it runs in a place of its own."""
+    """One `crema serve`. It keeps its data directory and port across restarts. `prefix`: a command prefix, such as for a namespace."""
 
     base_settings = {"http.drainDelayMs": 0}
 
@@ -177,7 +177,8 @@ class Node:
         self.process.send_signal(signal.SIGTERM)
 
     def stop(self):
-        """Gracefully: exit code 0. This thread's own connection is closed first: an idle one is given time to send a last request."""
+        """Stops the node gracefully, and expects exit code 0. Closes this thread's connection first, because the node would wait for a last
+        request on it."""
         self.session.close()
         self.terminate()
         code = self.wait_for_exit()
@@ -211,13 +212,13 @@ class Node:
 
     @property
     def as_manager(self):
-        """The headers that management asks for."""
+        """The headers that management endpoints require."""
         token = self.settings.get("http.managementToken")
         return {"Content-Type": "application/json", **({"Authorization": f"Bearer {token}"} if token else {})}
 
     @property
     def session(self):
-        """One a thread: requests' sessions are not meant to be shared."""
+        """One session per thread: sessions of the requests library must not be shared."""
         if not hasattr(self._local, "session"):
             self._local.session = requests.Session()
         return self._local.session
@@ -243,11 +244,11 @@ class Node:
         return Context(self, name)
 
     def connect(self):
-        """A bare connection, for what an HTTP client would not send."""
+        """A raw connection, for input that an HTTP client would not send."""
         return socket.create_connection((self.host, self.port), timeout=ANSWER_DEADLINE_S)
 
     def lines(self, path, **options):
-        """The lines of a stream, as they come. Ends with the stream; fails when nothing but heartbeats comes in time."""
+        """Yields the lines of a stream until it ends. Fails if only heartbeats arrive before the deadline."""
         with self.request("GET", path, stream=True, **options) as answer:
             assert answer.status_code == 200, answer.text
             waiting_since = time.monotonic()
@@ -262,7 +263,7 @@ SETTABLE_CLOCK = {"faults.enabled": "true", "http.managementToken": "drill", "ru
 
 
 def set_clock(node, moment):
-    """Of a node with the settings above."""
+    """Sets the clock of a node that has the settings above."""
     assert node.delete("/actuator/faults", headers=node.as_manager).ok
     by_ms = int((moment - datetime.datetime.now(datetime.UTC)).total_seconds() * 1000)
     assert node.post("/actuator/faults", json={"target": "node", "kind": "jump", "byMs": by_ms}, headers=node.as_manager).ok
@@ -293,7 +294,7 @@ def by_order(node, collection, order_id):
 
 
 def drink_of(node, order_id, deadline_s=10):
-    """The drink of the order, as soon as the barista knows it."""
+    """Waits until the order's drink exists, and returns it."""
     found = wait_until(lambda: by_order(node, "drinks", order_id), deadline_s, f"the drink of order {order_id}")
     assert len(found) == 1
     return id_of(found[0]["_links"]["self"]["href"])
@@ -310,7 +311,7 @@ def mypages(node, phone, **parameters):
 
 
 def sum_of(node, phone, month):
-    """sumAmt of the month, or None where there is no such sale."""
+    """Returns the month's sumAmt, or None if there is no such sale."""
     answer = node.get("/sales/search/findByPhoneNumberAndYyyymm", params={"phoneNumber": phone, "yyyymm": month})
     found = embedded(answer, "sales")
     assert len(found) <= 1
@@ -318,7 +319,7 @@ def sum_of(node, phone, month):
 
 
 def nothing_under_way(node):
-    """Waits until no durable message waits for its receiver."""
+    """Waits until all durable messages are delivered."""
     def rests():
         answer = node.get("/actuator/contexts", headers=node.as_manager)
         return answer.ok and "Crema-Missing-Shards" not in answer.headers and not any(c.get("outbox", 0) for c in answer.json())
@@ -327,7 +328,7 @@ def nothing_under_way(node):
 
 
 def books_balance(node, deadline_s=60):
-    """Waits until all that must agree does, and returns the books by name. A broken one fails at once."""
+    """Waits until all books balance, and returns them by name. Fails immediately if a book is broken."""
 
     def balanced():
         answer = node.get("/actuator/books", headers=node.as_manager)
@@ -359,6 +360,6 @@ def all_events(node, **parameters):
 
 
 def unused_collections(node):
-    """Those of the contexts that the node's settings do not use. They have no rows."""
+    """The collections of contexts that the node's settings leave unused. They have no rows."""
     info = node.get("/actuator/info").json()
     return {collection for context, collection in info["collections"].items() if context in info["unused"]}

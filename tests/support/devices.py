@@ -1,4 +1,4 @@
-"""How browsers sign in at a node with security.devices: by the link that it prints, and by those that the owner makes."""
+"""Browser sign-in with security.devices: by the link that the node prints, and by links that the owner creates."""
 
 import re
 
@@ -12,7 +12,7 @@ def printed_links(node):
 
 
 def owner_link(node, nth=0):
-    """Waits for it. The links of earlier starts count, too."""
+    """Waits for the owner's nth sign-in link, counting those of earlier starts."""
     return wait_until(lambda: printed_links(node)[nth:], 60, "the owner's link")[0]
 
 

@@ -1,8 +1,8 @@
-"""The blocks of a page, and the files that they write.
+"""Extracts the code blocks of a Markdown page, and the files that they define.
 
-A fence names its file behind the language, where GitHub does not show it:
+A fence names its file after the language, where GitHub does not show it:
   ```cpp file=PATH   the file's text
-  ```diff file=PATH  changes to the file: hunks of " ", "-" and "+" lines, separated by "@@". What a hunk replaces must be there once.
+  ```diff file=PATH  changes to the file: hunks of " ", "-" and "+" lines, separated by "@@". Each hunk must match exactly once.
 """
 
 import re
@@ -12,7 +12,7 @@ FENCE = re.compile(r"^```(\w*)(?: file=(\S+))?\n(.*?)^```$", re.MULTILINE | re.D
 
 
 class PageError(Exception):
-    """The text and the files do not go together."""
+    """The page is inconsistent with the files."""
 
 
 class Block(NamedTuple):

@@ -1,6 +1,6 @@
-"""Fixtures that every Python suite shares: nodes that are gone when the test is.
+"""Fixtures shared by all Python suites: nodes that are cleaned up after the test.
 
-A test file says `SYSTEM = "hotel"` where its nodes serve another system than the cafeteria.
+A test file sets `SYSTEM = "hotel"` to serve a system other than the cafeteria.
 """
 
 import subprocess
@@ -32,7 +32,7 @@ def system_of(request):
 
 @pytest.fixture
 def make_node(tmp_path, request):
-    """Makes started nodes; each has its own directory unless one is named."""
+    """A factory for running nodes. Each has its own directory unless one is given."""
     nodes = []
 
     def make(settings=None, name=None, started=True, **options):
@@ -57,7 +57,7 @@ def sandbox(tmp_path):
 
 @pytest.fixture
 def paying_node(make_node, sandbox):
-    """Makes started nodes whose orders are paid at the sandbox, through "stripe" or "toss"."""
+    """A factory for running nodes whose orders are paid at the sandbox, through "stripe" or "toss"."""
     def make(provider, settings=None, **options):
         node = make_node({**sandbox.settings(provider), **(settings or {})}, started=False, **options)
         sandbox.send_webhooks_to(provider, node)
@@ -68,7 +68,7 @@ def paying_node(make_node, sandbox):
 
 @pytest.fixture
 def small_disk(tmp_path):
-    """A directory that is a disk of 48 MiB."""
+    """The mount point of a 48 MiB file system."""
     path = tmp_path / "disk"
     path.mkdir()
     if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=48m", "none", path], capture_output=True).returncode != 0:
@@ -79,7 +79,7 @@ def small_disk(tmp_path):
 
 @pytest.fixture(scope="module")
 def node(tmp_path_factory, request):
-    """One node for all tests of a file, with the settings of a newcomer; with --cluster, three that look like one."""
+    """One node with default settings for all tests of a file. With --cluster, three nodes behind a load balancer."""
     kind = request.config.getoption("--cluster", None)
     more = {name: request.config.getoption(f"--{name}") for name in ("shards", "replicas")} if kind else {}
     shared = (BalancedCluster if kind else Node)(tmp_path_factory.mktemp("node"), system=system_of(request), **more)

@@ -1,11 +1,11 @@
-"""HTTPie, the client that the original drills were typed with."""
+"""HTTPie, the client that the original drills used."""
 
 import json
 import subprocess
 
 
 def httpie(node, *words):
-    """`http WORDS` as its authors typed it, with HOST for the node. Returns (status, headers, body)."""
+    """Runs `http WORDS` as in the originals, with HOST standing for the node. Returns (status, headers, body)."""
     line = ["http", "--ignore-stdin", "--print=hb", "--pretty=none", *(w.replace("HOST", f"127.0.0.1:{node.port}") for w in words)]
     said = subprocess.run(line, capture_output=True, text=True, timeout=60)
     assert said.returncode == 0, said.stderr

@@ -1,4 +1,4 @@
-"""Crema as its user has it: the build of CREMA_BIN, installed, on a machine whose Node.js and Rust do not work."""
+"""Installs the build of CREMA_BIN as a user would, in an environment without a working Node.js or Rust."""
 
 import os
 import subprocess
@@ -18,7 +18,7 @@ def without(programs, directory):
 
 
 def install(prefix):
-    """Returns the environment of its user. The installation is moved once, so nothing in it can depend on where it was installed."""
+    """Returns the environment for using the installation. Moves it once, to check that it is relocatable."""
     first = prefix.with_name("first prefix")
     subprocess.run(["cmake", "--install", BINARY.parent, "--prefix", first], stdout=subprocess.DEVNULL, check=True, timeout=120)
     first.rename(prefix)

@@ -31,7 +31,7 @@ def java(kind, main, options=("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")):
 
 
 def listening():
-    """The setting of a node that Kafka's clients can read."""
+    """The setting that enables a node's Kafka listener."""
     return {"kafka.listen": f"127.0.0.1:{free_port()}"}
 
 
@@ -50,13 +50,13 @@ def command_of(client):
 
 
 class Readers:
-    """Readers of one group, and what they have read together. They get on only while somebody is in read_until()."""
+    """The readers of one group, and their combined output. They make progress only during read_until()."""
 
     def __init__(self, address, topic, group):
         self.arguments = [address, topic, group]
-        self.running = {}  # by their output: the process, and the beginning of its next line
-        self.hashes = {}  # of the values, by partition and offset
-        self.committed = {}  # by partition: nothing before this offset may come again
+        self.running = {}  # by output pipe: the process and its incomplete line
+        self.hashes = {}  # hashes of the values, by partition and offset
+        self.committed = {}  # by partition: no event before this offset may be redelivered
         self.count = self.repeated = 0
 
     def start(self, client):
@@ -84,7 +84,7 @@ class Readers:
                 assert self._take(output), "a reader has ended"
 
     def note_committed(self, offsets):
-        """What is still in the pipes was printed before these commits."""
+        """Any output still in the pipes was printed before these commits."""
         for output in select.select(list(self.running), [], [], 0)[0]:
             self._take(output)
         self.committed = offsets
@@ -108,7 +108,8 @@ class Readers:
             self.count += 1
 
     def check_against(self, hashes):
-        """They have read the events with these hashes, and in each partition in this order, at offsets without gaps."""
+        """Checks that the readers received the events with these hashes, in this order within each partition, without gaps in the
+        offsets."""
         place = {value: at for at, value in enumerate(hashes)}
         by_partition = [[place[seen[offset]] for offset in range(len(seen))] for seen in self.hashes.values()]
         assert all(places == sorted(places) for places in by_partition), "a partition is out of order"

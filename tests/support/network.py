@@ -1,4 +1,4 @@
-"""A network whose ways can be cut, each direction by itself: every node in a namespace of its own, and the kernel drops its packets."""
+"""A network that can be partitioned in either direction. Each node has its own namespace, and the kernel drops the packets."""
 
 import os
 import shutil
@@ -8,7 +8,7 @@ from crema import is_privileged
 
 
 def why_not():
-    """What is missing for one on this machine; None: nothing."""
+    """Returns the reason why this machine cannot create such a network, or None if it can."""
     if not is_privileged():
         return "needs root's privileges, for network namespaces"
     missing = [tool for tool in ("ip", "iptables") if shutil.which(tool) is None]
@@ -16,7 +16,7 @@ def why_not():
 
 
 class Network:
-    """The nodes are at `address(name)`; whoever tests is at `address("people")`, in the machine's own network."""
+    """The nodes are at `address(name)`. The test is at `address("people")`, in the host's network namespace."""
 
     def __init__(self, names):
         self.names, self.bridge = list(names), f"crema{os.getpid() % 100_000}"
@@ -44,14 +44,14 @@ class Network:
         return f"{self.subnet}.{254 if name == 'people' else self.names.index(name) + 1}"
 
     def prefix(self, name):
-        """Before a command that is to run at that node's place."""
+        """The prefix that runs a command in the node's namespace."""
         return ["ip", "netns", "exec", self._namespace(name)]
 
     def within(self, name, *command):
         self._do(*self.prefix(name), *command)
 
     def lose(self, sender, receiver, share=1.0):
-        """What one sends to the other is lost, or this share of it."""
+        """Drops this share of the packets from sender to receiver."""
         some = [] if share == 1 else ["-m", "statistic", "--mode", "random", "--probability", str(share)]
         if sender == "people":
             self.within(receiver, "iptables", "-A", "INPUT", "-s", self.address(sender), *some, "-j", "DROP")
@@ -63,7 +63,7 @@ class Network:
         self.lose(other, one)
 
     def isolate(self, name):
-        """From the other nodes; people still reach it."""
+        """Disconnects the node from the other nodes. Clients can still reach it."""
         for other in self.names:
             if other != name:
                 self.cut(name, other)

@@ -1,4 +1,4 @@
-"""Fixtures for the pages in a real browser, in front of a real node. Pictures of what each test saw last are in build/screenshots."""
+"""Fixtures for browser tests against a real node. Each test's final screenshots are in build/screenshots."""
 
 import pytest
 from chromium import DESK, TOOLS, WAIT_MS, chromium
@@ -14,7 +14,7 @@ BROWSER = pytest.StashKey()
 
 @pytest.fixture(scope="session")
 def browser(request):
-    """One for the whole run, though each conftest that takes this fixture has it for itself."""
+    """One browser for the whole run, although each conftest that imports this fixture gets its own copy of the fixture."""
     config = request.config
     if BROWSER not in config.stash:
         started = chromium()
@@ -24,13 +24,13 @@ def browser(request):
 
 
 def is_of_a_request(message):
-    """What a browser says of requests that failed: pages show it themselves."""
+    """Whether a console message reports a failed request. The pages display such failures themselves."""
     return "Failed to load resource" in message.text or "net::ERR_" in message.text
 
 
 @pytest.fixture
 def visit(browser, request):
-    """visit(node, "console/books") opens a page as a new reader; visit(…, beside=page) as another tab of the same one.
+    """visit(node, "console/books") opens a page as a new user; visit(…, beside=page) opens another tab of the same user.
     With steers_clock=True, the test may stop and advance the page's time by `page.clock`."""
     contexts, said = [], []
 
@@ -60,11 +60,11 @@ def visit(browser, request):
 
 @pytest.fixture(scope="session")
 def check_accessibility():
-    """Fails with what axe-core finds on a page as it is shown now."""
+    """Fails if axe-core finds violations in the page's current state."""
     source = (TOOLS / "node_modules" / "axe-core" / "axe.min.js").read_text()
 
     def check(page):
-        page.evaluate(source)  # through the debugger: the page's own policy allows no foreign script
+        page.evaluate(source)  # through the debugger: the page's Content Security Policy blocks other scripts
         found = page.evaluate("axe.run()")["violations"]
         assert [(v["id"], [n["html"][:200] for n in v["nodes"]][:3]) for v in found] == []
 

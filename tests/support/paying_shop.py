@@ -1,4 +1,4 @@
-"""A cafeteria whose orders are paid at the sandbox, as its customers and its manager use it."""
+"""Customer and manager operations on a cafeteria whose orders are paid at the sandbox."""
 
 from crema import id_of, order_body, set_status, wait_until
 
@@ -6,7 +6,7 @@ WAIT = {"Prefer": "wait=10"}
 
 
 def quick(provider):
-    """Settings without the pauses that suit a real provider."""
+    """Settings that shorten the delays meant for a real provider."""
     return {"payment.pollMs": 500, f"{provider}.ratePerSecond": 0, f"{provider}.retryMinMs": 50, f"{provider}.retryMaxMs": 500}
 
 
@@ -15,7 +15,7 @@ class PayingShop:
         self.node, self.sandbox = node, sandbox
 
     def order(self, amount=1000):
-        """Its number and its payment page."""
+        """Places an order. Returns its number and its payment page."""
         answer = self.node.post("/orders", json=order_body(amt=amount), headers=WAIT)
         assert answer.status_code == 201 and answer.json()["status"] == "AwaitingPayment", answer.text
         return id_of(answer.headers["Location"]), answer.json()["paymentUrl"]
@@ -27,7 +27,7 @@ class PayingShop:
         return number
 
     def wait_for(self, path, **fields):
-        """The resource, as soon as it has these values."""
+        """Waits until the resource has these values, and returns it."""
         def has_them():
             nonlocal seen
             seen = self.node.get(path).json()
@@ -52,7 +52,7 @@ class PayingShop:
         return self.sandbox.payments(self.node.get(f"/checkouts/{number}").json()["reference"])[-1]
 
     def money(self, number):
-        """What the provider has charged and refunded."""
+        """The amounts that the provider has charged and refunded."""
         payment = self.at_provider(number)
         return payment["charged"], payment["refunded"]
 

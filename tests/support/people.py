@@ -1,10 +1,10 @@
-"""Who signs in: tokens of a node's own keys, typed where the pages ask for one."""
+"""Test users: creates tokens with a node's own keys, and enters them in the sign-in form."""
 
 import subprocess
 
 from crema import run
 
-# `crema token` counts in hours. Node.js, which builds the pages, signs the same claims with an earlier end.
+# `crema token` takes a lifetime in hours. Node.js, which builds the pages, signs the same claims with an earlier expiry.
 SIGN_ANEW = """
 const [file, token, seconds] = process.argv.slice(1), [head, body] = token.split(".");
 const claims = { ...JSON.parse(Buffer.from(body, "base64url")), exp: Math.ceil(Date.now() / 1000) + Number(seconds) };
@@ -15,11 +15,11 @@ console.log(`${signed}.${require("crypto").sign("sha256", Buffer.from(signed), k
 
 
 class People:
-    """Makes tokens; `settings` are those of a node that takes them."""
+    """Creates tokens. `settings` configures a node to accept them."""
 
     def __init__(self, directory):
         self.directory = directory / "secrets"
-        self.token("nobody")  # makes the keys
+        self.token("nobody")  # creates the keys
         self.settings = {"security.keysFile": self.directory / "tokens.json"}
 
     def token(self, role, **claims):

@@ -1,4 +1,4 @@
-"""A PostgreSQL server of Debian's, for one test: asked by psql, killed, started again."""
+"""Debian's PostgreSQL server for one test. It can be queried with psql, killed and restarted."""
 
 import json
 import os
@@ -14,7 +14,7 @@ PROGRAMS = next(iter(sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), r
 
 
 class Database:
-    """Its files are outside of pytest's directories: the server refuses to run as root, and its own user may not look into those."""
+    """Keeps its files outside pytest's directories: the server refuses to run as root, and its user cannot read those directories."""
 
     def __init__(self, settings=None):
         self.settings = settings or {}
@@ -40,7 +40,7 @@ class Database:
         wait_until(lambda: subprocess.run([PROGRAMS / "pg_isready", "-q", "-h", "127.0.0.1", "-p", str(self.port)]).returncode == 0, 30, "the database's start")
 
     def kill9(self):
-        """The server and its children: what was not synced may be gone."""
+        """Kills the server and its children. Unsynced data may be lost."""
         children = subprocess.run(["pgrep", "-P", str(self.pid())], capture_output=True, text=True).stdout.split()
         self.signal(signal.SIGKILL)
         wait_until(lambda: not any(pathlib.Path("/proc", child).exists() for child in children), 10, "the end of its children")
@@ -49,7 +49,7 @@ class Database:
         return int((self.directory / "data" / "postmaster.pid").read_text().split()[0])
 
     def signal(self, what):
-        """To the server itself, which may run below runuser; waits for its end."""
+        """Signals the server process, which may be a child of runuser, and waits for it to exit."""
         os.kill(self.pid(), what)
         self.process.wait()
         self.process = None
@@ -58,7 +58,7 @@ class Database:
         return subprocess.Popen(["psql", "-qAt", "-v", "ON_ERROR_STOP=1", self.url], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, **options)
 
     def ask(self, sql):
-        """The rows, as objects. Fails with the server's words."""
+        """Returns the rows as objects. Fails with the server's error message."""
         done = subprocess.run(["psql", "-qAt", "-v", "ON_ERROR_STOP=1", self.url, "-c", f"SELECT coalesce(json_agg(row_to_json(t)), '[]') FROM ({sql}) t"], capture_output=True, text=True)
         assert done.returncode == 0, done.stderr
         return json.loads(done.stdout)

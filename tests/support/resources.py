@@ -1,4 +1,4 @@
-"""What spec/http.md asks of every resource, whichever system it belongs to. Each function fails where the node answers otherwise."""
+"""Assertions for the requirements that spec/http.md places on every resource of every system."""
 
 import re
 
@@ -10,7 +10,7 @@ READ = {"GET", "HEAD", "OPTIONS"}
 
 
 def fields_of(row, singular):
-    """The flat fields of a resource; its links are as they should be."""
+    """Checks a resource's links, and returns its flat fields."""
     row = dict(row)
     links = row.pop("_links")
     assert set(links) == {"self", singular} and links["self"] == links[singular]
@@ -24,7 +24,7 @@ def resource(answer, singular, status=200):
 
 
 def create(node, path, body, **options):
-    """A POST that must succeed: the number of what it made, and its body."""
+    """Sends a POST that must succeed. Returns the new resource's number and body."""
     answer = node.post(path, json=body, **options)
     assert answer.status_code == 201, answer.text
     assert re.fullmatch(re.escape(node.base + path) + r"/[1-9]\d*", answer.headers["Location"])
@@ -33,7 +33,7 @@ def create(node, path, body, **options):
 
 
 def find(node, collection, finder, **parameters):
-    """What a finder finds: {id: fields}."""
+    """Returns a finder's results as {id: fields}."""
     answer = node.get(f"/{collection}/search/{finder}", params=parameters)
     assert answer.status_code == 200, answer.text
     body = answer.json()
@@ -45,7 +45,7 @@ def find(node, collection, finder, **parameters):
 
 
 def refused(answer, status, *named):
-    """A problem+json of this status, whose detail names all of these. Returns its body."""
+    """Checks for a problem+json response with this status, whose detail contains all of `named`. Returns its body."""
     assert answer.status_code == status, answer.text
     assert answer.headers["Content-Type"].split(";")[0] == "application/problem+json"
     body = answer.json()
@@ -56,7 +56,7 @@ def refused(answer, status, *named):
 
 
 def takes_only(node, path, *changing):
-    """OPTIONS and 405 name the verbs of this path: the reading ones and these."""
+    """Checks that OPTIONS and 405 list the path's methods: the read methods and `changing`."""
     allowed = READ | set(changing)
 
     def named(answer):
@@ -73,7 +73,7 @@ def takes_only(node, path, *changing):
 
 
 def is_linked_and_described(node, collections):
-    """GET /, /profile/{collection} and /openapi.json know each of them."""
+    """Checks that GET /, /profile/{collection} and /openapi.json include each collection."""
     links = node.get("/").json()["_links"]
     described = node.get("/openapi.json").json()["paths"]
     for collection in collections:
@@ -85,7 +85,7 @@ def is_linked_and_described(node, collections):
 
 
 def has_finders(node, collection, finders):
-    """`finders`: name → its parameters. Each is linked, needs its parameters, and answers an empty array where nothing matches."""
+    """`finders`: name → parameters. Checks that each is linked, requires its parameters, and returns an empty array if nothing matches."""
     answer = node.get(f"/{collection}/search")
     assert answer.status_code == 200
     assert set(answer.json()["_links"]) - {"self"} == set(finders)
@@ -96,7 +96,7 @@ def has_finders(node, collection, finders):
 
 
 def are_events(events, **everywhere):
-    """The members that every event of the feed has."""
+    """Checks the fields that every event in the feed has."""
     for event in events:
         assert {"eventType", "timestamp", "id", "offset", "traceId", "context"} <= event.keys(), event
         assert re.fullmatch(r"\d{14}", event["timestamp"]) and re.fullmatch(r"[0-9a-f]{32}", event["traceId"])

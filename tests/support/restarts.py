@@ -1,4 +1,4 @@
-"""A node behind a socket that outlives it, restarts under load, and the liveness probe of an orchestrator."""
+"""Helpers for socket activation, restarts under load, and an orchestrator's liveness probe."""
 
 import signal
 import sys
@@ -29,7 +29,7 @@ class InheritedNode(Node):
 
 
 def restart_under(node, still_running, collection="orders", times=3, further=100):
-    """Replaces the node so many times while so many further resources come in."""
+    """Restarts the node repeatedly while the load creates more resources."""
     for _ in range(times):
         before = total(node, collection)
         wait_until(lambda: total(node, collection) > before + further or not still_running(), 30, f"{collection} under load")
@@ -38,7 +38,7 @@ def restart_under(node, still_running, collection="orders", times=3, further=100
 
 
 class LivenessProbe(threading.Thread):
-    """Asks for the liveness again and again, and heals a node that is not alive, as an orchestrator does."""
+    """Polls the liveness endpoint and heals a node that fails it, as an orchestrator does."""
 
     def __init__(self, node, heal):
         super().__init__(daemon=True)

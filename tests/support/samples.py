@@ -1,4 +1,4 @@
-"""Each system with something in every collection, so that a tool has real answers to look at."""
+"""Sample data for every collection of each system, so that tools have real responses to check."""
 
 from dataclasses import dataclass, field
 
@@ -12,9 +12,9 @@ SETTINGS = {"http.managementToken": "a-token-for-tools"}
 class System:
     requests: list  # (method, path, body), in order; each must succeed
     settings: dict = field(default_factory=dict)
-    rules: list = field(default_factory=list)  # operations with a rule that no schema can tell, so that 422 is an answer to a valid body
-    changes: list = field(default_factory=list)  # (method, path, change): of resources that were read whole, and are sent whole
-    then: object = lambda node: None  # after `requests`, for what depends on answers
+    rules: list = field(default_factory=list)  # operations with a rule that no schema can express, so a valid body may get 422
+    changes: list = field(default_factory=list)  # (method, path, change): the whole resource is read and sent back
+    then: object = lambda node: None  # runs after `requests`, for steps that depend on responses
 
 
 BASKET = {"lines": [{"productId": 1, "qty": 2}], "amt": 1000}
@@ -46,7 +46,7 @@ SYSTEMS = {
         ("POST", "/products", {"productName": "coffee", "price": 500}),
         ("POST", "/orders", {"phoneNumber": "01012345678", "productName": "coffee", "qty": 2, "amt": 1000}),
     ], then=a_day_in_a_cafe,
-       # The menu, the order's amount and lines, and what phone numbers, time zones and currencies there are.
+       # Rules about the menu, the order's amount and lines, and valid phone numbers, time zones and currencies.
        rules=["postOrders", "postShops", "postProducts", "patchProductsById", "postOrdersByIdPay", "postOrdersByIdAmend", "postOrdersByIdRefund"],
        changes=[("PATCH", "/drinks/1", {"status": "Receipted"}), ("PATCH", "/drinks/1", {"status": "Made"}),
                 ("PATCH", "/drinks/2", {"status": "Receipted"}), ("PATCH", "/products/1", {"position": 3})]),
@@ -63,7 +63,7 @@ SYSTEMS = {
         ("POST", "/customers", {"name": "Kim"}),
         ("POST", "/foodCatalogs", {"name": "egg", "stock": 100, "price": 1000}),
         ("POST", "/orders", {"qty": 1, "foodcaltalogid": 1, "customerid": 1}),
-    ], rules=["postOrders", "postFoodCatalogs", "putFoodCatalogsById", "patchFoodCatalogsById"],  # a price has six places at the most
+    ], rules=["postOrders", "postFoodCatalogs", "putFoodCatalogsById", "patchFoodCatalogsById"],  # a price has at most six decimals
        changes=[("PUT", "/customers/1", {"name": "Lee"}), ("PATCH", "/customers/1", {"age": 30}), ("PUT", "/foodCatalogs/1", {"price": 2000}),
                 ("PATCH", "/foodCatalogs/1", {"stock": 50}), ("PATCH", "/deliveries/1", {"status": "Delivery Completed"})]),
     "preorder": System([
@@ -74,7 +74,7 @@ SYSTEMS = {
 
 class Sample:
     def __init__(self, node, takes_examples=False):
-        """takes_examples: it has no menu and is no café, so any order is taken, and any product is new. Some collections stay empty."""
+        """takes_examples: sets up no menu or café, so any order is accepted and any product is new. Some collections stay empty."""
         self.node = node
         for method, path, body in SYSTEMS[node.system].requests:
             wait_until(lambda: self._done(method, path, body), what=f"{method} {path}")
@@ -89,7 +89,7 @@ class Sample:
             wait_until(lambda: self.rows(name), what=f"a row in /{name}")
 
     def _done(self, method, path, body):
-        """404: another context has not made it yet."""
+        """A 404 means that another context has not created the resource yet."""
         answer = self.node.request(method, path, json=body)
         assert answer.ok or answer.status_code == 404, answer.text
         return answer.ok

@@ -44,7 +44,7 @@ class Sandbox:
         return file
 
     def settings(self, service):
-        """What a node needs to use "stripe", "toss" or "kakaotalk" here."""
+        """The node settings for using this sandbox as "stripe", "toss" or "kakaotalk"."""
         if service == "kakaotalk":
             return {"notify.adapter": "kakaotalk", "kakaotalk.url": f"{self.base}/kakao", "kakaotalk.secretKeyFile": self.secret_file(KAKAO_KEY),
                     "kakaotalk.appKey": "app", "kakaotalk.senderKey": "sender"}
@@ -53,7 +53,7 @@ class Sandbox:
                 **{f"{service}.{name}": self.secret_file(secret) for name, secret in secrets.items()}}
 
     def send_webhooks_to(self, provider, *nodes):
-        """Before the nodes start: it also makes each node its own payment.publicUrl, unless it has one."""
+        """Call before the nodes start: it also sets each node's payment.publicUrl to its own URL, unless that is already set."""
         for node in nodes:
             node.settings.setdefault("payment.publicUrl", node.base)
         self.post("/sandbox/webhooks", json={provider: [f"{node.base}/webhooks/{provider}" for node in nodes]})
@@ -76,11 +76,11 @@ class Sandbox:
     delete = functools.partialmethod(request, "DELETE")
 
     def faults(self, **faults):
-        """Replaces all faults; without arguments, it ends them."""
+        """Replaces all faults. Without arguments, clears them."""
         self.request("PUT", "/sandbox/faults", json=faults)
 
     def pay(self, url, outcome="pay", returns=True):
-        """The customer on the payment page. With `returns`, the browser follows one redirect, to the shop. Returns the last answer."""
+        """Submits the payment page. With `returns`, follows one redirect back to the shop. Returns the last response."""
         answer = self.session.post(url, data={"outcome": outcome}, allow_redirects=False, timeout=ANSWER_DEADLINE_S)
         assert answer.status_code in (200, 303), answer.text
         if returns and answer.is_redirect:
@@ -106,5 +106,5 @@ class Sandbox:
         self.post("/sandbox/settle")
 
     def wait_until_idle(self, deadline_s=30):
-        """Until every webhook is delivered and nothing is left to happen later."""
+        """Waits until every webhook is delivered and no task is pending."""
         wait_until(lambda: self.health()["pending"] == 0, deadline_s, "an idle sandbox")

@@ -19,7 +19,7 @@ class ShiftedClock:
         return datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=self.shift_s)
 
     def set(self, moment):
-        """It runs on from there. Returns by how many seconds it has moved."""
+        """Sets the clock, which keeps running. Returns the shift in seconds."""
         by_s = round((moment - self.now()).total_seconds())
         self.shift_s += by_s
         with open(self.file, "r+b") as file:  # in place: the nodes have mapped it

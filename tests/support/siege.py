@@ -1,4 +1,4 @@
-"""siege, the load tool of the original drills, run with a configuration of its own (its per-user one stays untouched)."""
+"""Runs siege, the load tool of the original drills, with a separate configuration. The user's configuration is not changed."""
 
 import json
 import os
@@ -31,18 +31,18 @@ follow-location = false
 """
 
 
-ANSWER_S = 20  # a request without an answer for so long has failed
+ANSWER_S = 20  # the request timeout
 
 
 class SiegeHung(AssertionError):
-    """siege 4.0.7 itself did not come to its end, long after every request had to be answered or failed: says nothing of the node."""
+    """siege 4.0.7 did not exit, long after every request must have completed or timed out. This does not indicate a node failure."""
 
 
 class Siege:
     """One siege of `POST url body`, or of `url` where there is no body. start() returns at once, result() waits.
 
-    It ends after so many `seconds`, or when each user has had so many `repetitions`: for a thousand users, of whom siege does not always
-    get hold again when the time is over. `seconds` is then how long that may take.
+    The run ends after `seconds`, or after `repetitions` requests per user. Use `repetitions` for a thousand users, because siege cannot
+    always stop that many when the time is up. `seconds` is then the time limit.
     """
 
     def __init__(self, directory, url, body=None, concurrent=100, seconds=10, connection="keep-alive", repetitions=None):
@@ -62,7 +62,7 @@ class Siege:
         return self
 
     def running(self):
-        """Raises SiegeHung instead of being true for ever."""
+        """Whether siege is still running. Raises SiegeHung after the time limit."""
         if self.process.poll() is not None:
             return False
         if time.monotonic() > self.deadline:
@@ -87,7 +87,7 @@ class Siege:
 
     @staticmethod
     def mean_s(figures):
-        """Mean over all answers. siege itself divides the time of all by the number of those that were not refused."""
+        """The mean over all responses. siege itself divides the total time by the number of requests that were not rejected."""
         answers = figures["transactions"] + figures["failed_transactions"]
         return figures["response_time"] * figures["transactions"] / answers
 

@@ -1,4 +1,4 @@
-"""A TCP proxy that can hold back the bodies of event streams, as one does that buffers them. Heads, and all other answers, pass."""
+"""A TCP proxy that can stall the bodies of event streams, like a buffering proxy. Headers and all other responses pass through."""
 
 import contextlib
 import socket

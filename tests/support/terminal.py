@@ -1,11 +1,11 @@
-"""A page's `console` blocks as its reader types them: in order, in one directory.
+"""Runs a page's `console` blocks as a reader would: in order, in one directory.
 
-  - "$ " begins a command; what is below it, up to the next one, is what it must print.
-  - "…" stands for anything within a line; a line that is only "…" for any lines. Nothing shown: nothing printed. Exit code 0, always.
-  - A command that only reads is repeated until it prints what is shown, as some things happen in their own time; any other runs once.
-  - `PROGRAM serve` and `./run.sh` go on in a terminal of their own, and count as started when the node is ready. Nobody waits for a
-    command that ends with "&". `kill` is over when a node has ended: with 0, but for -9.
-  - The ports 8080, 8090 and 7000 are free ones here.
+  - "$ " starts a command. The lines up to the next command are its expected output. The exit code must be 0.
+  - "…" matches any text within a line; a line with only "…" matches any lines. If no output is shown, none may be printed.
+  - A read-only command is repeated until its output matches, because some effects are asynchronous. Other commands run once.
+  - `PROGRAM serve` and `./run.sh` run in a separate terminal, and count as started when the node is ready. A command that ends with
+    "&" is not waited for. `kill` completes when a node has exited: with code 0, except after -9.
+  - The ports 8080, 8090 and 7000 are replaced with free ports.
 """
 
 import json
@@ -21,17 +21,17 @@ from crema import START_DEADLINE_S, STOP_DEADLINE_S, free_port, wait_until
 
 SERVES = re.compile(r"(\S+ serve|\./run\.sh)( [^|]*)?")
 READS = re.compile(r"curl (?!.*(-X|--json|-d))|grep |\S+ (events|verify|health|cluster status)")
-COMMAND_DEADLINE_S = 400  # it may be a build
+COMMAND_DEADLINE_S = 400  # a command may be a build
 ANSWER_DEADLINE_S = 20
 
 
 def typed_in(page):
-    """(command, what is shown) of a whole page, in order."""
+    """(command, expected output) for a whole page, in order."""
     return [step for block in extract.blocks(page) if block.language == "console" for step in steps(block.text)]
 
 
 def steps(console):
-    """(command, what is shown) in order."""
+    """(command, expected output), in order."""
     found = []
     for line in console.splitlines():
         if line.startswith("$ "):
@@ -47,7 +47,7 @@ def agrees(shown, said):
 
 
 class Terminal:
-    """Where the reader types, and the nodes in other ones."""
+    """The reader's terminal, and the nodes that run in other terminals."""
 
     def __init__(self, directory, environment=os.environ):
         self.directory = directory
@@ -56,11 +56,11 @@ class Terminal:
         self.environment = {**environment, "CREMA_HTTP__LISTEN": self.address, "CREMA_URL": f"http://{self.address}", "HTTPIE_CONFIG_DIR": str(directory)}
         self.nodes = []
         self.output = directory / "nodes.out"
-        # A person's terminal is not there: HTTPie would wait for a body from it, and would not tell a refusal by its exit code.
+        # There is no TTY, so HTTPie would wait for a body on stdin. By default, its exit code also ignores HTTP errors.
         (directory / "config.json").write_text(json.dumps({"default_options": ["--ignore-stdin", "--check-status", "--pretty=none"]}))
 
     def here(self, text):
-        """With this terminal's ports."""
+        """Substitutes this terminal's ports in the text."""
         return re.sub("|".join(self.ports), lambda port: self.ports[port[0]], text)
 
     def type(self, command, shown):
@@ -80,7 +80,7 @@ class Terminal:
             assert ended.returncode == (-signal.SIGKILL if "-9" in command else 0), self.said()
 
     def read(self, command, shown):
-        """As run(), when it has had its time."""
+        """Like run(), but retries until the deadline."""
         try:
             wait_until(lambda: self.run(command, shown) is None, ANSWER_DEADLINE_S)
         except AssertionError:
@@ -88,7 +88,7 @@ class Terminal:
         return None
 
     def run(self, command, shown):
-        """None if it printed what is shown, else what is wrong."""
+        """Returns None if the output matches `shown`, otherwise a description of the failure."""
         done = subprocess.run(["bash", "-c", command], cwd=self.directory, env=self.environment, capture_output=True, text=True, timeout=COMMAND_DEADLINE_S)
         if done.returncode == 0 and agrees(shown, done.stdout):
             return None

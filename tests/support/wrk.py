@@ -1,4 +1,4 @@
-"""wrk, a load tool that takes refusals as answers: the same POST on kept-alive connections for some seconds."""
+"""Runs wrk, which counts rejections as responses. It repeats one POST on keep-alive connections for a given time."""
 
 import json
 import shutil
@@ -17,7 +17,7 @@ end
 
 
 def wrk(directory, url, body, seconds, connections=100):
-    """Figures over all answers, whatever their status."""
+    """Returns statistics over all responses, regardless of status."""
     script = directory / "post.lua"
     script.write_text(SCRIPT % json.dumps(json.dumps(body)))
     line = [shutil.which("wrk") or "wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "10s", "-s", str(script), url]

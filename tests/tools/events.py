@@ -1,5 +1,5 @@
-"""events.py URL COUNT: follows the events with sseclient-py, and comes back where a stream ends. Prints how it was told of each cut, and the
-offsets of the first COUNT."""
+"""events.py URL COUNT: follows the events with sseclient-py, and reconnects when a stream ends. Prints how each interruption was detected,
+and the offsets of the first COUNT events."""
 
 import json
 import sys

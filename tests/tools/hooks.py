@@ -1,4 +1,4 @@
-"""What schemathesis cannot know from a document (SCHEMATHESIS_HOOKS)."""
+"""Constraints that schemathesis cannot derive from the OpenAPI document (SCHEMATHESIS_HOOKS)."""
 
 import itertools
 
@@ -13,7 +13,7 @@ def before_load_schema(context, raw_schema):
     for item in raw_schema["paths"].values():
         if "parameters" in item.get("get", {}):
             item["get"]["parameters"] = [p for p in item["get"]["parameters"] if "[" not in p.get("name", "")]
-            # A time may also be milliseconds. The document names one form, so that generated clients take their own type of time.
+            # A time may also be in milliseconds. The document names one format, so that generated clients use their native time type.
             for p in item["get"]["parameters"]:
                 if p.get("schema", {}).get("format") == "date-time":
                     p["schema"] = {"anyOf": [p["schema"], {"type": "integer", "minimum": -62167219200000, "maximum": 253402300799999}]}
@@ -21,17 +21,17 @@ def before_load_schema(context, raw_schema):
 
 @schemathesis.hook
 def before_call(context, case, kwargs):
-    # A key is for one request: schemathesis would use the same for different ones.
+    # An idempotency key identifies one request, but schemathesis would reuse it for different ones.
     if case.headers and case.headers.get("Idempotency-Key") and not _is_negative(case):
         case.headers["Idempotency-Key"] = f"key-{next(numbers)}"
     # Only the node makes cursors, and a decimal has six places and a limited size.
     if case.query and not _is_negative(case):
         case.query.pop("cursor", None)
         case.query.update({name: round(value % 1e9, 6) for name, value in case.query.items() if isinstance(value, float)})
-    # A stream that goes on has no end to wait for.
+    # A followed stream never ends.
     if case.path.endswith("/events") and str((case.query or {}).get("follow")).lower() == "true":
         case.query["follow"] = "false"
-    # A stream and a group's batch each have parameters of their own. A name's limit is in bytes, and a wait would only take time.
+    # Streams and group batches take different parameters. The name limit is in bytes, and waiting would only slow the test.
     if case.path == "/events" and case.query and not _is_negative(case):
         for name in ("from", "follow", "type", "id", "waitMs") if "group" in case.query else ("member", "size", "waitMs"):
             case.query.pop(name, None)

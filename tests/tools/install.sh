@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Installs the tools of this folder, pinned by package-lock.json and requirements.txt, below build/tools; says nothing when they are there.
-# Python's go into python/, JavaScript's into node_modules/. Debian's packages for both: tools/install-deps.sh all.
-# Java's go into java/: openapi-generator, and below lib/ what a client takes that it has made.
-# Of Debian's package prometheus only the programs are taken, as installing the package would start a server.
+# Installs the tools pinned by package-lock.json and requirements.txt under build/tools. Silent if they are already installed.
+# Python tools go into python/, JavaScript tools into node_modules/. Both need the Debian packages of tools/install-deps.sh all.
+# Java tools go into java/: openapi-generator, and in lib/ the dependencies of its generated client.
+# Only the programs are extracted from Debian's prometheus package, because installing it would start a server.
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 tools="$here/../../build/tools"
-locks=$(cd "$here" && { cat package-lock.json requirements.txt generated/pom.xml install.sh && pwd; } | sha256sum)  # Python's know where they lie
+locks=$(cd "$here" && { cat package-lock.json requirements.txt generated/pom.xml install.sh && pwd; } | sha256sum)  # a venv is not relocatable
 [[ -f $tools/installed && $(<"$tools/installed") == "$locks" ]] && exit 0
 
-# quietly NAME COMMAND...: its output only where it fails.
+# quietly NAME COMMAND...: shows the command's output only if it fails.
 quietly() {
   local name=$1 log
   shift
@@ -25,13 +25,14 @@ quietly() {
   rm -f "$log"
 }
 
-rm -rf "$tools"  # also what an interrupted run has left
+rm -rf "$tools"  # including leftovers of an interrupted run
 mkdir -p "$tools"
 cp "$here/package.json" "$here/package-lock.json" "$tools"
 quietly npm npm --prefix "$tools" ci --no-audit --no-fund --ignore-scripts
 quietly venv /usr/bin/python3 -m venv "$tools/python"
 quietly pip "$tools/python/bin/pip" install -r "$here/requirements.txt"
-# prometheus DIRECTORY: it and promtool, which is a package of its own from Debian 13 on. A list of packages that is too old names a file that is gone.
+# prometheus DIRECTORY: extracts prometheus and promtool, which is a separate package from Debian 13 on. A stale package index may refer to
+# a file that no longer exists.
 prometheus() (
   cd "$1" &&
     { apt-get -qq download prometheus || { apt-get -qq update && apt-get -qq download prometheus; }; } &&

@@ -56,9 +56,9 @@ class Prometheus:
         return answer.json()["data"]
 
     def ask(self, expression):
-        """The labels of each series that has a number."""
+        """The labels of each series that has a numeric value."""
         return [one["metric"] for one in self.get("query", query=expression)["result"] if one["value"][1] != "NaN"]
 
     def alerts(self):
-        """Pending and firing."""
+        """The pending and firing alerts."""
         return self.get("alerts")["alerts"]

@@ -1,4 +1,4 @@
-"""What test_stripe.py does with Stripe's Python SDK, which only the tools' Python has.
+"""The parts of test_stripe.py that need Stripe's Python SDK, which is installed only in the tools' Python environment.
 
     stripe_sdk.py use SANDBOX_URL      uses the sandbox as a shop would, and verifies its webhooks
     stripe_sdk.py sign BODY TIME       prints the Stripe-Signature of a webhook

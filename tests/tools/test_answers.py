@@ -1,4 +1,4 @@
-"""ajv: what a node answers satisfies the schemas that it publishes."""
+"""ajv: a node's responses satisfy the schemas that it publishes."""
 
 import json
 
@@ -9,7 +9,7 @@ from tools import run_node
 
 
 def of_this_release(schema):
-    """Schemas allow what later releases may add. This one has to name all that it answers."""
+    """Makes a schema strict. Published schemas allow future fields, but this release must declare every field that it returns."""
     if isinstance(schema, list):
         return [of_this_release(s) for s in schema]
     if not isinstance(schema, dict):
@@ -43,7 +43,7 @@ def resolved(document, part):
 
 
 def parameters_for(sample, path, item):
-    """What to put into the path and the query of a GET, from what the node has. None: there is nothing of that kind."""
+    """Path and query parameters for a GET, taken from the node's data. None if there is no suitable data."""
     collection = path.split("/")[1]
     if collection in sample.unused:
         return None
@@ -51,7 +51,7 @@ def parameters_for(sample, path, item):
     values = {"id": id_of(row["_links"]["self"]["href"])} if row else {}
     if path == "/actuator/traces/{id}":
         values["id"] = sample.node.get("/actuator/traces").json()["spans"][0]["traceId"]
-    # Not enabled; it stands alone; no JSON; nobody signs in at an issuer here.
+    # Respectively: not enabled; a standalone node; not JSON; no issuer is configured.
     if path.startswith(("/actuator/faults", "/actuator/cluster", "/problems/", "/session/")):
         return None
     needed = [resolved(sample.document, p) for p in item.get("parameters", []) + item["get"].get("parameters", [])]
@@ -61,7 +61,7 @@ def parameters_for(sample, path, item):
 
 @pytest.mark.parametrize("query", ["", "?times=rfc3339"])
 def test_every_answer_satisfies_the_document(sample, tmp_path, query):
-    """And each time has the form that the document speaks of, where the client asks for its media types."""
+    """Timestamps also have the documented format if the client requests the document's media types."""
     checks, document = [], sample.node.get(f"/openapi.json{query}").json()
     for path, item in document["paths"].items():
         values = parameters_for(sample, path, item) if "get" in item else None
@@ -73,7 +73,7 @@ def test_every_answer_satisfies_the_document(sample, tmp_path, query):
         assert answer.status_code == 200, answer.text
         media = offered[answer.headers["Content-Type"].replace(";charset=UTF-8", "").split("; ")[0]]
         if "times=rfc3339" in answer.headers["Content-Type"]:
-            assert "+0000" not in answer.text, path  # which ajv takes for a date-time
+            assert "+0000" not in answer.text, path  # ajv would accept this as a date-time
         if "json" in answer.headers["Content-Type"] and "ndjson" not in answer.headers["Content-Type"]:
             checks.append((path, {**media["schema"], "components": document["components"]}, [answer.json()]))
         if path.endswith("/events"):

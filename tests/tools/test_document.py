@@ -1,4 +1,4 @@
-"""The OpenAPI document under linters."""
+"""Runs linters on the OpenAPI document."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""EventSource, as npm has it: it follows the events, and after a crash it goes on where it was, of its own accord."""
+"""The EventSource from npm follows the events, and resumes automatically at its position after a crash."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""openapi-generator: a client in Go, Java and Python that is made from the document orders, lists and cancels."""
+"""openapi-generator: generated Go, Java and Python clients place, list and cancel orders."""
 
 import json
 import os
@@ -27,12 +27,12 @@ def references(part):
 
 
 def document_of_an_earlier_release(node):
-    """Only of /orders, which is sooner compiled. As if the present release had added members to an order and a page of them."""
+    """Keeps only /orders, to compile faster. Removes fields from an order and a page, as if the current release had added them."""
     document = node.get("/openapi.json", params={"times": "rfc3339"}).json()
     document["paths"] = {path: item for path, item in document["paths"].items() if path in ("/orders", "/orders/{id}")}
     all_parts, wanted = document["components"], references(document["paths"])
     document["components"] = {}
-    for kind, name in wanted:  # which grows
+    for kind, name in wanted:  # the list grows during the loop
         if name not in document["components"].setdefault(kind, {}):
             document["components"][kind][name] = all_parts[kind][name]
             wanted += references(all_parts[kind][name])

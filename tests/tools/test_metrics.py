@@ -1,4 +1,4 @@
-"""promtool: what a node measures has names, types and texts as Prometheus asks for them."""
+"""promtool: metric names, types and help texts follow the Prometheus conventions."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Dashboards and alerts (deploy/observe) on a real Prometheus, which asks live nodes of every kind."""
+"""Dashboards and alerts (deploy/observe) on a real Prometheus that scrapes live nodes of every kind."""
 
 import contextlib
 import importlib.util
@@ -18,7 +18,7 @@ ALERTS = [rule for group in yaml.safe_load((OBSERVE / "alerts.yml").read_text())
 DASHBOARDS = {path.stem: json.loads(path.read_text()) for path in sorted((OBSERVE / "dashboards").glob("*.json"))}
 CHOSEN = {"$job": ".+", "$instance": ".+", "$__rate_interval": "20s", "$__range": "1h"}
 FAULTS = {"faults.enabled": "true", "http.managementToken": "a-token-for-tools"}
-OF_RATES = {"CremaDiskSlow", "CremaRequestsFail"}  # over minutes, and they depend on how busy this machine is
+OF_RATES = {"CremaDiskSlow", "CremaRequestsFail"}  # these span minutes, and depend on this machine's load
 
 
 def load(path):
@@ -29,12 +29,12 @@ def load(path):
 
 
 def queries(panel):
-    """Each expression as Grafana would ask it, with its legend."""
+    """Each expression as Grafana would send it, with its legend."""
     return {re.sub("|".join(map(re.escape, CHOSEN)), lambda m: CHOSEN[m[0]], target["expr"]): target["legendFormat"] for target in panel["targets"]}
 
 
 class Observed(Prometheus):
-    """Of every system in one process, a cluster with one shard, and one with more nodes than replicas."""
+    """Scrapes a process with all systems, a cluster with one shard, and a cluster with more nodes than replicas."""
 
     def __init__(self, directory):
         self.everything = Node(directory, {**FAULTS, "postgresql.url": f"postgresql://127.0.0.1:{free_port()}/nobody"}, system="--all")
@@ -44,18 +44,18 @@ class Observed(Prometheus):
         super().__init__(directory, {"crema": {"all": self.everything}, "crema-plain": self.plain.nodes, "crema-sharded": self.sharded.nodes})
 
     def use(self):
-        """A request that is carried out, and one that is refused as its context is stopped."""
+        """Sends a request that succeeds, and one that is rejected because its context is stopped."""
         self.everything.post("/cafeteria/orders", json=order_body())
         self.everything.post("/hotel/rooms", json={"price": 1500, "hostId": 2, "name": "Seaside"})
 
     def break_something(self):
-        """A message that becomes a dead letter, and a context that is stopped."""
+        """Causes a dead letter, and stops a context."""
         manage = {"headers": self.everything.as_manager}
         assert self.everything.post("/cafeteria/actuator/faults", json={"target": "drink", "kind": "throw"}, **manage).ok
         assert self.everything.post("/hotel/actuator/contexts/room/stop", **manage).ok
 
     def await_alerts(self, job, expected, meanwhile=lambda: None):
-        """Until exactly these fire, and no other is pending: "name instance shard". Returns their summaries."""
+        """Waits until exactly these alerts ("name instance shard") fire, and no other is pending. Returns their summaries."""
         found = []
 
         def are_expected():
@@ -118,7 +118,7 @@ def test_an_alert_comes_where_a_message_failed(observed):
 
 
 def test_alerts_follow_what_happens_to_clusters(observed):
-    """The last test that uses the clusters. Shard 0 is on n1, n2 and n3, and led by n1; each next one begins one node further."""
+    """The last test that uses the clusters. Shard 0 is on n1, n2 and n3, and led by n1; each further shard is shifted by one node."""
     job, nodes = "crema-sharded", observed.sharded.nodes
     n1, phones, customers = nodes["n1"], {}, itertools.count()
 
@@ -143,7 +143,7 @@ def test_alerts_follow_what_happens_to_clusters(observed):
     said = observed.await_alerts(job, ["CremaCircuitOpen n4 3"], lambda: order(phones[3]))
     assert said == {"payment on n4 (shard 3) has an open circuit breaker"}
 
-    # n4 runs on, and hears nothing. The next leader's circuit is closed.
+    # n4 keeps running, but receives nothing. The next leader's circuit is closed.
     for name in ("n2", "n3", "n1"):
         strike(0, f"n4->{name}", "--kind", "cut", "--for", "10m")
         strike(0, f"{name}->n4", "--kind", "cut", "--for", "10m")

@@ -1,4 +1,4 @@
-"""A real OpenID provider: its tokens count, also after new keys and while it is away, and people sign in there by a browser."""
+"""A real OpenID provider: browser sign-in, and token validation, also after key rotation and during an outage."""
 
 import contextlib
 import hashlib
@@ -51,7 +51,7 @@ def only_provider():
 
 @pytest.fixture
 def provider(only_provider):
-    """It is there, also where the test before has stopped it."""
+    """The running provider, restarted if the previous test stopped it."""
     if not only_provider.answers():
         only_provider.start()
     return only_provider
@@ -88,7 +88,7 @@ def serve(provider, make_node):
 
 
 def at_provider(browser, to="/ui/", change=lambda url: url):
-    """Signs in there as kim. Returns the address that the provider sends the browser back to."""
+    """Signs in at the provider as kim. Returns the URL that the provider redirects to."""
     begun = browser.get("/session/sign-in", params={"to": to})
     assert begun.status_code == 302, begun.text
     return browser.follow(change(begun.headers["Location"]), browser.base + "/session/callback", {"login": "kim", "password": "anything"})
@@ -108,7 +108,7 @@ def test_somebody_signs_in_by_a_browser_and_out_again(serve):
     assert who.pop("until").endswith("Z")
     assert who == {"asks": True, "signedIn": True, "name": "kim of the counter", "roles": ["barista"], "own": {}}
     assert browser.get("/drinks").status_code == 200
-    assert browser.get("/sales").status_code == 403  # a barista may not
+    assert browser.get("/sales").status_code == 403  # forbidden for a barista
 
     token = browser.cookie()
     assert browser.request("DELETE", "/session").status_code == 204
@@ -119,7 +119,7 @@ def test_somebody_signs_in_by_a_browser_and_out_again(serve):
     logs = node.data / "logs"
     audit = wait_until(lambda: len(found := [json.loads(line) for line in (logs / "audit.log").read_text().splitlines()]) >= 6 and found, what="the audit log")
     assert [(line["method"], line["status"]) for line in audit if line["who"] == "kim" and "/session" in line["target"]] == [("GET", 302), ("DELETE", 204)]
-    node.stop()  # then its logs are whole
+    node.stop()  # flushes the log files
     code = re.search("code=([^&]+)", back)[1]
     told = "".join(file.read_text() for file in logs.iterdir()) + node.output.read_text()
     assert "/session/callback?code=***" in told
@@ -140,7 +140,7 @@ def test_a_sign_in_counts_once_and_for_the_browser_that_began_it(serve):
     assert browser.get(back).status_code == 401  # its cookie is gone …
     again = other.get(back, headers=attempt)     # … and would not help
     assert again.status_code == 401 and "has already ended" in again.json()["detail"]
-    node.restart()                               # the node forgets it, but not the provider
+    node.restart()                               # the node forgets the used code, but the provider does not
     replayed = other.get(back, headers=attempt)
     assert replayed.status_code == 401 and "does not accept this code" in replayed.json()["detail"]
     assert not other.who()["signedIn"]
@@ -175,7 +175,7 @@ def test_who_does_not_want_to_is_not_signed_in(serve):
     state = re.search("state=([^&]+)", begun)[1]
     refused = browser.get("/session/callback", params={"error": "access_denied", "state": state}, headers={"Accept": "text/html"})
     assert refused.status_code == 401 and "access_denied" in refused.json()["detail"]
-    assert refused.headers["Refresh"] == "0;url=/ui/?signIn=refused"  # that page tells people, in their language
+    assert refused.headers["Refresh"] == "0;url=/ui/?signIn=refused"  # that page shows a localized message
 
 
 def test_while_the_provider_is_away_nobody_signs_in_and_who_is_in_stays(serve, provider):
@@ -199,7 +199,7 @@ def test_a_sign_in_leads_only_to_pages(shared, to):
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
-    """A node that never comes to ask its issuer."""
+    """A node that never needs to contact its issuer."""
     keys = tmp_path_factory.mktemp("keys")
     assert run("token", keys, "--role", "nobody").returncode == 0
     node = Node(tmp_path_factory.mktemp("node"), {"security.keysFile": keys / "tokens.json", "security.issuer": "http://127.0.0.1:1", "security.clientId": "x"})

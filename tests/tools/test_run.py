@@ -1,4 +1,4 @@
-"""run.sh: where the data are that it serves, and what it says where it cannot."""
+"""run.sh: the choice of data directory, and error messages."""
 
 import json
 import os
@@ -10,7 +10,7 @@ import pytest
 
 from crema import BINARY, REPOSITORY
 
-# Nothing is installed, built or served: it prints the settings that it would be served with.
+# These stubs install, build and serve nothing. The program prints the settings that it would use.
 STANDS_IN = {"tools/require-free.sh": "", "tools/install-deps.sh": "", "tools/build.sh": "", "build/release/crema": f'shift; exec "{BINARY}" config explain --json "$@"'}
 
 
@@ -30,7 +30,7 @@ def directory_of(tmp_path):
     environment = {name: value for name, value in os.environ.items() if not name.startswith("CREMA_")}
 
     def of(*arguments):
-        said = tmp_path / "said"  # not a pipe: what waits for the node to be ready would hold it open
+        said = tmp_path / "said"  # not a pipe: the process that waits for readiness would hold it open
         with open(said, "wb") as out:
             subprocess.run(["bash", tmp_path / "run.sh", "--listen", "127.0.0.1:1", *arguments], env=environment, stdout=out, check=True, timeout=20)
         return next(s["value"] for s in json.loads(said.read_text(encoding="utf-8")) if s["name"] == "data.directory")
@@ -45,7 +45,7 @@ def test_all_systems_have_a_directory_beside_the_cafeterias(directory_of):
 
 
 def test_the_hint_starts_a_node_of_a_cluster_as_it_was_started(tmp_path):
-    # A node notes its arguments, and runs until the hint is printed.
+    # The stub node records its arguments, and runs until the hint is printed.
     crema = """[ "$1" = certs ] && exec mkdir -p "$2"
 echo "$(printf '<%s>' "$@")" >>started
 timeout 20 sh -c 'until grep -q "it is back" said; do sleep 0.05; done'"""

@@ -1,4 +1,4 @@
-"""What scanners find at a door with TLS."""
+"""Runs security scanners against the HTTP API with TLS."""
 
 import subprocess
 import xml.etree.ElementTree as xml

@@ -1,4 +1,4 @@
-"""check-jsonschema: files for other people's services are as these want them. And a release has its notes."""
+"""check-jsonschema: configuration files for third-party services match their schemas. Also checks that a release has notes."""
 
 import subprocess
 

@@ -1,4 +1,4 @@
-"""schemathesis: the node under what is generated from its own OpenAPI document."""
+"""schemathesis: tests the node with requests generated from its OpenAPI document."""
 
 import json
 import os
@@ -8,7 +8,7 @@ import pytest
 from samples import SYSTEMS
 from tools import HERE, TOOLS, run_tool
 
-# What a request can meet besides what schemathesis expects: 412, because If-Match is about the present state.
+# Allows 412 in addition to the statuses that schemathesis expects, because If-Match depends on the current state.
 CONFIGURATION = """
 [checks.positive_data_acceptance]
 expected-statuses = ["2xx", "3xx", 401, 403, 404, 409, 410, 412, 429, "5xx"]
@@ -24,7 +24,7 @@ checks.positive_data_acceptance.expected-statuses = ["2xx", "3xx", 401, 403, 404
 
 @pytest.fixture
 def own(make_sample, sample):
-    """A node for this test alone: what it does to the rows is no sample."""
+    """A separate node, because this test would modify the shared sample's rows."""
     return make_sample(sample.node.system)
 
 
@@ -40,7 +40,7 @@ def schemathesis(node, document, tmp_path, *arguments):
 
 
 def test_schemathesis_finds_nothing(own, tmp_path):
-    # Not what would stop contexts in the middle of the others' tests, or write wherever it likes.
+    # Excludes operations that would stop contexts during other tests, or write to arbitrary paths.
     schemathesis(own.node, f"{own.node.base}/openapi.json", tmp_path, "--max-examples", "8", "--exclude-path-regex", "^/actuator/(contexts/|backup)")
 
 

@@ -1,4 +1,4 @@
-"""sseclient-py hands out half an event where it cannot see that a stream was cut. Half an event is no JSON, so nobody takes it for a whole one."""
+"""sseclient-py returns a partial event if it cannot detect a truncated stream. That is invalid JSON, so it cannot pass as complete."""
 
 import socket
 import threading
@@ -10,7 +10,7 @@ from tools import HERE, TOOLS, run_tool
 
 
 class CuttingProxy:
-    """Cuts the first stream in its second event. By HTTP/1.0 nothing tells a client that it was not the end."""
+    """Truncates the first stream in its second event. With HTTP/1.0, a client cannot distinguish that from a normal end."""
 
     def __init__(self, port, version):
         self.port, self.version, self.connections = port, version, 0
@@ -38,7 +38,7 @@ class CuttingProxy:
                 if not cut:
                     client.sendall(piece)
         except OSError:
-            return  # the client has what it wants
+            return  # the client is done
 
 
 @pytest.mark.parametrize("version, seen_as", [(b"HTTP/1.0", "JSONDecodeError"), (b"HTTP/1.1", "ChunkedEncodingError")])

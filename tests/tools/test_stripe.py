@@ -1,4 +1,4 @@
-"""Stripe's own tools judge Crema and the sandbox, so that the two cannot share a mistake unnoticed."""
+"""Stripe's own tools validate Crema and the sandbox, so that the two cannot share a mistake unnoticed."""
 
 import json
 import os
@@ -23,7 +23,7 @@ def sdk(*arguments):
 
 @pytest.fixture
 def stripe_mock(tmp_path):
-    """Its URL. It is built as a dependency, since `go install` of it needs Go 1.22."""
+    """The URL of stripe-mock. It is built as a dependency, because `go install` would need Go 1.22."""
     (tmp_path / "go.mod").write_text(f"module mock\n\ngo 1.19\n\nrequire {STRIPE_MOCK} v0.203.0\n")
     run_tool("go", "build", "-mod=mod", "-buildvcs=false", "-o", "mock", STRIPE_MOCK, cwd=tmp_path, env={**os.environ, "CGO_ENABLED": "0"})
     address = f"127.0.0.1:{free_port()}"

@@ -1,4 +1,4 @@
-"""What was read can be written back."""
+"""A representation that was read can be written back."""
 
 import json
 
@@ -16,7 +16,7 @@ def schema_of(document, operation):
 
 
 def commands(sample):
-    """Where something new is made: the path, and the schema of what is sent."""
+    """The path and request schema of each operation that creates a resource."""
     for name in sample.collections:
         item = sample.document["paths"][f"/{name}"]
         if "post" in item:
@@ -31,7 +31,7 @@ def test_ketting_changes_what_it_has_read(sample):
 
 
 def test_an_entity_that_is_not_stored_yet_has_nulls_and_empty_links(sample, make_sample):
-    """As Spring's EntityModel and the generated front ends of the original services send it."""
+    """Sends bodies as Spring's EntityModel and the originals' generated front ends do."""
     sample = make_sample(sample.node.system, takes_examples=True)
     for path, schema in commands(sample):
         nulls = {name: None for name, property in schema["properties"].items() if property.get("readOnly")}

@@ -1,4 +1,4 @@
-"""The tools that install.sh has put below build/tools, and how one is run."""
+"""Locates and runs the tools that install.sh installs under build/tools."""
 
 import os
 import pathlib
@@ -11,7 +11,7 @@ TOOLS = REPOSITORY / "build" / "tools"
 
 
 def run_tool(*command, deadline_s=150, **options):
-    """A command to its end; fails with what it said where it fails."""
+    """Runs a command to completion. If it fails, the test fails with its output."""
     assert (TOOLS / "installed").exists(), "the tools are not installed: tests/tools/install.sh"
     done = subprocess.run([str(c) for c in command], capture_output=True, text=True, timeout=deadline_s, **options)
     assert done.returncode == 0, f"{command[0]} {command[1]}\n{done.stdout[-8000:]}{done.stderr[-4000:]}"
@@ -19,7 +19,7 @@ def run_tool(*command, deadline_s=150, **options):
 
 
 def run_node(script, *arguments, **options):
-    """A script of this folder, or an installed program of node_modules/.bin."""
+    """Runs a script in this folder, or a program in node_modules/.bin."""
     here = HERE / script
     program = here if here.exists() else TOOLS / "node_modules" / ".bin" / script
     env = {**os.environ, "NODE_PATH": str(TOOLS / "node_modules"), **options.pop("env", {})}

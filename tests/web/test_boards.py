@@ -1,4 +1,4 @@
-"""Boards of work, as people with fingers use them: nothing moves below one, nothing open is hidden, and a slip can be taken back."""
+"""Work boards on touch screens: nothing shifts under a finger, no open item is hidden, and an accidental tap can be undone."""
 
 import re
 
@@ -40,7 +40,7 @@ def middle_of(place_on_page):
 
 
 def tap_twice(page, place_on_page, brings):
-    """The second tap comes as soon as something else stands there."""
+    """Taps again as soon as another element appears at that position."""
     page.evaluate("""async ([x, y, brings]) => {
         const tap = () => document.elementFromPoint(x, y).closest("button").click();
         tap();
@@ -59,7 +59,7 @@ def test_the_first_tap_starts_the_drink_that_was_tapped(bar, touch, size):
     page = touch(bar, "barista", size)
     expect(card(page, drinks[3])).to_be_visible()
     box = card(page, drinks[1]).bounding_box()
-    page.touchscreen.tap(box["x"] + box["width"] / 2, box["y"] + box["height"] - 2)  # if anything moves up, the next one is there
+    page.touchscreen.tap(box["x"] + box["width"] / 2, box["y"] + box["height"] - 2)  # hits the next card if the list shifts
     expect(put_back(page)).to_be_visible()
     assert drinks_in(bar, "Receipted") == drinks[1:2]
 

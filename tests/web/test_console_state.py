@@ -1,4 +1,4 @@
-"""What the console tells of a running node: what is wrong, its books, who is supervised, contexts, the cluster, settings."""
+"""The console's status pages: problems, books, supervision tree, contexts, cluster, settings."""
 
 import re
 

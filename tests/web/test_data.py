@@ -1,4 +1,4 @@
-"""The console's Data page: made from the declaration alone, so it has to work for every system."""
+"""The console's Data page. It is generated from the declaration, so it must work for every system."""
 
 import pytest
 from playwright.sync_api import expect
@@ -16,7 +16,7 @@ def collections_of(document):
 
 
 def examples_of(document, collection):
-    """What would be taken by a POST, or None where there is no such thing."""
+    """Example values that a POST would accept, or None if there are none."""
     post = document["paths"][f"/{collection}"].get("post")
     return post and next(iter(post["requestBody"]["content"]["application/json"]["examples"].values()))["value"]
 

@@ -1,4 +1,4 @@
-"""The console's Events page: the stream as it goes, what is filtered, and a link to one event."""
+"""The console's Events page: the live stream, filters, and a link to one event."""
 
 import pytest
 from playwright.sync_api import expect

@@ -1,4 +1,4 @@
-"""The console's page of faults and drills: what is broken is healed again, whatever becomes of the page."""
+"""The console's page of faults and drills: injected faults are removed again, whatever happens to the page."""
 
 import pytest
 from playwright.sync_api import expect
@@ -96,7 +96,7 @@ def test_the_drills_of_other_systems_are_as_expected(make_node, visit, system):
     differs = []
     for title in page.get_by_role("listitem").filter(has=page.get_by_role("button", name="Start")).get_by_role("heading").all_inner_texts():
         if title == "Restart under load":
-            continue  # somebody has to restart it
+            continue  # needs a manual restart
         card = drill(page, title)
         card.get_by_role("button", name="Start").click()
         expect(card.get_by_text("Everything is as it was")).to_be_visible(timeout=90_000)
@@ -125,7 +125,8 @@ def test_a_restart_under_load(make_node, visit):
 def test_whoever_leaves_a_drill_leaves_nothing_broken(make_node, visit, leave):
     node = make_node(SETTINGS)
     page = open_as_manager(visit, node, "console/faults")
-    with page.expect_response(lambda answer: answer.request.method == "POST" and answer.url.endswith("/actuator/faults")):  # from then on the page knows what to put back
+    # After this response, the page knows what to revert.
+    with page.expect_response(lambda answer: answer.request.method == "POST" and answer.url.endswith("/actuator/faults")):
         drill(page, "The node is a zombie").get_by_role("button", name="Start").click()
     wait_until(lambda: faults(node), what="the fault")
     if leave == "by a link":

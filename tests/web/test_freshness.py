@@ -1,4 +1,4 @@
-"""Within two heartbeats a page is current, or says that it is not. On a phone, by touch, with the token of each role."""
+"""Within two heartbeats, a page is current or says that it is stale. Tested on a touch phone, with each role's token."""
 
 import pytest
 from chromium import PHONE, TOUCH, go_to
@@ -14,7 +14,7 @@ KITCHEN = [("/foodCatalogs", {"name": "toast", "stock": 100, "price": 1500}), ("
 TOAST = ("/orders", {"qty": 1, "foodcaltalogid": 1, "customerid": 1})
 COFFEE = ("/orders", order_body())
 
-# A reader → claims, page, what is there first, what somebody else does, and what stands on the page once for each time.
+# Reader → claims, page, initial data, another user's action, and the content that appears once per action.
 READERS = {
     "cafeteria customer": ({"phoneNumber": "01012345678"}, "my-orders", [], COFFEE, "li.order"),
     "cafeteria barista": ({}, "barista", [], COFFEE, ".a-drink"),
@@ -30,7 +30,7 @@ READERS = {
 
 
 class Shop:
-    """A node that asks for tokens."""
+    """A node that requires tokens."""
 
     def __init__(self, make_node, directory, system, settings):
         self.people = People(directory)

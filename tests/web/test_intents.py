@@ -1,4 +1,4 @@
-"""What somebody asks for is done once: where he clicks twice, the node is away, its answer gets lost, or the page is loaded anew."""
+"""A user's request executes once, despite a double click, a node outage, a lost response or a page reload."""
 
 import datetime
 
@@ -76,7 +76,7 @@ def press_again_and_again(page, button, tap, collection):
     box = button.bounding_box()
     place = (box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)
     press = page.touchscreen.tap if tap else page.mouse.click
-    page.clock.pause_at(page.evaluate("Date.now()") / 1000 + WAIT_MS / 1000)  # a moment that cannot have passed on the way there
+    page.clock.pause_at(page.evaluate("Date.now()") / 1000 + WAIT_MS / 1000)  # far enough ahead to still be in the future
     with page.expect_response(f"**/{collection}") as answer:
         press(*place)
         page.clock.run_for(60)
@@ -134,7 +134,7 @@ def test_an_answer_that_gets_lost_is_asked_for_again(make_node, visit):
 def load_anew_in_vain(page):
     with pytest.raises(Error, match="ERR_CONNECTION_REFUSED"):
         page.reload()
-    page.wait_for_url("chrome-error://**", wait_until="commit")  # the browser's own page comes a moment later
+    page.wait_for_url("chrome-error://**", wait_until="commit")  # the browser's error page loads with a delay
 
 
 @pytest.mark.parametrize("signs_in", [False, True])

@@ -1,4 +1,4 @@
-"""While one shard has no majority, clients, operators and pages get what the others have, and are told what is missing."""
+"""While one shard has no majority, the API and the pages return the other shards' data, and report the missing shard."""
 
 from cluster import Cluster, an_order_in_each_shard, answered
 from crema import drink_of, embedded, id_of, run, wait_until

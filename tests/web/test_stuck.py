@@ -1,4 +1,4 @@
-"""The console's Stuck? page: what waits, why, and what helps."""
+"""The console's Stuck? page: waiting work, its causes, and remedies."""
 
 import pytest
 from playwright.sync_api import expect

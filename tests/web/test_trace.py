@@ -1,4 +1,4 @@
-"""The console's Trace page: what happened to an order, found by whatever somebody knows of it."""
+"""The console's Trace page: an order's steps, found by any of its identifiers."""
 
 import pytest
 from playwright.sync_api import expect

@@ -1,4 +1,4 @@
-"""The types that the pages are written with are those of the node's OpenAPI documents."""
+"""The TypeScript types of the pages match the node's OpenAPI documents."""
 
 import subprocess
 

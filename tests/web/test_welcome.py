@@ -1,11 +1,11 @@
-"""The first page: an order with one click, what happened behind it, and what is not lost while something is broken. And signing in."""
+"""The welcome page: a one-click order, its steps, recovery from a failure, and sign-in."""
 
 import pytest
 from chromium import PHONE, TOUCH
 from crema import all_events, run
 from playwright.sync_api import expect
 
-FIRST = {  # system → what the first button says, who did something, and who can be stopped meanwhile
+FIRST = {  # system → label of the first button, contexts involved, and a context that can be stopped meanwhile
     "cafeteria": ("Order a coffee", ["order", "payment", "sale", "drink", "customercenter"], "drink"),
     "hotel": ("Book a room", ["book", "pay", "alarm"], "alarm"),
     "rewards": ("Achieve a mission", ["mission", "reward", "wallet"], "wallet"),
@@ -59,7 +59,7 @@ def test_a_killed_node_comes_back_with_the_order(make_node, visit):
     page = visit(node)
     page.get_by_role("button", name="Order a coffee").click()
     expect(actor(page, "drink")).to_contain_text("✓")
-    expect(page.get_by_text("kill -9")).to_be_visible()  # as nobody may stop a context from here
+    expect(page.get_by_text("kill -9")).to_be_visible()  # this client may not stop a context
     node.kill9()
     expect(page.get_by_text("Connection lost")).to_be_visible()
     node.start()
@@ -72,7 +72,7 @@ def test_who_signs_in_with_a_token_comes_to_the_page_that_he_wanted(make_node, t
     secrets = tmp_path / "secrets"
     token = run("token", secrets, "--role", "barista").stdout.strip()
     page = visit(make_node({"security.keysFile": secrets / "tokens.json"}), "barista?signIn=refused")
-    expect(page.get_by_role("alert")).to_contain_text("You are not signed in")  # by the issuer
+    expect(page.get_by_role("alert")).to_contain_text("You are not signed in")  # rejected by the issuer
     check_accessibility(page)
     page.get_by_label("Token").fill("eyNot.a.token")
     page.get_by_role("button", name="Sign in with this token").click()

@@ -1,4 +1,4 @@
-"""The pages by which devices get in, and are revoked."""
+"""The pages for signing in and revoking devices."""
 
 from chromium import TOUCH, expect
 from devices import DEVICES, invite, join, owner_link

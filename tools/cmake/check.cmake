@@ -1,5 +1,5 @@
-# `ninja check`: formatting, clang-tidy and the layering test. Not part of the tests' run: clang-tidy takes longer than the build, so it
-# looks only at what has changed since it last found it in order.
+# `ninja check`: formatting, clang-tidy and the layering test. It is not part of the test run. clang-tidy takes longer than the build, so it
+# checks only files that have changed since they last passed.
 # Reads the compilation database of this build directory, so generated headers, if any, must have been built.
 
 find_program(CLANG_FORMAT NAMES clang-format clang-format-14)
@@ -19,7 +19,7 @@ file(GLOB_RECURSE check_files CONFIGURE_DEPENDS ${check_patterns})
 add_custom_target(check_format COMMAND ${CLANG_FORMAT} --dry-run -Werror ${check_files} VERBATIM COMMENT "clang-format")
 add_custom_target(check_layering COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/tests/layering_test.py VERBATIM COMMENT "layering")
 
-# A stamp a file: it, the headers of ours that it includes, and .clang-tidy are as they were when nothing was found.
+# One stamp per file. It is current if the file, its project headers and .clang-tidy are unchanged since the last clean check.
 # Tests are left out: Catch's macros trip half of the checks.
 set(tidy_stamps)
 foreach(file ${check_files})
@@ -39,7 +39,7 @@ foreach(file ${check_files})
   list(APPEND tidy_stamps ${CMAKE_BINARY_DIR}/${stamp})
 endforeach()
 add_custom_target(check_tidy DEPENDS ${tidy_stamps})
-# clang cannot read what g++ has precompiled, and does not know all of its options for the optimiser.
+# clang cannot read g++'s precompiled headers, and does not support all of its optimizer options.
 add_custom_target(tidy_database COMMAND sed -E "s/-Winvalid-pch.*cmake_pch.hxx[^ ]* -o /-o /; s/ (-f[a-z-]+|--param=[^ ]+)//g" compile_commands.json > tidy/compile_commands.json
                   BYPRODUCTS tidy/compile_commands.json VERBATIM)
 add_dependencies(check_tidy tidy_database)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Writes the C++ file that has the built pages in it, as they are and in gzip. The assembler copies their bytes, so no compiler reads them.
-# CMake runs it.
+# Generates the C++ file that embeds the built pages, both plain and gzipped. The assembler includes their bytes, so the compiler does not
+# parse them. Called by CMake.
 #   embed-pages.sh OUTPUT.cpp [DIST]     without DIST: no pages
 set -euo pipefail
 
@@ -10,7 +10,7 @@ rm -rf "$packed"
 names=()
 [[ -z "$dist" ]] || mapfile -t names < <(cd "$dist" && find . -type f -printf '%P\n' | LC_ALL=C sort)
 
-# embed LABEL FILE: its bytes, from LABEL to LABEL_end.
+# embed LABEL FILE: embeds the file between the symbols LABEL and LABEL_end.
 embed() {
   printf 'asm(".pushsection .rodata\\n%s: .incbin \\"%s\\"\\n%s_end: .byte 0\\n.popsection");\n' "$1" "$2" "$1"
   printf 'extern "C" const char %s[], %s_end[];\n' "$1" "$1"

@@ -2,8 +2,8 @@
 
 set(prefix $ENV{DESTDIR}${CMAKE_INSTALL_PREFIX})
 
-# One archive, so that a program needs no particular link order. The members keep their order: of an inline function, the linker keeps
-# the first copy.
+# One archive, so that a program needs no particular link order. The members keep their order, because the linker keeps the first copy of an
+# inline function.
 function(join_archives name)
   message(STATUS "Installing: ${prefix}/lib/crema/${name}")
   set(work ${prefix}/lib/crema/${name}.parts)
@@ -31,7 +31,7 @@ if(CMAKE_INSTALL_CONFIG_NAME STREQUAL Release)
 endif()
 list(APPEND CMAKE_INSTALL_MANIFEST_FILES ${CMAKE_INSTALL_PREFIX}/lib/crema/libcrema.a ${CMAKE_INSTALL_PREFIX}/lib/crema/libcrema_testing.a)
 
-# The archives were compiled for exactly the versions that the program loads. Named by these files, they need no development packages.
+# The archives were compiled for exactly the library versions that the program loads. Linking by file name needs no development packages.
 execute_process(COMMAND ${objdump} -p ${program} OUTPUT_VARIABLE headers COMMAND_ERROR_IS_FATAL ANY)
 execute_process(COMMAND ldd ${program} OUTPUT_VARIABLE loaded COMMAND_ERROR_IS_FATAL ANY)
 string(REGEX MATCHALL "NEEDED +[^\n]+" needed "${headers}")

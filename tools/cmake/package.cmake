@@ -1,4 +1,4 @@
-# What `cmake --install` copies, and the Debian packages: tools/package.sh builds them.
+# Rules for `cmake --install` and for the Debian packages, which tools/package.sh builds.
 # Components: `program`, `dev` (the library), and `service`, which only the package has.
 
 set(manuals ${PROJECT_BINARY_DIR}/manuals)
@@ -44,10 +44,10 @@ install(CODE "
   set(strip \"${CMAKE_STRIP}\")
   set(objdump \"${CMAKE_OBJDUMP}\")
   include(\"${here}/install_library.cmake\")" COMPONENT dev)
-# What an installation needs, without the tests.
+# The targets that an installation needs, without the tests.
 add_custom_target(installable ALL DEPENDS crema testkit)
 
-set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)  # the tests are no part of the package
+set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)  # the tests are not part of the package
 set(CPACK_GENERATOR DEB)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENT_PROGRAM_GROUP runtime)
@@ -67,6 +67,6 @@ set(CPACK_DEBIAN_RUNTIME_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_DEPENDS "systemd, ca-certificates, tzdata")
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA ${debian}/postinst ${debian}/prerm ${debian}/postrm ${debian}/conffiles)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-set(CPACK_SET_DESTDIR ON)  # for what belongs into /etc
+set(CPACK_SET_DESTDIR ON)  # for files in /etc
 set(CPACK_INSTALL_PREFIX /usr)
 include(CPack)

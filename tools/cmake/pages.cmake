@@ -27,7 +27,7 @@ function(crema_pages)
   target_link_libraries(${crema_prefix}pages PRIVATE crema_flags)
 endfunction()
 
-# Without what is installed or made there by who works on the pages.
+# Excludes files that are installed or generated there during development.
 function(crema_web_sources result web)
   file(GLOB entries CONFIGURE_DEPENDS LIST_DIRECTORIES true ${web}/* ${web}/.npmrc)
   set(sources)

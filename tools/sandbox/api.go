@@ -38,7 +38,7 @@ type storedAnswer struct {
 	Fingerprint uint64 // of the request's path and body
 }
 
-// trouble is an error that every provider has, each in its own words.
+// trouble is an error common to all providers. Each reports it in its own format.
 type trouble int
 
 const (
@@ -55,19 +55,19 @@ const (
 type keyRules struct {
 	header           string
 	lengthMax        int
-	refusesRepeats   bool // instead of replaying the first answer
+	refusesRepeats   bool // instead of replaying the first response
 	lifetime         time.Duration
 	isPerPath        bool // else a key is unique in the account, and is refused for another request
-	storesValidation bool // also the answer to invalid parameters is replayed
+	storesValidation bool // validation errors are replayed too
 }
 
 type provider interface {
 	isAuthorized(r *http.Request) bool
 	keyRules() keyRules
 	errorFor(t trouble) answer
-	// plan checks the parameters and changes nothing. It returns the work, or nil and the refusal.
+	// plan validates the parameters without side effects. It returns the work, or nil and the error response.
 	plan(s *sandbox, r *request) (work func() answer, refusal answer)
-	// completesLater tells whether the work of a request that got a 500 may happen after that answer.
+	// completesLater reports whether a request that got a 500 may still be executed after that response.
 	completesLater(r *request) bool
 }
 
@@ -171,7 +171,7 @@ func (s *sandbox) answerAPI(asked *request, r *http.Request, headers http.Header
 	return result
 }
 
-// delay releases the lock while it waits. The work goes on afterwards, also if the client is gone.
+// delay releases the lock while it waits. The work continues afterwards, even if the client has disconnected.
 func (s *sandbox) delay() {
 	if s.faults.DelayMs == 0 {
 		return

@@ -13,7 +13,7 @@ type counts struct {
 	Requests      int            `json:"requests"`
 	InFlight      int            `json:"inFlight"`
 	Replays       int            `json:"replays"`
-	ForgottenKeys int            `json:"forgottenKeys"` // requests that ran anew because their key was too old
+	ForgottenKeys int            `json:"forgottenKeys"` // requests that ran again because their key had expired
 	Injected      map[string]int `json:"injected"`      // by fault
 	Webhooks      struct {
 		Delivered int `json:"delivered"`
@@ -47,7 +47,7 @@ type controlRequest struct {
 	body     []byte
 }
 
-// read takes JSON whatever the content type is, so that `curl -d` is enough.
+// read parses JSON regardless of the content type, so that `curl -d` is enough.
 func (r controlRequest) read(into any) error {
 	decoder := json.NewDecoder(bytes.NewReader(r.body))
 	decoder.DisallowUnknownFields()

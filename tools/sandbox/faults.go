@@ -44,7 +44,7 @@ func (f faults) check() error {
 	return nil
 }
 
-// strikes throws the dice for one fault, and counts it under its name.
+// strikes decides at random whether a fault fires, and counts it by name.
 func (s *sandbox) strikes(name string, share float64) bool {
 	if share == 0 || s.dice.Float64() >= share {
 		return false

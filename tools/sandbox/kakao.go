@@ -15,7 +15,7 @@ const (
 
 var koreanMobile = regexp.MustCompile(`^01[016789][0-9]{7,8}$`)
 
-// kakao is NHN Cloud's AlimTalk API v2.3. It takes any app key, sender key and template. Every answer has the status 200.
+// kakao is NHN Cloud's AlimTalk API v2.3. It accepts any app key, sender key and template. Every response has status 200.
 type kakao struct{}
 
 type message struct {

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	tick         = 100 * time.Millisecond // between two saves, and two looks at the owner
+	tick         = 100 * time.Millisecond // interval for saving the state and checking the owner process
 	stopDeadline = 5 * time.Second
 )
 

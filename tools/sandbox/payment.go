@@ -2,7 +2,7 @@ package main
 
 import "time"
 
-// status is where a payment stands, in words that fit both providers.
+// status is a payment's state, independent of the provider.
 type status string
 
 const (
@@ -22,14 +22,14 @@ type payment struct {
 	Status                               status
 	URL, SuccessURL, CancelURL           string
 	CreatedAt, ExpiresAt                 instant
-	TriedAt, PaidAt                      instant // the customer's first try; the charge
+	TriedAt, PaidAt                      instant // times of the customer's first attempt and of the charge
 
-	// Stripe only. The two IDs exist from the first try on.
+	// Stripe only. Both IDs are assigned at the first attempt.
 	IntentID, ChargeID       string
 	Metadata, IntentMetadata metadata
 
 	// Toss only.
-	Outcome            string // what the customer chose, which shows at the confirmation
+	Outcome            string // the customer's choice, which takes effect at the confirmation
 	LastTransactionKey string
 
 	refunds []*refund
@@ -69,7 +69,7 @@ func (s *sandbox) index(p *payment) {
 	}
 }
 
-// openPayment gives the payment its page, and keeps it.
+// openPayment assigns the payment a page, and stores it.
 func (s *sandbox) openPayment(p *payment, host string) {
 	p.Status, p.CreatedAt, p.URL = open, s.now(), "http://"+host+"/pay/"+p.ID
 	s.Payments = append(s.Payments, p)
@@ -90,9 +90,9 @@ func (s *sandbox) later() instant {
 	return s.now().plus(time.Duration(s.faults.LateMs) * time.Millisecond)
 }
 
-// paymentProvider is what the page, the tasks and the control API do to a payment. Each method also sends the provider's webhooks.
+// paymentProvider has the payment operations of the page, the tasks and the control API. Each method also sends the provider's webhooks.
 type paymentProvider interface {
-	// act carries out the customer's choice on an open payment. It returns where the browser goes, or "" if it stays on the page.
+	// act applies the customer's choice to an open payment. It returns the redirect URL, or "" to stay on the page.
 	act(s *sandbox, p *payment, outcome string) string
 	// finish ends a payment that is processing.
 	finish(s *sandbox, p *payment, result status)

@@ -18,7 +18,7 @@ type instant int64
 func (i instant) plus(d time.Duration) instant { return i + instant(d.Milliseconds()) }
 func (i instant) seconds() int64               { return int64(i) / 1000 }
 
-// state is what the file of --state keeps.
+// state is the content of the --state file.
 type state struct {
 	ClockOffsetMs int64
 	Payments      []*payment // oldest first, as are the next three

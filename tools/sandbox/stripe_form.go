@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// form is the parameters of a request to Stripe. Its methods keep the first refusal, and return harmless values after one.
+// form holds the parameters of a request to Stripe. Its methods record the first error, and return harmless values after it.
 type form struct {
 	url.Values
 	host, path string
@@ -130,7 +130,7 @@ type entry[T any] struct {
 	isCursor bool
 }
 
-// list answers with one page, newest first. describe gives an item's ID, when it was created, and whether the route's filters keep it.
+// list returns one page, newest first. describe returns an item's ID, its creation time, and whether it matches the route's filters.
 func list[T any](f *form, items []T, render func(T, expansions) any, describe func(T) (string, instant, bool)) func() answer {
 	const never = 1 << 40
 	bound := func(name string, absent int64) int64 { return f.integer(name, absent, 0, never) }
@@ -142,7 +142,7 @@ func list[T any](f *form, items []T, render func(T, expansions) any, describe fu
 		cursor = f.Get("ending_before")
 	}
 
-	// The cursor's item is kept for its position, also if the filters no longer keep it.
+	// The cursor's item is kept for its position, even if it no longer matches the filters.
 	var kept []entry[T]
 	for i := len(items) - 1; i >= 0; i-- {
 		id, at, isKept := describe(items[i])

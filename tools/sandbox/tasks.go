@@ -18,7 +18,7 @@ const (
 	sendWebhook  taskKind = "sendWebhook"
 )
 
-// task is something that happens later. It is data, so that the state file keeps it.
+// task is a scheduled action. It is plain data, so that it can be saved in the state file.
 type task struct {
 	Kind    taskKind
 	At      instant
@@ -85,7 +85,7 @@ func (s *sandbox) runDueTasks() {
 	s.runUntil(&s.Expiries, s.now())
 }
 
-// settle lets everything that is pending happen now. Open payments stay open.
+// settle runs all pending tasks now. Open payments stay open.
 func (s *sandbox) settle() { s.runUntil(&s.Pending, math.MaxInt64) }
 
 func (s *sandbox) runUntil(queue *taskQueue, end instant) {

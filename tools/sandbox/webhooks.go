@@ -46,7 +46,7 @@ var client = &http.Client{
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
 
-// emit builds the body at once, so a webhook that comes late tells what was, not what is.
+// emit builds the body immediately, so a delayed webhook carries stale state.
 func (s *sandbox) emit(provider, event string, body func() any) {
 	if len(s.endpoints.of(provider)) == 0 || len(s.endpoints.Events) > 0 && !contains(s.endpoints.Events, event) ||
 		s.strikes("dropWebhooks", s.faults.DropWebhooks) {
@@ -105,7 +105,7 @@ func (s *sandbox) deliver(t *task) {
 	}
 }
 
-// post returns the status of the answer, or 0 if none came.
+// post returns the response status, or 0 if there was no response.
 func post(url string, t *task, now instant) int {
 	r, err := http.NewRequest(http.MethodPost, url, bytes.NewReader(t.Webhook.Body))
 	if err != nil {

@@ -43,7 +43,7 @@ def shown_stock(node, catalog):
 
 
 def delivery(node, order_id, status):
-    """The delivery of the order, as soon as it is that far and the order says so, too."""
+    """Waits until the delivery has this status and the order reflects it. Returns the delivery."""
     def so_far():
         return [(i, d) for i, d in find(node, "deliveries", "findByOrderId", orderId=order_id).items() if d["status"] == status]
     [(identity, row)] = wait_until(so_far, what=f"delivery {status}")
@@ -78,7 +78,7 @@ def test_a_customer_joins_changes_and_leaves(node):
 
 @pytest.mark.one_shard
 def test_a_change_under_a_key_is_made_once_by_every_method(node, rng):
-    """Whoever repeats a request, as he got no answer, undoes nothing that came in between."""
+    """A retry after a lost response does not revert changes made in between."""
     customer = join(node, name="Kim")
     path = f"/customers/{customer}"
     for method, body in (("PUT", {"name": "Lee"}), ("PATCH", {"name": "Park"}), ("DELETE", None)):
@@ -438,7 +438,7 @@ def test_finders_find_their_own_only(node):
 @pytest.mark.parametrize("collection,finders", [
     ("myOrders", {"findByCustomerid": {"customerid": 999999}}),
     ("orders", {"findByCustomerid": {"customerid": 999999}}),
-    ("deliveries", {"findByOrderId": {"orderId": 999999}, "findByStatus": {"status": "Ordered"}}),  # each starts by itself
+    ("deliveries", {"findByOrderId": {"orderId": 999999}, "findByStatus": {"status": "Ordered"}}),  # deliveries start automatically
     ("pays", {"findByOrderid": {"orderid": 999999}}),
     ("foodCatalogViews", {"findByName": {"name": "nothing"}}),
 ])

@@ -1,4 +1,4 @@
-"""The pages of the breakfast: customers order what is there, riders bring it, the manager fills the shelves."""
+"""The breakfast pages: customers order available food, riders deliver it, and the manager restocks."""
 
 import pytest
 from chromium import PHONE, TOUCH, go_to

@@ -1,4 +1,4 @@
-"""What a guest does on her phone, and how many taps it takes."""
+"""Helpers for a guest's actions on a phone, and for counting the taps."""
 
 import re
 
@@ -6,7 +6,7 @@ from chromium import expect
 
 
 def count_taps(page):
-    """From now on. Returns a function that tells how many the browser has seen on the café's pages in this tab."""
+    """Starts counting taps on the café's pages in this tab. Returns a function that reads the count."""
     page.evaluate("""() => {
         sessionStorage.taps = 0;
         window.countTap ??= () => ++sessionStorage.taps;

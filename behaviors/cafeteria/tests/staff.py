@@ -1,4 +1,4 @@
-"""What a café's owner and staff do on their pages, in English and at least as wide as a tablet. Each function first goes to its page.
+"""Helpers for the owner's and staff's pages, in English and at tablet width or wider. Each function first navigates to its page.
 
 Amounts are given as people type them. A line is a product's name, or a tuple of it and its options: ("Latte", "Iced").
 """
@@ -24,7 +24,7 @@ def button(within, name):
 
 
 def set_up(page, currency="KRW", hours=None, **fields):
-    """`fields`: of SHOP_LABELS. `hours`: ("08:00", "01:00"), for every day."""
+    """`fields`: see SHOP_LABELS. `hours`: ("08:00", "01:00"), for every day."""
     go(page, "set-up")
     page.get_by_label("Currency").select_option(currency)
     for name, value in fields.items():
@@ -40,7 +40,7 @@ def set_up(page, currency="KRW", hours=None, **fields):
 
 
 def product(page, name):
-    """Its entry in a list."""
+    """The product's entry in a list."""
     return page.get_by_role("listitem").filter(has=page.get_by_text(name, exact=True))
 
 
@@ -94,19 +94,19 @@ def sell(page, lines, method="Cash", received=None, note=None):
 
 
 def pickup_number(page):
-    """Of the order that is shown, once it is paid."""
+    """The pickup number of the displayed order, once it is paid."""
     shown = page.locator(".order-head strong")
     expect(shown).to_have_text(re.compile(r"^\d+$"))
     return int(shown.inner_text())
 
 
 def instruction(page):
-    """What the page says to do about the money: "Change: ₩500"."""
+    """The page's payment instruction, such as "Change: ₩500"."""
     return page.locator(".order-panel > .instruction")
 
 
 def take_payment(page, order, method="Cash", received=None):
-    """For a guest's unpaid order. Returns its pickup number."""
+    """Takes payment for a guest's unpaid order. Returns its pickup number."""
     go(page, "counter")
     page.get_by_role("button", name="Unpaid").click()
     page.locator(".entry").get_by_text(f"#{order}", exact=True).click()
@@ -141,13 +141,13 @@ def begin_refund(page, pickup, reason, only=None):
 
 
 def refund(page, pickup, reason, only=None):
-    """An order of the latest day. Returns how the money goes back."""
+    """Refunds an order of the latest day. Returns the instruction for paying the money back."""
     begin_refund(page, pickup, reason, only).click()
     return instruction(page).inner_text()
 
 
 def figure(page, name):
-    """Of the day or the report: "Net sales", "Refunds", "Tax", "Cash expected", "Difference"."""
+    """A figure of the day or the report: "Net sales", "Refunds", "Tax", "Cash expected", "Difference"."""
     return page.locator(f"dt:text-is('{name}') + dd")
 
 

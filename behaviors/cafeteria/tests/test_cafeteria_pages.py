@@ -23,7 +23,7 @@ def card(page, drink="Latte"):
 
 
 def now(page, drink="Latte"):
-    """The step at which it is."""
+    """The order's current step."""
     return card(page, drink).locator("[aria-current=step]")
 
 

@@ -1,4 +1,4 @@
-"""Somebody opens a café: she sets it up on its pages, sells for a month, and takes the report into a spreadsheet."""
+"""An owner sets up a café in the web UI, sells for a month, and exports the report for a spreadsheet."""
 
 import csv
 import datetime
@@ -38,7 +38,7 @@ def test_a_month_in_seoul(make_node, visit, tmp_path, check_accessibility):
     expect(report.get_by_role("row").nth(1)).to_contain_text("Latte406₩0₩1,827,000")
     check_accessibility(report)
 
-    set_up(owner, "KRW", "America/New_York")  # what was counted stays
+    set_up(owner, "KRW", "America/New_York")  # past totals do not change
     expect(report.get_by_text("America/New_York")).to_be_visible()
     report.get_by_role("region", name="Day by day").get_by_role("button").first.click()
     expect(report.get_by_role("definition").first).to_have_text("₩4,500")

@@ -1,4 +1,4 @@
-"""Guests on their phones, in a café that is set up and asks everybody else for a token."""
+"""Guests on their phones, in a configured café that requires a token from all other users."""
 
 import datetime
 import re
@@ -48,7 +48,7 @@ def heading(page):
 
 
 def before_the_order_arrives(page, change):
-    """The page cannot know of this change when it sends the order."""
+    """Applies a change after the page has sent the order, but before the node receives it."""
     page.route("**/orders", lambda route: (done(change()), route.continue_()), times=1)
 
 

@@ -35,7 +35,7 @@ def test_she_is_declined_then_pays_then_cancels(paying_node, sandbox, visit, pho
     page.wait_for_url(f"{sandbox.base}/**")
     declined_at = page.url
     press(page, "Decline")
-    if provider == "toss":  # a decline ends its page, and the order gets another
+    if provider == "toss":  # a decline closes the payment page, and the order gets a new one
         expect(card(page).get_by_role("link")).not_to_have_attribute("href", declined_at)
         card(page).get_by_role("link", name="Continue to pay").tap()
     assert total(node, "drinks") == 0

@@ -1,6 +1,7 @@
 """A whole day of a café in Seoul, on three nodes behind one address. Every change is made on a page.
 
-The test keeps its own tally from its own price list. Its drawer has what the customers handed over, less what the pages said to give back.
+The test keeps its own totals from its own price list. Its cash drawer holds the customers' payments, minus the amounts that the pages said
+to return.
 """
 
 import collections
@@ -49,7 +50,7 @@ class Sale:
 
 
 def insist(page, tap, outcome):
-    """During an election, a page may say that nothing was done. Then people tap again."""
+    """Taps again if the page reports that nothing was done, which can happen during an election."""
     refusal = page.locator(".notice.not-done, .basket-alert:text-matches('Please try again|다시 시도하거나')")
     for _ in range(10):
         expect(outcome.or_(refusal).first).to_be_visible(timeout=90_000)
@@ -115,7 +116,7 @@ class Cafe:
         return drinks + [(TAX_FREE,)] * (len(self.sales) // WAVE % 2)
 
     def sell(self, lines, method, is_exact=False, meanwhile=lambda: None):
-        """At the counter. `meanwhile` happens right after the last tap."""
+        """Sells at the counter. `meanwhile` runs right after the last tap."""
         page, due = self.counter, price_of(lines)
         received = (due // 10_000 + 1) * 10_000 if method == "Cash" and not is_exact else None
         staff.choose(page, *lines)
@@ -134,7 +135,7 @@ class Cafe:
         self.sales.append(Sale(number, staff.pickup_number(page), method, lines))
 
     def serve_wave(self, counts_taps=False, disaster=lambda: None):
-        """Both phones and the counter order at the same time. Then two more come to the counter, and all is made."""
+        """Both phones and the counter order concurrently. Then two more customers order at the counter, and all drinks are made."""
         baskets = [TWO_DRINKS if counts_taps else self.any_basket() for _ in range(WAVE)]
         for phone, lines in zip(self.phones, baskets):
             phone.goto(self.menu_url)
@@ -207,12 +208,12 @@ def cafe(tmp_path, sandbox, visit, rng):
 
 
 def sums_of(sales):
-    """What was sold, and what was given back."""
+    """The totals of sales and of refunds."""
     return sum(price_of(sale.lines) for sale in sales), sum(price_of(sale.refunded) for sale in sales)
 
 
 def check_receipts(cafe):
-    """Returns their tax."""
+    """Returns the tax on the receipts."""
     expected = [(sale.number, sale.pickup, sale.method, amount) for sale in cafe.sales for amount in (price_of(sale.lines), -price_of(sale.refunded)) if amount]
     receipts = [row for _, row in all_rows(cafe.site, "receipts")]
     assert sorted(r["receiptNumber"] for r in receipts) == list(range(1, len(expected) + 1))

@@ -1,4 +1,4 @@
-"""spec/hotel.md over HTTP: rooms, bookings with their payments, what guest and host are told and see, the two settings, events."""
+"""spec/hotel.md over HTTP: rooms, bookings and payments, notifications and views for guests and hosts, the two settings, events."""
 
 import collections
 import concurrent.futures
@@ -12,7 +12,7 @@ from resources import TIME, are_events, create, find, has_finders, is_linked_and
 
 SYSTEM = "hotel"
 STAY = {"startDate": 20210505, "endDate": 20210508}
-ROOM = 10**13  # that nobody has registered, or removed
+ROOM = 10**13  # a room that was never registered or removed
 
 
 @pytest.fixture
@@ -31,7 +31,7 @@ def page(node, booking):
 
 
 def settled(node, booking):
-    """Waits until everything that follows the booking has happened."""
+    """Waits until all effects of the booking are complete."""
     wait_until(lambda: page(node, booking).get("bookStatus"), what="the booking's row in mypages")
     nothing_under_way(node)
     return booking
@@ -42,7 +42,7 @@ def notifications(node, book_id):
 
 
 def told(node, book_id, count):
-    """Who was told what of a booking, once there are so many notifications; no further one is under way."""
+    """Waits for `count` notifications about a booking, with no more in flight. Returns their recipients and contents."""
     wait_until(lambda: len(notifications(node, book_id)) >= count, what=f"{count} notifications")
     nothing_under_way(node)
     return sorted((n["to"], n["text"]) for n in notifications(node, book_id))

@@ -1,4 +1,4 @@
-"""The hotel's pages: a guest books free days in a calendar, a host sees who comes, and both are told."""
+"""The hotel's pages: a guest books free days in a calendar, a host sees the arrivals, and both are notified."""
 
 import datetime
 import re
@@ -12,7 +12,7 @@ from resources import create, find
 
 SYSTEM = "hotel"
 PAGES = ["rooms", "rooms/1", "stays", "host", "notifications"]
-FIRST = (datetime.date.today().replace(day=1) + datetime.timedelta(days=40)).replace(day=1)  # of next month: no day of it has passed
+FIRST = (datetime.date.today().replace(day=1) + datetime.timedelta(days=40)).replace(day=1)  # next month, so all days are in the future
 
 
 def day(number):

@@ -31,7 +31,7 @@ def my(node, reservation):
 
 
 def complete(node, reservation):
-    """Waits until the receipt is there and the view shows all three."""
+    """Waits until the receipt exists, and the view shows reservation, payment and receipt."""
     wait_until(lambda: my(node, reservation).get("receiptStatus") and my(node, reservation)["reservationStatus"], what="the view")
     return reservation
 
@@ -121,7 +121,7 @@ def test_a_reservation_under_a_key_is_made_and_paid_once(node, user):
 
 
 def is_cancelled(node, reservation):
-    """Payment and receipt have left; the view keeps the row, cancelled."""
+    """Payment and receipt are archived; the view keeps the row as cancelled."""
     for path in (f"/payments/{reservation}", f"/receipts/{reservation}"):
         wait_until(lambda: node.get(path).status_code == 404, what=f"{path} is gone")
     wait_until(lambda: my(node, reservation).get("receiptStatus") == "receipt_cancelled", what="the view")
@@ -144,7 +144,7 @@ def test_a_cancel_takes_payment_and_receipt_along(node, user):
 
 
 def test_a_cancel_before_the_receipt(make_node):
-    """The payment is cancelled whatever its receipt has come to."""
+    """The payment is cancelled regardless of its receipt's status."""
     fresh = make_node()
     fresh.context("receipt").stop()
     reservation = reserve(fresh)
@@ -227,13 +227,13 @@ CARD_MASKED = "9876-****-****-7654"
 
 
 def whole_number_in(content):
-    """Whether any byte sequence is the number, with whatever sign between its groups."""
+    """Whether the content contains the full card number, with any separator between its groups."""
     groups = [DIGITS[i:i + 4].encode() for i in range(0, 16, 4)]
     return any(sign.join(groups) in content for sign in (b"", b"-", b" ", b"%20", b"+", b"\\u002d"))
 
 
 def nowhere(node):
-    """No file of the node has the whole number."""
+    """Checks that none of the node's files contains the full card number."""
     files = [p for p in node.directory.rglob("*") if p.is_file()]
     assert any(p.name == "data.mdb" for p in files) and node.output in files and any("logs" in p.parts for p in files), files
     for file in files:
@@ -241,7 +241,7 @@ def nowhere(node):
 
 
 def test_a_whole_card_number_is_found_where_it_is(tmp_path):
-    """The search of the tests below can fail."""
+    """Proves that the search used by the tests below can detect the number."""
     assert whole_number_in(b"x" + CARD.encode()) and whole_number_in(DIGITS.encode()) and not whole_number_in(CARD_MASKED.encode())
 
 
@@ -257,7 +257,7 @@ def test_a_card_number_is_answered_masked(node, user, sent):
 
 
 def test_the_whole_card_number_is_nowhere(make_node):
-    """In no answer and no file: not of what succeeded, failed, was refused, cancelled, repeated, stopped, crashed."""
+    """The number appears in no response or file, after success, failure, rejection, cancellation, retry, shutdown or crash."""
     fresh = make_node({"log.level": "debug", "payment.slow.minMs": 1, "payment.slow.maxMs": 5})
     body = {"userId": 5, "cardNo": CARD}
     answers = [fresh.post("/preReservations", json=body, headers={"Idempotency-Key": "card"}) for _ in range(2)]

@@ -1,4 +1,4 @@
-"""The pages of the pre-order: a phone is reserved and paid at once, and its receipt says when it comes."""
+"""The pre-order pages: a phone is reserved and paid in one step, and its receipt shows the delivery date."""
 
 import pytest
 from chromium import PHONE, TOUCH
@@ -31,7 +31,7 @@ def reserve(page, press=Locator.click):
 
 
 def reservation(node, user):
-    """One whose receipt is there."""
+    """Creates a reservation, and waits for its receipt."""
     number, _ = create(node, "/preReservations", {"userId": user, "productName": "Crema One", "cardNo": CARD})
     wait_until(lambda: node.get(f"/myReservations/{number}").json().get("receiptId"), what="the receipt")
     return number

@@ -1,4 +1,4 @@
-"""spec/rewards.md over HTTP: collections, finders, the flow and its refusals, events."""
+"""spec/rewards.md over HTTP: collections, finders, the flow and its rejections, events."""
 
 import collections
 import concurrent.futures
@@ -17,7 +17,7 @@ def achieve(node, customer=11, **fields):
 
 
 def rewarded(node, customer=11):
-    """A mission whose reward is in its wallet, and known to the mission and to the page."""
+    """Creates a mission, and waits until the wallet, the mission and the page have its reward."""
     mission = achieve(node, customer)
     wait_until(lambda: node.get(f"/wallets/{mission}").status_code == 200, what="the wallet")
     wait_until(lambda: node.get(f"/missions/{mission}").json()["rewardId"], what="the mission's reward")

@@ -23,7 +23,7 @@ def enter(page, customer):
 
 
 def earn(node, customer):
-    """A reward in the customer's wallet: its number."""
+    """Adds a reward to the customer's wallet, and returns its number."""
     answer = node.post("/missions", json={"customerId": customer, "status": "Achieved"})
     assert answer.status_code == 201, answer.text
     mission = id_of(answer.headers["Location"])

@@ -1,4 +1,4 @@
-//! What a good engineer would build instead of Crema: `POST /orders` in front of PostgreSQL, where orders that wait share a commit.
+//! A conventional alternative to Crema: `POST /orders` on PostgreSQL, with queued orders sharing a commit.
 //!
 //!     rival PORT 'host=/run/postgresql user=postgres' >notifications.log
 

@@ -1,4 +1,4 @@
-"""What it costs to check who asks, and to speak TLS."""
+"""The cost of access control and TLS."""
 
 import contextlib
 import re
@@ -26,7 +26,7 @@ def made(*command):
 
 
 def handshakes_per_second(port, seconds):
-    """Of one client after the other, each with a session of its own."""
+    """Measures sequential clients, each with a new TLS session."""
     done = subprocess.run(["openssl", "s_time", "-connect", f"127.0.0.1:{port}", "-new", "-time", str(seconds)], capture_output=True, text=True)
     found = re.search(r"(\d+) connections in (\d+) real seconds", done.stdout)
     if found is None:
@@ -36,7 +36,7 @@ def handshakes_per_second(port, seconds):
 
 @contextlib.contextmanager
 def openssl_server(directory):
-    """Its port."""
+    """Yields the server's port."""
     port = crema.free_port()
     process = subprocess.Popen(["openssl", "s_server", "-accept", str(port), "-cert", directory / "localhost.pem", "-key",
                                 directory / "localhost-key.pem", "-www", "-quiet"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

@@ -1,4 +1,4 @@
-"""POST /orders by customers who come back, as in a shop: their sales and pages are there already."""
+"""POST /orders by returning customers, whose sales and pages already exist."""
 
 from suite.figures import Metric, RowResult, at_least
 from suite.load import measure as run

@@ -1,4 +1,4 @@
-"""What the author of a system waits for, with Crema installed and without the compiler's cache."""
+"""The waiting times for the author of a system, with Crema installed and no compiler cache."""
 
 import resource
 import subprocess
@@ -14,7 +14,7 @@ RULE = "if (s.status != order_status::placed)"
 
 
 def timed(work):
-    """Seconds of waiting, and of the processor time of the processes that have ended."""
+    """Returns the elapsed time and the CPU time of finished child processes, in seconds."""
     before, begun = resource.getrusage(resource.RUSAGE_CHILDREN), time.monotonic()
     work()
     after = resource.getrusage(resource.RUSAGE_CHILDREN)

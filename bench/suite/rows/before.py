@@ -13,7 +13,7 @@ BEFORE = "943726d42b517d33c5791e4f78b0a96094ebfcf5"
 
 
 def orders(bench, binary, seed, seconds):
-    """The Load of a new node, and the µs of processor time for an order. No flush of one round falls into the next."""
+    """Returns the Load of a new node, and the CPU time per order in µs. A new node keeps one round's flush out of the next round."""
     with node(bench.directory / "before", bench.settings, make=functools.partial(crema.Node, binary=binary)) as started:
         before_s = processor_s(started.process)
         done = load.measure(started.port, "post", seed=seed, seconds=seconds)

@@ -1,4 +1,4 @@
-"""The first build of the program, with nothing compiled before: this commit against the one before builds were made shorter."""
+"""A clean build of the program: this commit against the one before the build time optimizations."""
 
 import os
 import resource
@@ -8,7 +8,7 @@ import time
 import crema
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_most
 
-BEFORE = "32d22058d8f48ba1ed29e825dbada04a4a832a7d"  # each file by itself
+BEFORE = "32d22058d8f48ba1ed29e825dbada04a4a832a7d"  # compiles each file separately
 
 
 def check_out(bench, commit):
@@ -27,10 +27,10 @@ def program_of(bench, commit):
 
 
 def build(bench, commit):
-    """Seconds of processor time, and of waiting."""
+    """Returns CPU time and elapsed time, in seconds."""
     checkout = check_out(bench, commit)
     before, begun = resource.getrusage(resource.RUSAGE_CHILDREN), time.monotonic()
-    script = next(checkout.glob("*/build.sh"))  # its folder had another name
+    script = next(checkout.glob("*/build.sh"))  # the script's directory was renamed
     done = subprocess.run([script, "release", "crema"], env={**os.environ, "CCACHE_DISABLE": "1"})
     if done.returncode != 0:
         raise MeasuredWrongly(f"{commit} does not build")
@@ -39,7 +39,7 @@ def build(bench, commit):
 
 
 def measure(bench):
-    """Once: it takes a quarter of an hour."""
+    """Runs only one round, because it takes about 15 minutes."""
     now, before = build(bench, "HEAD"), build(bench, BEFORE)
     return RowResult("build", [
         Metric("processor time / before", "", [now[0] / before[0]], at_most(0.25)),

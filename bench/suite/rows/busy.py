@@ -13,7 +13,7 @@ BYTES, EVERY_S = 16 * MIB, 1.0
 
 
 class BusyDisk(threading.Thread):
-    """Writes one file over and over. `longest_ms`: of its syncs, which tells what the disk itself takes."""
+    """Rewrites one file continuously. `longest_ms` is its slowest sync, which shows the disk's own latency."""
 
     def __init__(self, path):
         super().__init__(daemon=True)

@@ -1,4 +1,5 @@
-"""Three nodes that serve one system, on this machine, beside one that stands alone: what an order takes, and how soon a lost node is made up for."""
+"""A three-node cluster on this machine, compared with a standalone node: the cost of an order, and the recovery time after a node is
+lost."""
 
 import contextlib
 import shutil
@@ -55,7 +56,7 @@ def measure(bench):
 
 
 def measure_failover(bench):
-    """From kill -9 of the leader to the answer of an order that was sent to another node at once."""
+    """The time from kill -9 of the leader to the response to an order that is sent immediately to another node."""
     took = []
     with three_nodes(bench, "failover") as cluster:
         for n in range(4 * bench.rounds):
@@ -72,7 +73,7 @@ def measure_failover(bench):
 
 
 def measure_newcomer(bench):
-    """From the start of a node with an empty directory until it votes, while customers go on ordering."""
+    """The time from the start of a node with an empty directory until it is a voter, under load."""
     orders, directory = bench.scaled(STORED), bench.directory / "newcomer"
     shutil.rmtree(directory, ignore_errors=True)
     cluster = Cluster(directory, settings=bench.settings)

@@ -1,4 +1,4 @@
-"""Ten thousand open connections of which a hundred are active, beside those hundred alone."""
+"""100 active connections among 10,000 open ones, compared with those 100 alone."""
 
 import contextlib
 import socket
@@ -9,13 +9,13 @@ from suite.pairs import measure_in_turn, ratios
 from suite.servers import allow_open_files, node
 
 CONNECTIONS, ACTIVE = 10_000, 100
-OTHER_CUSTOMERS = 1000  # more than there are rounds: who ordered before costs more to look for than who is new
-OTHERS = 100  # files that a process has open beside its connections
+OTHER_CUSTOMERS = 1000  # a seed offset above the number of rounds: looking up a returning customer costs more than a new one
+OTHERS = 100  # file descriptors that a process needs besides its connections
 REQUEST = b"GET /orders?size=1 HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"
 
 
 def open_kept_alive(port):
-    """A connection that has had one answer and waits for its next request."""
+    """Opens a keep-alive connection that is idle after one response."""
     s = socket.create_connection(("127.0.0.1", port), timeout=10)
     s.sendall(REQUEST)
     if not s.recv(65536).startswith(b"HTTP/1.1 200 "):

@@ -1,4 +1,4 @@
-"""A new copy of stored orders in PostgreSQL, on the same machine: rows a second, of views and events."""
+"""The initial copy of stored orders to PostgreSQL on the same machine, in view and event rows per second."""
 
 import time
 

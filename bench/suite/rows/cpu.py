@@ -1,4 +1,4 @@
-"""What an order of one line costs, in processor time and in bytes written: this program against that of an earlier commit."""
+"""The CPU time and bytes written for a one-line order: this program against that of an earlier commit."""
 
 import functools
 import re

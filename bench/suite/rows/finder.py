@@ -1,4 +1,4 @@
-"""A page of 10 rows by phone number, beside the bare server with an answer of the same size."""
+"""A page of 10 rows by phone number, compared with the bare server returning a response of the same size."""
 
 import crema
 

@@ -1,4 +1,4 @@
-"""GET /orders/{id} of random orders by 100 connections, beside the bare server."""
+"""GET /orders/{id} of random orders on 100 connections, compared with the bare server."""
 
 import crema
 

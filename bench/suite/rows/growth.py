@@ -1,4 +1,4 @@
-"""A million orders through the front door: whether the last ones take longer than the first, and what they take on the disk."""
+"""A million orders through the HTTP API: whether the last are slower than the first, and their disk usage."""
 
 import threading
 import time
@@ -32,13 +32,13 @@ def sample_until(crema_node, wrk, wanted, progress):
 
 
 def wait_for_all_parts(crema_node):
-    """Drinks, views and notifications come after the answer."""
+    """Drinks, views and notifications are created after the response."""
     crema.wait_until(lambda: len({crema.total(crema_node, part) for part in PARTS}) == 1, 600, "every order has all its parts", pause_s=0.5)
     crema.nothing_under_way(crema_node)
 
 
 def disk_bytes(data):
-    """What data file and write-ahead log take on the disk; holes take nothing. Lines of the log files, which rotate, are not data."""
+    """Disk usage of the data file and the write-ahead log. Excludes holes in sparse files, and the rotated log files."""
     return sum(file.stat().st_blocks * 512 for file in data.rglob("*") if file.is_file() and "logs" not in file.parts)
 
 

@@ -1,4 +1,4 @@
-"""Payment takes 400 to 620 ms: how many orders one node holds in flight, with none refused and none kept waiting beyond that."""
+"""How many orders one node can keep in flight when payment takes 400 to 620 ms, without rejections or additional delay."""
 
 import subprocess
 import threading
@@ -10,7 +10,7 @@ from suite.servers import allow_open_files, node
 LEVELS = (1_250, 2_500, 5_000, 10_000, 20_000)
 P99_MS = 800
 COME_S = 10
-OTHERS = 200  # files that a process has open beside its connections
+OTHERS = 200  # file descriptors that a process needs besides its connections
 PLENTY = 100_000
 SETTINGS = {
     "payment.slow.minMs": 400,
@@ -27,7 +27,7 @@ SETTINGS = {
 
 
 class PaymentWatch(threading.Thread):
-    """How many orders stand before a slow payment, as the node itself counts them."""
+    """Samples the node's own count of orders that wait for a slow payment."""
 
     def __init__(self, crema_node):
         super().__init__(daemon=True)
@@ -45,7 +45,7 @@ class PaymentWatch(threading.Thread):
 
 
 def hold(bench, crema_node, customers):
-    """(Load, the most that stood before payment at one time) with so many orders in flight."""
+    """Returns (Load, peak number of orders waiting for payment) with `customers` orders in flight."""
     watch = PaymentWatch(crema_node)
     watch.start()
     try:
@@ -62,7 +62,7 @@ def measure(bench):
     files = allow_open_files(LEVELS[-1] + OTHERS)
     levels = sorted({min(bench.scaled(level), files - OTHERS) for level in LEVELS})
     held, curve = 0, []
-    for level in levels:  # a node for each: what a higher one leaves behind must not meet the next
+    for level in levels:  # a new node per level, so that one level's backlog does not affect the next
         with node(bench.directory / "inflight", {**SETTINGS, **bench.settings}) as crema_node:
             load, most = hold(bench, crema_node, level)
         curve.append({"customers": level, "p50_ms": load.p50_ms, "p99_ms": load.p99_ms, "errors": load.errors, "per_second": load.per_second,

@@ -1,6 +1,7 @@
-"""The experiment for which the cafeteria's original is known: payment is slow behind a circuit breaker, and then there are more of it.
+"""The best-known experiment of the original cafeteria: a slow payment service behind a circuit breaker is scaled out.
 
-As there, one payment has ten places. A shard has a payment of its own, so three nodes with three shards have three.
+As in the original, one payment instance handles ten concurrent calls. Each shard has its own instance, so three nodes with three shards
+have three.
 """
 
 import random
@@ -26,7 +27,7 @@ SETTINGS = {
 
 
 def order(nodes, number, until, answers):
-    """One order after the other, with a pause of up to a second, as siege makes it."""
+    """Places orders sequentially, with pauses of up to a second, as siege does."""
     rng = random.Random(number)
     while time.monotonic() < until:
         node = rng.choice(nodes)
@@ -35,7 +36,7 @@ def order(nodes, number, until, answers):
 
 
 def measure_with(bench, instances):
-    """(Share of the orders that were taken, orders taken a second)"""
+    """Returns (share of orders accepted, orders accepted per second)."""
     directory = bench.directory / "instances"
     shutil.rmtree(directory, ignore_errors=True)
     cluster = Cluster(directory, settings={**SETTINGS, **bench.settings, "cluster.shards": instances}, names=[f"n{i + 1}" for i in range(instances)])

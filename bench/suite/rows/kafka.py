@@ -1,4 +1,5 @@
-"""Kafka's clients: a reader that is behind, beside the same records in a Kafka broker; how soon a waiting one has an event; what one costs orders."""
+"""Kafka clients: catch-up throughput compared with a Kafka broker, event latency for a waiting reader, and a reader's effect on order
+throughput."""
 
 import contextlib
 import os
@@ -16,12 +17,12 @@ from suite.pairs import measure_in_turn
 from suite.servers import listens, node, processor_s, running
 
 ORDERS = 250_000
-AGE_MS_MAX = 1000  # of any event, at a reader that keeps up
+AGE_MS_MAX = 1000  # the maximum event age for a reader that keeps up
 
 
 @contextlib.contextmanager
 def broker(directory):
-    """Its address."""
+    """Yields the broker's address."""
     port, controller = crema.free_port(), f"127.0.0.1:{crema.free_port()}"
     shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir(parents=True)
@@ -42,7 +43,7 @@ def tell(reader, *words):
 
 
 def result_of(reader):
-    """Events, and events a second."""
+    """Returns the number of events, and events per second."""
     count, seconds = map(float, reader.stdout.readline().split())
     return count, count / seconds
 
@@ -62,13 +63,13 @@ def catch_up(bench, reader, own):
                 raise MeasuredWrongly(f"{address} gave {count} of {events} events")
             return rate
 
-        for _ in range(10):  # until Java has compiled the broker and the client
+        for _ in range(10):  # JIT warm-up of the broker and the client
             read(other)
         return events, measure_in_turn(bench, "kafka, behind", lambda *_: read(other), lambda *_: read(address_of(own)))
 
 
 def delay_ms(own):
-    """Each order follows the event of the one before at once, so it meets nearly all of feed.lingerMs."""
+    """Each order is sent right after the previous order's event, so it waits for nearly all of feed.lingerMs."""
     use_python_clients()
     from confluent_kafka import Consumer, TopicPartition
     with contextlib.closing(Consumer({"bootstrap.servers": address_of(own), "group.id": "bench", "enable.auto.commit": False})) as consumer:
@@ -85,7 +86,7 @@ def delay_ms(own):
 
 
 def orders(bench, reader, seed, seconds):
-    """Of a new node: orders a second, orders for a second of its own processor time, the reader's share, and the median age of its events.
+    """Measures a new node: orders per second, orders per second of its CPU time, the reader's share, and the median event age.
 
     Without a reader, the node has no listener.
     """
@@ -112,7 +113,7 @@ def measure(bench):
         with node(bench.directory / "read", {**listening(), **bench.settings}) as own:
             events, behind = catch_up(bench, reader, own)
             delays = [delay_ms(own) for _ in range(bench.rounds)]
-        for _ in range(5):  # until Java has compiled what a waiting reader runs
+        for _ in range(5):  # JIT warm-up of the code that a waiting reader runs
             orders(bench, reader, 0, bench.seconds)
         beside = measure_in_turn(bench, "kafka, orders", lambda *round_: orders(bench, None, *round_), lambda *round_: orders(bench, reader, *round_))
     return RowResult("kafka", [

@@ -1,4 +1,4 @@
-"""Durable messages from one node to another: a hotel's bookings tell guests and hosts who live in another shard."""
+"""Durable messages between nodes: hotel bookings send messages to guests and hosts in another shard."""
 
 import shutil
 import time
@@ -19,7 +19,7 @@ def leaving(node):
 
 
 def measure_once(bench, cluster, number):
-    """Messages gather while their receiver is away. (How many arrive in a second, how many have their effect in a second)"""
+    """Builds up a backlog while the receiver is unavailable. Returns (messages received per second, messages handled per second)."""
     sender, receiver = cluster.nodes.values()
     receiver.stop()
     load(sender.port, "book", seed=number, seconds=bench.seconds)

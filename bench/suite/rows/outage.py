@@ -1,4 +1,4 @@
-"""What customers notice when nodes of a cluster with shards die. With --before, that program takes turns with this one."""
+"""The effect on customers when nodes of a sharded cluster fail. With --before, both programs are measured alternately."""
 
 import concurrent.futures
 import time
@@ -13,7 +13,7 @@ SLOW_S = 0.5
 
 
 def orders(doors, count, per_second):
-    """Of as many customers, at a fixed rate. For each: whether it was taken, when it began, and when it ended."""
+    """Sends `count` orders from different customers at a fixed rate. Returns (accepted, start time, end time) for each."""
     def order(number):
         began = time.monotonic()
         answer = requests.post(doors[number % len(doors)].base + "/orders", json=crema.order_body(f"010{number:08}"), timeout=30)
@@ -28,7 +28,7 @@ def orders(doors, count, per_second):
 
 
 def taken_without_a_shard(bench, binary):
-    """Per cent. Only shard 0 has replicas on both n1 and n3."""
+    """The percentage of accepted orders. Only shard 0 has replicas on both n1 and n3."""
     with sharded_cluster(bench, 5, binary) as cluster:
         for name in ("n1", "n3"):
             cluster.nodes[name].kill9()

@@ -1,4 +1,4 @@
-"""The operators' overview in a browser: how soon it is there, whether it stays responsive under a flood of events, and what it keeps."""
+"""The console's overview in a browser: load time, responsiveness under a high event rate, and memory retention."""
 
 import time
 
@@ -7,10 +7,10 @@ from suite.load import Wrk
 from suite.servers import node
 
 PAGES = ["console", "console/events"]
-HEAP_SPAN_S = 600  # of the whole measurement, at --scale 1; 6 is an hour
+HEAP_SPAN_S = 600  # the total duration at --scale 1; --scale 6 gives an hour
 MIB = 2**20
 
-# Collected from the first moment on: pages have no say in it.
+# Collects measurements from the start of the page load, independently of the page's code.
 WATCH = """
   window.longTasks = [0];
   new PerformanceObserver(list => list.getEntries().forEach(task => window.longTasks.push(task.duration)))
@@ -19,7 +19,7 @@ WATCH = """
 
 
 def first_paint_ms(browser, url):
-    """In a browser that has never been there."""
+    """Measured with an empty browser cache."""
     context = browser.new_context()
     page = context.new_page()
     page.goto(url)
@@ -35,7 +35,7 @@ def events_of(crema_node):
 
 
 def heap_mib(page):
-    """What is in use after everything that can go has gone."""
+    """The heap in use after garbage collection."""
     devtools = page.context.new_cdp_session(page)
     devtools.send("HeapProfiler.collectGarbage")
     used = devtools.send("Runtime.getHeapUsage")["usedSize"]
@@ -44,12 +44,12 @@ def heap_mib(page):
 
 
 def under_load(browser, crema_node, path, seconds):
-    """The longest task, the heap at the beginning and at the end, and the events a second meanwhile."""
+    """Returns the longest task, the heap size at the start and at the end, and the events per second."""
     page = browser.new_page()
     page.add_init_script(WATCH)
     page.goto(f"{crema_node.base}/ui/{path}")
     page.wait_for_selector("h1")
-    customers = Wrk(crema_node.port, "post", connections=8)  # some thousand events a second
+    customers = Wrk(crema_node.port, "post", connections=8)  # a few thousand events per second
     try:
         page.wait_for_timeout(1000 * min(10, seconds / 4))  # until its lists are full
         begun, events, heap = time.monotonic(), events_of(crema_node), heap_mib(page)
@@ -64,7 +64,7 @@ def under_load(browser, crema_node, path, seconds):
 
 
 def measure(bench):
-    from chromium import chromium  # here, as the other rows do without it
+    from chromium import chromium  # imported here, because the other rows do not need it
 
     with chromium() as browser, node(bench.directory / "pages", bench.settings) as crema_node:
         paints = [first_paint_ms(browser, f"{crema_node.base}/ui/") for _ in range(bench.rounds)]

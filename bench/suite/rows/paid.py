@@ -1,4 +1,4 @@
-"""Orders that wait for their Stripe Checkout Session, beside the same steps in Restate and in DBOS (bench/durable/)."""
+"""Orders that wait for their Stripe Checkout Session, compared with the same steps in Restate and DBOS (bench/durable/)."""
 
 import functools
 
@@ -12,16 +12,16 @@ from suite.servers import node, processor_s
 
 CLIENTS = 100
 NAMES = ("Restate", "DBOS", "Crema")
-POLL_MS = 300_000  # the longest
+POLL_MS = 300_000  # the maximum
 
 
 def paying(provider):
-    """A cafeteria's settings. Nobody pays here, so a node that outlives POLL_MS asks about each of its orders."""
+    """The cafeteria's settings. No order is paid here, so a node that runs longer than POLL_MS polls the provider for each order."""
     return {**provider.settings("stripe"), "stripe.ratePerSecond": 0, "payment.pollMs": POLL_MS}
 
 
 def orders(provider, port, path, clients, seed, seconds):
-    """A Load in which each order is answered with its payment page, and has made exactly one session."""
+    """Returns a Load, and checks that each order got its payment page and created exactly one session."""
     before = provider.health()
     done = load.measure(port, "paid", path, seconds, seed=seed, connections=clients, seconds=round(seconds + crema.ANSWER_DEADLINE_S))
     sessions, requests = (provider.health()[name] - before[name] for name in ("payments", "requests"))
@@ -31,7 +31,7 @@ def orders(provider, port, path, clients, seed, seconds):
 
 
 def compared(many, one):
-    """Metrics of rounds: `many` has Loads in the order of NAMES, `one` has the provider's own before them."""
+    """Computes metrics from the rounds. `many` has Loads in the order of NAMES; `one` has the provider's own Load before them."""
     added_ms = [[each.p50_ms - direct.p50_ms for each in others] for direct, *others in one]
     return [
         Metric("orders / those of the faster rival", "", [own.per_second / max(r.per_second for r in rivals) for *rivals, own in many], at_least(10)),
@@ -70,6 +70,6 @@ def measure(bench):
             one = measure_in_turn(bench, "paid, 1 at a time", direct, *rivals(1), of(own.port, "/orders", 1))
     return RowResult("paid", [
         *compared(many, one),
-        *(Metric(f"processor time of an order, {name}", "µs", [costs[at] for costs in costs_us[1:]])  # the first round warmed up
+        *(Metric(f"processor time of an order, {name}", "µs", [costs[at] for costs in costs_us[1:]])  # skip the warm-up round
           for at, name in enumerate(("Crema", "the sandbox"))),
     ])

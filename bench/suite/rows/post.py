@@ -1,4 +1,4 @@
-"""POST /orders by 100 connections, beside the bare server."""
+"""POST /orders on 100 connections, compared with the bare server."""
 
 from suite.cost import Costs
 from suite.figures import Metric, RowResult, at_least, at_most
@@ -26,6 +26,6 @@ def measure(bench):
         Metric("p99", "ms", [load.p99_ms for load in own], gate=at_most(40)),
         Metric("orders", "/s", [load.per_second for load in own]),
         Metric("bare", "/s", [load.per_second for load, _ in pairs]),
-        Metric("processor time of an order", "µs", costs.processor_us[1:], at_most(55)),  # the first round warmed up
+        Metric("processor time of an order", "µs", costs.processor_us[1:], at_most(55)),  # skip the warm-up round
         Metric("written to the device an order", "B", costs.device_bytes[1:], at_most(3000)),
     ])

@@ -1,4 +1,4 @@
-"""Where an order's time and processor go: `perf record` on a node under POST /orders by 100 connections. No goal."""
+"""The profile of an order: `perf record` on a node under POST /orders on 100 connections. This row has no goal."""
 
 import shutil
 import subprocess

@@ -1,4 +1,4 @@
-"""Pages of 20 out of a year of orders: beside PostgreSQL with indexes and keyset paging, and with ten times the orders."""
+"""Pages of 20 from a year of orders, compared with PostgreSQL (indexes and keyset paging), and with ten times as many orders."""
 
 import datetime
 import math
@@ -17,13 +17,13 @@ ORDERS, SIZE = 1_000_000, 20
 DAY_MS = 86_400_000
 YEAR_BEGINS_MS, YEAR_MS = 1_735_689_600_000, 365 * DAY_MS  # as in bulk_load.cpp
 DAY_BEGINS_MS = YEAR_BEGINS_MS + 180 * DAY_MS
-# The field by which orders descend, and its range.
+# The sort field (descending), and its range.
 QUESTIONS = {"by time": ("createTime", None), "by amount": ("amt", None), "of one day": ("createTime", (DAY_BEGINS_MS, DAY_BEGINS_MS + DAY_MS))}
 DEPTHS = {"first": 0, "middle": 0.5, "last": 1}
 
 
 def page_number(orders, bounds, depth):
-    """Among the full pages."""
+    """The number of the page at this depth, counting only full pages."""
     matches = orders * DAY_MS // YEAR_MS if bounds else orders
     if matches < 3 * SIZE:
         raise MeasuredWrongly(f"{matches} orders are less than three pages: raise --scale")
@@ -45,7 +45,7 @@ def crema_page(own, orders, field, bounds, depth):
 
 
 def rival_page(port, database, orders, field, bounds, depth):
-    """The same of the rival."""
+    """Like crema_page(), for the rival."""
     query = {"sort": field, **dict(zip(("from", "before"), bounds or ()))}
     if number := page_number(orders, bounds, depth):
         column, value = ("amt", "amt") if field == "amt" else ("created", "(extract(epoch FROM created) * 1000)::bigint")
@@ -56,7 +56,7 @@ def rival_page(port, database, orders, field, bounds, depth):
 
 
 def fill(database, orders):
-    """With the orders of `bulk_load --year`; only their times of day differ."""
+    """Loads the same orders as `bulk_load --year`, except for their times of day."""
     database.do(f"""
         INSERT INTO orders SELECT n + 1, '010' || lpad((n / 10 * 61803399 % 100000000)::text, 8, '0'), (ARRAY['coffee', 'latte', 'tea'])[n % 3 + 1], 2,
             1000 + n * 307 % 499 * 100, 'Ordered', to_timestamp(({YEAR_BEGINS_MS} + n * {YEAR_MS} / {orders}) / 1000.0)
@@ -68,8 +68,8 @@ def fill(database, orders):
 
 
 def compare(bench, row, names, goal, targets_of):
-    """targets_of(field, bounds, depth) gives (port, path) of the reference, then of what is held to the goal.
-    The depths of a question share a round's seconds."""
+    """targets_of(field, bounds, depth) returns (port, path) of the reference, then of the target that must meet the goal.
+    A round's duration is divided among the depths of a query."""
     def mean_ms(port, path):
         return lambda _, seconds: 1000 / run(port, "path", path, connections=1, seconds=math.ceil(seconds / len(DEPTHS))).per_second
 

@@ -1,5 +1,5 @@
-"""A whole restore, a restore that replays, and verify, of a million orders: this program against that of the commit before ADR 110, or
-the one that --before names. Their data formats may differ, so each takes its own orders."""
+"""A full restore, a replaying restore, and verify, each with a million orders: this program against that of the commit before ADR 110, or
+the one that --before names. Their data formats may differ, so each program creates its own orders."""
 
 import contextlib
 import functools
@@ -39,7 +39,7 @@ def run(*command):
 
 
 def backup_of(bench, name, binary):
-    """Its directory, and its orders. It is kept until the program changes."""
+    """Returns the backup's directory and order count. The backup is cached until the program changes."""
     backup = bench.directory / f"restore-{name}-{bench.scaled(ORDERS)}"
     note, built = backup.with_suffix(".json"), binary.stat().st_mtime_ns
     if not note.exists() or json.loads(note.read_text())["built"] != built:

@@ -1,4 +1,4 @@
-"""Orders of 10,000 customers, beside the same as one service in front of PostgreSQL (bench/rival/)."""
+"""Orders of 10,000 customers, compared with a single service on PostgreSQL (bench/rival/)."""
 
 import contextlib
 import os
@@ -14,7 +14,7 @@ from suite.pairs import measure_in_turn, ratios
 from suite.servers import listens, node
 
 CUSTOMERS = 10_000
-# Every commit is synced, as by default. No checkpoint falls into the measurement, while Crema's flushes do.
+# Every commit is synced, which is the default. No checkpoint occurs during the measurement, whereas Crema's flushes do.
 TUNED = {"shared_buffers": "4GB", "wal_buffers": "64MB", "wal_compression": "lz4", "min_wal_size": "4GB", "max_wal_size": "16GB",
          "checkpoint_timeout": "15min", "autovacuum_naptime": "10s", "jit": "off", "plan_cache_mode": "force_generic_plan",
          "track_activities": "off", "update_process_title": "off"}
@@ -35,7 +35,7 @@ def build():
 
 @contextlib.contextmanager
 def rival():
-    """Its port, and its database."""
+    """Yields the rival's port and database."""
     program, port = build(), crema.free_port()
     with contextlib.ExitStack() as end:
         database = Database(TUNED)

@@ -1,4 +1,4 @@
-"""Does a cluster carry more than one of its nodes? Each is held to a share of one core, as if it had a small machine of its own."""
+"""The throughput of a cluster compared with one node. Each node is limited to a share of one core, to simulate a small machine."""
 
 import contextlib
 import functools
@@ -13,7 +13,7 @@ from suite.load import Wrk, faultless
 from suite.pairs import measure_in_turn
 from suite.servers import node
 
-SHARES = {3: 0.33, 6: 0.2}  # of a core, by the number of nodes: on two cores, the load tool needs what is left
+SHARES = {3: 0.33, 6: 0.2}  # share of a core, by number of nodes; on two cores, the load tool needs the rest
 LOADS = {"orders": ["post"], "reads": ["get", 500]}
 GOALS = {"orders": {3: 1.6, 6: 3}, "reads": {3: 2.4, 6: 4.5}}
 PERIOD_US = 10_000
@@ -21,14 +21,14 @@ GROUPS = pathlib.Path("/sys/fs/cgroup")
 
 
 def on_one_core(number):
-    """What a node's command begins with. A quota alone would let its threads run side by side, which no small machine does."""
+    """A command prefix that pins a node to one core. With only a quota, its threads would run in parallel, unlike on a small machine."""
     cores = sorted(os.sched_getaffinity(0))
     return ["taskset", "--cpu-list", str(cores[number % len(cores)])]
 
 
 @contextlib.contextmanager
 def held(nodes, share):
-    """Each to this share of a core."""
+    """Limits each node to this share of a core."""
     made = []
     try:
         for number, one in enumerate(nodes):
@@ -53,13 +53,13 @@ def held(nodes, share):
 
 
 def spread(cluster):
-    """Each shard is led by another node."""
+    """Whether each shard has a different leader."""
     shards = (cluster.status(cluster.nodes["n1"]) or {}).get("shards", [])
     return len({shard.get("leader") for shard in shards} - {None, ""}) == len(cluster.nodes)
 
 
 def all_at_once(ports, what, seed, seconds):
-    """Orders or rows a second, over all doors."""
+    """Orders or rows per second, summed over all ports."""
     loads = [Wrk(port, *what, seed=seed + i, connections=200, seconds=seconds) for i, port in enumerate(ports)]
     results = [load.result() for load in loads]
     for result in results:
@@ -69,7 +69,7 @@ def all_at_once(ports, what, seed, seconds):
 
 @contextlib.contextmanager
 def sharded_cluster(bench, count, binary, prefix_of=lambda number: ()):
-    """So many nodes and shards, with three replicas each."""
+    """A cluster of `count` nodes and `count` shards, with three replicas per shard."""
     with tempfile.TemporaryDirectory(dir=bench.directory) as directory:
         settings = {**bench.settings, "cluster.shards": count, "cluster.replicas": 3}
         cluster = Cluster(directory, settings=settings, names=[f"n{i + 1}" for i in range(count)])
@@ -84,7 +84,7 @@ def sharded_cluster(bench, count, binary, prefix_of=lambda number: ()):
 
 
 def measure_with(bench, count, share):
-    """{what: [the rates of one alone, of the cluster, and of that of --before] of each round}"""
+    """Returns {workload: per round, [rate of a standalone node, of the cluster, and of the --before cluster]}."""
     with contextlib.ExitStack() as running:
         sides = [[running.enter_context(node(bench.directory / "alone", bench.settings, make=functools.partial(crema.Node, prefix=on_one_core(0))))]]
         for binary in filter(None, (crema.BINARY, bench.before)):

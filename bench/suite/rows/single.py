@@ -1,4 +1,4 @@
-"""One customer alone: what an order takes beside two commits of LMDB with one record each."""
+"""The order latency for a single customer, compared with two LMDB commits of one record each."""
 
 import json
 import shutil
@@ -13,7 +13,7 @@ COMMITS = 2
 
 
 def commit_cost(bench, seconds):
-    """{"p50_us", "p99_us", "commits"} of commits of one record, in a store of its own on the same disk."""
+    """Returns {"p50_us", "p99_us", "commits"} for single-record commits to a separate store on the same disk."""
     directory = bench.directory / "commits"
     shutil.rmtree(directory, ignore_errors=True)
     said = subprocess.run([bench.binary("commit_cost"), str(directory), str(seconds)], capture_output=True, text=True, check=True)

@@ -1,4 +1,4 @@
-"""Three million stored orders: what a node on them takes of memory, and how soon it is back after kill -9."""
+"""A node with three million stored orders: memory usage, and recovery time after kill -9."""
 
 import re
 import time
@@ -18,14 +18,14 @@ SLEEPLESS = {"runtime.idleMs": 24 * 3600 * 1000, "runtime.activeMax": 10_000_000
 
 
 def stored(bench):
-    """The directory of a node with so many orders. Kept from run to run, as it takes minutes to fill; rows add a few to it."""
+    """The directory of a node with the stored orders. It is kept between runs, because filling it takes minutes. Rows add a few orders."""
     directory = bench.directory / f"stored-{bench.scaled(ORDERS)}"
     bench.once("stored", lambda: bulk_load(bench, directory, bench.scaled(ORDERS), keep=True))
     return directory
 
 
 def private_bytes(crema_node):
-    """Resident memory that is the node's own: without the pages of its data file, which are the kernel's to take back."""
+    """The node's private resident memory. Excludes pages of the data file, which the kernel can reclaim."""
     with open(f"/proc/{crema_node.process.pid}/status", encoding="ascii") as status:
         return int(re.search(r"^RssAnon:\s*(\d+) kB", status.read(), re.M)[1]) * 1024
 
@@ -64,7 +64,7 @@ def idle_memory(bench, directory):
     """(idle after work, just started, data file's share of the former) in bytes."""
     with node(directory, bench.settings, keep=True) as crema_node:
         started = crema_node.resident_bytes()
-        # Of those that were loaded: numbers that came later have gaps where a node was killed.
+        # Read only the bulk-loaded orders: later numbers have gaps where a node was killed.
         run(crema_node.port, "get", bench.scaled(ORDERS), seconds=bench.seconds)
         run(crema_node.port, "post", seconds=bench.seconds)
         crema.nothing_under_way(crema_node)
@@ -87,7 +87,7 @@ def measure_memory(bench):
 
 
 def kill_and_come_back(bench, directory):
-    """Seconds from the start of the process to readiness; killed while orders came in."""
+    """Seconds from process start to readiness, after a kill under load."""
     with node(directory, bench.settings, keep=True) as crema_node:
         before = crema.total(crema_node, "orders")
         wrk = Wrk(crema_node.port, "post")

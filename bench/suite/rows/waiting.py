@@ -1,4 +1,4 @@
-"""Ten thousand calls that wait for a slow provider: the threads and memory that they take, and a hotel's bookings in the same process."""
+"""Ten thousand calls that wait for a slow provider: their threads and memory, and their effect on hotel bookings in the same process."""
 
 import dataclasses
 import functools
@@ -15,7 +15,7 @@ from suite.servers import allow_open_files, node
 
 CALLS = 10_000
 DELAY_MS = 2000
-HELD_MS = 60_000  # the longest time-out of a call
+HELD_MS = 60_000  # the maximum call timeout
 DEFAULT_PLACES = 256
 SPARE_S = 3  # to place the orders, and to read the node's figures
 OTHER_FILES = 1000

@@ -1,6 +1,6 @@
-"""docs/operate/kubernetes.md on a real Kubernetes, in its order: each exercise goes on where the one before it ended. run.sh runs them.
+"""Follows docs/operate/kubernetes.md on a real Kubernetes cluster. Each exercise continues from the previous one. run.sh runs them.
 
-What is typed comes from the page. Two things are not tried: no network here enforces a NetworkPolicy, and the autoscaler is given no metric.
+The commands come from that page. Not tested: NetworkPolicy, which this network does not enforce, and the autoscaler, which gets no metric.
 """
 
 import json
@@ -35,7 +35,7 @@ class Terminal:
         (directory / "deploy").symlink_to(REPOSITORY / "deploy")
 
     def type(self, commands, **options):
-        """What they print. Those that would never end are left out."""
+        """Runs the commands and returns their output. Skips commands that never exit."""
         lines = [line for line in commands.splitlines() if not ENDLESS.match(line)]
         done = subprocess.run(["bash", "-euo", "pipefail", "-c", "\n".join(lines)], cwd=self.directory, capture_output=True, text=True, timeout=300,
                               **options)
@@ -44,18 +44,18 @@ class Terminal:
         return done.stdout
 
     def upgrade(self, values):
-        """With these in drill.yaml, by the command of the page."""
+        """Writes these values to drill.yaml, and runs the page's upgrade command."""
         (self.directory / "drill.yaml").write_text(values)
         self.type(next(line for line in block("Self-healing", 2).splitlines() if line.startswith("helm upgrade")))
         self.type(ROLLED_OUT)
 
     def pod(self, name):
-        """Of its container: (is it ready, how often was it started anew)."""
+        """Returns (ready, restart count) of the pod's container."""
         status = json.loads(self.type(f"kubectl get pod {name} -o json"))["status"]["containerStatuses"][0]
         return status["ready"], status["restartCount"]
 
     def siege(self, *options):
-        """From a pod that the NetworkPolicy lets in, in a terminal. Debian's image has siege here: there is nowhere to install it from."""
+        """Runs siege in a terminal, in a pod that the NetworkPolicy allows. It is preinstalled, because no package mirror is reachable."""
         pod, _, siege = block("Circuit breaker", 1).splitlines()
         said = self.type(f"script -qec {shlex.quote(pod)} /dev/null", input=f"{siege} {' '.join(options)}\nexit\n")
         self.type("kubectl delete pod siege --grace-period=1 --ignore-not-found")
@@ -137,7 +137,7 @@ def test_logs_stay(terminal):
 
 
 def test_a_node_that_was_scaled_away_is_forgotten(terminal):
-    """With all that the chart can do, but for what this machine lacks: others beside it, and the Prometheus operator."""
+    """Enables all chart features, except those that need more machines or the Prometheus operator."""
     terminal.type("helm uninstall crema --wait; kubectl delete pvc,secret --all; rm -rf links access")
     terminal.type(block("Public access"))
     terminal.type("helm install crema deploy/helm/crema -f deploy/helm/crema/examples/everything.yaml"

@@ -1,6 +1,6 @@
-"""Writes DIRECTORY/images.tar, with all images that the exercises take: images.py DIRECTORY
+"""Writes DIRECTORY/images.tar with all images that the exercises need: images.py DIRECTORY
 
-Debian's has siege already, as pods here reach no package registry. `pause` keeps the namespaces of a pod.
+The Debian image includes siege, because pods cannot reach a package registry. `pause` holds a pod's namespaces.
 """
 
 import pathlib

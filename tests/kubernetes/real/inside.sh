@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Run by run.sh, in namespaces of its own: starts the servers of Kubernetes, waits until they work, and runs COMMAND.
+# Called by run.sh in private namespaces: starts the Kubernetes servers, waits until they are ready, and runs COMMAND.
 #   inside.sh TOOLS STATE COMMAND...
 set -euo pipefail
 
 tools=$1 state=$2
 shift 2
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
-address=10.244.0.1  # of the machine, on the bridge to which each pod is connected
+address=10.244.0.1  # the host's address on the pods' bridge
 services=10.96.0.0/16
 export KUBECONFIG=$state/kubeconfig PATH=$tools/bin:$PATH
 
-# All that containerd and the kubelet write has its usual place, but nobody else sees it. Volumes have to get from here into containers.
+# containerd and the kubelet write to their usual paths, visible only in this namespace. Volume mounts must propagate into containers.
 mkdir -p "$state"/{lib,log,volumes,sysctl}
 mount --make-rshared /
 mount --bind "$state/lib" /var/lib
@@ -23,7 +23,7 @@ for name in vm/overcommit_memory kernel/panic kernel/panic_on_oops; do
 done
 
 ip link set lo up
-# With an address of its own: otherwise it takes one of a pod, and another one when that ends, which the others learn late.
+# Without a fixed MAC address, the bridge uses a pod's address and changes it when that pod ends. The other pods learn of that late.
 ip link add cni0 address 02:00:00:00:00:01 type bridge
 ip address add "$address/16" dev cni0
 ip link set cni0 up
@@ -35,7 +35,7 @@ serve() {
   "$@" >"$state/log/$1.log" 2>&1 &
 }
 
-# await WHAT COMMAND...: until it succeeds.
+# await WHAT COMMAND...: retries COMMAND until it succeeds.
 await() {
   local what=$1 end=$((SECONDS + 180))
   shift
@@ -74,7 +74,7 @@ version = 2
 disabled_plugins = ["io.containerd.internal.v1.opt"]
 [plugins."io.containerd.grpc.v1.cri"]
 sandbox_image = "docker.io/library/pause:1"
-restrict_oom_score_adj = true  # root may lack the right to lower it
+restrict_oom_score_adj = true  # root may lack permission to lower the score
 [plugins."io.containerd.grpc.v1.cri".cni]
 bin_dir = "/usr/lib/cni"
 conf_dir = "$state/cni"
@@ -99,7 +99,7 @@ printf 'cluster.local {\n  errors\n  kubernetes cluster.local {\n    kubeconfig 
 serve coredns -conf "$state/Corefile"
 await "node that is ready" kubectl wait --for=condition=Ready node/machine --timeout=1s
 
-# Disks for the claims, as an administrator lays them out where nothing makes them on demand.
+# Statically provisioned volumes for the claims, as there is no dynamic provisioner.
 {
   cat <<END
 apiVersion: storage.k8s.io/v1

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Starts a real Kubernetes on this machine, runs COMMAND in it, and takes all of it away again. For root, on Debian 12.
-#   tests/kubernetes/real/run.sh         does what docs/operate/kubernetes.md says
+# Starts a real Kubernetes cluster on this machine, runs COMMAND in it, and removes the cluster. Requires root and Debian 12.
+#   tests/kubernetes/real/run.sh         follows docs/operate/kubernetes.md
 #   tests/kubernetes/real/run.sh bash    a shell with kubectl, helm and crema
 # The first run on a machine compiles Kubernetes: 10 minutes or more, with Go 1.20 or newer. Programs and images stay in build/kubernetes.
-# Networks, processes and mounts are in namespaces of their own, and end with COMMAND. No registry of images is asked.
+# Networks, processes and mounts are in private namespaces, and end with COMMAND. No image registry is contacted.
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -19,7 +19,7 @@ state=$tools/state
 mkdir -p "$tools/bin"
 ln -sf "$CREMA_BIN" "$tools/bin/crema"
 
-# Only the programs of these packages are taken, as installing them would start servers.
+# Only extract the programs: installing these packages would start servers.
 if [[ ! -x $tools/bin/etcd ]]; then
   echo "Fetching containerd and etcd" >&2
   (cd "$tools" && apt-get -qq update && apt-get -qq -o APT::Sandbox::User=root download containerd etcd-server)
@@ -29,7 +29,7 @@ if [[ ! -x $tools/bin/etcd ]]; then
   done
 fi
 
-# Without the clouds' own code. Helm asks which version it talks to.
+# Built without cloud providers. The version is set because Helm queries it.
 echo "Compiling Kubernetes and Helm" >&2
 flags="-s -w"
 for package in k8s.io/component-base/version k8s.io/client-go/pkg/version; do
@@ -45,7 +45,7 @@ done
 echo "Making the images" >&2
 /usr/bin/python3 -B "$here/images.py" "$tools"
 
-# What would outlive the namespaces.
+# Resources that would outlive the namespaces.
 mapfile -t cgroups < <(findmnt -n -o TARGET -t cgroup,cgroup2 | sed 's:$:/crema-kubernetes:')
 clean_up() {
   find "${cgroups[@]}" -depth -type d -exec rmdir {} +

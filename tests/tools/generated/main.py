@@ -1,4 +1,4 @@
-"""main.py URL PHONE: a client that openapi-generator has made orders, lists and cancels. Prints the numbers of the orders that it canceled."""
+"""main.py URL PHONE: places, lists and cancels orders with a client from openapi-generator. Prints the canceled orders' numbers."""
 
 import sys
 from datetime import datetime, timedelta, timezone

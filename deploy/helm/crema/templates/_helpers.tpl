@@ -43,7 +43,7 @@ securityContext:
   seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
-{{/* With an autoscaler, an upgrade repeats the number that it finds. Another number would be a conflict, and leaving the field out
+{{/* With an autoscaler, an upgrade keeps the current replica count. Another count would be a conflict, and leaving the field out
 can reset it to 1. */}}
 {{- define "crema.replicas" -}}
 {{- $running := dict }}
@@ -55,7 +55,7 @@ can reset it to 1. */}}
 {{- hasKey .Values.secretFiles "http.certificateFile" | ternary "https" "http" -}}
 {{- end }}
 
-{{/* How a job asks the nodes: where, as whom, and whom it believes. */}}
+{{/* How a job connects to the nodes: URL, credentials and trusted CA. */}}
 {{- define "crema.asker" -}}
 env:
   - {name: CREMA_URL, value: "{{ include "crema.scheme" . }}://{{ .Release.Name }}:8080"}
@@ -78,7 +78,7 @@ volumes:
 {{- end }}
 {{- end }}
 
-{{/* Combinations that a node would refuse, or that would not do what they say. */}}
+{{/* Rejects combinations of values that a node would refuse, or that would not work as expected. */}}
 {{- define "crema.check" -}}
 {{- $s := .Values.settings }}
 {{- $f := .Values.secretFiles }}

@@ -1,7 +1,7 @@
 {{- include "crema.check" . }}
 {{- $settings := deepCopy .Values.settings }}
 {{- if not (hasKey $settings "http.drainDelayMs") }}
-{{- /* Until all machines know that this pod gets no more requests. */}}
+{{- /* Gives all machines time to stop routing requests to this pod. */}}
 {{- $_ := set $settings "http.drainDelayMs" 5000 }}
 {{- end }}
 {{- range $name, $_ := .Values.secretFiles }}
@@ -18,7 +18,7 @@
 {{- end }}
 {{- $_ := set $settings "cluster.join" $join }}
 {{- if not (hasKey $settings "cluster.removeAfterMs") }}
-{{- /* Of the nodes that were added to these. A pod that moves to another machine may take a while. */}}
+{{- /* Applies only to additional nodes. A pod that moves to another machine may take a while. */}}
 {{- $_ := set $settings "cluster.removeAfterMs" 120000 }}
 {{- end }}
 {{- end }}
