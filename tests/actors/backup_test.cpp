@@ -1,4 +1,4 @@
-// A backup under way is ended by a stop, and what keeps it from being made is told in the kind of refusal that fits.
+// A shutdown cancels a running backup, and each cause of a failed backup maps to the right kind of rejection.
 #include <condition_variable>
 #include <future>
 
@@ -12,7 +12,7 @@ using namespace crema::testing;
 
 namespace {
 
-// Its copies last until they are stopped, or fail at once.
+// A store whose copies run until they are stopped, or fail immediately.
 class copying_store final : public storage::wrapping_store {
  public:
   explicit copying_store(std::optional<storage::storage_errc> failure)
@@ -52,7 +52,7 @@ struct backup {
 
 }  // namespace
 
-TEST_CASE("backup: given one under way, when the node is to stop, then it is refused as stopped, without a wait") {
+TEST_CASE("backup: given a running backup, when the node stops, then the backup fails immediately as stopped") {
   for (const bool cancelled : {true, false}) {
     backup b(std::nullopt);
     if (cancelled)
@@ -65,7 +65,7 @@ TEST_CASE("backup: given one under way, when the node is to stop, then it is ref
   }
 }
 
-TEST_CASE("backup: given no room for it, then that is an overload that may pass, and any other failure is the directory's") {
+TEST_CASE("backup: a full disk is reported as a temporary overload, and any other failure as an error of the directory") {
   backup full(storage::storage_errc::full), unsupported(storage::storage_errc::unsupported);
   const auto no_capacity = full.refusal(), not_empty = unsupported.refusal();
   CHECK(no_capacity->kind == rejection_kind::overloaded);

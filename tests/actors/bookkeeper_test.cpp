@@ -1,4 +1,4 @@
-// A node counts its books from committed events: a saga leaves them pending for a while, a stopped context breaks them, a restart goes on.
+// A node computes its books from committed events. A saga leaves them pending, a stopped context breaks them, and they survive a restart.
 
 #include <nlohmann/json.hpp>
 
@@ -38,7 +38,7 @@ json book_of(const json& all, const std::string& name) {
 
 std::string status_of(stepped_node& n, const std::string& book) { return book_of(n.node().inspect("books"), book).at("status"); }
 
-/// Everything but how old it is.
+/// The books without their ages.
 json sums_of(stepped_node& n) {
   auto all = n.node().inspect("books");
   for (auto& b : all["books"]) {
@@ -52,7 +52,7 @@ json sums_of(stepped_node& n) {
 
 }  // namespace
 
-TEST_CASE("books: given orders that stand and one that is canceled, then every book balances, and says what it counted") {
+TEST_CASE("books: given valid orders and a canceled one, then every book balances and reports its sums") {
   stepped_node n(crema::cafeteria::cafeteria(), patient());
   n.run_until_idle();
   CHECK(n.node().inspect("books").at("at").is_null());
@@ -115,7 +115,7 @@ TEST_CASE("books: given a crash before or after what was counted was written dow
     n.stop();
     CHECK(storage::verify(*n.disk(), n.system(), [](const std::string&, std::uint64_t) {}).clean());
     n.start();
-    CHECK(sums_of(n) == before);  // nothing has run yet: this is what was written down
+    CHECK(sums_of(n) == before);  // nothing has run yet, so these are the stored sums
     n.switch_context("drink", true);
     CHECK(n.node().inspect("books").at("status") == "balanced");
   }
@@ -134,7 +134,7 @@ TEST_CASE("books: given a difference from an earlier run, then it is pending aga
   CHECK(n.node().inspect("books").at("status") == "balanced");
 }
 
-TEST_CASE("books: given sums that were written down wrong, then verify finds them, and made anew they are right") {
+TEST_CASE("books: given incorrect stored sums, then verify detects them, and a rebuild corrects them") {
   stepped_node n(crema::cafeteria::cafeteria(), patient());
   n.run_until_idle();
   REQUIRE_FALSE(n.ask("order", {}, coffee()).refused);
@@ -163,7 +163,7 @@ TEST_CASE("books: given sums that were written down wrong, then verify finds the
   CHECK(book_of(n.node().inspect("books"), "payments").at("left").at("sum") == 1);
 }
 
-TEST_CASE("books: given events that break a rule, when nothing is under way, then verify says whose they are") {
+TEST_CASE("books: given events that break a rule, when no work is pending, then verify names their aggregate") {
   stepped_node n(crema::cafeteria::cafeteria(), patient());
   n.run_until_idle();
   REQUIRE_FALSE(n.ask("order", {}, coffee()).refused);

@@ -1,5 +1,4 @@
-// What holds of every node that has come to rest, whatever happened before: nothing waits anywhere, all figures are back at nought, what is
-// on disk is what the journal says, and the views are what a rebuild makes of it.
+// Invariants of every idle node: no work is pending, all gauges are zero, the stored data match the journal, and the views match a rebuild.
 #pragma once
 
 #include <map>

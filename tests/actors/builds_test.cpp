@@ -1,5 +1,5 @@
-// Views and finders that are added, changed and removed after there are data. Each is built while the node serves, and is either refused
-// or right.
+// Views and finders that are added, changed or removed when data exist. Each is built while the node serves requests, and a query is either
+// rejected or correct.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -39,7 +39,7 @@ actors::runtime_settings small_steps(std::uint32_t size = step_size) {
 
 class office : public stepped_node {
  public:
-  /// It takes commands. The first step of a build is queued, and not committed.
+  /// Afterwards the node accepts commands. The first step of a build is queued, but not committed.
   explicit office(const edition& e, disk_ptr disk = nullptr, std::uint32_t size = step_size)
       : stepped_node(declaration(e), small_steps(size), std::move(disk)) {
     round();
@@ -48,9 +48,9 @@ class office : public stepped_node {
   }
 
   static place order_of(std::int64_t amount) { return compose<place>(buyer{"ann"}, price{amount}); }
-  /// Lets the actors run, then commits once. False: there was nothing to commit.
+  /// Runs the actors, then commits once. Returns false if there was nothing to commit.
   bool round() { return run_actors(), commit(); }
-  /// The builder takes its snapshot when the changes of all others are queued before its step, and not committed.
+  /// The builder takes its snapshot while the other actors' changes are queued ahead of its step, but not committed.
   bool round_with_builder_last() {
     auto& jobs = coordinator().jobs;
     const auto is_other = [](caf::resumable* job) {
@@ -75,7 +75,7 @@ class office : public stepped_node {
     const auto& all = resource_of(system(), collection(name)).finders;
     return node().find(collection(name), *std::ranges::find(all, finder, &finder_declaration::name), {argument}, {.limit = 1000});
   }
-  /// Ann's running total; nothing while the view is refused.
+  /// Ann's running total; empty while the view is unavailable.
   std::optional<std::int64_t> revenue() {
     const auto found = find("sales", "findByBuyer", std::string_view("ann"));
     REQUIRE(list("sales").ok() == found.ok());
@@ -87,7 +87,7 @@ class office : public stepped_node {
     const auto& last = found->rows.back().row;
     return std::get<std::int64_t>(last.type().find("total")->get(last.data()));
   }
-  /// A finder is refused, or finds exactly the rows that the list has with this value. True: it answered.
+  /// Checks that a finder is unavailable, or returns exactly the listed rows with this value. Returns true if it was available.
   bool check_finder(std::string_view name, std::string_view finder, std::string_view field, const scalar& wanted) {
     const auto found = find(name, finder, wanted);
     if (!found) {
@@ -203,7 +203,7 @@ TEST_CASE("builds: a view is rebuilt when its fields, its events or its version 
   CHECK(revenue_of({.sales = true, .takes_cancellations = true}, true) == 22'500);
 }
 
-TEST_CASE("builds: what is no longer declared is deleted, and the data are as if it had never been there") {
+TEST_CASE("builds: data of removed declarations are deleted without a trace") {
   const auto disk = data_of({.orders_by = search::by_price, .tickets_by_price = true, .sales = true});
   office n({}, disk);
   CHECK(n.node().health().at("builds").at("unfinished").size() == 3);
@@ -217,7 +217,7 @@ TEST_CASE("builds: what is no longer declared is deleted, and the data are as if
   n.check_finished();
 }
 
-TEST_CASE("builds: a view and a finder that come back have what happened meanwhile, however far their removal had come") {
+TEST_CASE("builds: a view and a finder that are added back include later changes, at any stage of their removal") {
   const edition all{.orders_by = search::by_price, .sales = true};
   const auto before = data_of(all);
   bool was_removed = false;
@@ -265,7 +265,7 @@ TEST_CASE("builds: a finder that is filled while every row changes in each commi
   n.check_finished();
 }
 
-TEST_CASE("builds: given a crash after any commit of any kind of build, then reads are refused or right, and the build ends") {
+TEST_CASE("builds: given a crash after any commit of any kind of build, then reads are rejected or correct, and the build finishes") {
   const auto before = data_of({.orders_by = search::by_buyer, .sales = true});
   const auto kind = GENERATE(0, 1);
   const edition next = kind == 0 ? edition{.orders_by = search::by_price, .tickets_by_price = true, .sales = true, .wider_rows = true}
@@ -306,7 +306,7 @@ TEST_CASE("builds: given a builder that is killed while its step waits for the d
   n.check_finished();
 }
 
-TEST_CASE("builds: a restart goes on where the build was, and a step takes runtime.buildStepSize records or rows") {
+TEST_CASE("builds: a build resumes after a restart, and a step handles runtime.buildStepSize records or rows") {
   const edition next{.orders_by = search::by_price, .sales = true};
   const auto disk = after_rounds(4, next, data_of({}));  // two steps of each
   office n(next, disk);
@@ -326,7 +326,7 @@ TEST_CASE("builds: a view catches up, though more is recorded in each commit tha
   n.check_finished();
 }
 
-TEST_CASE("builds: given a view that is half built, when it or its finders change again, then it begins anew") {
+TEST_CASE("builds: given a view that is half built, when it or its finders change again, then it starts over") {
   const auto half = after_rounds(3, {.sales = true}, data_of({}));
   office changed({.sales = true, .fee = 100, .version = 2}, copy_of(*half));
   changed.finish();
@@ -339,7 +339,7 @@ TEST_CASE("builds: given a view that is half built, when it or its finders chang
   searched.check_finished();
 }
 
-TEST_CASE("builds: given a projection that throws on an old event, then the view stays refused, and is finished by a corrected version") {
+TEST_CASE("builds: given a projection that throws on an old event, then the view stays rejected, and is finished by a corrected version") {
   auto disk = data_of({});
   {
     office n({}, disk);
@@ -418,7 +418,7 @@ TEST_CASE("builds: a step that waits for its confirmation when the build ends is
   }
 }
 
-TEST_CASE("builds: verify, a restore and a rebuild of the views are right with a build under way, and before it has begun") {
+TEST_CASE("builds: verify, a restore and a rebuild of the views are right with a build in progress, and before it has begun") {
   const edition next{.orders_by = search::by_price, .sales = true, .wider_rows = true};
   const auto system = declaration(next);
   const auto rounds = GENERATE(0, 4, 17);
@@ -457,7 +457,7 @@ TEST_CASE("builds: verify finds what is missing in the part of a view or an inde
   CHECK(keys_of(*half, table::index).size() == keys_of(*before, table::index).size() + 4 * step_size);
 }
 
-TEST_CASE("builds: a follower of another version refuses a view or finder that the leader has not built for it") {
+TEST_CASE("builds: a follower of another version rejects a view or finder that the leader has not built for it") {
   const auto disk = after({.orders_by = search::by_buyer, .sales = true}, data_of({}));
   const auto system = declaration({.orders_by = search::by_price, .tickets_by_price = true, .sales = true, .wider_rows = true});
   const actors::stored_queries follower(system, *disk, 100);

@@ -40,8 +40,7 @@ std::shared_ptr<stepped_node::pending> transfer_of_a_new_account(stepped_node& n
 
 }  // namespace
 
-TEST_CASE(
-    "bulkhead: given one place and one waiting, when a third asks, then it is refused at once, the others are served one after the other") {
+TEST_CASE("bulkhead: given one slot and one queued ask, when a third arrives, then it is rejected immediately and the others run in turn") {
   bulkhead_node n(gated(milliseconds(100)));
   const auto a = transfer_of_a_new_account(n, "a"), b = transfer_of_a_new_account(n, "b"), c = transfer_of_a_new_account(n, "c");
   CHECK(n.bulkhead().in_flight == 1);
@@ -62,12 +61,12 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE("bulkhead: given a full one, when a waiting ask's time is over, then it is timed out without having been handled") {
+TEST_CASE("bulkhead: given a full bulkhead, when a queued ask's deadline passes, then it times out without being handled") {
   bulkhead_node n(gated(milliseconds(450), 1, 10));
   const auto a = transfer_of_a_new_account(n, "a"), b = transfer_of_a_new_account(n, "b"), c = transfer_of_a_new_account(n, "c");
   const auto hasty = transfer_of_a_new_account(n, "d", milliseconds(100));
   n.advance(milliseconds(110));
-  REQUIRE(hasty->answers == 1);  // although it waits behind others with more time
+  REQUIRE(hasty->answers == 1);  // although it is queued behind asks with later deadlines
   CHECK(hasty->answer->refused->kind == rejection_kind::timed_out);
   n.advance(milliseconds(345));
   CHECK(a->ok());
@@ -75,7 +74,7 @@ TEST_CASE("bulkhead: given a full one, when a waiting ask's time is over, then i
   REQUIRE(c->answers == 1);
   CHECK(c->answer->refused->kind == rejection_kind::timed_out);
   REQUIRE(b->answers == 1);
-  CHECK(b->answer->refused->kind == rejection_kind::timed_out);  // passed with what was left of its time
+  CHECK(b->answer->refused->kind == rejection_kind::timed_out);  // admitted with its remaining time
   n.advance(milliseconds(2000));
   CHECK(n.row<ledger>("ledger", 1)->entries == 1);
   CHECK(all_rows<ledger>(n, "ledger").size() == 1);
@@ -84,7 +83,7 @@ TEST_CASE("bulkhead: given a full one, when a waiting ask's time is over, then i
 }
 
 TEST_CASE(
-    "bulkhead: given a partner that does not answer in time, when enough calls failed, then the circuit opens, refuses at once, probes, "
+    "bulkhead: given a partner that does not answer in time, when enough calls failed, then the circuit opens, rejects at once, probes, "
     "and closes") {
   auto s = gated(milliseconds(0), 100, 100);
   s.contexts["ledger"].slow_min = s.contexts["ledger"].slow_max = milliseconds(600);
@@ -96,7 +95,7 @@ TEST_CASE(
   CHECK(n.bulkhead().state == actors::circuit_state::open);
   const auto why = n.bulkhead().opening.get();
   REQUIRE(why);
-  CHECK(why->window.calls == 4);  // enough for the rates
+  CHECK(why->window.calls == 4);  // enough calls to compute the rates
   CHECK(why->window.failed == 4);
   CHECK(why->last_error == "'ledger' did not answer in time.");
   const auto refused = transfer_of_a_new_account(n, "x");
@@ -105,7 +104,7 @@ TEST_CASE(
   CHECK(refused->answer->refused->retry_after_ms >= 990);
   CHECK(refused->answer->refused->retry_after_ms <= 1000);
   n.advance(milliseconds(1010));
-  // A bad probe opens it again.
+  // A failed probe opens the circuit again.
   const auto bad = transfer_of_a_new_account(n, "x");
   CHECK(n.bulkhead().state == actors::circuit_state::half_open);
   n.advance(milliseconds(505));
@@ -120,8 +119,7 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "bulkhead: given an open circuit, when its partner is well again, then as many good probes as it wants close it, and more than that "
-    "wait") {
+    "bulkhead: given an open circuit, when the partner recovers, then the required successful probes close it, and further asks wait") {
   bulkhead_node n(gated(milliseconds(10), 100, 100));
   {
     fault always("book:t");
@@ -130,7 +128,7 @@ TEST_CASE(
     n.advance(milliseconds(2000));
     for (const auto& p : all) CHECK(p->answers == 1);
   }
-  // Whatever the circuit went through meanwhile, it has failures only; now it waits for its probes.
+  // The circuit has seen only failures, regardless of its states in between. Now it waits for its probes.
   n.advance(milliseconds(1100));
   const auto a = transfer_of_a_new_account(n, "a"), b = transfer_of_a_new_account(n, "b");
   CHECK(n.bulkhead().state == actors::circuit_state::half_open);
@@ -147,12 +145,11 @@ TEST_CASE(
   check_accounts(n);
 }
 
-TEST_CASE(
-    "bulkhead: given an open circuit and all places taken, when somebody asks, then he is refused at once and does not wait for a place") {
+TEST_CASE("bulkhead: given an open circuit and no free slot, then an ask is rejected immediately instead of being queued") {
   auto s = gated(milliseconds(400), 5, 100);
   s.contexts["ledger"].bulkhead.window_calls_min = 2;
   bulkhead_node n(s);
-  // Two have little time: given up before the rest, they open the circuit while the other places are taken.
+  // Two asks have short deadlines. They time out first, and open the circuit while the other slots are in use.
   std::vector<std::shared_ptr<stepped_node::pending>> slow;
   for (int i = 0; i < 2; ++i) slow.push_back(transfer_of_a_new_account(n, "l", milliseconds(50)));
   for (int i = 0; i < 8; ++i) slow.push_back(transfer_of_a_new_account(n, "l" + std::to_string(i)));
@@ -160,7 +157,7 @@ TEST_CASE(
   CHECK(n.bulkhead().queued == 5);
   n.advance(milliseconds(56));
   CHECK(n.bulkhead().state == actors::circuit_state::open);
-  CHECK(n.bulkhead().queued == 0);  // whoever waited has his refusal too
+  CHECK(n.bulkhead().queued == 0);  // the queued asks were rejected too
   const auto p = transfer_of_a_new_account(n, "y");
   REQUIRE(p->answers == 1);
   CHECK(p->answer->refused->kind == rejection_kind::overloaded);
@@ -170,7 +167,7 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE("bulkhead: given a stopped partner, when it is asked often, then each is refused at once and the circuit stays closed") {
+TEST_CASE("bulkhead: given a stopped partner, when it is asked often, then each is rejected at once and the circuit stays closed") {
   bulkhead_node n(gated(milliseconds(10), 100, 100));
   n.switch_context("ledger", false);
   for (int i = 0; i < 30; ++i) {
@@ -186,7 +183,7 @@ TEST_CASE("bulkhead: given a stopped partner, when it is asked often, then each 
   check_at_rest(n);
 }
 
-TEST_CASE("bulkhead: given a partner whose rules say no, then that is no failure of its") {
+TEST_CASE("bulkhead: a partner's business rejection does not count as a failure") {
   bulkhead_node n(gated(milliseconds(0), 100, 100));
   for (int i = 0; i < 30; ++i) {
     const auto a = n.ask("account", {}, transfer{-1, "t", "l"});
@@ -211,7 +208,7 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE("deadlines: given a request whose time is over before its turn, then it is refused and not handled") {
+TEST_CASE("deadlines: given a request that expires while queued, then it is rejected without being handled") {
   bulkhead_node n(gated(milliseconds(200), 10, 10));
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "open"}).refused);
   const auto slow = n.send("account", 1, transfer{1, "t", "l"});

@@ -30,7 +30,7 @@ actors::runtime_settings slowed(milliseconds payment, milliseconds time_limit) {
   return s;
 }
 
-// How often the index is looked into, as it is found through snapshots.
+// Counts index lookups that go through snapshots.
 class counts_looks final : public storage::wrapping_store {
  public:
   using wrapping_store::wrapping_store;
@@ -55,7 +55,7 @@ class counts_looks final : public storage::wrapping_store {
 
 }  // namespace
 
-TEST_CASE("node: given a filter of the index, when a customer orders who is new, then nobody looks into the index") {
+TEST_CASE("node: given a Bloom filter, when a new customer orders, then the index is not searched") {
   const auto counted = std::make_shared<counts_looks>(storage::make_memory_store());
   stepped_node n(crema::cafeteria::cafeteria(), {}, storage::make_filtered_store(counted, 65536, storage::learning::at_opening));
   n.run_until_idle();
@@ -63,7 +63,7 @@ TEST_CASE("node: given a filter of the index, when a customer orders who is new,
   for (int i = 0; i < 20; ++i) REQUIRE_FALSE(n.ask("order", {}, place_order{"0101234567" + std::to_string(i), "coffee", 1, 1000}).refused);
   CHECK(n.rows_in(storage::table::views) == 2 * 20 + 1);
   CHECK(counted->looks == 1);  // once, for the day's row of the report
-  n.crash();                   // what was known of customers is forgotten
+  n.crash();                   // clears the cached customers
   n.run_until_idle();
   counted->looks = 0;
   REQUIRE_FALSE(n.ask("order", {}, place_order{"01012345670", "coffee", 1, 1000}).refused);
@@ -71,7 +71,7 @@ TEST_CASE("node: given a filter of the index, when a customer orders who is new,
   CHECK(counted->looks > 0);
 }
 
-TEST_CASE("node: given a fresh one, when an order is placed, then order, payment, sale, drink and views are there and nothing waits") {
+TEST_CASE("node: given a new node, when an order is placed, then order, payment, sale, drink and views exist and nothing is pending") {
   stepped_node n(crema::cafeteria::cafeteria());
   n.run_until_idle();
   const auto a = n.ask("order", {}, coffee());
@@ -89,7 +89,7 @@ TEST_CASE("node: given a fresh one, when an order is placed, then order, payment
   CHECK(n.rows_in(storage::table::outbox) == 0);
 }
 
-TEST_CASE("node: given an order placed, when nothing was committed yet, then nobody has an answer") {
+TEST_CASE("node: given a placed order, then no response is sent before the commit") {
   stepped_node n(crema::cafeteria::cafeteria());
   n.run_until_idle();
   const auto p = n.send("order", {}, coffee());
@@ -112,7 +112,7 @@ TEST_CASE("node: given an order that was not committed, when the node crashes, t
   CHECK(n.ask("order", {}, coffee()).resource.id == 1);
 }
 
-TEST_CASE("node: given a standing order, when it is canceled, then drink, payment and sale follow, and twice is once") {
+TEST_CASE("node: given an order, when it is canceled, then drink, payment and sale follow, and a second cancel changes nothing") {
   stepped_node n(crema::cafeteria::cafeteria());
   n.run_until_idle();
   (void)n.ask("order", {}, coffee());
@@ -128,7 +128,7 @@ TEST_CASE("node: given a standing order, when it is canceled, then drink, paymen
   CHECK(n.event_names().size() == events);
 }
 
-TEST_CASE("node: given a receipted drink, when the order is canceled, then the cancel is taken back and the customer is told") {
+TEST_CASE("node: given a receipted drink, when the order is canceled, then the cancel is reverted and the customer is notified") {
   stepped_node n(crema::cafeteria::cafeteria());
   n.run_until_idle();
   (void)n.ask("order", {}, coffee());
@@ -141,7 +141,7 @@ TEST_CASE("node: given a receipted drink, when the order is canceled, then the c
   CHECK(n.sink->delivered.back().text == "Your Order is already started. You cannot cancel!!");
 }
 
-TEST_CASE("node: given a stopped sale, when an order is placed, then it is refused at once and nothing is kept, started again, it works") {
+TEST_CASE("node: given a stopped sale, then an order is rejected immediately without effects, and succeeds after the sale starts") {
   stepped_node n(crema::cafeteria::cafeteria());
   n.run_until_idle();
   n.switch_context("sale", false);
@@ -155,8 +155,7 @@ TEST_CASE("node: given a stopped sale, when an order is placed, then it is refus
 }
 
 TEST_CASE(
-    "node: given a stopped drink, when orders are placed and one is canceled, then all is settled when it comes back, also across a "
-    "crash") {
+    "node: given a stopped drink, when orders are placed and one is canceled, then all complete after it starts, even across a crash") {
   for (const bool crashed : {false, true}) {
     stepped_node n(crema::cafeteria::cafeteria());
     n.run_until_idle();
@@ -199,9 +198,9 @@ TEST_CASE("node: given a slow payment, when it answers within its time, then the
   }
 }
 
-TEST_CASE("node: given a sale that answers after its asker gave up, then the step undoes itself and no view shows it") {
-  // The sale is slow, the payment's patience with it is longer than the order's with the payment: the sale counts, the payment is
-  // approved, and by then the order has given up.
+TEST_CASE("node: given a sale that replies after its caller timed out, then the step is undone and no view shows it") {
+  // The sale is slow, and the payment's timeout for the sale is longer than the order's timeout for the payment. So the sale is counted and
+  // the payment is approved after the order has timed out.
   actors::runtime_settings s;
   s.contexts["sale"].slow_min = s.contexts["sale"].slow_max = milliseconds(100);
   s.contexts["payment"].bulkhead.call_timeout = milliseconds(50);
@@ -223,7 +222,7 @@ TEST_CASE("node: given a sale that answers after its asker gave up, then the ste
 TEST_CASE("node: given a chain cut by a crash after each commit, then the customer finds the whole order or none") {
   for (int commits = 0; commits < 6; ++commits) {
     actors::runtime_settings s;
-    s.batch_items_max = 1;  // every step its own commit: a crash can fall between any two of a chain
+    s.batch_items_max = 1;  // one commit per step, so a crash can occur between any two steps of a chain
     stepped_node n(crema::cafeteria::cafeteria(), s);
     n.run_until_idle();
     const auto p = n.send("order", {}, coffee());
@@ -246,7 +245,7 @@ TEST_CASE("node: given a chain cut by a crash after each commit, then the custom
   }
 }
 
-TEST_CASE("node: given an idempotency key, when the request comes again, also after a crash, then the first answer is given again") {
+TEST_CASE("node: given an idempotency key, when the request comes again, also after a crash, then the first response is returned") {
   stepped_node n(crema::cafeteria::cafeteria());
   n.run_until_idle();
   idempotency_key key;
@@ -281,7 +280,7 @@ TEST_CASE("node: given two requests with one key at the same time, then there is
   CHECK_FALSE(n.row<order>("order", 2));
 }
 
-TEST_CASE("node: given idle aggregates, when time passes, then they sleep, and wake with their state") {
+TEST_CASE("node: given idle aggregates, when time passes, then they are passivated, and reactivated with their state") {
   actors::runtime_settings s;
   s.idle = milliseconds(1000);
   stepped_node n(crema::cafeteria::cafeteria(), s);
@@ -306,7 +305,7 @@ TEST_CASE("node: given more aggregates than may be active, when orders come, the
   CHECK(n.row<sale>("sale", 1)->sum_amt == 200);
 }
 
-TEST_CASE("node: given a stale version, when a command comes with it, then it is refused and the present one is named") {
+TEST_CASE("node: given a stale version, when a command comes with it, then it is rejected and the present one is named") {
   stepped_node n(crema::cafeteria::cafeteria());
   n.run_until_idle();
   (void)n.ask("order", {}, coffee());
@@ -318,7 +317,7 @@ TEST_CASE("node: given a stale version, when a command comes with it, then it is
   CHECK_FALSE(q->answer->refused);
 }
 
-TEST_CASE("node: given a failing notification, when time passes, then it is tried again under the same id") {
+TEST_CASE("node: given a failing notification, when time passes, then it is retried under the same id") {
   stepped_node n(crema::cafeteria::cafeteria());
   n.sink->failures_left = 2;
   n.run_until_idle();

@@ -1,4 +1,4 @@
-// What operators see of calls and do with them: health, reports, retry and resolve, the causal tree, injected faults.
+// Monitoring and managing calls: health, reports, retry and resolve, the causal tree, injected faults.
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
@@ -32,7 +32,7 @@ struct operated_node : shipping_node {
     REQUIRE(node().add_fault(fault));
     run_until_idle();
   }
-  /// Why it was refused; "done".
+  /// Returns the reason for the rejection, or "done".
   template <class Start>
   std::string operate(Start start) {
     const auto said = std::make_shared<std::string>("no answer");
@@ -178,7 +178,7 @@ TEST_CASE("operators: given a resolution that is not durable yet, when the node 
   CHECK(said->kind == rejection_kind::outcome_unknown);
 }
 
-TEST_CASE("dead letters: given a call that became one, when it is replayed, then it keeps its key and its time") {
+TEST_CASE("dead letters: given a dead-lettered call, when it is replayed, then it keeps its key and its time") {
   operated_node n;
   n.carrier->answers = scripted_carrier::always(503);
   n.book_and_wait("urgent");
@@ -197,7 +197,7 @@ TEST_CASE("dead letters: given a call that became one, when it is replayed, then
   CHECK(n.call_step()["steps"].at(0)["state"] == "waiting");
 }
 
-TEST_CASE("dead letters: given a result or a webhook that the decider refuses, then the letter says which it was") {
+TEST_CASE("dead letters: given a result or a webhook that the decider rejects, then the dead letter says which it was") {
   operated_node n;
   n.book_and_wait("unwanted");
   command_request webhook;
@@ -220,7 +220,7 @@ TEST_CASE("dead letters: given a result or a webhook that the decider refuses, t
   CHECK(last["events"] == json::array({"ResultNoted"}));
 }
 
-TEST_CASE("causal tree: given a call that failed once and was then looked up, then it shows each try and the result") {
+TEST_CASE("causal tree: given a call that failed once and was then looked up, then it shows each attempt and the result") {
   operated_node n;
   n.carrier->answers = scripted_carrier::always(503);
   n.book_and_wait("a");
@@ -242,7 +242,7 @@ TEST_CASE("causal tree: given a call that failed once and was then looked up, th
   CHECK(n.node().causal_tree(0, 1)["steps"].size() == 1);
 }
 
-TEST_CASE("service faults: given a lost request or response, then the try times out, and it may have left") {
+TEST_CASE("service faults: given a lost request or response, then the attempt times out, and may have been sent") {
   operated_node n;
   const bool loses_request = GENERATE(true, false);
   n.break_it({{"target", loses_request ? "carrier/requests" : "carrier/responses"}, {"kind", "drop"}, {"count", 1}});
@@ -294,7 +294,7 @@ TEST_CASE("service faults: given repeats, then only a repeatable request is sent
   CHECK(n.node().inspect("faults").at(1)["fired"] == 2);
 }
 
-TEST_CASE("service faults: given a target that does not fit, then the refusal names those that do") {
+TEST_CASE("service faults: given an invalid target, then the rejection lists the valid targets") {
   operated_node n;
   const auto refusal = [&](const char* target, const char* kind) {
     return n.node().add_fault({{"target", target}, {"kind", kind}}).why().detail;

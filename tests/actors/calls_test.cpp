@@ -1,4 +1,4 @@
-// Calls to an external service: when they leave, what is sent, and how they end.
+// Calls to an external service: when they are sent, their content, and their results.
 #include <caf/send.hpp>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -17,7 +17,7 @@ using script = scripted_carrier;
 
 std::optional<exchange_report> hang(const http_request&) { return std::nullopt; }
 
-// Requests get no answer; lookups get this status.
+// Requests get no response; lookups get this status.
 auto only_lookups(unsigned status) {
   return [status](const http_request& r) { return r.method == "GET" ? script::with_status(status) : script::no_answer(); };
 }
@@ -59,7 +59,7 @@ TEST_CASE("calls: a call leaves only when its record is durable") {
   CHECK(n.rows_in(storage::table::outbox) == 0);
 }
 
-TEST_CASE("calls: a partner's call leaves only if its asker's chain stands") {
+TEST_CASE("calls: a partner's call is sent only if its caller's chain is confirmed") {
   shipping_node n;
   CHECK(n.ask("basket", {}, compose<ship_basket>(label{"regret"})).refused);
   n.wait(5s);
@@ -68,7 +68,7 @@ TEST_CASE("calls: a partner's call leaves only if its asker's chain stands") {
   CHECK(n.results_of(2) == "booked a, ");
 }
 
-TEST_CASE("calls: whatever ends at whatever step, each call has one result, one key, and keeps its order") {
+TEST_CASE("calls: after any failure at any step, each call has one result and one key, and keeps its order") {
   const auto victim = GENERATE(as<std::string>(), "node", "dispatcher", "partition");
   for (int step = 0, left = 1; left > 0; ++step) {
     CAPTURE(victim, step);
@@ -169,7 +169,7 @@ TEST_CASE("calls: a clock that is set back does not make a key younger") {
   CHECK(n.results_of(1) == "found a, ");
 }
 
-TEST_CASE("calls: after a restart, a lookup waits until a try of the run before has ended") {
+TEST_CASE("calls: after a restart, a lookup waits until an attempt of the previous run has ended") {
   shipping_node n;
   n.carrier->answers = hang;
   n.book("a");
@@ -194,7 +194,7 @@ TEST_CASE("calls: a lookup follows pages, up to its limit") {
   CHECK(n.results_of(1) == expected);
 }
 
-TEST_CASE("calls: what a lookup does not find is sent again while its key lives") {
+TEST_CASE("calls: a call that a lookup does not find is resent while its key is valid") {
   shipping_node n;
   n.carrier->answers = [&](const http_request& r) {
     return script::with_status(r.method == "GET" ? 404 : n.carrier->count("POST") == 1 ? 400 : 200);
@@ -204,7 +204,7 @@ TEST_CASE("calls: what a lookup does not find is sent again while its key lives"
   CHECK(n.results_of(1) == "booked a, ");
 }
 
-TEST_CASE("calls: a call that nothing settles ends as unknown") {
+TEST_CASE("calls: a call whose result cannot be determined ends as unknown") {
   shipping_node n(shipping_settings([](auto& s) { s.service.unknown_after = 1h; }));
   n.carrier->answers = script::always(500);
   n.book("a");
@@ -232,7 +232,7 @@ TEST_CASE("calls: a call that is not repeatable leaves once, whatever follows") 
   CHECK(n.carrier->requests.size() == 2);
 }
 
-TEST_CASE("calls: without a key, or with a refused one, calls wait for as long as that lasts") {
+TEST_CASE("calls: calls wait while the API key is missing or rejected") {
   const bool is_missing = GENERATE(false, true);
   shipping_node n;
   n.carrier->missing = is_missing ? "carrier.apiKeyFile is not set" : "";
@@ -287,7 +287,7 @@ TEST_CASE("calls: calls that always fail hold up no other, and do not keep the c
   CHECK(circuit(n) == actors::circuit_state::closed);
 }
 
-TEST_CASE("calls: an open circuit refuses what fails fast, and keeps the rest until the service is back") {
+TEST_CASE("calls: an open circuit rejects fail-fast calls, and holds the others until the service recovers") {
   shipping_node n(shipping_settings([](auto& s) { s.bulkhead.window_calls_min = 3; }));
   n.carrier->answers = script::always(503);
   for (int i = 0; i < 3; ++i) n.book("a");
@@ -320,7 +320,7 @@ TEST_CASE("calls: slow answers open the circuit") {
   CHECK(n.results_of(1) == "booked a, ");
 }
 
-TEST_CASE("calls: places and queue are limited") {
+TEST_CASE("calls: concurrency and queue length are limited") {
   shipping_node n(shipping_settings([](auto& s) { s.bulkhead.concurrent_max = s.bulkhead.queued_max = 2; }));
   n.carrier->answers = hang;
   for (int i = 0; i < 4; ++i) CHECK_FALSE(n.book("urgent").refused);
@@ -328,7 +328,7 @@ TEST_CASE("calls: places and queue are limited") {
   CHECK(n.carrier->requests.size() == 2);
 }
 
-TEST_CASE("calls: the rate limit and Retry-After are kept") {
+TEST_CASE("calls: the rate limit and Retry-After are respected") {
   shipping_node n(shipping_settings([](auto& s) { s.service.rate_per_second = 10; }));
   n.carrier->answers = [](const http_request& r) {
     auto report = script::with_status(r.body == "busy" ? 429 : 200);
@@ -361,7 +361,7 @@ TEST_CASE("calls: while they are paused, only those that read are sent") {
   CHECK(n.results_of(1) == "booked a, ");
 }
 
-TEST_CASE("calls: an operator ends a call that waits, and the next one goes on") {
+TEST_CASE("calls: an operator resolves a pending call, and the next call proceeds") {
   const bool with_response = GENERATE(false, true);
   shipping_node n;
   n.carrier->answers = hang;

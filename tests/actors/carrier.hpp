@@ -27,7 +27,7 @@ struct parcel_sent : event<"ParcelSent", label> {};
 struct result_noted : event<"ResultNoted", results> {};
 /// The first word of the label chooses the call: "once", "read", "urgent"; any other makes book_parcel.
 struct send_parcel : command<"send_parcel", label> {};
-/// Refused if it contains "unwanted".
+/// Rejected if it contains "unwanted".
 struct note_result : command<"note_result", results> {};
 
 struct book_parcel : call<"book_parcel", label> {};      ///< repeatable for an hour, with a lookup
@@ -77,7 +77,7 @@ inline call_verdict read_lookup(const label& c, const http_response& r, const ca
   return call_verdict::retry("not found yet");
 }
 
-/// `path`: what this version of the system would request.
+/// `path`: the path that this version of the system requests.
 inline system_declaration shipping(const std::string& path = "/parcels") {
   using namespace std::chrono_literals;
   system_builder s("shipping");
@@ -142,7 +142,7 @@ class scripted_carrier final : public service_transport {
     std::function<void(exchange_report)> done;
   };
   std::vector<received> requests;
-  /// Nothing: the request hangs until the test calls its `done`.
+  /// If this returns no report, the request hangs until the test calls its `done`.
   std::function<std::optional<exchange_report>(const http_request&)> answers = always(200);
   std::string missing;
 

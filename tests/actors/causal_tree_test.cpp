@@ -1,4 +1,4 @@
-// The causal tree of an aggregate, read from the journal of a node: what caused what, also when it waits, failed, was undone or replayed.
+// The causal tree of an aggregate, read from a node's journal, including pending, failed, undone and replayed steps.
 #include <nlohmann/json.hpp>
 
 #include "behaviors/cafeteria/cafeteria.hpp"
@@ -35,7 +35,7 @@ std::string outline(stepped_node& n, std::string_view context, std::uint64_t id)
   return outline(tree["steps"]);
 }
 
-// Every step with its cause, whose record comes before it in the log unless the step was asked for: a partner records first.
+// Checks that each step's cause precedes it in the journal. Asks are the exception, because the partner records first.
 void check_order(const json& steps, const json* cause) {
   for (const auto& s : steps) {
     if (s.contains("queuedMs") && s.contains("handledMs")) CHECK(s["queuedMs"] <= s["handledMs"]);
@@ -81,7 +81,7 @@ TEST_CASE("causal tree: given an order and its cancel, then each is one tree fro
   n.advance(milliseconds(5));
   const auto expected = std::string(whole_order) + whole_cancel;
   CHECK(outline(n, "order", 1) == expected);
-  CHECK(outline(n, "drink", 1) == expected);  // whoever took part sees the same conversations
+  CHECK(outline(n, "drink", 1) == expected);  // every participant has the same conversations
   CHECK(outline(n, "sale", 1) == expected);
   const auto tree = n.node().causal_tree(0, 1);
   CHECK(tree["aggregate"] == "order/1");
@@ -138,7 +138,7 @@ TEST_CASE("causal tree: given nothing recorded under a number, then there is no 
   CHECK(n.node().causal_tree(4, 1).is_null());  // a context that only carries views
 }
 
-TEST_CASE("causal tree: given a chain that fails after its partner's step, then that step is shown as undone, with what took it back") {
+TEST_CASE("causal tree: given a chain that fails after its partner's step, then that step is shown as undone, with its undo") {
   bank n;
   (void)n.ask("account", {}, deposit{1, "open"});
   fault late("replied:x");
@@ -148,7 +148,7 @@ TEST_CASE("causal tree: given a chain that fails after its partner's step, then 
   CHECK(outline(n, "account", 1).find("ledger") == std::string::npos);
 }
 
-TEST_CASE("causal tree: given a timer, then it waits until it is due, and its command stands below who set it") {
+TEST_CASE("causal tree: a timer is pending until it is due, and its command is a child of the step that set it") {
   bank n;
   (void)n.ask("account", {}, remind_later{500, "tea"});
   CHECK(outline(n, "account", 1) == "account/1 request ReminderSet\n  account/1 timer:ring (waiting)\n");
@@ -159,7 +159,7 @@ TEST_CASE("causal tree: given a timer, then it waits until it is due, and its co
   CHECK(rung["handledMs"] >= 500);
 }
 
-TEST_CASE("causal tree: given a dead letter, then it is marked, replayed, what it did stands below it, dropped, it is marked so") {
+TEST_CASE("causal tree: a dead letter is marked, has its effects as children after a replay, and is marked when dropped") {
   bank n;
   (void)n.ask("account", {}, deposit{1, "open"});
   fault always("note:b");

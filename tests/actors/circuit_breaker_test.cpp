@@ -71,7 +71,7 @@ TEST_CASE("circuit breaker: given failures, when the window's time has passed, t
   CHECK(later.window().failed == 0);
 }
 
-TEST_CASE("circuit breaker: given a burst within the window, when more calls come than it counts, then the oldest leave it") {
+TEST_CASE("circuit breaker: given more calls within the window than it can hold, then the oldest are evicted") {
   auto s = figures();
   s.failure_rate_percent = 100;
   circuit_breaker b(s);
@@ -112,7 +112,7 @@ TEST_CASE("circuit breaker: given no limit of errors in a row, when few calls fa
   CHECK(b.state() == circuit_state::closed);
 }
 
-TEST_CASE("circuit breaker: given an open one, when its time is not yet over, then it refuses and tells how long, then it probes") {
+TEST_CASE("circuit breaker: an open circuit rejects calls with the remaining time, and then allows probes") {
   auto b = opened(figures(), 100);
   CHECK(b.open_for_ms(100) == 500);
   CHECK(b.open_for_ms(599) == 1);
@@ -122,8 +122,7 @@ TEST_CASE("circuit breaker: given an open one, when its time is not yet over, th
   CHECK(b.open_for_ms(600) == 0);
 }
 
-TEST_CASE(
-    "circuit breaker: given a half-open one, when as many probes are out as it may have, then it refuses, when all were good, it closes") {
+TEST_CASE("circuit breaker: a half-open circuit rejects calls beyond its probe limit, and closes when all probes succeed") {
   auto b = opened(figures());
   for (int i = 0; i < 3; ++i) CHECK(b.admit(500));
   CHECK_FALSE(b.admit(500));
@@ -147,7 +146,7 @@ TEST_CASE("circuit breaker: given a half-open one, when a probe fails or is slow
   }
 }
 
-TEST_CASE("circuit breaker: given neutral results, then a closed one does not count them and a half-open one gives the probe back") {
+TEST_CASE("circuit breaker: given neutral results, then a closed circuit ignores them and a half-open circuit frees the probe") {
   circuit_breaker closed(figures());
   report(closed, 0, 100, call_result::neutral);
   CHECK(closed.window().calls == 0);

@@ -1,4 +1,4 @@
-// The wall clock of a node beside a machine's that jumps, and how old records are without one.
+// A node's wall clock when the system clock jumps, and the age of records without a wall clock.
 #include "actors/runtime/clock.hpp"
 
 #include <catch2/catch.hpp>
@@ -27,7 +27,7 @@ struct guarded_machine {
 
 }  // namespace
 
-TEST_CASE("clock: given one that is set by a little, then it is followed at once") {
+TEST_CASE("clock: a small adjustment of the system clock is followed immediately") {
   guarded_machine m;
   m.machine.jump(jump_min);
   CHECK(m.passed() == jump_min.count());
@@ -64,10 +64,10 @@ TEST_CASE("clock: given a jump that lasts, ahead or back, then it is followed, a
   CHECK(seen.last_jump_at == m.machine.wall());
 }
 
-TEST_CASE("record ages: given work over several runs, then a record is at least as old as it is, whatever the wall clock says") {
+TEST_CASE("record ages: given several runs, then a record's age is bounded correctly, regardless of the wall clock") {
   testing::virtual_clock time;
   const auto store = storage::make_memory_store();
-  constexpr hours range(100);  // told apart by the hour
+  constexpr hours range(100);  // the resolution is one hour
   {
     record_ages ages(time, *store->read(), range);
     CHECK(ages.at_most(1) == milliseconds(0));
@@ -84,13 +84,13 @@ TEST_CASE("record ages: given work over several runs, then a record is at least 
   }
   time.jump(hours(5000));
   record_ages ages(time, *store->read(), range);
-  CHECK(ages.at_most(10) == hours(1));  // no more is believed of what the clock says of the time between two runs
+  CHECK(ages.at_most(10) == hours(1));  // the limit for the downtime that the clock reports between two runs
   time.advance(hours(3));
   CHECK(ages.at_most(10) == hours(4));
   CHECK(ages.at_most(9) == hours(5));
 }
 
-TEST_CASE("record ages: given more work than the range, then what is older than that has no age") {
+TEST_CASE("record ages: a record that is older than the range has no age") {
   testing::virtual_clock time;
   const auto store = storage::make_memory_store();
   record_ages ages(time, *store->read(), hours(100));

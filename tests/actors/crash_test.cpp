@@ -1,4 +1,4 @@
-// The process is killed between any two steps and any two commits: what was acknowledged is there, nothing is there by halves.
+// The process is killed between any two steps and any two commits. Acknowledged changes survive, and no change is partial.
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::crash_test {
@@ -45,8 +45,7 @@ void crash_everywhere(const scenario& story) {
 }  // namespace
 
 TEST_CASE(
-    "crash: given orders being placed, when the node dies at any step, then what was acknowledged is there and the rest is whole or not "
-    "there") {
+    "crash: given orders being placed, when the node crashes at any step, then acknowledged orders survive and the others are atomic") {
   crash_everywhere(place_orders());
 }
 
@@ -55,14 +54,13 @@ TEST_CASE(
   crash_everywhere(cancel_orders());
 }
 
-TEST_CASE(
-    "crash: given accounts that are asked, told and reminded, when the node dies at any step, then what was acknowledged is there once") {
+TEST_CASE("crash: given asks, messages and timers, when the node crashes at any step, then each acknowledged change exists once") {
   crash_everywhere(account_mix());
 }
 
 namespace {
 
-/// False: the exchange was over before that step.
+/// Returns false if the exchange finished before that step.
 bool crash_and_ask_again(int step, std::uint64_t seed) {
   rng random(seed);
   stepped_node n(rewards::rewards(), lanes_one_by_one());
@@ -84,8 +82,8 @@ bool crash_and_ask_again(int step, std::uint64_t seed) {
 }  // namespace
 
 TEST_CASE(
-    "crash: given a wallet being exchanged, when the node dies at any step and the caller asks again at once, then an exchanged wallet has "
-    "its gift") {
+    "crash: given a wallet being exchanged, when the node crashes at any step and the caller retries immediately, then an exchanged wallet "
+    "has its gift") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed)
     for (int step = 0; crash_and_ask_again(step, seed); ++step) {}
 }

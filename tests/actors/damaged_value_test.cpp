@@ -1,4 +1,4 @@
-// Values on the disk that cannot be read any more: nobody decides upon one or takes it for none, and everything beside it goes on.
+// An unreadable stored value is never used for a decision or treated as absent, and other values stay available.
 #include <nlohmann/json.hpp>
 
 #include "behaviors/cafeteria/cafeteria.hpp"
@@ -60,7 +60,7 @@ std::string key_on_disk(std::uint8_t n) { return std::string(16, static_cast<cha
 
 }  // namespace
 
-TEST_CASE("damaged value: given a state row that cannot be read, then requests to it fail, nothing is recorded, and others go on") {
+TEST_CASE("damaged value: given a state row that cannot be read, then requests to it fail, nothing is recorded, and others continue") {
   node_on_damage n;
   const auto damaged = n.opened(), sound = n.opened();
   n.passivate_all();
@@ -118,7 +118,7 @@ TEST_CASE("damaged value: given an answer under an idempotency key that cannot b
   CHECK(again.resource.id == id);
 }
 
-TEST_CASE("damaged value: given an idempotency key that cannot be read, then the housekeeper forgets those behind it") {
+TEST_CASE("damaged value: given an unreadable idempotency key, then the housekeeper still removes the keys after it") {
   node_on_damage n;
   for (std::uint8_t k : {std::uint8_t{1}, std::uint8_t{2}, std::uint8_t{3}}) (void)n.ask("account", {}, deposit{1, "open"}, key_of(k));
   n.spoilt->damage(table::idempotency, key_on_disk(2));
@@ -127,7 +127,7 @@ TEST_CASE("damaged value: given an idempotency key that cannot be read, then the
   CHECK(n.failed_with.empty());
 }
 
-TEST_CASE("damaged value: given a view row that cannot be read, then the other rows go on") {
+TEST_CASE("damaged value: given a view row that cannot be read, then the other rows continue") {
   node_on_damage n;
   const auto damaged = n.opened(), sound = n.opened();
   n.spoilt->damage(table::views, storage::row_key({true, stored_id_of("statement")}, damaged));
@@ -139,7 +139,7 @@ TEST_CASE("damaged value: given a view row that cannot be read, then the other r
   CHECK(n.failed_with.empty());
 }
 
-TEST_CASE("damaged value: given an outbox entry that cannot be read, then a start says so and does not begin") {
+TEST_CASE("damaged value: given an unreadable outbox entry, then startup fails and reports it") {
   const auto disk = std::shared_ptr<storage::store>(storage::make_memory_store());
   const auto spoilt = std::make_shared<damaged_store>(disk);
   node_on_damage n(spoilt);
@@ -158,7 +158,7 @@ TEST_CASE("damaged value: given an outbox entry that cannot be read, then a star
   CHECK(n.node().ready());
 }
 
-TEST_CASE("damaged value: given a row that a view cannot go on from, then what comes next is left out, and the others are shown") {
+TEST_CASE("damaged value: given an unreadable row that a view depends on, then its next update is skipped, and the other rows are shown") {
   const auto spoilt = std::make_shared<damaged_store>(std::shared_ptr<storage::store>(storage::make_memory_store()));
   stepped_node n(cafeteria::cafeteria(), settings(), spoilt);
   constexpr std::uint16_t sale_pages = 2;
@@ -171,7 +171,7 @@ TEST_CASE("damaged value: given a row that a view cannot go on from, then what c
   n.crash();  // so that the projector does not remember the row
   n.run_until_idle();
   spoilt->damage(table::views, storage::row_key({true, stored_id_of("salePage")}, 1));
-  order_of("010");  // its page is made with a sale of a partner, which others confirm
+  order_of("010");  // its view row comes from a sale, a partner's step that other records confirm
   order_of("020");
   CHECK(n.view_row<cafeteria::sale_page>(sale_pages, 2)->phone_number == "020");
 }

@@ -1,4 +1,4 @@
-// Which dead letters may be sent again, and that nothing happens twice by it.
+// Which dead letters can be replayed, and that a replay has no duplicate effects.
 #include <nlohmann/json.hpp>
 
 #include "tests/actors/books.hpp"
@@ -21,7 +21,7 @@ struct post_office : stepped_node {
     REQUIRE(all.size() == 1);
     return all[0];
   }
-  /// How the replay of the one letter ended: nothing, it was done.
+  /// Replays the only dead letter. Returns the rejection, if any.
   std::optional<rejection> replay() {
     std::optional<std::optional<rejection>> told;
     node().resolve_dead_letter(letter()["id"].get<std::uint64_t>(), true, [&](std::optional<rejection> why) { told = std::move(why); });
@@ -44,7 +44,7 @@ struct post_office : stepped_node {
     const auto p = send("account", {}, deposit{7, "t"}, key);
     advance(milliseconds(2000));
     REQUIRE(p->done());
-    REQUIRE(completion_of(p->answer->refused) == completion::unknown);  // a replay may still carry it out
+    REQUIRE(completion_of(p->answer->refused) == completion::unknown);  // a replay may still execute it
   }
 };
 
@@ -87,7 +87,7 @@ TEST_CASE("dead letters: given a request, when it is replayed, then it is carrie
   check_at_rest(n);
 }
 
-TEST_CASE("dead letters: given a request, when it fails or is refused once more, then there is one letter still") {
+TEST_CASE("dead letters: given a request, when it fails or is rejected again, then there is still one dead letter") {
   post_office n;
   n.give_up(its_key);
   const auto first = n.letter()["id"];

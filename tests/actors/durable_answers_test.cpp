@@ -1,4 +1,4 @@
-// What a refusal rests on is durable before the refusal leaves the node, as it is with a success.
+// The state that a rejection depends on is durable before the rejection is sent, as for a success.
 #include "behaviors/breakfast/breakfast.hpp"
 #include "behaviors/breakfast/catalog.hpp"
 #include "behaviors/breakfast/customer.hpp"
@@ -23,7 +23,7 @@ idempotency_key key_of(std::uint8_t n, std::uint64_t fingerprint) {
   return k;
 }
 
-// Sent while the disk stands still.
+// Sends a command while commits are stalled.
 template <class... Words>
 auto begun(stepped_node& n, Words&&... words) {
   auto p = n.send(std::forward<Words>(words)...);
@@ -86,7 +86,8 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "durable answers: given a key that is used by a request that is not on disk, when another request has it, then it is told after that") {
+    "durable answers: given a key in use by an uncommitted request, then another request with that key gets its response after the "
+    "commit") {
   plain_node n;
   const auto first = begun(n, "account", std::nullopt, deposit{1, "a"}, key_of(1, 1));
   const auto other = begun(n, "account", std::nullopt, deposit{2, "b"}, key_of(1, 2));
@@ -98,7 +99,7 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE("durable answers: given a request that goes to the dead letters, then its caller is told when the letter is on disk") {
+TEST_CASE("durable answers: given a dead-lettered request, then its caller gets the response once the dead letter is durable") {
   plain_node n;
   const auto id = n.ask("account", {}, deposit{1, "a"}).resource.id;
   fault always("decide:x");
@@ -115,17 +116,17 @@ TEST_CASE("durable answers: given a request that goes to the dead letters, then 
   check_at_rest(n);
 }
 
-TEST_CASE("durable answers: given nothing is ahead of the disk, when a request is refused, then its caller is told at once") {
+TEST_CASE("durable answers: given no uncommitted changes, then a rejection is sent immediately") {
   plain_node n;
   const auto id = n.ask("account", {}, deposit{1, "a"}).resource.id;
   CHECK(begun(n, "account", id, deposit{-1, "b"})->done());
   CHECK(begun(n, "account", id + 7, deposit{1, "b"})->done());
-  CHECK(begun(n, "account", id, transfer{-1, "b", "l"})->done());  // its partner refuses
+  CHECK(begun(n, "account", id, transfer{-1, "b", "l"})->done());  // its partner rejects
   CHECK_FALSE(n.commit());
   check_at_rest(n);
 }
 
-TEST_CASE("durable answers: given a node that others may replace, when it refuses, then only after it has made sure that it leads") {
+TEST_CASE("durable answers: given a node that others may replace, then it confirms its leadership before it sends a rejection") {
   plain_node n;
   const auto id = n.ask("account", {}, deposit{1, "a"}).resource.id;
   bool leads = true;

@@ -29,7 +29,7 @@ idempotency_key key_of(std::uint8_t n) {
 
 }  // namespace
 
-TEST_CASE("node: given a crash, then its history goes on, given an empty disk, then another one begins") {
+TEST_CASE("node: the history continues after a crash, and a new history begins on an empty disk") {
   stepped_node n(test_system());
   const std::string history(n.node().history());
   CHECK(history.size() == 16);
@@ -53,15 +53,14 @@ TEST_CASE("entity: given a message that was handled, then it counts as outstandi
   CHECK(n.row<shadow>("shadow", 1));
 }
 
-TEST_CASE(
-    "entity: given aggregates found by key, when many ask for one key at once, also after sleep and a crash, then there is one aggregate") {
+TEST_CASE("entity: concurrent requests for one key reach one aggregate, even after passivation and a crash") {
   auto s = few_partitions();
   s.idle = milliseconds(500);
   plain_node n(s);
   answers all;
   for (int i = 0; i < 10; ++i) all.push_back(n.send("account", {}, transfer{1, "t", i % 2 == 0 ? "even" : "odd"}));
   n.run_until_idle();
-  n.advance(milliseconds(2000));  // all asleep
+  n.advance(milliseconds(2000));  // all entities are passivated
   CHECK(n.shared().active == 0);
   for (int i = 0; i < 2; ++i) all.push_back(n.send("account", {}, transfer{1, "t", i % 2 == 0 ? "even" : "odd"}));
   n.crash();
@@ -90,7 +89,7 @@ TEST_CASE("entity: given an aggregate that is gone, then it is not found, and a 
     check_disk(n);
     check_at_rest(n);
   }
-  // By key: a ledger without entries is gone, and booked again it is there under the number it had.
+  // By key: a ledger without entries is archived. A new entry restores it with its former number.
   plain_node n;
   fault once("replied:t", 1);
   const auto p = n.send("account", {}, transfer{1, "t", "l"});
@@ -182,9 +181,7 @@ TEST_CASE("entity: given an aggregate that was passivated with messages on their
   }
 }
 
-TEST_CASE(
-    "limits: given requests in flight up to the limit, when one more comes, then it is refused, when they are answered, the next is "
-    "taken") {
+TEST_CASE("limits: a request beyond the in-flight limit is rejected, and requests are accepted again after the others complete") {
   auto s = few_partitions();
   s.in_flight_max = 3;
   plain_node n(s);
@@ -200,7 +197,7 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE("limits: given a disk that is behind, when the journal's queue is full, then requests are refused until it has caught up") {
+TEST_CASE("limits: given a disk that is behind, when the journal's queue is full, then requests are rejected until it has caught up") {
   auto s = few_partitions();
   s.journal_queue_max = 5;
   plain_node n(s);
@@ -219,8 +216,8 @@ TEST_CASE("limits: given a disk that is behind, when the journal's queue is full
 }
 
 TEST_CASE(
-    "limits: given a disk without room for more, then the node is not ready and refuses requests, what is under way ends well, and all is "
-    "as before when there is room") {
+    "limits: given a full disk, then the node is not ready and rejects requests, finishes work in progress, and recovers when space is "
+    "freed") {
   const auto plan = std::make_shared<storage::fault_plan>();
   plain_node n(few_partitions(), storage::make_faulty_store(storage::make_memory_store(), plan));
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
@@ -243,7 +240,7 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE("limits: given a stopped receiver, when as many messages wait for it as may, then requests are refused until it has taken them") {
+TEST_CASE("limits: given a stopped receiver, when its backlog reaches the limit, then requests are rejected until it is consumed") {
   auto s = few_partitions();
   s.outbox_max = 4;
   plain_node n(s);
@@ -257,9 +254,7 @@ TEST_CASE("limits: given a stopped receiver, when as many messages wait for it a
   check_at_rest(n);
 }
 
-TEST_CASE(
-    "limits: given a busy aggregate, when as many wait for it as may, then the next is refused, durable messages never, and the rest are "
-    "served in order") {
+TEST_CASE("limits: a busy aggregate with a full queue rejects requests but never durable messages, and serves the queue in order") {
   auto s = few_partitions();
   s.mailbox_max = 2;
   s.contexts["ledger"].slow_min = s.contexts["ledger"].slow_max = milliseconds(100);
@@ -276,7 +271,7 @@ TEST_CASE(
   CHECK(b->ok());
   CHECK(c->ok());
   CHECK(n.row<account>("account", 1)->tags == "a,t,b,c,");
-  // A shadow that waits for a partner takes all that must arrive.
+  // A shadow that waits for a partner accepts all durable messages.
   answers all;
   all.push_back(n.send("account", 1, deposit{1, "ask1"}));
   n.run_until_idle();
@@ -340,9 +335,7 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE(
-    "idempotency: given an answered key, when its time is just not over, then the answer is given again, beyond it, the request is a new "
-    "one") {
+TEST_CASE("idempotency: a key returns the stored response until it expires, and afterwards the request counts as new") {
   auto s = few_partitions();
   s.idempotency_ttl = milliseconds(1000);
   plain_node n(s);
@@ -358,7 +351,7 @@ TEST_CASE(
   CHECK(later.resource.id == first.resource.id + 1);
   CHECK(n.rows_in(storage::table::idempotency) == 1);
   n.advance(milliseconds(12000));
-  CHECK(n.rows_in(storage::table::idempotency) == 0);  // the housekeeper forgot it
+  CHECK(n.rows_in(storage::table::idempotency) == 0);  // the housekeeper removed the key
   check_at_rest(n);
 }
 
@@ -368,13 +361,13 @@ TEST_CASE("idempotency: given a clock that is set days ahead, by mistake or at l
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}, key_of(1)).refused);
   n.clock().jump(std::chrono::hours(40 * 24));
   if (at_start) n.crash();
-  n.advance(milliseconds(30'000));  // the jump is followed, and the housekeeper has looked
+  n.advance(milliseconds(30'000));  // the clock has followed the jump, and the housekeeper has run
   CHECK(n.ask("account", {}, deposit{1, "a"}, key_of(1)).replayed);
   check_at_rest(n);
 }
 
 TEST_CASE("idempotency: given 20,000 keys a second whose time is over, then they go as fast, a thousand a commit at the most") {
-  constexpr std::uint64_t came = 100'000, young = 5'000;  // came: in the five seconds from one look to the next
+  constexpr std::uint64_t came = 100'000, young = 5'000;  // came: in the five seconds between two housekeeper runs
   plain_node n(few_partitions());
   const auto put = n.disk()->write();
   for (std::uint64_t k = 0; k < came + young; ++k) {
@@ -383,13 +376,13 @@ TEST_CASE("idempotency: given 20,000 keys a second whose time is over, then they
         storage::table::idempotency, storage::number_key(k * 0x9E3779B97F4A7C15) + storage::number_key(k),
         storage::idempotency_value(1, at, stored_id_of("account"), 1, storage::encode_row({k < came ? 1U : 2U, 1}, value::of(account{}))));
   }
-  std::string ages;  // nodes have worked for longer than a day since the first record
+  std::string ages;  // nodes have run for more than a day since the first record
   for (const std::uint64_t number : {0U, 2U, 25U * 3'600'000}) wire::put_varint(ages, number);
   put->put(storage::table::meta, storage::record_ages_key(), ages);
   put->commit();
   n.crash();
   n.run_until_idle();
-  n.advance_without_disk(milliseconds(5000));  // the housekeeper looks
+  n.advance_without_disk(milliseconds(5000));  // the housekeeper runs
   auto left = n.rows_in(storage::table::idempotency);
   for (int commits = 0; left > young && commits < 200; ++commits) {
     REQUIRE(n.commit());
@@ -401,7 +394,7 @@ TEST_CASE("idempotency: given 20,000 keys a second whose time is over, then they
   CHECK(left == young);
 }
 
-TEST_CASE("idempotency: given a refused request, when it comes again under its key, then it is tried again") {
+TEST_CASE("idempotency: given a rejected request, when it comes again under its key, then it is retried") {
   plain_node n;
   CHECK(n.ask("account", {}, deposit{-1, "a"}, key_of(1)).refused);
   CHECK(n.rows_in(storage::table::idempotency) == 0);
@@ -410,8 +403,8 @@ TEST_CASE("idempotency: given a refused request, when it comes again under its k
 }
 
 TEST_CASE(
-    "idempotency: given a key whose request changed nothing, when it comes again, then the answer is given again and the aggregate is as "
-    "it was") {
+    "idempotency: given a key whose request changed nothing, when it comes again, then the stored response is returned and the aggregate "
+    "is as it was") {
   plain_node n;
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
   REQUIRE_FALSE(n.ask("account", 1, transfer{1, "t", "l"}, key_of(2)).refused);

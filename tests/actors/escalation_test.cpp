@@ -1,4 +1,4 @@
-// Failures that go up the tree: a context that is restarted as a whole, and a node that gives up.
+// Failures that escalate in the supervision tree: a whole context restarts, or the node exits.
 #include <caf/send.hpp>
 
 #include "tests/actors/scenarios.hpp"
@@ -10,7 +10,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-/// Kills the partition as soon as it is there, so many times.
+/// Repeatedly kills the partition as soon as it has restarted.
 void kill_again_and_again(stepped_node& n, std::uint16_t context, int times_killed) {
   for (int killed = 0, waited = 0; killed < times_killed && waited < 100000; ++waited) {
     if (const auto victim = n.shared().directory.partition({context, 0}).get()) {
@@ -31,9 +31,7 @@ actors::runtime_settings impatient() {
 
 }  // namespace
 
-TEST_CASE(
-    "escalation: given a child that fails as often as it may, then it is restarted on its own, once more, and its context is restarted as "
-    "a whole") {
+TEST_CASE("escalation: a child is restarted alone up to the intensity, and one more failure restarts its whole context") {
   stepped_node n(test_system(), impatient());
   n.run_until_idle();
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
@@ -51,7 +49,7 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE("escalation: given failures further apart than the period, then nothing goes up the tree") {
+TEST_CASE("escalation: failures that are further apart than the period do not escalate") {
   auto s = impatient();
   s.restart_period = milliseconds(1000);
   stepped_node n(test_system(), s);
@@ -64,7 +62,7 @@ TEST_CASE("escalation: given failures further apart than the period, then nothin
   CHECK(n.shared().board.all().at("account/partition-0").restarts == 10);
 }
 
-TEST_CASE("escalation: given a context that fails as a whole more often than it may, then the node gives up and says why, once") {
+TEST_CASE("escalation: given a context that exceeds the restart intensity, then the node exits and reports the reason once") {
   stepped_node n(test_system(), impatient());
   n.run_until_idle();
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
@@ -81,7 +79,7 @@ TEST_CASE("escalation: given a context that fails as a whole more often than it 
   check_at_rest(n);
 }
 
-TEST_CASE("escalation: given a root supervisor that ends, then the node gives up and says so") {
+TEST_CASE("escalation: given a root supervisor that terminates, then the node exits and reports it") {
   stepped_node n(test_system(), impatient());
   n.run_until_idle();
   caf::anon_send_exit(n.node().root(), caf::exit_reason::kill);
@@ -90,13 +88,13 @@ TEST_CASE("escalation: given a root supervisor that ends, then the node gives up
 }
 
 TEST_CASE(
-    "escalation: given a context that is restarted as a whole at any step of a chain, then each caller has one answer and the books "
+    "escalation: given a context that is restarted as a whole at any step of a chain, then each caller gets one response and the books "
     "balance") {
   for (std::uint16_t context = 0; context < 3; ++context) {
     for (int step = 0, left = 1; left > 0; ++step) {
       CAPTURE(context, step);
       auto s = few_partitions();
-      s.restart_intensity = 1;  // two children at once are more than that: the context's failure, and the root's first
+      s.restart_intensity = 1;  // two simultaneous child failures exceed this: the context fails, which is the root's first failure
       stepped_node n(test_system(), s);
       const auto story = account_mix();
       story.prepare(n);
@@ -115,12 +113,12 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "escalation: given a node that gives up at any step of a chain, when it starts again, then each caller has one answer and the books "
+    "escalation: given a node that gives up at any step of a chain, when it starts again, then each caller gets one response and the books "
     "balance") {
   for (int step = 0, left = 1; left > 0; ++step) {
     CAPTURE(step);
     auto s = few_partitions();
-    s.restart_intensity = 0;  // any child's failure is the node's
+    s.restart_intensity = 0;  // any child's failure fails the node
     stepped_node n(test_system(), s);
     const auto story = account_mix();
     story.prepare(n);

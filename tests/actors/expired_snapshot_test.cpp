@@ -1,5 +1,4 @@
-// Readers whose snapshot ends before they do, as a store may have it: who can goes on with another one, and everybody else is asked to come
-// again.
+// A store may expire a snapshot that is still in use. Readers continue with a new snapshot if they can. Otherwise the client must retry.
 #include <nlohmann/json.hpp>
 
 #include "storage/store.hpp"
@@ -14,7 +13,7 @@ using storage::table;
 
 namespace {
 
-// The n-th look at one table is one too many, once.
+// Expires the snapshot once, at the n-th read of one table.
 class impatient_store final : public storage::wrapping_store {
  public:
   impatient_store() : wrapping_store(std::shared_ptr<storage::store>(storage::make_memory_store())) {}
@@ -57,7 +56,7 @@ struct node_on_impatience : stepped_node {
   const std::shared_ptr<impatient_store> kept;
 };
 
-// As a follower reads them, a few at a time.
+// Reads a few events at a time, like a stream consumer.
 std::vector<std::uint64_t> offsets(const system_facade& n, event_query q) {
   std::vector<std::uint64_t> all;
   for (bool at_end = false; !at_end;) {
@@ -72,7 +71,7 @@ std::vector<std::uint64_t> offsets(const system_facade& n, event_query q) {
 
 }  // namespace
 
-TEST_CASE("expired snapshot: given a query that takes too long, then its caller is asked to come again") {
+TEST_CASE("expired snapshot: given a query that takes too long, then its caller is asked to retry") {
   node_on_impatience n;
   (void)n.ask("account", {}, deposit{1, "a"});
   const collection_ref accounts{false, 0};
@@ -93,7 +92,7 @@ TEST_CASE("expired snapshot: given a query that takes too long, then its caller 
   CHECK(n.node().get(accounts, 1));
 }
 
-TEST_CASE("expired snapshot: given one at any look of a reader of events, then each event is read once") {
+TEST_CASE("expired snapshot: given an expiry at any read of an event reader, then each event is read once") {
   node_on_impatience n;
   for (int i = 0; i < 100; ++i) (void)n.ask("account", i == 0 ? std::nullopt : std::optional<std::uint64_t>(1), deposit{1, "a"});
   event_query all, history;

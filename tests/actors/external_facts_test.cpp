@@ -1,4 +1,4 @@
-// The commands of authentic webhooks: stored before they are answered, and never dropped.
+// The commands of authentic webhooks are stored before the response, and never dropped.
 #include <nlohmann/json.hpp>
 
 #include "tests/actors/carrier.hpp"
@@ -28,7 +28,7 @@ std::optional<rejection> resolve_only_letter(shipping_node& n, bool replay) {
 
 }  // namespace
 
-TEST_CASE("facts: one that was answered survives a crash at any step, and takes effect once") {
+TEST_CASE("facts: an acknowledged fact survives a crash at any step, and takes effect once") {
   for (int steps = 0, left = 1; left > 0; ++steps) {
     CAPTURE(steps);
     shipping_node n;
@@ -44,7 +44,7 @@ TEST_CASE("facts: one that was answered survives a crash at any step, and takes 
   }
 }
 
-TEST_CASE("facts: one is taken while its context is stopped, until the outbox is full") {
+TEST_CASE("facts: facts are accepted while their context is stopped, until the outbox is full") {
   auto settings = shipping_settings();
   settings.outbox_max = 1;
   shipping_node n(settings);
@@ -59,7 +59,7 @@ TEST_CASE("facts: one is taken while its context is stopped, until the outbox is
   CHECK(n.results_of(1) == "booked a, delivered, ");
 }
 
-TEST_CASE("facts: one that the decider refuses is a dead letter") {
+TEST_CASE("facts: a fact that the decider rejects becomes a dead letter") {
   shipping_node n;
   n.book("a");
   const auto sent = send_fact(n, 1, "unwanted");
@@ -83,7 +83,7 @@ TEST_CASE("facts: one for a number that does not exist is a dead letter, and all
   CHECK(n.book("b").resource.id == 2);
 }
 
-TEST_CASE("facts: its dead letter can be replayed once the aggregate exists") {
+TEST_CASE("facts: a dead-lettered fact can be replayed once the aggregate exists") {
   shipping_node n;
   send_fact(n, 1, "delivered");
   n.book("a");

@@ -1,4 +1,4 @@
-// A disk that fails at any of its operations: the node says so and answers nobody of the batch; what it finds at its next start is whole.
+// The disk fails at each operation in turn. The node reports the failure, acknowledges nothing in the batch, and restarts with intact data.
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::failing_store_test {
@@ -20,7 +20,7 @@ constexpr kind_of_failure failures[] = {{"io, lost", storage_errc::io, failed_co
                                         {"io, kept", storage_errc::io, failed_commit::kept},
                                         {"full", storage_errc::full, failed_commit::lost}};
 
-/// False: the story has fewer operations.
+/// Returns false if the scenario has fewer operations.
 bool fail_at(const scenario& story, std::uint64_t nth, const kind_of_failure& how, std::size_t batch_items_max) {
   CAPTURE(story.name, nth, how.name, batch_items_max);
   auto settings = few_partitions();
@@ -56,7 +56,7 @@ bool fail_at(const scenario& story, std::uint64_t nth, const kind_of_failure& ho
   if (how.after == failed_commit::lost) {
     story.check(n, all);
   } else {
-    // More may be there than anybody was told of: what was told, though, and by nobody's halves.
+    // Unacknowledged changes may exist. Acknowledged changes must exist, and no change may be partial.
     if (story.system().name == "testsystem")
       check_accounts(n);
     else
@@ -85,13 +85,11 @@ TEST_CASE("failing disk: given orders being canceled, when any operation fails, 
   fail_everywhere(cancel_orders());
 }
 
-TEST_CASE(
-    "failing disk: given accounts that are asked, told and reminded, when any operation fails, then each step is there once or not at "
-    "all") {
+TEST_CASE("failing disk: given asks, messages and timers, when any operation fails, then each step is applied at most once") {
   fail_everywhere(account_mix());
 }
 
-TEST_CASE("failing disk: given a batch that failed, then nobody of it was answered, also not those whose record is on disk") {
+TEST_CASE("failing disk: given a failed batch, then none of its requests is acknowledged, even if its record is on disk") {
   for (const auto& how : failures) {
     const auto disk = std::shared_ptr<storage::store>(storage::make_memory_store());
     const auto plan = std::make_shared<storage::fault_plan>();
@@ -107,7 +105,7 @@ TEST_CASE("failing disk: given a batch that failed, then nobody of it was answer
     CHECK(plan->operations(storage::write_operation::commit) >= 1);
     const auto commits = plan->operations(storage::write_operation::commit);
     n.run_until_idle();
-    CHECK(plan->operations(storage::write_operation::commit) == commits);  // a sync is never tried again
+    CHECK(plan->operations(storage::write_operation::commit) == commits);  // a sync is never retried
     n.crash_and_replace_store(disk);
     n.run_until_idle();
     CHECK(all_rows<account>(n, "account").size() == (how.after == failed_commit::kept ? 2U : 0U));

@@ -141,7 +141,7 @@ TEST_CASE("fan-out: given two asks to one aggregate, of which the second records
   CHECK(answer.resource.row.as<party>()->places == numbers{3, 3});
 }
 
-TEST_CASE("fan-out: given nobody to ask, then the command fails instead of succeeding without an event") {
+TEST_CASE("fan-out: given no partners to ask, then the command fails instead of succeeding without an event") {
   stepped_node n(theatre(), few_partitions());
   n.run_until_idle();
   const auto sent = n.send("party", {}, party_at({}));
@@ -150,7 +150,7 @@ TEST_CASE("fan-out: given nobody to ask, then the command fails instead of succe
   CHECK_FALSE(sent->ok());
 }
 
-TEST_CASE("fan-out: given a policy that tells several, when the node crashes while they wait, then each is told once") {
+TEST_CASE("fan-out: given a policy with several receivers, when the node crashes before delivery, then each gets the command once") {
   stepped_node n(theatre(), few_partitions());
   n.run_until_idle();
   const auto id = n.ask("party", {}, party_at({4, 8, 15})).resource.id;

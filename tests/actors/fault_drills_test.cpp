@@ -1,4 +1,4 @@
-// Each kind of fault on a whole node in virtual time: it strikes, it is counted, it heals when it is removed, and the books balance.
+// Each kind of fault on a whole node in virtual time: it fires and is counted, the node recovers after its removal, and the books balance.
 #include <caf/send.hpp>
 #include <nlohmann/json.hpp>
 
@@ -390,7 +390,7 @@ TEST_CASE("faults: given a wall clock that jumps ahead and back again, then time
   REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "first"}).refused);
   const auto id = add(n, {{"target", "node"}, {"kind", "jump"}, {"byMs", 40 * 24 * 3'600'000LL}});
   until(5'000);
-  (void)n.shared().time.wall();  // somebody looks, and again when the jump has lasted
+  (void)n.shared().time.wall();  // read the clock now, and again after the jump has persisted
   until(20'000);
   REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "second"}).refused);
   CHECK(n.shared().time.jumped_ms() > 0);
@@ -406,7 +406,7 @@ TEST_CASE("faults: given a wall clock that jumps ahead and back again, then time
   SECTION("over a restart") { n.crash(); }
   until(203'000);
   CHECK(rang(",second,") == 1);
-  // What was dated ahead dates nothing behind it.
+  // A timestamp in the future does not affect later records.
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "today"}).refused);
   CHECK(n.shared().records.last() == n.clock().wall());
   CHECK_FALSE(n.node().health()["clock"].contains("recordsAheadMs"));

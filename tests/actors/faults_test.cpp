@@ -1,4 +1,4 @@
-// What a fault may say, and what the board makes of it.
+// Validation of faults, and their handling in the fault registry.
 #include "actors/runtime/faults.hpp"
 
 #include <catch2/catch.hpp>
@@ -189,7 +189,7 @@ TEST_CASE("fault board: who asks is struck by what names him") {
   CHECK_FALSE(board.at_projector(account_context, 0));
   CHECK_FALSE(board.at_child("account/partition-0", 0));
   CHECK(board.at_child("account/partition-1", 0));
-  CHECK_FALSE(board.at_child("account/partition-1", 0));  // once, unless more was asked for
+  CHECK_FALSE(board.at_child("account/partition-1", 0));  // fires once by default
   CHECK(board.at_commit(0)->kind == fault_kind::full);
 }
 

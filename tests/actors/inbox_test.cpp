@@ -52,7 +52,7 @@ using list = std::vector<std::uint64_t>;
 
 }  // namespace
 
-TEST_CASE("inbox: given one that is closed, when a message comes, then it is let go: it is on disk") {
+TEST_CASE("inbox: a closed inbox drops a new message, because it is on disk") {
   inbox in(here, 1);
   CHECK(in.classify(ref(5)) == inbox::verdict::never);
 }
@@ -64,7 +64,7 @@ TEST_CASE("inbox: given messages on disk around the barrier, when it reads, then
   d.put_message(ref(15, 1, {2, 2}));
   inbox in(here, 1);
   in.open();
-  CHECK(in.classify(ref(10)) == inbox::verdict::later);  // where the barrier will be is not known yet
+  CHECK(in.classify(ref(10)) == inbox::verdict::later);  // the barrier's position is not known yet
   in.barrier_passed(30);
   CHECK(in.classify(ref(30)) == inbox::verdict::never);
   CHECK(in.classify(ref(31)) == inbox::verdict::later);
@@ -78,7 +78,7 @@ TEST_CASE("inbox: given messages on disk around the barrier, when it reads, then
   CHECK_FALSE(in.was_read(ref(31)));
 }
 
-TEST_CASE("inbox: given more on disk than one read may take, when it reads on, then nothing is left out and nothing comes twice") {
+TEST_CASE("inbox: given more messages on disk than fit in one read, then further reads skip and repeat none") {
   disk d;
   for (std::uint64_t s = 1; s <= 10; ++s)
     for (std::uint32_t i = 1; i <= 2; ++i) d.put_message(ref(s, i));
@@ -93,7 +93,7 @@ TEST_CASE("inbox: given more on disk than one read may take, when it reads on, t
   CHECK(all == list{1, 1, 2, 2, 3, 3, 4, 4, 5, 5, 6, 6, 7, 7, 8, 8, 9, 9, 10, 10});
 }
 
-TEST_CASE("inbox: given too many kept, when they are let go, then a further barrier brings them from disk and the order holds") {
+TEST_CASE("inbox: given too many stashed messages, when they are dropped, then another barrier reloads them from disk in order") {
   disk d;
   for (std::uint64_t s = 1; s <= 4; ++s) d.put_message(ref(s));
   inbox in(here, 1);
@@ -113,7 +113,7 @@ TEST_CASE("inbox: given too many kept, when they are let go, then a further barr
   CHECK(in.classify(ref(5)) == inbox::verdict::now);
 }
 
-TEST_CASE("inbox: given holds on disk, then those of an earlier run are left steps, and none is read as a message") {
+TEST_CASE("inbox: given holds on disk, then those of an earlier run are abandoned steps, and none is read as a message") {
   disk d;
   d.put_hold(ref(5, 0));
   d.put_message(ref(6));
@@ -154,7 +154,7 @@ TEST_CASE("inbox: given a live one, when it is opened again, then it reads from 
   CHECK(d.read(in) == list{1, 2});
 }
 
-TEST_CASE("inbox: given bytes on disk that are no message, when it reads, then it says so") {
+TEST_CASE("inbox: given stored bytes that are not a message, then reading reports an error") {
   disk d;
   d.put(ref(1), "\x01\xff\xff");
   inbox in(here, 100);

@@ -1,4 +1,4 @@
-// Any actor is killed at any moment: whoever asked gets one answer, and the books balance.
+// Any actor is killed at any moment: each caller gets one response, and the books balance.
 #include <caf/send.hpp>
 
 #include "tests/actors/scenarios.hpp"
@@ -35,7 +35,7 @@ void rest(stepped_node& n) {
   n.advance(milliseconds(1300));
 }
 
-/// False: the story was over before that step.
+/// Returns false if the scenario finished before that step.
 bool cut(const scenario& story, const victim& who, int step, bool with_disk) {
   stepped_node n(story.system(), few_partitions());
   story.prepare(n);
@@ -45,7 +45,7 @@ bool cut(const scenario& story, const victim& who, int step, bool with_disk) {
   for (int i = 0; i < step; ++i)
     if (!n.step()) return false;
   caf::anon_send_exit(target, caf::exit_reason::kill);
-  if (!with_disk) n.advance_without_disk(milliseconds(20));  // it is back before anything of its predecessor is on disk
+  if (!with_disk) n.advance_without_disk(milliseconds(20));  // it restarts before its predecessor's appends are durable
   rest(n);
   CAPTURE(story.name, who.name, step, with_disk);
   for (const auto& p : all) CHECK(p->answers == 1);
@@ -54,7 +54,7 @@ bool cut(const scenario& story, const victim& who, int step, bool with_disk) {
   return true;
 }
 
-/// False: the exchange was over before that step.
+/// Returns false if the exchange finished before that step.
 bool cut_and_ask_again(const victim& who, int step, std::uint64_t seed) {
   rng random(seed);
   stepped_node n(rewards::rewards(), lanes_one_by_one());
@@ -62,7 +62,7 @@ bool cut_and_ask_again(const victim& who, int step, std::uint64_t seed) {
   for (int taken = 0; taken < step; ++taken)
     if (!n.step()) return false;
   if (const auto target = who.find(n)) caf::anon_send_exit(target, caf::exit_reason::kill);
-  // Asked again as soon as the first answer is there, while what the first one began is still under way.
+  // Retry right after the first response, while the work of the first request is still in progress.
   for (auto& jobs = n.coordinator().jobs; !first->done();) {
     if (jobs.empty() && !n.commit()) n.pass_time(milliseconds(1));
     if (jobs.empty()) continue;
@@ -96,13 +96,12 @@ TEST_CASE("kill: given orders being canceled, when any actor is killed at any st
 }
 
 TEST_CASE(
-    "kill: given accounts that are asked, told and reminded, when any actor is killed at any step, then each has one answer and the books "
+    "kill: given asks, messages and timers, when any actor is killed at any step, then each caller gets one response and the books "
     "balance") {
   cut_everywhere(account_mix());
 }
 
-TEST_CASE(
-    "kill: given a step that is not on disk yet, when its partition comes back before the disk does, then the next step builds on it") {
+TEST_CASE("kill: given an uncommitted step, when its partition restarts before the commit, then the next step builds on it") {
   stepped_node n(test_system(), few_partitions());
   n.run_until_idle();
   REQUIRE_FALSE(n.ask("account", {}, deposit{100, "open"}).refused);
@@ -128,9 +127,8 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "kill: given a wallet being exchanged, when a gate or a partition is killed at any step and the caller asks again at once, then only "
-    "an "
-    "exchanged wallet has a gift") {
+    "kill: given an exchange, when a bulkhead or partition is killed at any step and the caller retries, then only an exchanged wallet has "
+    "a gift") {
   for (const auto& who : victims_of(rewards::rewards())) {
     if (who.name.starts_with("wallet") || who.name.starts_with("gift"))
       for (std::uint64_t seed = 1; seed <= 10; ++seed)

@@ -1,4 +1,4 @@
-// The journal's own threads: what nobody waits for, and what somebody waits for.
+// Deferrable and urgent appends, on the journal's real threads.
 #include <catch2/catch.hpp>
 #include <chrono>
 #include <future>
@@ -46,7 +46,7 @@ bool comes(const std::future<void>& f) { return f.wait_for(10s) == std::future_s
 
 }  // namespace
 
-TEST_CASE("linger: given a step for which nobody waits, when one comes for which somebody does, then one commit takes both") {
+TEST_CASE("deferrable appends: a deferrable append shares the commit of the next urgent append") {
   writer w(1h);
   const auto patient = w.append("patient", true);
   const auto urgent = w.append("urgent", false);
@@ -56,7 +56,7 @@ TEST_CASE("linger: given a step for which nobody waits, when one comes for which
   CHECK(w.committed_once());
 }
 
-TEST_CASE("linger: given a commit, when its outputs run, then what somebody waits for is first") {
+TEST_CASE("deferrable appends: the on_durable callbacks of urgent appends run first") {
   writer w(1h);
   std::string ran;
   const auto append = [&](char name, bool deferrable) {
@@ -72,14 +72,14 @@ TEST_CASE("linger: given a commit, when its outputs run, then what somebody wait
   CHECK(ran == "cab");
 }
 
-TEST_CASE("linger: given a step for which nobody waits, when nothing else comes, then it is written after its time") {
+TEST_CASE("deferrable appends: a single deferrable append is committed after its delay") {
   writer w(1ms);
   CHECK(comes(w.append("alone", true)));
   writer at_once(0ms);
   CHECK(comes(at_once.append("alone", true)));
 }
 
-TEST_CASE("linger: given many steps for which nobody waits, then they do not wait for more") {
+TEST_CASE("deferrable appends: many deferrable appends are committed without waiting for more") {
   writer w(1h);
   std::future<void> last;
   for (int n = 0; n < 200; ++n) last = w.append(std::to_string(n), true);
@@ -92,7 +92,7 @@ TEST_CASE("linger: given many steps for which nobody waits, then they do not wai
   CHECK(fewer.committed_once());
 }
 
-TEST_CASE("linger: given a step for which nobody waits, when the journal stops, then it is written") {
+TEST_CASE("deferrable appends: a deferrable append is committed when the journal stops") {
   writer w(1h);
   const auto patient = w.append("patient", true);
   w.log.stop();

@@ -1,4 +1,4 @@
-// Timers with a name: one that is replaced or cancelled is never handled, wherever it is at that moment.
+// Named timers: a replaced or cancelled timer is never handled, at any stage of its delivery.
 #include <caf/send.hpp>
 #include <crema/system_builder.hpp>
 #include <nlohmann/json.hpp>
@@ -39,7 +39,7 @@ result<outcome> decide(const alarm_clock& s, const ring& c, const given&) {
   return c.tag == "snooze" ? std::move(noted).then_after(c.name, 100ms, compose<ring>(client_operation{c.name, "!"})) : std::move(noted);
 }
 
-// Asks clock 1, and then a waiter, which takes a second and refuses if the verdict is "no".
+// Asks clock 1, and then a waiter, which takes a second and rejects if the verdict is "no".
 struct verdict {
   std::string verdict;
   static field_list fields() { return {field<&verdict::verdict>("verdict")}; }
@@ -116,7 +116,7 @@ TEST_CASE("named timers: a cancelled timer leaves the table and the count at onc
   CHECK(n[0].node().causal_tree(0, 1).dump().find(R"("state":"cancelled")") != std::string::npos);
 }
 
-TEST_CASE("named timers: of two in one decision the later counts, and a timer's command can set its name again") {
+TEST_CASE("named timers: the later of two timers in one decision wins, and a timer's command can reuse its name") {
   CHECK(inn_shards("twice").steps_at_rest() == "(twice)twice");
   CHECK(inn_shards("snooze").steps_at_rest() == "(snooze)snooze!");
 }

@@ -1,4 +1,4 @@
-// Notifications: late if they must, never lost, each under one id.
+// Notifications may be late, but are never lost, and each keeps its id.
 #include <caf/send.hpp>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -29,7 +29,7 @@ std::vector<std::string> told(const stepped_node& n) {
   return all;
 }
 
-// Tells each of the receivers something.
+// Sends notifications to each receiver.
 void tell(stepped_node& n, const std::string& name, int from, int to) {
   for (int i = from; i < to; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to " + name + std::to_string(i) + ": hello"}).refused);
 }
@@ -57,7 +57,7 @@ void replay(stepped_node& n, const nlohmann::json& letter) {
 
 }  // namespace
 
-TEST_CASE("notifications: given more receivers than places who take nothing for now, then all others are told at once") {
+TEST_CASE("notifications: given more unavailable receivers than slots, then all other receivers are notified immediately") {
   stepped_node n(test_system(), places(4));
   n.run_until_idle();
   n.sink->answers = [](const outgoing_notification& o) {
@@ -114,7 +114,7 @@ TEST_CASE("notifications: given receivers that hang, then tries that come again 
   CHECK(told(n).size() == 3);
 }
 
-TEST_CASE("notifications: given a try too many, then it is a dead letter, replayed, it arrives under the id that it had") {
+TEST_CASE("notifications: a notification that exceeds its attempts becomes a dead letter, and keeps its id when replayed") {
   auto s = places(2);
   s.notify_tries_max = 3;
   stepped_node n(test_system(), s);
@@ -138,7 +138,7 @@ TEST_CASE("notifications: given a try too many, then it is a dead letter, replay
   check_at_rest(n);
 }
 
-TEST_CASE("notifications: given one that is too old, then it is a dead letter, also where restarts came in between") {
+TEST_CASE("notifications: an expired notification becomes a dead letter, even across restarts") {
   auto s = places(2);
   s.notify_age_max = milliseconds(5000);
   stepped_node n(test_system(), s);
@@ -156,7 +156,7 @@ TEST_CASE("notifications: given one that is too old, then it is a dead letter, a
   check_at_rest(n);
 }
 
-TEST_CASE("notifications: given a receiver that says how long to wait, then it is not tried before") {
+TEST_CASE("notifications: given a receiver that requests a delay, then no attempt is made before it ends") {
   stepped_node n(test_system(), places(2));
   n.run_until_idle();
   n.sink->answers = [](const outgoing_notification&) { return delivery_report{verdict::try_again, "busy", milliseconds(7000)}; };
@@ -210,9 +210,7 @@ TEST_CASE("limits: given a full outbox, then only what would add to it is refuse
 }
 
 TEST_CASE(
-    "notifications: given a receiver that is dead for long, when more wait than memory may hold, then all are delivered when it is back, "
-    "and "
-    "nothing was slowed") {
+    "notifications: given a long outage and a backlog beyond the memory limit, then all are delivered afterwards, and nothing was slowed") {
   constexpr int letters = 11500;  // beyond what the dispatcher keeps in memory
   auto s = few_partitions();
   s.active_max = 1000;
@@ -240,7 +238,7 @@ TEST_CASE(
   for (const auto& l : n.sink->delivered) CHECK(id_of.emplace(l.text, l.id).first->second == l.id);
 }
 
-TEST_CASE("notifications: given a step that is not on disk yet, then nobody is told of it, after the commit, he is") {
+TEST_CASE("notifications: a notification is sent only after its step is committed") {
   stepped_node n(test_system(), few_partitions());
   n.run_until_idle();
   (void)n.send("account", {}, deposit{1, "a"});
@@ -257,9 +255,7 @@ TEST_CASE("notifications: given a step that is not on disk yet, then nobody is t
 }
 
 TEST_CASE(
-    "notifications: given letters under way, when the node crashes or the dispatcher is killed at any step, then each is delivered at "
-    "least once, "
-    "under one id") {
+    "notifications: given a crash or a killed dispatcher at any step of delivery, then each is delivered at least once, with one id") {
   for (const bool killed : {false, true}) {
     for (int step = 0, left = 1; left > 0; ++step) {
       CAPTURE(killed, step);
@@ -297,7 +293,8 @@ TEST_CASE("notifications: given free places, then what one person is told about 
   CHECK(texts(n) == std::multiset<std::string>{"to bert: the same thing", "to ann: another thing"});
 }
 
-TEST_CASE("notifications: given tries that fail, are refused or given up at random, then each person hears of each thing in order") {
+TEST_CASE(
+    "notifications: given attempts that randomly fail, are rejected or are abandoned, then the order per person and subject is kept") {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);
     auto settings = places(4);
@@ -313,7 +310,7 @@ TEST_CASE("notifications: given tries that fail, are refused or given up at rand
       for (std::uint64_t thing = 1; thing <= 3; ++thing)
         (void)n.send("account", thing, deposit{1, "to ann: " + std::to_string(thing) + " " + std::to_string(step)});
     for (int i = 0; i < 100 && (i == 0 || n.rows_in(storage::table::outbox) > 0); ++i) n.advance(milliseconds(1000));
-    std::map<std::string, std::string> last;  // by person and thing
+    std::map<std::string, std::string> last;  // by person and subject
     for (const auto& l : n.sink->delivered)
       if (l.to == "ann") CHECK(std::exchange(last[l.text.substr(0, l.text.size() - 1)], l.text) < l.text);
     CHECK(n.sink->delivered.size() + n.node().inspect("deadletters").size() == 33);

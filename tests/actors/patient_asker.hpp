@@ -1,4 +1,4 @@
-// Stands for account 1: asks a ledger to book, and keeps the ticket for as long as the test likes. The step is on disk, and pending.
+// Acts as account 1: asks a ledger to book, and holds the ticket until the test releases it. The step is durable and pending.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// Handlers that throw: now and then, always, half-way through a chain, while folding; and the dead letters they leave.
+// Handlers that throw (sometimes, always, within a chain, or while folding), and the resulting dead letters.
 #include <nlohmann/json.hpp>
 
 #include "tests/actors/books.hpp"
@@ -40,7 +40,7 @@ TEST_CASE(
   const auto id = n.opened();
   fault always("note:b");
   for (const auto* tag : {"a", "b", "c", "d"}) CHECK_FALSE(n.ask("account", id, deposit{1, tag}).refused);
-  CHECK(thrown("note:b") == 1);  // the next attempt waits for its time
+  CHECK(thrown("note:b") == 1);  // the next attempt is not due yet
   CHECK(n.row<shadow>("shadow", id)->tags == "open,a,");
   n.advance(milliseconds(4));
   CHECK(thrown("note:b") == 1);  // the shortest back-off is half of 10 ms
@@ -60,8 +60,7 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE(
-    "poison: given a dead letter, when it is replayed, then it dies again while the cause is there and is handled once when it is gone") {
+TEST_CASE("poison: a replayed dead letter fails again while the cause persists, and is handled once after it is fixed") {
   for (const bool crashed : {false, true}) {
     poison_node n;
     const auto id = n.opened();
@@ -76,7 +75,7 @@ TEST_CASE(
     REQUIRE(letters.size() == 1);
     const auto first = letters[0]["id"].get<std::uint64_t>();
     n.settle_letter(first, true);
-    n.advance(milliseconds(20000));  // the back-off goes on from where it was
+    n.advance(milliseconds(20000));  // the back-off continues from its previous value
     letters = n.node().inspect("deadletters");
     REQUIRE(letters.size() == 1);
     CHECK(letters[0]["id"] != first);
@@ -127,8 +126,8 @@ TEST_CASE("poison: given a dead letter, when it is dropped, then it is gone and 
 }
 
 TEST_CASE(
-    "poison: given a request that always throws, when its attempts are used up, then its caller is told 'failed' once, and the letter is "
-    "there") {
+    "poison: given a request that always throws, when its attempts are used up, then its caller gets one failure, and a dead letter "
+    "exists") {
   poison_node n;
   const auto id = n.opened();
   fault always("decide:x");
@@ -146,7 +145,7 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE("poison: given a caller with little time, when its request keeps throwing, then it is told in the end, and exactly once") {
+TEST_CASE("poison: given a short deadline, when the request keeps throwing, then its caller gets exactly one response") {
   poison_node n;
   const auto id = n.opened();
   fault always("decide:x");
@@ -159,7 +158,7 @@ TEST_CASE("poison: given a caller with little time, when its request keeps throw
 }
 
 TEST_CASE(
-    "poison: given an ask that always throws, when its attempts are used up, then the whole chain is refused and nothing of it is kept") {
+    "poison: given an ask that always throws, when its attempts are used up, then the whole chain is rejected and nothing of it is kept") {
   poison_node n;
   const auto id = n.opened();
   fault always("book:t");
@@ -198,8 +197,7 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "poison: given a decider that throws after its partner's step, then the caller is told, the partner's step is undone, nothing is "
-    "kept") {
+    "poison: given a decider that throws after its partner's step, then the request fails, that step is undone, and nothing is kept") {
   poison_node n;
   const auto id = n.opened();
   fault once("replied:t", 1);
@@ -221,7 +219,7 @@ TEST_CASE(
   poison_node n;
   const auto id = n.opened();
   CHECK_FALSE(n.ask("account", id, transfer{1, "before", "l"}).refused);
-  REQUIRE(n.node().ready());  // so that it is not merely starting below
+  REQUIRE(n.node().ready());  // so that startup is not the cause of the state below
   fault once("replied:t", 1);
   fault always("unbook:t");
   const auto p = n.send("account", id, transfer{7, "t", "l"});
@@ -245,12 +243,12 @@ TEST_CASE(
   CHECK(n.node().health()["undos"]["failing"] == 1);
   CHECK(n.node().causal_tree(n.system().context_named("ledger").index, 1).dump().find("its undo (unbook) failed") != std::string::npos);
 
-  // What it holds open: readiness, the figure of what is under way, the hold on disk. Its aggregate goes on meanwhile.
+  // It affects readiness, the in-flight gauge and the stored hold. Its aggregate keeps handling commands.
   CHECK_FALSE(n.node().ready());
   CHECK(n.shared().dispatcher.compensations() == 1);
   CHECK(n.rows_in(storage::table::outbox) == 1);
   const auto beside = n.send("account", id, transfer{2, "beside", "l"});
-  n.advance(milliseconds(1500));  // it may be restarting after a try
+  n.advance(milliseconds(1500));  // it may be restarting after an attempt
   REQUIRE(beside->answers == 1);
   CHECK_FALSE(beside->answer->refused);
   CHECK(n.row<ledger>("ledger", 1)->sum == 10);
@@ -277,8 +275,8 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "poison: given an undo that needs a partner itself, when that partner is stopped or fails now and then, then the undo waits for it and "
-    "is not lost") {
+    "poison: given an undo that needs a partner itself, when that partner is stopped or fails intermittently, then the undo waits for it "
+    "and is not lost") {
   for (const bool stopped : {true, false}) {
     CAPTURE(stopped);
     poison_node n;
@@ -317,7 +315,8 @@ TEST_CASE("poison: given an undo that sets a timer, then nothing counts as under
   CHECK(n.shared().dispatcher.compensations() == 0);
 }
 
-TEST_CASE("poison: given an event that throws while it is folded, then nothing is recorded and the caller is told, the aggregate goes on") {
+TEST_CASE(
+    "poison: given an event that throws while it is folded, then the request fails, nothing is recorded, and the aggregate stays usable") {
   poison_node n;
   const auto id = n.opened();
   fault always("evolve:e");
@@ -334,7 +333,7 @@ TEST_CASE("poison: given an event that throws while it is folded, then nothing i
   check_at_rest(n);
 }
 
-TEST_CASE("poison: given an event that nobody folds, then nothing is recorded and the caller is told") {
+TEST_CASE("poison: given an event without an evolve, then the request fails and nothing is recorded") {
   poison_node n;
   const auto id = n.opened();
   const auto p = n.send("account", id, confuse{});
@@ -345,8 +344,7 @@ TEST_CASE("poison: given an event that nobody folds, then nothing is recorded an
   check_at_rest(n);
 }
 
-TEST_CASE(
-    "poison: given a refusal that is part of the history and cannot be folded, then the caller is told once and the aggregate goes on") {
+TEST_CASE("poison: given a recorded rejection that cannot be folded, then the caller gets one response and the aggregate stays usable") {
   poison_node n;
   const auto id = n.opened();
   {
@@ -384,7 +382,8 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "poison: given a message whose handler asks a partner, when the partner always fails, then it is a dead letter and the others go on") {
+    "poison: given a message whose handler asks a partner, when the partner always fails, then it is a dead letter and the others "
+    "continue") {
   poison_node n;
   const auto id = n.opened();
   fault always("book:ask1");

@@ -1,4 +1,4 @@
-// Two hundred seeds, each its own order of everything: which actor runs next, when the disk commits, who is killed, what is stopped.
+// Each of 200 seeds determines a schedule: which actor runs next, when the disk commits, and which kills and stops occur.
 #include <algorithm>
 #include <caf/send.hpp>
 #include <functional>
@@ -21,7 +21,7 @@ class player {
 
   std::uint64_t below(std::uint64_t limit) { return random_() % limit; }
 
-  /// Some actor that can run does, or the disk commits, or a little time passes.
+  /// Runs one runnable actor, commits, or advances the time a little.
   void step() {
     auto& jobs = n_.coordinator().jobs;
     if (jobs.empty() || below(10) == 0) {
@@ -59,7 +59,7 @@ void settle_everything(stepped_node& n) {
   n.advance(milliseconds(8000));
 }
 
-// A fault of any kind that a node survives, for a while or a few times.
+// Injects any kind of non-fatal fault, limited by duration or count.
 void inject_something(stepped_node& n, player& p) {
   const auto any_context = [&] { return n.system().contexts[p.below(3)].name; };
   const auto any_link = [&] { return any_context() + "->" + any_context(); };
@@ -94,13 +94,13 @@ void inject_something(stepped_node& n, player& p) {
     default:
       is("throw", any_context());
       f["count"] = 2;
-      break;  // fewer than kill a message, also with those that are armed
+      break;  // too few to dead-letter a message, even with the armed faults
   }
   const auto added = n.node().add_fault(f);
   if (!added) FAIL(f.dump() << added.why().detail);
 }
 
-// What happens meanwhile, after each request.
+// Runs after each request.
 using trouble = std::function<void(stepped_node&, player&)>;
 
 void accounts_in_trouble(bool faults, const trouble& meanwhile) {
@@ -108,7 +108,7 @@ void accounts_in_trouble(bool faults, const trouble& meanwhile) {
     INFO("CREMA_SEEDS=" << seed);
     auto s = few_partitions();
     s.faults_enabled = faults;
-    if (faults) s.poison_attempts = 50;  // a message that dies is not told, and the accounts here count on each
+    if (faults) s.poison_attempts = 50;  // a dead letter is not delivered, and the checks need every message
     s.seed = seed;
     s.batch_items_max = seed % 3 == 0 ? 1 : 4096;
     s.idle = milliseconds(seed % 2 == 0 ? 20 : 30000);
@@ -152,7 +152,7 @@ void accounts_in_trouble(bool faults, const trouble& meanwhile) {
       const auto told = n.row<shadow>("shadow", id);
       REQUIRE(told.has_value());
       CHECK(told->sum == a.balance);
-      CHECK(told->tags == a.tags);  // in order, also where a message had to be tried again
+      CHECK(told->tags == a.tags);  // in order, even if a message was retried
     }
     for (const auto& [id, l] : all_rows<ledger>(n, "ledger")) held += l.sum;
     CHECK(there == expected);
@@ -178,13 +178,14 @@ void kills_stops_and_crashes(stepped_node& n, player& p) {
 }  // namespace
 
 TEST_CASE(
-    "random schedule: given a mixed workload of accounts with faults, kills, stops and crashes, then every answer holds and the books "
-    "balance, for 200 seeds") {
+    "random schedule: given a mixed workload of accounts with faults, kills, stops and crashes, then every response is correct and the "
+    "books balance, for 200 seeds") {
   accounts_in_trouble(false, kills_stops_and_crashes);
 }
 
 TEST_CASE(
-    "random schedule: given injected faults of every kind on top of that, then every answer holds and the books balance, for 200 seeds") {
+    "random schedule: given the mixed workload with injected faults of every kind, then responses are correct and the books balance, for "
+    "200 seeds") {
   accounts_in_trouble(true, [](stepped_node& n, player& p) {
     if (p.below(4) == 0) inject_something(n, p);
     kills_stops_and_crashes(n, p);

@@ -1,4 +1,4 @@
-// What deciders read without a message: in one shard, and from the copies of several (ADR 105).
+// Reference data, which deciders read without a message: in one shard, and from copies in several shards (ADR 105).
 #include "actors/runtime/reference_data.hpp"
 
 #include <caf/send.hpp>
@@ -64,7 +64,7 @@ struct tills : stepped_shards {
       if ((*this)[0].system().context_named("order").shard_for(0, value::of(c), size()) == shard) return run(shard, "order", {}, c);
     }
   }
-  // Without any time passing.
+  // Does not advance the time.
   bool sells_at(shard_id shard, std::int64_t price) {
     const auto wrong = order(shard, price + 1);
     return wrong->done() && !wrong->ok() && order(shard, price)->ok();
@@ -113,7 +113,7 @@ TEST_CASE("reference data: a change counts from its answer on, and after a resta
   CHECK(n.order_at(200)->ok());
 }
 
-TEST_CASE("reference data: given an answered change, then orders and refusals need no other shard, and nothing is sent") {
+TEST_CASE("reference data: given an acknowledged change, then orders and rejections need no other shard, and nothing is sent") {
   tills all;
   CHECK(all.set_price(200)->answer.value().pending_shards.empty());
   all.wait(1s);

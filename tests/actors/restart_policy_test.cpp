@@ -35,7 +35,7 @@ TEST_CASE("restart policy: given failures in a row, then the back-off doubles up
   CHECK(p.on_failure(1000, 0) == milliseconds(10));
 }
 
-TEST_CASE("back-off: given any random number, then at most half of it is taken off, and it is never nothing") {
+TEST_CASE("back-off: jitter removes at most half of the delay, and the delay is never zero") {
   for (std::uint64_t random = 0; random < 1000; ++random) {
     const auto wait = backoff(4, milliseconds(10), milliseconds(1000), random);
     CHECK(wait >= milliseconds(40));

@@ -77,7 +77,7 @@ struct office : with_courier, stepped_shards {
     run_until_idle();  // a context that is starting refuses requests
     REQUIRE_FALSE((*this)[in].ask("letter", {}, compose<post_letter>(addressee{name})).refused);
   }
-  // Their requests get no answer. Returns them, by body.
+  // The requests get no response. Returns them, keyed by body.
   std::map<std::string, http_request> post_unanswered(const std::vector<std::string>& names) {
     courier->answers = [](const http_request&) { return std::nullopt; };
     for (shard_id i = 0; i < names.size(); ++i) post(i % size(), names[i]);
@@ -140,7 +140,7 @@ TEST_CASE("restored calls: a restore at any step of a call leaves it one result"
   }
 }
 
-TEST_CASE("restored calls: one whose result a restore has cut off is sent under its key, but only while the service knows that") {
+TEST_CASE("restored calls: a call whose result was cut off by a restore is resent with its key, but only while the service knows the key") {
   office n(1);
   n.post(0, "a");
   const auto sent = n.take_requests();
@@ -208,7 +208,7 @@ TEST_CASE("restored calls: a service that is not used is paused only if calls wa
   CHECK(n.is_paused(0));
 }
 
-TEST_CASE("restored calls: data that begin a new history, as a backup does that is served, are paused too") {
+TEST_CASE("restored calls: calls are also paused when data begin a new history, as a served backup does") {
   office n(1);
   n.post(0, "a");
   n[0].stop();
@@ -267,7 +267,7 @@ TEST_CASE("restored calls: a version that no longer declares a call does not sta
   n[0].stop();
   CHECK_THROWS_WITH(stepped_node(post_office(false), n.settings(), n[0].disk()), Catch::Contains("deliver"));
   auto newer = post_office();
-  newer.policies.push_back({&type_of<compared>(), &type_of<note_outcome>()});  // so that what waits is checked
+  newer.policies.push_back({&type_of<compared>(), &type_of<note_outcome>()});  // so that pending calls are checked
   CHECK_NOTHROW(stepped_node(std::move(newer), n.settings(), n[0].disk()));
 }
 

@@ -1,4 +1,4 @@
-// Rules that cost nothing until something fails: each has a test here that sees its absence (tests/mutants/ has the absences).
+// Safeguards that matter only after a failure. Each test here fails without its safeguard (tests/mutants/ removes them).
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 
@@ -18,7 +18,7 @@ const storage::address first_ledger{ledgers, 1, {}};
 struct plain_node : stepped_node {
   explicit plain_node(actors::runtime_settings s = few_partitions()) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
 
-  // Until a ledger's step waits for its asker's record.
+  // Steps until a ledger's step waits for its caller's record.
   void step_until_a_step_is_held() {
     while (!shared().holds.any(first_ledger)) REQUIRE(step());
   }
@@ -83,7 +83,7 @@ TEST_CASE("safeguard: given a lane that starts, when a caller came before an und
   patient_asker asker(n, "l");
   const auto lane = n.shared().locations.lane_of({ledgers, 0, "l"});
   caf::anon_send_exit(n.shared().directory.partition(lane).get(), caf::exit_reason::kill);
-  n.advance_without_disk(milliseconds(500));  // a new one waits for its barrier
+  n.advance_without_disk(milliseconds(500));  // the restarted actor waits for its barrier
   const auto caller = n.send("ledger", {}, look_over{"l"});
   n.run_actors();
   REQUIRE(caller->answers == 0);
@@ -127,7 +127,7 @@ TEST_CASE("safeguard: given messages that come while a lane starts, few or more 
     plain_node n(s);
     REQUIRE_FALSE(n.ask("account", {}, deposit{1, {}}).refused);
     caf::anon_send_exit(n.shared().directory.partition({shadows, 0}).get(), caf::exit_reason::kill);
-    n.advance_without_disk(milliseconds(500));  // a new one waits for its barrier
+    n.advance_without_disk(milliseconds(500));  // the restarted actor waits for its barrier
     answers all;
     for (int i = 0; i < messages; ++i) all.push_back(n.send("account", 1, deposit{1, {}}));
     n.run_until_idle();

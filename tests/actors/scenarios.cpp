@@ -56,7 +56,7 @@ scenario cancel_orders() {
             check_cafeteria(n);
             const auto first = n.row<cafeteria::order>("order", 1);
             CHECK((first->status == cafeteria::order_status::order_canceled) == all[0]->ok());
-            CHECK(n.row<cafeteria::order>("order", 2)->status == cafeteria::order_status::ordered);  // it was begun: no cancel
+            CHECK(n.row<cafeteria::order>("order", 2)->status == cafeteria::order_status::ordered);  // too late to cancel
           }};
 }
 
@@ -88,7 +88,7 @@ void check_accounts(stepped_node& n) {
     const auto s = n.row<shadow>("shadow", id);
     CHECK(s.has_value());
     if (s) CHECK(s->sum == a.balance);
-    std::string told;  // of what the account did, the shadow is told in the same order
+    std::string told;  // the shadow receives the account's steps in the same order
     for (std::size_t at = 0, end = 0; (end = a.tags.find(',', at)) != std::string::npos; at = end + 1) {
       const auto tag = a.tags.substr(at, end - at);
       if (tag[0] != '(' && tag[0] != '!' && tag.rfind("ring", 0) != 0) told += tag + ",";

@@ -1,5 +1,5 @@
-// Short stories that tests cut off at every possible step. Each is prepared, begun, and checked when the node has come to rest: whatever
-// happened, what was answered with yes is there once and whole, and nothing is there of what was answered with no.
+// Short scenarios that tests interrupt at every possible step. Each is prepared, started, and checked once the node is idle: an
+// acknowledged request was applied completely and exactly once, and a rejected request had no effect.
 #pragma once
 
 #include <set>
@@ -43,20 +43,20 @@ std::map<std::uint64_t, Row> all_rows(stepped_node& n, std::string_view context)
   return all;
 }
 
-/// Orders, payments, drinks and sales tell the same story.
+/// Checks that orders, payments, drinks and sales are consistent.
 void check_cafeteria(stepped_node& n);
 
 scenario place_orders();
 
 scenario cancel_orders();
 
-/// The wallet is there, and asked to be exchanged.
+/// Creates a wallet, and sends the request to exchange it.
 std::shared_ptr<stepped_node::pending> begin_exchange(stepped_node& n);
 
-/// An exchanged wallet has its gift, another has none.
+/// Checks that a wallet has a gift if and only if it was exchanged.
 void check_exchange(stepped_node& n);
 
-/// As n.run_until_idle(), but the seed picks which actor goes next, and when the disk does.
+/// Like n.run_until_idle(), but the seed determines the order of actors and commits.
 void settle_in_any_order(stepped_node& n, rng& random);
 
 void check_accounts(stepped_node& n);
@@ -68,10 +68,10 @@ scenario account_mix();
 std::vector<scenario> all_scenarios();
 
 actors::runtime_settings few_partitions();
-/// One step a commit: what is released together elsewhere is not here.
+/// One step per commit, which separates effects that are otherwise released together.
 actors::runtime_settings lanes_one_by_one();
 
-/// Under the default settings. No scenario reaches the others.
+/// The contexts in use with the default settings. No scenario reaches the others.
 inline std::vector<context_declaration> used_contexts(system_declaration system) {
   const std::set<std::string> of_a_named_shop{"shop", "picture", "till", "guestQuota", "device"};
   std::erase_if(system.contexts, [&](const context_declaration& c) { return !c.is_used({}) || of_a_named_shop.contains(c.name); });

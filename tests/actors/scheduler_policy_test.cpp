@@ -44,7 +44,7 @@ caf::behavior waking(caf::event_based_actor* self, notes* book, caf::actor queue
   }};
 }
 
-// Sends the ball back until both have had it `hops` times or the bystander has been heard.
+// Sends the ball back until both players have had it `hops` times or the bystander has run.
 caf::behavior player(caf::event_based_actor* self, std::atomic<bool>* heard, std::atomic<int>* hops) {
   return {[=](const caf::actor& partner) {
     if (*heard || ++*hops > 10'000'000) return;
@@ -55,8 +55,8 @@ caf::behavior player(caf::event_based_actor* self, std::atomic<bool>* heard, std
 }  // namespace
 
 TEST_CASE(
-    "taking turns: given one worker and others that wait, when an actor wakes three, then those come first, and the first of the three is "
-    "last") {
+    "scheduler policy: given one worker and queued actors, when an actor wakes three, then the queued ones run first, and the first of the "
+    "three last") {
   notes book;
   config settings(1);
   {
@@ -69,7 +69,7 @@ TEST_CASE(
   CHECK(book.text == "wqbca");
 }
 
-TEST_CASE("taking turns: given two workers and nobody who waits, when an actor wakes another, then that one goes on with its thread") {
+TEST_CASE("scheduler policy: given two workers and an empty queue, when an actor wakes another, then that actor runs on the same thread") {
   std::thread::id first, second;
   config settings(2);
   {
@@ -87,8 +87,7 @@ TEST_CASE("taking turns: given two workers and nobody who waits, when an actor w
   CHECK(first == second);
 }
 
-TEST_CASE(
-    "taking turns: given one worker and two actors that wake each other for ever, when a third gets a message, then it has its turn") {
+TEST_CASE("scheduler policy: given one worker, then two actors that keep waking each other do not starve a third") {
   std::atomic<bool> heard = false;
   std::atomic<int> hops = 0;
   config settings(1);
@@ -103,7 +102,7 @@ TEST_CASE(
   CHECK(hops < 10'000'000);
 }
 
-TEST_CASE("taking turns: given one worker and an actor that never runs dry, when it wakes another, then that one has its turn") {
+TEST_CASE("scheduler policy: given one worker, then an actor that is always busy does not starve an actor that it wakes") {
   std::atomic<bool> heard = false;
   std::atomic<int> rounds = 0;
   config settings(1);
@@ -122,7 +121,7 @@ TEST_CASE("taking turns: given one worker and an actor that never runs dry, when
   CHECK(rounds <= 101);  // those of its first turn, and the last one sent in it
 }
 
-TEST_CASE("taking turns: given a worker, when an actor runs on it, then its thread does not interrupt those that wake it") {
+TEST_CASE("scheduler policy: a worker thread does not preempt the threads that wake it") {
   std::atomic<int> policy = -1;
   config settings(1);
   {
@@ -132,7 +131,7 @@ TEST_CASE("taking turns: given a worker, when an actor runs on it, then its thre
   CHECK(policy == SCHED_BATCH);
 }
 
-TEST_CASE("taking turns: given more actors than workers, when all that sleep are called at once, then everyone is heard") {
+TEST_CASE("scheduler policy: given more actors than workers, when all idle actors get a message simultaneously, then all of them run") {
   constexpr int rounds = 2000;
   std::atomic<int> heard = 0;
   config settings(3);
@@ -149,7 +148,7 @@ TEST_CASE("taking turns: given more actors than workers, when all that sleep are
   CHECK(heard == rounds * 8);
 }
 
-TEST_CASE("taking turns: given several workers, when many chains begin at once, then every step of every chain is taken") {
+TEST_CASE("scheduler policy: given several workers, when many chains begin simultaneously, then every step of every chain runs") {
   constexpr int chains = 200, steps = 500;
   std::atomic<int> taken = 0;
   config settings(4);

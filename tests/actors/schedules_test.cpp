@@ -108,7 +108,7 @@ TEST_CASE("schedules: a clock that is set back repeats no due time") {
   CHECK(n.text() == "05:00 06:00 07:00 ");
 }
 
-TEST_CASE("schedules: a clock that was a year ahead does not silence them") {
+TEST_CASE("schedules: they still fire after the clock was a year ahead") {
   diaries n;
   n.pass(10min);
   n.jump(365 * 24h);
@@ -164,7 +164,7 @@ TEST_CASE("schedules: the command after a restore is sent once in the cluster") 
   CHECK(n.text() == "05:00 restored since 05:00 ");
 }
 
-TEST_CASE("schedules: verify finds a mark that is not the journal's") {
+TEST_CASE("schedules: verify detects a mark that does not match the journal") {
   diaries n;
   n.pass(70min);
   const auto tx = n[0].disk()->write();

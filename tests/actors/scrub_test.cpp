@@ -1,4 +1,4 @@
-// The scrub of a node's store in virtual time: its pace, and who hears of damage.
+// The scrub of a node's store in virtual time: its rate, and how corruption is reported.
 #include <nlohmann/json.hpp>
 
 #include "storage/store.hpp"
@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::uint64_t bytes_per_s = 1000;
 
-// What a scrub finds in it, piece by piece, again and again.
+// Returns scripted scrub results, chunk by chunk, in a loop.
 class store_on_disk final : public storage::wrapping_store {
  public:
   explicit store_on_disk(std::vector<scrubbed> round)
@@ -49,7 +49,7 @@ struct scrubbed_node : stepped_node {
 
 }  // namespace
 
-TEST_CASE("scrub: given a pace, when time passes, then so much is read, and the next round waits for an hour") {
+TEST_CASE("scrub: it reads at the configured rate, and the next round waits for an hour") {
   const auto disk = std::make_shared<store_on_disk>(std::vector<scrubbed>{{500, {}, false}, {2000, {}, false}, {10, {}, false}});
   scrubbed_node n(disk);
   CHECK(disk->looked_at == 1);
@@ -83,15 +83,15 @@ TEST_CASE("scrub: given damaged values, then health and metrics say how many, an
   CHECK(n.node().ready());
   CHECK_FALSE(n.ask("account", {}, deposit{100, "open"}).refused);
 
-  disk->pieces[1].damaged.clear();  // somebody wrote it anew
+  disk->pieces[1].damaged.clear();  // the value was overwritten
   n.pass_time(std::chrono::hours(1));
   n.run_until_idle();
-  CHECK(n.damaged() == 3);  // until all has been looked at again
+  CHECK(n.damaged() == 3);  // until the next full pass has finished
   n.advance(milliseconds(200));
   CHECK(n.damaged() == 2);
 }
 
-TEST_CASE("scrub: given a store that cannot be read now, then it is tried again and nothing else is disturbed") {
+TEST_CASE("scrub: given a store that cannot be read now, then it is retried and nothing else is disturbed") {
   const auto disk = std::make_shared<store_on_disk>(std::vector<scrubbed>{{100, {}, false}});
   disk->fails = true;
   scrubbed_node n(disk);
@@ -104,7 +104,7 @@ TEST_CASE("scrub: given a store that cannot be read now, then it is tried again 
   CHECK(disk->looked_at == 1);
 }
 
-TEST_CASE("scrub: given a pace of nought, then nothing is read") {
+TEST_CASE("scrub: given a rate of zero, then nothing is read") {
   const auto disk = std::make_shared<store_on_disk>(std::vector<scrubbed>{{100, {"a"}, false}});
   scrubbed_node n(disk, 0);
   n.advance(milliseconds(10000));

@@ -1,5 +1,5 @@
-// One order and its cancel, followed by their spans through order → payment → sale → drink → views → notification: every parent link,
-// the order of times, and what is kept of that which was not sampled.
+// The spans of one order and its cancellation through order → payment → sale → drink → views → notification: parent spans, the order of
+// timestamps, and the spans kept for unsampled traces.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -33,7 +33,7 @@ actors::runtime_settings slow_payment() {
   return s;
 }
 
-// A node that is asked under a trace, and what its ring holds of it.
+// A node that receives traced requests, with access to its span ring.
 struct traced_node : stepped_node {
   using stepped_node::stepped_node;
 
@@ -77,7 +77,7 @@ void check_inside(const span& child, const span& parent) {
   check_child(child, parent);
   CHECK(end_of(child) <= end_of(parent));
 }
-// A message's handling follows its wait, and both come from who sent it.
+// A message's handling span follows its wait span, and both are children of the sender's span.
 void check_told(const std::vector<span>& all, std::string_view message, std::string_view where, const span& sender) {
   const auto& wait = one(all, "wait", message, where);
   const auto& handle = one(all, "handle", message, where);
@@ -98,7 +98,7 @@ std::size_t count_failed(const std::vector<span>& all) {
 
 }  // namespace
 
-TEST_CASE("spans: given an order, then each step has the parent that caused it, and the times lie within each other") {
+TEST_CASE("spans: given an order, then each step's parent is its cause, and their times are nested") {
   traced_node n(cafeteria::cafeteria(), slow_payment());
   n.run_until_idle();
   const auto request = trace_of_request(1);
@@ -122,7 +122,7 @@ TEST_CASE("spans: given an order, then each step has the parent that caused it, 
   check_child(one(all, "view", "DrinkOrdered", "customercenter"), one(all, "handle", "make_drink", "drink"));
   const auto& notify = one(all, "notify", "notification", "customercenter");
   check_child(notify, order);
-  CHECK(notify.start_us >= end_of(commit));  // nobody is told of what is not durable
+  CHECK(notify.start_us >= end_of(commit));  // notifications are sent only after the commit
   CHECK(count_failed(all) == 0);
   const auto shown = n.node().traces(trace_id_text(request))["spans"];
   CHECK(std::any_of(shown.begin(), shown.end(), [](const auto& s) { return s["kind"] == "ask" && s["aggregate"] == "sale"; }));
@@ -130,7 +130,7 @@ TEST_CASE("spans: given an order, then each step has the parent that caused it, 
   for (const auto& s : all) CHECK(ids.insert(s.context.span_id).second);
 }
 
-TEST_CASE("spans: given the cancel of an order, then drink, payment and sale hang below each other") {
+TEST_CASE("spans: given the cancel of an order, then the spans of drink, payment and sale are nested") {
   traced_node n(cafeteria::cafeteria(), few_partitions());
   n.run_until_idle();
   REQUIRE(n.ask_traced("order", {}, cafeteria::place_order{"01012345679", "coffee", 2, 1000}, trace_of_request(1)));
@@ -145,7 +145,7 @@ TEST_CASE("spans: given the cancel of an order, then drink, payment and sale han
   check_child(one(all, "view", "SaleUncounted", "customercenter"), one(all, "handle", "uncount_sale", "sale"));
   check_child(one(all, "notify", "notification", "customercenter"), order);
 
-  // The tree from the journal takes its times from them.
+  // The causal tree takes its times from the spans.
   const auto tree = n.node().causal_tree(0, 1);
   CHECK(tree["steps"][1]["spanId"].is_string());
   CHECK(tree["steps"][1].contains("committedMs"));
@@ -159,7 +159,7 @@ TEST_CASE("spans: given a request that is not sampled, then nothing is kept of i
   CHECK(n.spans(request).empty());
 }
 
-TEST_CASE("spans: given a chain that is not sampled, when a partner does not answer in time, then the way to it is kept") {
+TEST_CASE("spans: given an unsampled chain, when a partner times out, then the spans that lead to it are kept") {
   auto s = slow_payment();
   s.contexts["payment"].bulkhead.call_timeout = milliseconds(20);
   traced_node n(cafeteria::cafeteria(), s);
@@ -175,7 +175,7 @@ TEST_CASE("spans: given a chain that is not sampled, when a partner does not ans
   check_inside(ask, order);
 }
 
-TEST_CASE("spans: given a request that is not sampled, when a step is slow, then it and those who waited for it are kept") {
+TEST_CASE("spans: given an unsampled request, when a step is slow, then its span and the spans that waited for it are kept") {
   traced_node n(cafeteria::cafeteria(), slow_payment());
   n.trace_settings.slow = milliseconds(40);
   n.crash();
@@ -188,7 +188,7 @@ TEST_CASE("spans: given a request that is not sampled, when a step is slow, then
   check_inside(one(all, "handle", "approve_payment", "payment"), one(all, "ask", "approve_payment", "payment"));
 }
 
-TEST_CASE("spans: given a message whose handler throws twice, then the tries are marked failed, and the tree counts them") {
+TEST_CASE("spans: given a message whose handler throws twice, then the attempts are marked failed, and the tree counts them") {
   traced_node n(test_system(), few_partitions());
   n.run_until_idle();
   const auto request = trace_of_request(6);
@@ -203,7 +203,7 @@ TEST_CASE("spans: given a message whose handler throws twice, then the tries are
   CHECK(shadow["failedTries"] == 2);
 }
 
-TEST_CASE("spans: given a notification that is not taken at once, then each try has its span") {
+TEST_CASE("spans: given a notification that needs retries, then each attempt has a span") {
   traced_node n(test_system(), few_partitions());
   n.run_until_idle();
   n.sink->failures_left = 2;

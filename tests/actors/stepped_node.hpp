@@ -1,4 +1,4 @@
-// A virtual node that a test steps by hand, with what tests ask of one.
+// A virtual node that a test steps manually, with test helpers.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -23,7 +23,7 @@ class stepped_node : public virtual_node {
 
   struct pending {
     std::optional<command_response> answer;  // the first one
-    int answers = 0;                         // checked by whoever waits: nothing may be thrown from within an answer
+    int answers = 0;                         // checked by the waiting test, because a response callback must not throw
     bool done() const { return answer.has_value(); }
     bool ok() const { return done() && !answer->refused; }
   };
@@ -48,7 +48,7 @@ class stepped_node : public virtual_node {
     });
     return p;
   }
-  /// Sends and settles; the answer must be there.
+  /// Sends and runs until idle. Requires a response.
   template <record Command>
   command_response ask(std::string_view context, std::optional<std::uint64_t> id, Command c, std::optional<idempotency_key> key = {}) {
     const auto p = send(context, id, std::move(c), key);
@@ -75,7 +75,7 @@ class stepped_node : public virtual_node {
     return names;
   }
   void switch_context(std::string_view name, bool running) {
-    const auto switched = std::make_shared<bool>(false);  // told later than this call lasts, where a test fails
+    const auto switched = std::make_shared<bool>(false);  // the callback may outlive this call if a test fails
     node().switch_context(name, running, [switched](std::optional<rejection> why) { *switched = !why; });
     run_until_idle();
     for (int i = 0; i < 100 && !*switched; ++i) advance(std::chrono::milliseconds(1));

@@ -22,7 +22,7 @@ class stepped_shards {
     run_until_idle();
   }
 
-  /// Set: true takes the batch off its link.
+  /// Optional. Returning true removes the batch from the transport.
   std::function<bool(const actors::message_batch&)> intercepts;
 
   stepped_node& operator[](shard_id shard) { return *nodes_.at(shard); }
@@ -30,7 +30,7 @@ class stepped_shards {
   timestamp now() { return nodes_.front()->clock().wall(); }
   const actors::runtime_settings& settings() const { return settings_; }
 
-  /// One message of an actor or a link, or one commit. False: nothing is left to do.
+  /// Handles one actor or transport message, or one commit. Returns false when idle.
   bool step() {
     for (auto& n : nodes_)
       if (n->step()) return true;
@@ -49,7 +49,7 @@ class stepped_shards {
       run_until_idle();
     }
   }
-  /// All nodes lose what is not committed, and are down for `time`.
+  /// All nodes lose their uncommitted changes, and are down for `time`.
   void crash(std::chrono::milliseconds time = {}) {
     message_route_.clear();
     for (auto& n : nodes_) {
@@ -59,9 +59,9 @@ class stepped_shards {
     }
   }
 
-  /// Of what is committed. The restored data are verified and served, but nothing has run yet.
+  /// Restores the committed data. They are verified and served, but no actor has run yet.
   storage::restore_report restore(shard_id shards, const storage::restore_target& upto = {}, const std::vector<std::string>& forget = {}) {
-    // As a backup does, so that no shard's records lie behind the cut.
+    // As in a backup, so that no shard has records after the cut.
     std::uint64_t end = 0;
     for (auto& n : nodes_) {
       n->crash();
@@ -100,7 +100,7 @@ class stepped_shards {
   stepped_node& owning_shard(std::string_view context, std::uint64_t id) {
     return *nodes_[shard_map_->of(system_.context_named(context).index, id)];
   }
-  /// Of all shards, by number.
+  /// The rows of all shards, by number.
   template <record Row>
   std::map<std::uint64_t, Row> rows(std::string_view context) {
     std::map<std::uint64_t, Row> all;

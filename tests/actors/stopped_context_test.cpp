@@ -1,5 +1,5 @@
-// A context is stopped at any moment and started later: what must arrive waits for it, whoever asks it is told at once. One that has not
-// run yet says that it is starting.
+// A context is stopped at any moment and started later. Durable messages wait for it, and asks fail immediately. A context that has not run
+// yet reports that it is starting.
 #include <nlohmann/json.hpp>
 
 #include "tests/actors/scenarios.hpp"
@@ -11,7 +11,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-/// False: the story was over before that step.
+/// Returns false if the scenario finished before that step.
 bool stop_at(const scenario& story, const std::string& context, int step, bool crashed) {
   CAPTURE(story.name, context, step, crashed);
   stepped_node n(story.system(), few_partitions());
@@ -37,7 +37,7 @@ bool stop_at(const scenario& story, const std::string& context, int step, bool c
   return true;
 }
 
-// Refused as a system that starts refuses.
+// Whether the request got the rejection of a starting system.
 bool says_that_it_starts(const stepped_node::pending& p) {
   REQUIRE(p.answers == 1);
   REQUIRE(p.answer->refused);
@@ -51,7 +51,7 @@ std::shared_ptr<stepped_node::pending> place_order(stepped_node& n) {
   return n.send("order", {}, cafeteria::place_order{"010", "coffee", 1, 10});
 }
 
-/// False: the system had come to rest before that step.
+/// Returns false if the system was idle before that step.
 bool ask_at(int step) {
   CAPTURE(step);
   stepped_node n(cafeteria::cafeteria(), few_partitions());
@@ -86,14 +86,13 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "stopped context: given accounts that are asked, told and reminded, when any context is stopped at any step, then each step is there "
-    "once or not at all") {
+    "stopped context: given asks, messages and timers, when any context is stopped at any step, then each step is applied at most once") {
   stop_everywhere(account_mix());
 }
 
 TEST_CASE(
-    "stopped context: given each partner in turn, when it is stopped, then an order is refused at once or taken, and all is whole after "
-    "its start") {
+    "stopped context: given any stopped partner, then an order is rejected immediately or accepted, and data are consistent after its "
+    "start") {
   for (const auto* context : {"order", "payment", "sale", "drink", "customercenter"}) {
     CAPTURE(context);
     const bool asked = std::string(context) != "drink" && std::string(context) != "customercenter";
@@ -115,8 +114,7 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "stopped context: given a context being stopped, when stop and start come in any order before it has ended, then the last word holds "
-    "and all are told") {
+    "stopped context: given stops and starts in any order while a context is stopping, then the last request wins and all get a response") {
   const std::vector<std::vector<bool>> orders = {
       {false, false}, {false, true}, {false, true, false}, {false, false, true}, {true, false, true, false, true}};
   for (const auto& words : orders) {
@@ -173,11 +171,11 @@ TEST_CASE("starting system: given a system that has not made a step yet, when it
   n.switch_context("order", false);
   CHECK_FALSE(says_that_it_starts(*place_order(n)));
   n.switch_context("order", true);
-  n.crash();  // a new life
+  n.crash();  // restart
   CHECK(says_that_it_starts(*place_order(n)));
 }
 
-TEST_CASE("starting system: given a system that starts, when it is asked at any step, then it takes that or says that it is starting") {
+TEST_CASE("starting system: a request at any step of startup is either accepted or rejected as starting") {
   int steps = 0;
   while (ask_at(steps)) ++steps;
   CHECK(steps > 10);

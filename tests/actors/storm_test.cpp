@@ -1,4 +1,4 @@
-// A storm: ten thousand aggregates of one context fail at once, again and again. Who works with another context must not notice.
+// Ten thousand aggregates of one context fail simultaneously and repeatedly. Callers of other contexts must not be affected.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
@@ -12,7 +12,7 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr int arrivals = 10'000, arrivals_per_ms = 10;
-constexpr int steps_per_ms = 1000;  // of the one worker that this node has: what is left over waits for the next millisecond
+constexpr int steps_per_ms = 1000;  // for the node's only worker; remaining work waits for the next millisecond
 
 struct figures {
   std::int64_t p99_ms = 0, worst_ms = 0;
@@ -25,7 +25,7 @@ void work_for_a_millisecond(stepped_node& n) {
   n.coordinator().advance_time(milliseconds(1));
 }
 
-/// What the shadows' callers see, one a millisecond, while orders of as many accounts come in.
+/// Measures the shadows' requests, one per millisecond, while the accounts receive their commands.
 figures beside_accounts(bool that_fail) {
   auto s = few_partitions();
   s.faults_enabled = true;
@@ -75,7 +75,7 @@ figures beside_accounts(bool that_fail) {
 
 }  // namespace
 
-TEST_CASE("storm: given 10,000 failing entities in one context, then another context's callers wait as long as beside healthy ones") {
+TEST_CASE("storm: given 10,000 failing entities in one context, then another context's latency is the same as with healthy ones") {
   const auto calm = beside_accounts(false);
   const auto storm = beside_accounts(true);
   CAPTURE(calm.p99_ms, calm.worst_ms, storm.p99_ms, storm.worst_ms);

@@ -1,4 +1,4 @@
-// What every supervisor does about its children, with some that do nothing but live and end, in virtual time.
+// The behavior common to all supervisors, tested with trivial children in virtual time.
 #include "actors/supervision/supervisor.hpp"
 
 #include <caf/send.hpp>
@@ -56,7 +56,7 @@ class toy_supervisor : public actors::supervisor {
   std::vector<caf::actor>& handles_;
 };
 
-/// A tree of three in a node of its own.
+/// A supervisor with three children, in its own node.
 struct toy_tree {
   toy_tree() : node(test_system(), impatient()) {
     node.run_until_idle();
@@ -92,7 +92,7 @@ struct toy_tree {
 
 }  // namespace
 
-TEST_CASE("supervisor: given a child that failed, then it alone is started again, after its wait") {
+TEST_CASE("supervisor: given a failed child, then only that child is restarted, after its back-off") {
   toy_tree t;
   t.end(1);
   CHECK(t.take() == diary{"-b"});
@@ -107,7 +107,7 @@ TEST_CASE("supervisor: given a child that failed, then it alone is started again
 
 TEST_CASE("supervisor: given more failures than the intensity allows, then it ends its children in reverse order, and itself") {
   toy_tree t;
-  for (const std::size_t i : {1U, 0U}) {  // of whichever child
+  for (const std::size_t i : {1U, 0U}) {  // failures of any child count
     t.end(i);
     t.node.advance(milliseconds(10));
     CHECK(t.take().size() == 2);
@@ -121,7 +121,7 @@ TEST_CASE("supervisor: given more failures than the intensity allows, then it en
   CHECK(std::find(seen.begin(), seen.end(), "+b") == seen.end());
 }
 
-TEST_CASE("supervisor: given failures further apart than the period, then none goes up") {
+TEST_CASE("supervisor: failures that are further apart than the period do not escalate") {
   toy_tree t;
   for (int i = 0; i < 5; ++i) {
     t.end(0);
@@ -131,7 +131,7 @@ TEST_CASE("supervisor: given failures further apart than the period, then none g
   CHECK(t.shown("a").state == "running");
 }
 
-TEST_CASE("supervisor: given an isolated failure, however often, then its child is started again and nothing goes up") {
+TEST_CASE("supervisor: an isolated failure restarts its child and never escalates, however often it occurs") {
   toy_tree t;
   for (int i = 0; i < 5; ++i) {
     t.end(2);

@@ -57,12 +57,12 @@ struct stock : stepped_shards {
     for (shard_id size = 12; size > 0; --size)
       REQUIRE_FALSE((*this)[size % shards].ask("box", {}, compose<make_box>(shelf{size % 4 == 0 ? "blue" : "red", size})).refused);
   }
-  // Until it is durable, and no further.
+  // Runs only until the sweep's start is durable.
   void begin(std::int64_t size = 0) {
     const auto sent = (*this)[0].send("inventory", {}, compose<begin_inventory>(shelf{"any", size}));
     while (!sent->done()) REQUIRE(step());
   }
-  // How often each was told, by size.
+  // How many commands each box received, by size.
   std::string told() {
     wait(600ms, 20ms);
     check_at_rest();
@@ -72,7 +72,7 @@ struct stock : stepped_shards {
   }
 };
 
-TEST_CASE("sweeps: each aggregate that the finder finds is told once, in every shard") {
+TEST_CASE("sweeps: each aggregate that the finder returns gets the command once, in every shard") {
   stock n(GENERATE(1U, 3U));
   n.begin();
   CHECK(n.told() == "111011101110");
@@ -98,7 +98,7 @@ TEST_CASE("sweeps: the finder may have an upper bound from the command, and the 
   CHECK(n.told() == "111111100000");
 }
 
-TEST_CASE("sweeps: one command may be told with several arguments and finders, also across a change of shards") {
+TEST_CASE("sweeps: one command may be sent with several arguments and finders, even across a change of shards") {
   stock n(2, warehouse([](policy_builder<inventory_begun> p) {
             p.tell_all<count_box>("findByColour", "red").tell_all<count_box>("findByColour", "blue").tell_all<count_box>("findUpTo", 3);
           }));
@@ -135,7 +135,7 @@ TEST_CASE("sweeps: the next page waits until the aggregates have handled half of
   CHECK(n.told() == "111011101110");
 }
 
-TEST_CASE("sweeps: one waits for a finder that is being built") {
+TEST_CASE("sweeps: a sweep waits for a finder that is being built") {
   auto settings = small_pages();
   settings.build_step_size = 1;
   auto before = std::make_unique<stepped_node>(warehouse([](auto) {}, false, false), settings);

@@ -97,7 +97,7 @@ void evolve(shadow& s, const noted& e) {
   s.tags += e.tag + ",";
 }
 
-// "to bert: …" tells bert.
+// "to bert: …" notifies bert.
 static std::string receiver_of(const std::string& tag) {
   constexpr std::string_view to = "to ";
   return tag.starts_with(to) ? tag.substr(to.size(), tag.find(':') - to.size()) : "desk";

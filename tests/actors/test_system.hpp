@@ -1,7 +1,7 @@
-// A small system in which anything can be made to fail: accounts that ask ledgers, shadows that are told, a desk that shows.
+// A small system in which any step can be made to fail: accounts that ask ledgers, shadows that receive messages, and a desk for views.
 //
-// A fault is armed by name ("decide:TAG", "replied:TAG", "evolve:TAG", "note:TAG", "book:TAG", "view:TAG"): the next so many times that
-// a step with this tag comes there, it throws.
+// A fault is armed by name ("decide:TAG", "replied:TAG", "evolve:TAG", "note:TAG", "book:TAG", "view:TAG") with a count. A step with this
+// tag then throws at that point, that many times.
 #pragma once
 
 #include <map>
@@ -23,7 +23,7 @@ inline void trip(const std::string& place, const std::string& tag) {
   --at->second;
   throw std::runtime_error("a fault was armed: " + at->first);
 }
-/// Arms a fault for as long as it lives.
+/// Arms a fault for the lifetime of this object.
 class fault {
  public:
   explicit fault(std::string name, int times = for_ever) : name_(std::move(name)) { armed_faults()[name_] = times; }
@@ -39,7 +39,7 @@ class fault {
 struct account {
   static constexpr std::string_view type_name = "account";
   std::int64_t balance = 0;
-  std::int64_t booked = 0;  // of the balance: what a ledger holds too
+  std::int64_t booked = 0;  // the part of the balance that is also in a ledger
   std::string tags{};       // of its steps, in order
   bool closed = false;
   static std::vector<field_spec> fields() {
@@ -58,7 +58,7 @@ struct transfer {
   static constexpr std::string_view type_name = "transfer";
   std::int64_t amt = 0;
   std::string tag{}, ledger{};
-  bool keep_refusal = false;  // a refusal is part of the history
+  bool keep_refusal = false;  // records a rejection as an event
   static std::vector<field_spec> fields() {
     return {field<&transfer::amt>("amt"), field<&transfer::tag>("tag"), field<&transfer::ledger>("ledger"),
             field<&transfer::keep_refusal>("keepRefusal")};
@@ -145,7 +145,7 @@ struct unbook {
     return {field<&unbook::ledger>("ledger"), field<&unbook::tag>("tag"), field<&unbook::amt>("amt")};
   }
 };
-/// Has nothing to do, and says so.
+/// A command that changes nothing.
 struct look_over {
   static constexpr std::string_view type_name = "look_over";
   std::string ledger{};

@@ -1,4 +1,4 @@
-// A node as it runs: its own threads, LMDB on a disk, many callers at once. What the thread sanitizer looks at.
+// A real node with its own threads, LMDB on disk and many concurrent callers. The thread sanitizer runs these tests.
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -48,7 +48,7 @@ class prompt_toss final : public service_transport {
   std::string missing_setting(const context_declaration&) const override { return {}; }
 };
 
-// As a node has it; it flushes all the time.
+// A node's real store, configured to flush constantly.
 std::unique_ptr<storage::store> open_store(const std::filesystem::path& directory) {
   storage::node_store_options o;
   o.state = {1ULL << 30U, 0, 512};
@@ -73,7 +73,7 @@ class unsteady_copy final : public view_copy {
     for (const auto& v : system.views) empty.views.emplace_back(v.resource);
     committed_ = std::make_unique<contents>(std::move(empty));
   }
-  /// Once the node has stopped.
+  /// Call this only after the node has stopped.
   const contents& committed() const { return *committed_; }
 
   std::string open(std::string_view, const std::stop_token&) override {
@@ -170,7 +170,7 @@ struct running_node {
 
 }  // namespace
 
-TEST_CASE("threads: given many callers, readers, and supervisors that are killed, then every answer holds and the books balance") {
+TEST_CASE("threads: given many callers, readers, and supervisors that are killed, then every response is correct and the books balance") {
   constexpr int callers = 4, orders_each = 100;
   tests::temporary_directory directory;
   std::atomic<std::int64_t> standing{0}, missed{0};
@@ -193,7 +193,7 @@ TEST_CASE("threads: given many callers, readers, and supervisors that are killed
         const auto restarts = shared.contexts[1].restarts.load();
         if (const auto victim = shared.directory.partition({1, p}).get()) caf::anon_send_exit(victim, caf::exit_reason::kill);
         running_node::until([&] { return done || shared.contexts[1].restarts.load() > restarts; });
-        if (shared.contexts[1].restarts.load() > 5) break;  // within the intensity: the context is to stay
+        if (shared.contexts[1].restarts.load() > 5) break;  // stay within the intensity, so that the context survives
       }
     });
     std::vector<std::thread> threads;
@@ -202,9 +202,9 @@ TEST_CASE("threads: given many callers, readers, and supervisors that are killed
       threads.emplace_back([&, t] {
         for (int i = 0; i < orders_each; ++i) {
           const auto a = n.ask("order", {}, place_order{"0" + std::to_string(t), "coffee", 1, 10});
-          if (a.refused) continue;  // its payment was killed: then nothing of it stands
+          if (a.refused) continue;  // its payment was killed, so the order has no effect
           const auto known = ++ordered[static_cast<std::size_t>(t)];
-          if (n.ordered_by("0" + std::to_string(t)) < known) ++missed;  // a finder sees what the answer before it wrote
+          if (n.ordered_by("0" + std::to_string(t)) < known) ++missed;  // a finder sees every acknowledged write
           if (i % 3 == 0) {
             if (!n.ask("order", a.resource.id, cancel_order{}).refused) continue;
           }
@@ -215,8 +215,8 @@ TEST_CASE("threads: given many callers, readers, and supervisors that are killed
     done = true;
     reader.join();
     killer.join();
-    // In the end every cancel is settled, and what a killed chain had counted is taken back. A caller is told "no" a moment before
-    // the undo is on its way, so an empty outbox alone does not say that this is the end.
+    // Eventually every cancellation completes, and the sales of killed chains are undone. A caller gets its rejection just before the undo
+    // is sent, so an empty outbox alone does not prove completion.
     running_node::until([&] { return n.all_settled() && n.counted() == standing; });
     CHECK(n.counted() == standing);
     CHECK(missed == 0);
@@ -227,7 +227,7 @@ TEST_CASE("threads: given many callers, readers, and supervisors that are killed
   for (const auto& fault : report.faults) FAIL_CHECK(fault);
 }
 
-TEST_CASE("threads: given many callers while faults come and go on links and handlers, then every answer holds and the books balance") {
+TEST_CASE("threads: given many callers and changing faults on routes and handlers, then responses are correct and the books balance") {
   constexpr int callers = 4, orders_each = 100;
   tests::temporary_directory directory;
   std::atomic<std::int64_t> standing{0};
@@ -275,7 +275,7 @@ TEST_CASE("threads: given many callers while faults come and go on links and han
   for (const auto& fault : report.faults) FAIL_CHECK(fault);
 }
 
-TEST_CASE("threads: given a database that fails now and then, while people order, then it gets each event and each sale once") {
+TEST_CASE("threads: given a database that fails intermittently, while people order, then it gets each event and each sale once") {
   tests::temporary_directory directory;
   const auto system = crema::cafeteria::cafeteria();
   const auto copy = std::make_shared<unsteady_copy>(system);

@@ -72,9 +72,7 @@ TEST_CASE("timers: given a crash at any step around the firing, then each fires 
   }
 }
 
-TEST_CASE(
-    "timers: given a timer service that is killed at any step of setting and firing, while the disk stands still or not, then each fires "
-    "exactly once") {
+TEST_CASE("timers: given a timer service that is killed at any step, with or without a stalled disk, then each timer fires exactly once") {
   for (const bool with_disk : {true, false}) {
     for (int step = 0, left = 1; left > 0; ++step) {
       CAPTURE(with_disk, step);
@@ -115,12 +113,12 @@ TEST_CASE("timers: given a stopped context, when its timers come due, then they 
   check_disk(n);
 }
 
-TEST_CASE("timers: given an account that is closed before its timer comes due, then the timer is consumed all the same") {
+TEST_CASE("timers: given an account that is closed before its timer comes due, then the timer is consumed anyway") {
   timer_node n;
   (void)n.ask("account", {}, remind_later{100, "a"});
   (void)n.ask("account", 1, close_account{});
   n.advance(milliseconds(200));
-  CHECK(n.rows_in(storage::table::timers) == 0);  // it came to a closed account, whose rules decide
+  CHECK(n.rows_in(storage::table::timers) == 0);  // delivered to a closed account, whose rules decide
   CHECK(n.rows_in(storage::table::outbox) == 0);
   check_disk(n);
 }

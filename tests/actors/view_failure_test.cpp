@@ -1,4 +1,4 @@
-// Views that throw: retried, then one event is left out; never the context's end.
+// A projection that throws is retried, then skips the event. It never stops the context.
 #include "tests/actors/books.hpp"
 #include "tests/actors/test_system.hpp"
 
@@ -28,8 +28,7 @@ TEST_CASE("views: given a view that throws twice on an event, then it is restart
 }
 
 TEST_CASE(
-    "views: given a view that always throws on an event, then that event is left out, the other rows are complete, and a rebuild makes all "
-    "whole") {
+    "views: given a view that always throws on an event, then that event is skipped, other rows are complete, and a rebuild repairs it") {
   stepped_node n(test_system(), small());
   n.run_until_idle();
   fault always("view:b");
@@ -59,7 +58,7 @@ TEST_CASE(
   check_at_rest(n);
 }
 
-TEST_CASE("views: given many events on which a view throws, then each is left out in turn and its context is never given up") {
+TEST_CASE("views: given many events on which a view throws, then each is skipped and the context keeps running") {
   stepped_node n(test_system(), small());
   n.run_until_idle();
   fault always("view:bad");

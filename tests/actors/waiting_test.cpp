@@ -1,4 +1,4 @@
-// What operators see of what is open: pending steps and durable messages, each with why and since when.
+// The operator's report of pending steps and durable messages, each with its reason and age.
 #include <nlohmann/json.hpp>
 
 #include "core/json.hpp"
@@ -59,7 +59,8 @@ TEST_CASE("outbox: given a handler that cannot reach its partner, then its messa
   CHECK(n.messages().empty());
 }
 
-TEST_CASE("outbox: given a person who cannot be told, then the notification is listed with the error and its next try, not with his name") {
+TEST_CASE(
+    "outbox: given an undeliverable notification, then it is listed with the error and its next attempt, without the receiver's name") {
   waiting_node n;
   n.nobody_can_be_told();
   (void)n.ask("account", 1, deposit{1, "to bert: one"});
@@ -90,8 +91,7 @@ TEST_CASE("outbox: given a timer, then it is listed last, with the time when it 
   CHECK(all[1]["to"] == "account/1");
 }
 
-TEST_CASE(
-    "outbox: given more messages than are listed, then what fails comes first, the oldest of the others follow, the rest is counted") {
+TEST_CASE("outbox: given more messages than are listed, then failing ones come first, then the oldest, and the rest are counted") {
   waiting_node n;
   n.switch_context("shadow", false);
   const auto oldest = n.now();
@@ -110,7 +110,7 @@ TEST_CASE(
   for (std::size_t i = 2; i < all.size(); ++i) CHECK(all[i - 1]["since"].get<std::string>() < all[i]["since"].get<std::string>());
 }
 
-TEST_CASE("holds: given a step whose asker has not recorded its own, then it is listed with its asker and what would undo it") {
+TEST_CASE("holds: given a step that its caller has not confirmed, then it is listed with its caller and its undo") {
   waiting_node n;
   patient_asker asker(n, "l");
   const auto step =
@@ -122,7 +122,7 @@ TEST_CASE("holds: given a step whose asker has not recorded its own, then it is 
   CHECK(n.holds().empty());
 }
 
-TEST_CASE("holds: given an undo that keeps throwing, then its step is listed with the error and the next try, also after a restart") {
+TEST_CASE("holds: given an undo that keeps throwing, then its step is listed with the error and the next attempt, also after a restart") {
   waiting_node n;
   fault once("replied:t", 1);
   fault always("unbook:t");

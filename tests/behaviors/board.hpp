@@ -1,12 +1,14 @@
-// A system as a whole: its declaration is run by a small interpreter that delivers durable messages late and in any order that keeps
-// each sender–receiver pair's, and lets chains fail at any step. It keeps the runtime's promises: what a step taken for an asker causes
-// waits for the asker's own record; where none comes, the step is undone at the callee, what it causes is dropped, and neither the step
-// nor its undoing is shown or told; what undoes a step arrives before the same asker's next step there; a timer is never early.
+// A small interpreter that runs a system's declaration. It delays and reorders durable messages, keeping the order of each sender–receiver
+// pair, and lets chains fail at any step. It provides the runtime's guarantees:
+// - The effects of a partner's step wait for the caller's record.
+// - Without that record, the step is undone and its effects are dropped. Views and notifications see neither the step nor the undo.
+// - An undo arrives before the same caller's next step at that partner.
+// - A timer never fires early.
 //
 // Start here:
-//   under_seeds(300, [](chance& random) {
+//   under_seeds(300, [](rng& random) {
 //     board b(hotel());
-//     run_with_faults(b, random);                                   // lost answers, messages that arrive while a chain is open
+//     run_with_faults(b, random);  // lost replies, messages that arrive while a chain is open
 //     (void)b.tell(in_book, 1, value::of(place_booking{…}));
 //     b.deliver_all(random);
 //   });
@@ -43,7 +45,7 @@ namespace crema::testing {
 
 using address = std::pair<std::uint16_t, std::string>;  // context, number or key
 
-/// Runs `run(chance&)` under the seeds 1 … count. A failing case prints its seed; CREMA_SEED runs one (then the answer is false).
+/// Runs `run(rng&)` with the seeds 1 … count. A failing case prints its seed. With CREMA_SEED, runs only that seed and returns false.
 template <class Run>
 bool under_seeds(std::uint64_t count, Run run) {
   const char* chosen = std::getenv("CREMA_SEED");
@@ -63,7 +65,7 @@ struct happened {
   value event;
 };
 
-/// A call to an external service. The test plays the service: it takes the call out of `board::calls`, and gives its result by reply().
+/// A call to an external service. The test acts as the service: it removes the call from `board::calls`, and passes the result to reply().
 struct called {
   address from;
   std::uint64_t id = 0;
@@ -73,7 +75,7 @@ struct called {
 
 class board {
  public:
-  /// `shards`: over which the aggregates are spread. Who sends to another one is in `crossings`, or fails where that cannot be.
+  /// Aggregates are spread over `shards`. A cross-shard command is added to `crossings`, or fails if it is not allowed.
   explicit board(system_declaration system, shard_id shards = 1)
       : system_(std::move(system)), shards_(shards), settings_(defaults_of(system_)) {
     for (const auto& view : system_.views) stores_.emplace_back(view.resource);
@@ -82,9 +84,9 @@ class board {
   board& operator=(const board&) = delete;
 
   timestamp now = default_time;
-  /// Called before a chain step is answered: true lets the step fail after it was recorded (its answer is lost).
+  /// Called before a chain step's reply. Returning true loses the reply, so the step fails after it was recorded.
   std::function<bool(const value& command)> answer_is_lost = [](const value&) { return false; };
-  /// Called while a chain waits for a step's answer: others go on meanwhile.
+  /// Called while a chain waits for a reply, so that other work can interleave.
   std::function<void()> meanwhile = [] {};
   std::set<std::uint16_t> stopped;
 
@@ -93,7 +95,7 @@ class board {
     settings_[setting] = std::move(is);
   }
 
-  /// A command from outside. Returns the refusal, if any. Whoever waits for a partner takes none.
+  /// Sends a client's command. Returns the rejection, if any. An aggregate that waits for a partner accepts no command.
   std::optional<rejection> tell(std::uint16_t context, std::uint64_t id, const value& command) {
     if (stopped.contains(context)) return is_stopped(system_.contexts[context]);
     if (!is_free(address_of(context, id, command))) return no_answer(system_.contexts[context]);
@@ -103,19 +105,19 @@ class board {
   /// The result of a call, as a durable message to the aggregate that made it.
   void reply(const called& c, value command) { post({{c.from, c.from, false}, c.id, std::move(command), false, ++serial_, 0}); }
 
-  /// The number of a new aggregate that this command makes, as a cluster deals it.
+  /// Allocates the number of the aggregate that this command creates, as a cluster does.
   std::uint64_t deal(std::uint16_t context, const value& command, rng& random) {
     const auto placed = system_.contexts[context].shard_for(0, command, shards_);
     const auto shard = placed.value_or(static_cast<shard_id>(random.below(shards_)));
     auto& last = dealt_[{context, shard}];
     return last = next_number(last, {shard, shards_});
   }
-  /// No timer goes off.
+  /// If true, no timer fires.
   bool is_time_stopped = false;
   /// Commands that went to another shard.
   std::set<std::string_view> crossings;
 
-  /// Null where there is none, or it is gone.
+  /// Null if the aggregate does not exist or is archived.
   template <record State>
   const State* state(std::uint16_t context, const std::string& key) const {
     const auto at = entities_.find({context, key});
@@ -125,7 +127,7 @@ class board {
   const State* state(std::uint16_t context, std::uint64_t id) const {
     return state<State>(context, std::to_string(id));
   }
-  /// All that exist in a context, by number or key.
+  /// All aggregates of a context, by number or key.
   template <record State>
   std::map<std::string, const State*> collection(std::uint16_t context) const {
     std::map<std::string, const State*> all;
@@ -146,7 +148,7 @@ class board {
     return all.contains(id) ? std::optional<Row>(*all.at(id).template as<Row>()) : std::nullopt;
   }
 
-  /// Every event of a type that was recorded, whether it counted or was taken back.
+  /// Every recorded event of a type, including those that were undone.
   template <record Event>
   std::vector<happened> recorded() const {
     std::vector<happened> all;
@@ -154,7 +156,7 @@ class board {
     return all;
   }
 
-  /// Delivers one waiting message, or lets one timer go off, where the receiver runs and is free; `random` chooses.
+  /// Delivers one random pending message, or fires one timer, whose receiver is running and not busy.
   bool deliver_one(rng& random) {
     std::vector<route> routes;
     for (const auto& [r, queue] : waiting_)
@@ -177,7 +179,7 @@ class board {
     while (deliver_one(random)) {}
   }
 
-  /// Nothing is under way any more, so what must agree by the declaration agrees.
+  /// Checks that the declared books balance. No message may be in flight.
   void check_books() const {
     book_sums counted(system_, 100000);
     for (const auto& h : log_) counted.count(h.event, h.id, now);
@@ -188,7 +190,7 @@ class board {
     }
   }
 
-  /// Folds the log anew and compares with what the entities hold.
+  /// Replays the journal and compares the result with the entities' states.
   void check_replay() const {
     std::map<address, std::shared_ptr<void>> again;
     for (const auto& h : log_) {
@@ -217,7 +219,7 @@ class board {
   struct entity {
     std::shared_ptr<void> state;
     bool exists = false;
-    bool busy = false;  ///< with a chain
+    bool busy = false;  ///< has an open chain
   };
 
   /// Messages of one route keep their order. Undos have routes of their own.
@@ -228,10 +230,10 @@ class board {
   };
   struct message {
     route on;
-    std::uint64_t id = 0;  ///< the receiver's number, where it has no key
+    std::uint64_t id = 0;  ///< the receiver's number, if it has no key
     value command;
     bool compensating = false;
-    std::uint64_t serial = 0;  ///< when it was set off; of an undo: when its chain began
+    std::uint64_t serial = 0;  ///< when it was sent; for an undo, when its chain began
     int attempts = 0;
   };
   struct timer {
@@ -240,7 +242,7 @@ class board {
     std::string name;
   };
 
-  /// What a record causes beyond its own aggregate: waits where the record is a step taken for an asker.
+  /// A record's effects outside its aggregate. They are deferred if the record is a partner's step.
   struct effects {
     std::vector<message> messages;
     std::vector<timer> timers;
@@ -257,7 +259,7 @@ class board {
     }
   };
 
-  /// What a command came to. `recorded` is empty where there is no event, timer or call.
+  /// The result of a command. `recorded` is empty if there is no event, timer or call.
   struct came_to {
     value answer;
     std::optional<rejection> refused;
@@ -314,7 +316,7 @@ class board {
       dead_letters.push_back(refused->detail);
   }
 
-  // A command that nobody's chain waits for: what it causes goes out at once.
+  // Executes a command outside any chain, so its effects are released immediately.
   std::optional<rejection> take_on(std::uint16_t context, std::uint64_t id, const value& command, bool compensating) {
     auto result = execute_action(context, id, command, compensating);
     if (result.recorded) release(std::move(*result.recorded));
@@ -391,7 +393,7 @@ class board {
         }
         if (step.refused) {
           undo_all();
-          // History all the same, for nobody's answer.
+          // These events are recorded despite the rejection, and are not part of a response.
           if (!decided->if_rejected.empty()) release(record(self, g.id, shard, decided->if_rejected, compensating));
           return {{}, std::move(step.refused), {}};
         }
@@ -400,7 +402,7 @@ class board {
     }
   }
 
-  // A step that was recorded and refused all the same is one whose answer was lost.
+  // A step that is both recorded and rejected has lost its reply.
   came_to ask_partner(const address& self, std::uint64_t id, const ask_request& asked, bool compensating, entity& asker) {
     const auto* partner = system_.receiver_of(asked.command.type());
     REQUIRE(partner != nullptr);
@@ -445,7 +447,7 @@ class board {
           caused.messages.push_back({{self, std::move(there), false}, to, std::move(command), compensating, ++serial_, 0});
         }
       }
-      if (compensating) continue;  // nobody sees or is told of a step that never counted
+      if (compensating) continue;  // views and notifications ignore undone steps
       caused.shown.emplace_back(event, meta);
       for (const auto& n : system_.notifications)
         if (n.event == &event.type())
@@ -484,7 +486,7 @@ class board {
   std::vector<happened> log_;
 };
 
-/// Answers get lost; while a chain is open, messages arrive and `others` (a command from outside, say) happens.
+/// Loses replies. While a chain is open, delivers messages and runs `others`, for example a client's command.
 inline void run_with_faults(
     board& b, rng& random, std::function<void()> others = [] {}) {
   const auto lost_one_in = 2 + random.below(12);
@@ -507,7 +509,7 @@ inline void stop_or_start(board& b, rng& random) {
     b.stopped.clear();
 }
 
-/// Everything runs and everything arrives.
+/// Starts all contexts and delivers all messages.
 inline void drain(board& b, rng& random) {
   b.stopped.clear();
   b.deliver_all(random);
@@ -516,7 +518,7 @@ inline void drain(board& b, rng& random) {
   b.check_books();
 }
 
-/// Runs `live(board&, chance&)` with one shard, with two, and with up to sixteen.
+/// Runs `live(board&, rng&)` with one shard, with two, and with up to sixteen.
 template <class Live>
 void in_shards(system_declaration (*system)(), Live live) {
   CHECK(system().sharding_error().empty());
@@ -531,7 +533,7 @@ void in_shards(system_declaration (*system)(), Live live) {
   }
 }
 
-/// `something` happens again and again while messages travel, answers get lost and contexts stop; `always` is true after each step.
+/// Repeats `something` while messages are delivered, replies are lost and contexts stop. Checks `always` after each step.
 template <class Something, class Always>
 void live_through(board& b, rng& random, Something something, Always always) {
   run_with_faults(b, random, something);

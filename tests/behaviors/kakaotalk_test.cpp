@@ -1,4 +1,4 @@
-// What is sent to NHN Cloud's AlimTalk API, and what its responses mean.
+// Requests to NHN Cloud's AlimTalk API, and the meaning of its responses.
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
@@ -65,7 +65,7 @@ TEST_CASE("kakaotalk: the most specific template is used") {
   CHECK(nlohmann::json::parse(s.request().body)["templateCode"] == code);
 }
 
-TEST_CASE("kakaotalk: settings that would spoil stored requests are named") {
+TEST_CASE("kakaotalk: settings that would invalidate stored requests are reported") {
   setup s;
   s.settings["kakaotalk.templates"] = "Made=" + std::string(20, 'A');
   CHECK(s.service.check_settings(s.settings).empty());
@@ -77,7 +77,7 @@ TEST_CASE("kakaotalk: settings that would spoil stored requests are named") {
   CHECK(s.service.check_settings(s.settings).starts_with("kakaotalk.senderKey "));
 }
 
-TEST_CASE("kakaotalk: the code in the body tells the result, not the status") {
+TEST_CASE("kakaotalk: the code in the body determines the result, not the status") {
   const setup s;
   CHECK(s.verdict(with_code(0, of_recipient(0))) == kind::succeeded);
   CHECK(s.verdict(with_code(0, of_recipient(-5000))) == kind::failed);
@@ -87,10 +87,10 @@ TEST_CASE("kakaotalk: the code in the body tells the result, not the status") {
   CHECK(s.verdict(with_code(-9999)) == kind::retry);
   CHECK(s.verdict("<html>", 404) == kind::retry);
   CHECK(s.verdict(with_code(-3003), 502) == kind::retry);
-  CHECK_THROWS(s.verdict(with_code(0)));  // which is a retry
+  CHECK_THROWS(s.verdict(with_code(0)));  // causes a retry
 }
 
-TEST_CASE("kakaotalk: a lookup goes by the key and by Korean time, and finding nothing counts only at the end") {
+TEST_CASE("kakaotalk: a lookup uses the key and Korean time, and an empty result counts only at the end") {
   const setup s;
   const auto r = s.service.calls.at(0).make_lookup(&s.told, s.context());  // 2026-12-31 23:59 UTC
   CHECK(r.query("startRequestDate") == "2026-12-31 08:59");

@@ -1,4 +1,4 @@
-// What the five systems' tests ask of records beyond the test kit: how JSON is read and answered.
+// Record helpers for the five systems' tests that the test kit lacks: reading and writing JSON.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +22,7 @@ bool same_facts(const A& a, const B& b) {
                                                   [&](const auto& f, const auto& g) { return f.name == g.name && f.get(&a) == g.get(&b); });
 }
 
-/// As HTTP answers it, without braces.
+/// The JSON of an HTTP response, without braces.
 template <record T>
 std::string answered(const T& object) {
   std::string text;

@@ -1,4 +1,4 @@
-// What holds of every system that the binary can run: the declaration is sound, and every record comes back from its bytes.
+// Invariants of every built-in system: the declaration is valid, and every record survives encoding and decoding.
 #include "tests/support/systems.hpp"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ namespace crema::systems_test {
 
 namespace {
 
-/// What a field can hold within its limits: the zero value, the ends and something between. Texts are views of `texts`.
+/// Valid values of a field: zero, the limits and a value between them. Strings are views of `texts`.
 std::vector<scalar> samples(const field_spec& f, std::set<std::string>& texts) {
   const auto within = [&](std::initializer_list<std::int64_t> all) {
     std::vector<scalar> some;
@@ -88,7 +88,7 @@ void comes_back(const record_type& type, const void* object, const type_catalog&
   CHECK(again == bytes);
 }
 
-/// The JSON that it is answered as is well-formed and has the visible fields, in order.
+/// Checks that the response JSON is well-formed and has the visible fields, in order.
 void is_answered(const record_type& type, const void* object) {
   std::string text = "{";
   append_json_fields(text, type, object);

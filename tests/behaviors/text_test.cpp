@@ -1,4 +1,4 @@
-// Texts as people read them.
+// Formatting of human-readable text.
 #include <catch2/catch.hpp>
 #include <string>
 
@@ -13,14 +13,14 @@ TEST_CASE("text: characters are counted, not bytes") {
   CHECK(character_count("é☕😀") == 3);
 }
 
-TEST_CASE("text: what is no UTF-8 is none") {
+TEST_CASE("text: invalid UTF-8 is detected") {
   for (const auto* good : {"", "a", "é", "☕", "😀", "\xed\x9f\xbf", "\xf4\x8f\xbf\xbf"}) CHECK(is_utf8(good));
   for (const auto* bad :
        {"\x80", "\xc3", "\xc0\xaf", "\xe0\x80\xaf", "\xed\xa0\x80", "\xf0\x80\x80\xaf", "\xf4\x90\x80\x80", "\xff", "\xe2\x98", "a\xc3("})
     CHECK_FALSE(is_utf8(bad));
 }
 
-TEST_CASE("text: what acts on a terminal or turns the direction of writing is written out") {
+TEST_CASE("text: terminal control and bidirectional characters are escaped") {
   CHECK(visible("plain é ☕ 😀 \\u202e") == "plain é ☕ 😀 \\u202e");
   CHECK(visible("\x1b[2J\a\x7f") == "\\u001b[2J\\u0007\\u007f");
   CHECK(visible("a\u0085b\u009bc") == "a\\u0085b\\u009bc");
@@ -33,7 +33,7 @@ TEST_CASE("text: what acts on a terminal or turns the direction of writing is wr
   CHECK(visible(std::string("a\0b", 3)) == "a\\u0000b");
 }
 
-TEST_CASE("text: every character is either visible or written out, and then it is visible") {
+TEST_CASE("text: every character is either visible or escaped to visible text") {
   for (char32_t c = 0; c < 0x3000; ++c) {
     std::string text;
     if (c < 0x80)
@@ -47,7 +47,7 @@ TEST_CASE("text: every character is either visible or written out, and then it i
   }
 }
 
-TEST_CASE("text: what is quoted is short, whole characters, and harmless") {
+TEST_CASE("text: quoted text is short, has only whole characters, and is safe to print") {
   CHECK(in_quotes("qyt") == "'qyt'");
   CHECK(in_quotes("\u202e") == "'\\u202e'");
   std::string coffees;

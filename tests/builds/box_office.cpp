@@ -1,4 +1,4 @@
-// The program of the tests beside it. BOX_OFFICE names what its edition has: "sales,finder,fee,throws".
+// The program that the tests in this directory run. BOX_OFFICE lists the features of its edition: "sales,finder,fee,throws".
 #include "tests/builds/box_office.hpp"
 
 #include <cstdlib>

@@ -50,7 +50,7 @@ inline result<outcome> decide(const order& o, const cancel&, const given&) { ret
 inline void evolve(order& o, const canceled& e) { o = compose<order>(e, flag{true}); }
 inline bool archived(const order& o) { return o.flag; }
 
-/// One for each order that stands. flag: an earlier ticket has the same price (only with `compares_prices`).
+/// One per uncanceled order. flag: an earlier ticket has the same price (only with `compares_prices`).
 struct ticket : state<"ticket", buyer, price, flag> {};
 /// One for each order, with the buyer's running total.
 struct sale : state<"sale", payer, price, total> {};
@@ -59,10 +59,10 @@ struct wider_sale : state<"sale", tax, total, price, payer> {};
 struct edition {
   enum class search : std::uint8_t { none, by_price, by_buyer };
 
-  search orders_by = search::none;  ///< what /orders/search/findBy looks at
+  search orders_by = search::none;  ///< the field of /orders/search/findBy
   bool tickets_by_price = false;    ///< /tickets/search/findByPrice
   bool compares_prices = false;     ///< the projection of tickets uses that finder
-  bool sales = false;               ///< the view /sales, which the rest is about
+  bool sales = false;               ///< the view /sales, which the options below modify
   bool wider_rows = false;
   bool takes_cancellations = false;
   bool sales_by_price = false;

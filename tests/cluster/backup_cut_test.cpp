@@ -4,7 +4,7 @@
 
 namespace crema::cluster::backup_cut_test {
 
-TEST_CASE("a backup's cut is reached once all shards have come as far as the furthest was at first") {
+TEST_CASE("a backup's cut is reached once all shards reach the initial position of the most advanced shard") {
   using offsets = std::vector<std::uint64_t>;
   const instant start;
   backup_cut cut(start);

@@ -1,4 +1,4 @@
-// Who begins a cluster, where all nodes start with empty directories.
+// Which node bootstraps a cluster when all nodes start with empty directories.
 #include "cluster/host/membership.hpp"
 
 #include <catch2/catch.hpp>
@@ -13,7 +13,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-/// Nodes whose addresses are their names. Each says its word every 100 ms to whom it knows, if nothing is in the way.
+/// Nodes whose addresses are their names. Each sends its bootstrap status every 100 ms to the peers that it knows and can reach.
 struct nodes_without_cluster {
   struct node {
     std::vector<std::string> join;
@@ -53,7 +53,7 @@ struct nodes_without_cluster {
     for (auto& [other, o] : all) {
       if (other == name || !reaches(name, other)) continue;
       if (o.in_cluster || o.seeks) n.seeks->meet(other, other);
-      if (o.in_cluster) {  // whoever hears of a cluster joins it
+      if (o.in_cluster) {  // a node that learns of a cluster joins it
         enter(n);
         return;
       }
@@ -71,7 +71,7 @@ nodes_without_cluster three() {
 
 }  // namespace
 
-TEST_CASE("bootstrap: given all nodes are there and empty, then the first by name begins, soon") {
+TEST_CASE("bootstrap: given all nodes are running and empty, then the first by name promptly initializes the cluster") {
   auto n = three();
   n.start_all();
   n.pass(milliseconds(500));
@@ -80,7 +80,7 @@ TEST_CASE("bootstrap: given all nodes are there and empty, then the first by nam
   CHECK(n.founders.size() == 1);
 }
 
-TEST_CASE("bootstrap: given one of them is missing, then nobody begins, and it is known which") {
+TEST_CASE("bootstrap: given a missing node, then no node initializes the cluster, and the missing node is reported") {
   auto n = three();
   n.start("n1");
   n.start("n2");
@@ -92,7 +92,7 @@ TEST_CASE("bootstrap: given one of them is missing, then nobody begins, and it i
   CHECK(n.founders.size() == 1);
 }
 
-TEST_CASE("bootstrap: given a node that lost its disk, then it never begins another cluster") {
+TEST_CASE("bootstrap: a node that lost its disk never initializes another cluster") {
   auto n = three();
   n.start_all();
   n.pass(milliseconds(500));
@@ -102,7 +102,7 @@ TEST_CASE("bootstrap: given a node that lost its disk, then it never begins anot
   CHECK(n.founders.size() == 1);
 }
 
-TEST_CASE("bootstrap: given a node that is to stand alone, then it names itself, and begins at once") {
+TEST_CASE("bootstrap: a single node that lists itself initializes the cluster immediately") {
   nodes_without_cluster n{{{"n1", {{"n1"}, {}, false}}}, {}, {}};
   n.start("n1");
   n.all["n1"].seeks->meet("n1", "n1");
@@ -110,7 +110,7 @@ TEST_CASE("bootstrap: given a node that is to stand alone, then it names itself,
   CHECK(n.founders.size() == 1);
 }
 
-TEST_CASE("bootstrap: given any starts, ends and cut links, then two never begin") {
+TEST_CASE("bootstrap: given any starts, stops and cut connections, then at most one node initializes a cluster") {
   const auto [first, last] = testing::seeds(2000);
   std::size_t begun = 0;
   for (auto seed = first; seed <= last; ++seed) {

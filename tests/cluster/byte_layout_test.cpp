@@ -18,7 +18,7 @@ namespace crema::cluster::byte_layout_test {
 
 namespace {
 
-/// `hex`: blanks stand between the parts.
+/// `hex`: spaces separate the parts.
 void check_hex(std::string_view bytes, std::string hex) {
   std::erase(hex, ' ');
   CHECK(to_hex(bytes) == hex);
@@ -31,7 +31,7 @@ void check_bytes(const Message& m, const std::string& hex) {
   CHECK(encode(decode<Message>(bytes)) == bytes);
 }
 
-/// Of the table `applied`. Without a value, it erases the row.
+/// A change to the table `applied`. Without a value, it erases the row.
 std::string change_of(std::string_view key, std::optional<std::string_view> value) {
   std::string changes;
   storage::append_change(changes, {storage::table::applied, key, value});
@@ -63,7 +63,7 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   CHECK(std::get<forwarded_response>(decode_forwarded(pending, {})).answer.pending_shards == std::vector<shard_id>{0, 3});
 }
 
-TEST_CASE("layout: given what a replica keeps about itself, then it has the documented bytes") {
+TEST_CASE("layout: a replica's own metadata has the documented bytes") {
   check_bytes(replica_row{300, {{1, 2}, {3}, {4}, {5}, true}, 7},
               "ac02 02 0100000000000000 0200000000000000 01 0300000000000000 01 0400000000000000 01 0500000000000000 01 0700000000000000");
   check_bytes(replica_row{}, "00 00 00 00 00 00 0000000000000000");

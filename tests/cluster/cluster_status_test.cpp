@@ -1,4 +1,4 @@
-// What a node shows of its cluster, and what it says is wrong.
+// The cluster status that a node reports, including problems.
 #include "cluster/host/cluster_status.hpp"
 
 #include <catch2/catch.hpp>
@@ -12,7 +12,7 @@ namespace {
 
 node_report healthy() { return {"1.0", 60'000, 250, 100ULL << 30U, 500, {}, true, 0, {"n1", "n2", "n3", "n4", "n5"}}; }
 
-/// n1 to n3, seen by n1; n2 leads, and all is well.
+/// A healthy cluster of n1 to n3, as seen by n1. n2 is the leader.
 cluster_view three_nodes() {
   cluster_view v;
   v.cluster = "crema";
@@ -34,7 +34,7 @@ strings problems(const cluster_view& v) { return show(v).at("problems"); }
 
 }  // namespace
 
-TEST_CASE("a cluster that is well has a leader and no problems") {
+TEST_CASE("cluster status: a healthy cluster has a leader and no problems") {
   const auto shown = show(three_nodes());
   CHECK(shown.at("status") == "UP");
   CHECK(shown.at("leader") == "n2");
@@ -45,7 +45,7 @@ TEST_CASE("a cluster that is well has a leader and no problems") {
   CHECK(n3.at("behind") == 0);
 }
 
-TEST_CASE("it says what a further loss would mean, before the node that is lost") {
+TEST_CASE("cluster status: the effect of a further loss is reported before the lost node") {
   auto v = three_nodes();
   v.peer_connections["n3"].up = false;
   CHECK(problems(v) == strings{"If one more node is lost, nothing can be changed until it is back.", "n3 cannot be reached from n1."});
@@ -60,14 +60,14 @@ TEST_CASE("it says what a further loss would mean, before the node that is lost"
   CHECK(problems(v).front().starts_with("Shard 4 has no leader: n1 has not seen a leader since it started."));
 }
 
-TEST_CASE("it says whose disk has no room, also to nodes that know of that from a report only") {
+TEST_CASE("cluster status: a full disk is reported, even by nodes that learn of it only from a report") {
   auto v = three_nodes();
   v.reports["n3"].has_capacity = false;
   v.reports["n3"] = decode<node_report>(encode(v.reports["n3"]));
   CHECK(problems(v) == strings{"n3 has a full disk, and leads only if no other node can. Free disk space."});
 }
 
-TEST_CASE("it names a link between two other nodes that is down, unless one of them has just started") {
+TEST_CASE("cluster status: a broken connection between two other nodes is reported, unless one has just started") {
   auto v = three_nodes();
   v.reports["n3"].reachable_peers.erase("n2");
   CHECK(problems(v) == strings{"The connection from n3 to n2 is down."});
@@ -77,7 +77,7 @@ TEST_CASE("it names a link between two other nodes that is down, unless one of t
   CHECK(problems(v).empty());
 }
 
-TEST_CASE("one node of five may be lost without a word about the next") {
+TEST_CASE("cluster status: losing one of five nodes causes no warning about a further loss") {
   auto v = three_nodes();
   for (replica_id id = 4; id <= 5; ++id) {
     v.who.voters.push_back(id);
@@ -88,7 +88,7 @@ TEST_CASE("one node of five may be lost without a word about the next") {
   CHECK(problems(v) == strings{"n3 cannot be reached from n1."});
 }
 
-TEST_CASE("it names who is far behind, has a full disk or another version, or leads though it is drained") {
+TEST_CASE("cluster status: nodes are reported if they lag, have a full disk or another version, or lead while drained") {
   auto v = three_nodes();
   SECTION("behind") {
     v.agreement.committed = 10'500;

@@ -1,4 +1,4 @@
-// Commands that are asked at any node and carried out by the leader, once, while leaders come and go.
+// Commands are sent to any node and executed exactly once by the leader, across leader changes.
 #include "cluster/facade/command_forwarder.hpp"
 
 #include <catch2/catch.hpp>
@@ -16,7 +16,7 @@ namespace {
 constexpr auto stopped = rejection_kind::stopped;
 constexpr auto unknown = rejection_kind::outcome_unknown;
 
-/// Nodes "n1" and "n2", whose messages arrive when a test says so.
+/// Nodes "n1" and "n2". The test controls message delivery.
 struct two_nodes {
   struct sent {
     std::string from, to, message;
@@ -70,7 +70,7 @@ idempotency_key a_key() {
 
 }  // namespace
 
-TEST_CASE("command forwarder: given a leader here, when a command is asked, then it is carried out here and leaves nothing behind") {
+TEST_CASE("command forwarder: given a local leader, then a command is executed locally and leaves no state behind") {
   two_nodes all;
   const auto node = std::make_shared<fake::facade>();
   all.lead(1, "n1", node);
@@ -78,7 +78,7 @@ TEST_CASE("command forwarder: given a leader here, when a command is asked, then
   REQUIRE(answer->has_value());
   CHECK((*answer)->resource.row.as<fake::cup>()->qty == 2);
   CHECK(all.under_way.empty());
-  CHECK_FALSE(node->asked.at(0).idempotency);  // whoever leads needs none
+  CHECK_FALSE(node->asked.at(0).idempotency);  // the leader needs no key
 }
 
 TEST_CASE("command forwarder: given a leader elsewhere, when a command is asked, then that one answers, and it went there under a key") {
@@ -95,7 +95,7 @@ TEST_CASE("command forwarder: given a leader elsewhere, when a command is asked,
   CHECK(node->asked[0].idempotency);
 }
 
-TEST_CASE("command forwarder: given nobody who leads, when a leader is found in time, then it gets what waited") {
+TEST_CASE("command forwarder: given no leader, when one is elected in time, then it receives the queued commands") {
   two_nodes all;
   const auto answer = all.order(*all.n1);
   all.pass(1000);
@@ -106,7 +106,7 @@ TEST_CASE("command forwarder: given nobody who leads, when a leader is found in 
   CHECK_FALSE((*answer)->refused);
 }
 
-TEST_CASE("command forwarder: given nobody who leads, when its time is over, then the caller is told that nothing was done") {
+TEST_CASE("command forwarder: given no leader, when a command times out, then its outcome is not done") {
   two_nodes all;
   const auto answer = all.order(*all.n1);
   all.pass(5000);
@@ -125,7 +125,7 @@ TEST_CASE("command forwarder: given a leader that is lost with a command, then t
   all.lead(2, "n1", second);
   REQUIRE(answer->has_value());
   CHECK(second->asked.at(0).idempotency->key == first->asked.at(0).idempotency->key);
-  first->release();  // too late: nobody waits for it
+  first->release();  // too late: no caller is waiting
   all.deliver();
 }
 
@@ -142,7 +142,7 @@ TEST_CASE("command forwarder: given a message that was lost, when half a second 
   CHECK(answer->has_value());
 }
 
-TEST_CASE("command forwarder: given an answer that never comes, when its time is over, then the caller is told that nobody knows") {
+TEST_CASE("command forwarder: given no response, when a command times out, then its outcome is unknown") {
   two_nodes all;
   all.lead(1, "n2", std::make_shared<fake::facade>());
   const auto answer = all.order(*all.n1);
@@ -152,8 +152,7 @@ TEST_CASE("command forwarder: given an answer that never comes, when its time is
   CHECK((*answer)->refused->kind == unknown);
 }
 
-TEST_CASE(
-    "command forwarder: given nobody who leads, when the time of a command with a key is over, then an earlier attempt may have done it") {
+TEST_CASE("command forwarder: given no leader, when a command with a key times out, then an earlier attempt may have executed it") {
   two_nodes all;
   const auto answer = all.order(*all.n1, a_key());
   all.pass(5000);
@@ -244,7 +243,7 @@ TEST_CASE("command forwarder: given actors that ended without an answer, when ot
 }
 
 TEST_CASE(
-    "command forwarder: given a node here that lost its term, then what was not begun and what has a key goes on at the next leader") {
+    "command forwarder: given a local leader that lost its term, then unstarted commands and commands with a key go to the next leader") {
   two_nodes all;
   for (const auto& [why, key, goes_on] :
        {std::tuple{stopped, std::optional<idempotency_key>(), true}, std::tuple{unknown, std::optional(a_key()), true},
@@ -263,7 +262,8 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("command forwarder: given a lead that has ended and is not known to have, when its node refuses, then the next leader is asked") {
+TEST_CASE(
+    "command forwarder: given an undetected loss of leadership, when the old leader rejects a command, then it goes to the next leader") {
   two_nodes all;
   const auto first = std::make_shared<fake::facade>(), second = std::make_shared<fake::facade>();
   first->how = fake::facade::mode::hold;
@@ -324,7 +324,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("command forwarder: given a node here that ended without an answer, then only what has a key goes on at the next leader") {
+TEST_CASE("command forwarder: given a local node that stopped without responding, then only commands with a key go to the next leader") {
   two_nodes all;
   const auto first = std::make_shared<fake::facade>(), second = std::make_shared<fake::facade>();
   first->how = fake::facade::mode::hold;
@@ -353,7 +353,7 @@ TEST_CASE("command forwarder: given a context that is stopped on purpose, then t
   }
 }
 
-TEST_CASE("command forwarder: the keys that it gives ascend, and are not those of its next life") {
+TEST_CASE("command forwarder: generated keys ascend, and differ from those after a restart") {
   two_nodes all;
   const auto node = std::make_shared<fake::facade>();
   all.lead(1, "n1", node);
@@ -369,7 +369,7 @@ TEST_CASE("command forwarder: the keys that it gives ascend, and are not those o
   CHECK((key(300) < key(0) || key(299) < key(300)));
 }
 
-TEST_CASE("command forwarder: a leader has just been lost for a second, and not where there never was one") {
+TEST_CASE("command forwarder: a leader counts as recently lost for one second, and not if there never was one") {
   two_nodes all;
   all.lead(1, "", nullptr);
   CHECK_FALSE(all.n2->has_just_lost_leader());
@@ -383,7 +383,7 @@ TEST_CASE("command forwarder: a leader has just been lost for a second, and not 
 }
 
 TEST_CASE(
-    "command forwarder: a command of another version is refused if it is for another context, or lacks a field that is required here") {
+    "command forwarder: a command of another version is rejected if it is for another context, or lacks a field that is required here") {
   two_nodes all;
   const auto node = std::make_shared<fake::facade>();
   all.lead(1, "n1", node);
@@ -405,7 +405,7 @@ TEST_CASE(
   CHECK_THAT(answer.refused.value().detail, Catch::Contains("another version"));
 }
 
-TEST_CASE("command forwarder: given bytes that are no command of this system, then they are refused and nobody is asked") {
+TEST_CASE("command forwarder: bytes that are not a command of this system are rejected and not executed") {
   two_nodes all;
   const auto node = std::make_shared<fake::facade>();
   all.lead(1, "n1", node);

@@ -1,4 +1,4 @@
-// Replicas that agree, whatever happens to links, disks and processes.
+// Replicas agree despite failures of connections, disks and processes.
 #include <catch2/catch.hpp>
 
 #include "tests/cluster/simulated_shard.hpp"
@@ -35,7 +35,7 @@ TEST_CASE("consensus: given 3 or 5 replicas under any seed, then nothing acknowl
   CHECK(all.replaced > runs / 4);
 }
 
-TEST_CASE("consensus: given the same seed twice, then the same happens") {
+TEST_CASE("consensus: the same seed produces the same run") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
     CHECK(run_shard(seed, 3).trace == run_shard(seed, 3).trace);

@@ -1,4 +1,4 @@
-// The port by itself: two or three replicas whose disks and links never fail.
+// The consensus interface in isolation: two or three replicas whose disks and connections never fail.
 #include "cluster/consensus.hpp"
 
 #include <catch2/catch.hpp>
@@ -23,13 +23,13 @@ class group {
     disks[id] = stored;
   }
   consensus& operator[](replica_id id) { return *all_.at(id); }
-  /// All lose their power, and these come back with what was durable.
+  /// All replicas lose power. Those in `back` restart with their durable state.
   void restart(const std::vector<replica_id>& back) {
     all_.clear();
     for (const auto id : back) add(id, disks[id]);
   }
 
-  /// Until nobody has anything to do.
+  /// Runs until all replicas are idle.
   void settle() {
     for (bool busy = true; busy;) {
       busy = false;
@@ -50,7 +50,7 @@ class group {
 
   std::map<replica_id, std::string> applied;
   std::map<replica_id, snapshot_metadata> marks;
-  std::map<replica_id, stored_replica> disks;   // with the first state that each had, and all entries since
+  std::map<replica_id, stored_replica> disks;   // each replica's initial state, and all later entries
   std::map<replica_id, std::set<heard>> found;  // by receiver
 
  private:
@@ -79,7 +79,7 @@ TEST_CASE("consensus: given one voter, when it stands for election, then it lead
   g[7].campaign();
   g.settle();
   CHECK(g[7].status().as == role::leader);
-  CHECK(g[7].propose("a") == 3U);  // behind the first one of its term
+  CHECK(g[7].propose("a") == 3U);  // after the first entry of its term
   const auto w = g[7].take_work();
   REQUIRE(w);
   CHECK(w->append.size() == 1);
@@ -111,7 +111,7 @@ TEST_CASE("consensus: given three voters, when one leads and hands over, then th
   CHECK(g[2].status().leader == 1);
   CHECK_FALSE(g[2].propose("of a follower"));
   const auto term = g[1].status().term;
-  g[2].transfer_to(3);  // nothing to hand over
+  g[2].transfer_to(3);  // no leadership to transfer
   g.settle();
   CHECK(g[1].status().as == role::leader);
   g[1].transfer_to(3);
@@ -144,7 +144,7 @@ TEST_CASE("consensus: given a new replica, when it is made a learner and then a 
   g.marks[1].who.voters = {1};
   g.add(2, {});
   CHECK(g[1].change_members({1}, {2}));
-  CHECK_FALSE(g[1].change_members({1, 2}, {}));  // one after the other
+  CHECK_FALSE(g[1].change_members({1, 2}, {}));  // one change at a time
   g.settle();
   for (int n = 0; n < 3; ++n) g[1].tick(), g.settle();
   CHECK(g.marks[2].who == members{{1}, {2}, {}, {}, false});
@@ -204,7 +204,7 @@ TEST_CASE("consensus: given nodes that have just come back, when one asks for th
   CHECK(leads_when_asked());
 }
 
-TEST_CASE("consensus: given a follower that lost what was durable, when its leader speaks of it, then the follower says so") {
+TEST_CASE("consensus: given a follower that lost durable entries, when its leader refers to them, then the follower reports the loss") {
   group g({1, 2, 3});
   g[1].campaign();
   g.settle();
@@ -217,7 +217,7 @@ TEST_CASE("consensus: given a follower that lost what was durable, when its lead
   CHECK_FALSE(g.found[3].contains(heard::contradiction));
 }
 
-TEST_CASE("consensus: given bytes that are no message, or one for another replica, when they come, then they are of no use") {
+TEST_CASE("consensus: invalid messages and messages for another replica are discarded") {
   group g({1, 2});
   CHECK(g[1].step("\x01\x02 no message") == heard::discarded);
   g[1].campaign();
@@ -228,7 +228,7 @@ TEST_CASE("consensus: given bytes that are no message, or one for another replic
 
 TEST_CASE("consensus: given a leader and a follower, when a read is asked for, then it is answered with an index that has all writes") {
   group g({1, 2, 3});
-  CHECK_FALSE(g[2].read_index(1));  // nobody leads
+  CHECK_FALSE(g[2].read_index(1));  // there is no leader
   g[1].campaign();
   g.settle();
   const auto written = g[1].propose("a");
@@ -269,9 +269,9 @@ TEST_CASE("consensus: given a follower that asks for a read again, then a late a
   deliver(sent_by(2));
   deliver(sent_by(1));
   const auto late = sent_by(3);
-  deliver(sent_by(2));  // a majority: that read is over for the leader
+  deliver(sent_by(2));  // a majority, so the leader completes that read
 
-  REQUIRE(g[1].read_index(6));  // another one may lead by now
+  REQUIRE(g[1].read_index(6));  // another replica may be leader by now
   REQUIRE(g[2].read_index(5));
   deliver(sent_by(2));
   deliver(late);

@@ -5,7 +5,7 @@
 
 namespace crema::cluster::leader_lease_test {
 
-TEST_CASE("leader lease: given a majority's answer, then it lasts from the question on, however often that was sent") {
+TEST_CASE("leader lease: given a majority's response, then the lease counts from the request, however often it was resent") {
   leader_lease l;
   l.asked(7, 3, 1000);
   CHECK(l.until_ms(3) == 0);
@@ -17,7 +17,7 @@ TEST_CASE("leader lease: given a majority's answer, then it lasts from the quest
   CHECK(l.until_ms(3) == 1000 + leader_lease::length_ms);
 }
 
-TEST_CASE("leader lease: given an answer to what was asked in an earlier term, then there is none") {
+TEST_CASE("leader lease: a response to a request from an earlier term grants no lease") {
   leader_lease l;
   l.asked(7, 3, 1000);
   l.asked(7, 4, 1200);

@@ -14,7 +14,7 @@ TEST_CASE("leader pacing: only small messages wait, and only in the round in whi
   CHECK_FALSE(p.may_hold(notice));
   p.applied(large - 1, true);
   CHECK_FALSE(p.may_hold(notice));
-  p.applied(large, false);  // a follower's answers make the next commit
+  p.applied(large, false);  // a follower's responses trigger the next commit
   CHECK_FALSE(p.may_hold(notice));
 
   p.applied(large, true);

@@ -23,7 +23,7 @@ struct probing {
 
 }  // namespace
 
-TEST_CASE_METHOD(probing, "hand-over: the first candidate that accepts is asked to lead once the actors have ended") {
+TEST_CASE_METHOD(probing, "leadership transfer: the first candidate that accepts is asked to lead once the actors have ended") {
   answer(3);
   answer(2);
   CHECK(transfer.successor() == 3);
@@ -44,7 +44,7 @@ TEST_CASE_METHOD(probing, "hand-over: the first candidate that accepts is asked 
   }
 }
 
-TEST_CASE_METHOD(probing, "hand-over: an answer that is late, of another term or of a stranger proves nothing") {
+TEST_CASE_METHOD(probing, "leadership transfer: a response that is late, from another term or from an unknown replica is ignored") {
   const auto first = transfer.probe();
   now += 1001ms;
   answer(2);
@@ -57,7 +57,7 @@ TEST_CASE_METHOD(probing, "hand-over: an answer that is late, of another term or
   CHECK(transfer.failure().value().kind == rejection_kind::conflict);
 }
 
-TEST_CASE_METHOD(probing, "hand-over: it ends at once without a candidate") {
+TEST_CASE_METHOD(probing, "leadership transfer: it ends at once without a candidate") {
   answer(2, false);
   if (GENERATE(false, true)) answer(3);
   CHECK(step() == action::wait);

@@ -1,4 +1,4 @@
-// Reads that wait until a replica's state has everything that was acknowledged before they came.
+// Reads that wait until a replica has applied every write that was acknowledged before they began.
 #include <catch2/catch.hpp>
 #include <vector>
 
@@ -61,7 +61,7 @@ TEST_CASE("current reads: given several, when the leader says how far the state 
   CHECK(!r.reads.waiting());
 }
 
-TEST_CASE("current reads: given one that came after the question, then the answer is not for it") {
+TEST_CASE("current reads: a read that began after the request is not served by its response") {
   reader r;
   r.read();
   r.advance(5);
@@ -72,8 +72,7 @@ TEST_CASE("current reads: given one that came after the question, then the answe
   CHECK(r.asked.size() == 2);
 }
 
-TEST_CASE(
-    "current reads: given an answer that is lost or late, then it is asked again, and whichever comes counts, but not for newer reads") {
+TEST_CASE("current reads: given a lost or late response, then the request is resent, and either response counts, but not for newer reads") {
   reader r;
   r.read();
   r.advance(5);
@@ -93,7 +92,7 @@ TEST_CASE(
   CHECK(r.ended.size() == 2);
 }
 
-TEST_CASE("current reads: given nobody who leads, then a read ends with the reason after its time") {
+TEST_CASE("current reads: given no leader, then a read times out with the reason") {
   reader r;
   r.somebody_leads = false;
   r.read();
@@ -105,7 +104,7 @@ TEST_CASE("current reads: given nobody who leads, then a read ends with the reas
   CHECK(r.ended[0]->kind == rejection_kind::overloaded);
 }
 
-TEST_CASE("current reads: given a state that does not come as far as it must, then a read ends with the reason after its time") {
+TEST_CASE("current reads: given a state that does not reach the read index, then a read times out with the reason") {
   reader r;
   r.read();
   r.advance(5);
@@ -135,7 +134,7 @@ struct shared_reader {
 
 }  // namespace
 
-TEST_CASE("shared reads: those that have gathered share a question, and later ones are not answered by it") {
+TEST_CASE("shared reads: queued reads share one request, which does not serve later reads") {
   shared_reader r;
   r.read();
   r.read();
@@ -168,7 +167,7 @@ TEST_CASE("shared reads: a state that was forgotten lets no read go on, and its 
   CHECK(r.gone == 2);
 }
 
-TEST_CASE("shared reads: one that goes on may begin the next") {
+TEST_CASE("shared reads: a resumed read may start the next read") {
   shared_reader r;
   r.reads.gather([&r](const auto&) {
     r.read();

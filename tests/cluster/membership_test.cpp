@@ -1,4 +1,4 @@
-// Who is in the cluster, as the replica that leads sees it, at times that are passed in.
+// Cluster membership as seen by the leader, with injected times.
 #include "cluster/host/membership.hpp"
 
 #include <catch2/catch.hpp>
@@ -48,7 +48,7 @@ class leading_replica {
 
 }  // namespace
 
-TEST_CASE("membership: given a voter whose disk has no room, then the lead does not go there until it has some") {
+TEST_CASE("membership: a voter with a full disk does not get leadership until it has free space") {
   leading_replica leader;
   REQUIRE(leader->agreement().change_members({1, 2}, {}));
   leader->advance();
@@ -61,7 +61,7 @@ TEST_CASE("membership: given a voter whose disk has no room, then the lead does 
   CHECK(*m.transfer_target(*leader, "n2", now) == 2U);
 }
 
-TEST_CASE("membership: given fewer replicas than nodes, then only who is placed is let in, and the others count as running") {
+TEST_CASE("membership: given fewer replicas than nodes, then only assigned nodes are admitted, and the others count as running") {
   leading_replica leader;
   const membership::time now{seconds(100)};
   membership m({2, 2});  // n3 and n1
@@ -88,7 +88,7 @@ TEST_CASE("membership: given a short log, then a learner still votes only once i
   CHECK(votes_with(1));
 }
 
-TEST_CASE("membership: given a leader that was frozen, then nobody is silent for too long before there was time to be heard") {
+TEST_CASE("membership: given a leader that was paused, then no node times out before it has had time to respond") {
   leading_replica leader;
   membership m;
   membership::time now{seconds(100)};

@@ -87,7 +87,7 @@ struct depot {
     return value::of(p);
   }
 
-  // An empty row is erased. With shards, the times of creation have nothing to do with the numbers.
+  // An empty row is erased. With shards, creation times are independent of the numbers.
   void put(std::uint64_t id, const value& row) {
     auto& kept = model.try_emplace(id, stored_row{id, 1, {}, {shards.size() > 1 ? 1 + below(50) : 0}}).first->second;
     storage::commit_item item;
@@ -123,7 +123,7 @@ struct depot {
     return q;
   }
 
-  // It shares no comparison with what is tested.
+  // Shares no comparison code with the code under test.
   numbers expected(const page_request& q) const {
     std::vector<stored_row> rows;
     for (const auto& entry : model) rows.push_back(entry.second);
@@ -173,7 +173,7 @@ TEST_CASE("pages: any page, and those before and behind it, are as the model has
     INFO("round " << round << " with shards: " << d.shards.size());
     auto q = d.any_request();
     q.offset = d.below(2) * d.below(40);
-    d.sort_rows_max = round % 2 == 0 ? 1000 : 100 / d.shards.size();  // too few to sort all: it has to walk
+    d.sort_rows_max = round % 2 == 0 ? 1000 : 100 / d.shards.size();  // too low to sort all rows, which forces a scan
     const auto all = d.expected(q);
     const auto check = [&](const numbers& wanted) {
       auto found = d.list(q);
@@ -199,7 +199,7 @@ TEST_CASE("pages: any page, and those before and behind it, are as the model has
   CHECK(answered > 2500);
 }
 
-TEST_CASE("pages: while others are written, each row that stays as it is comes once, in its place") {
+TEST_CASE("pages: during concurrent writes, each unchanged row is returned once, in order") {
   depot d(GENERATE(1U, 3U), 120);
   for (int round = 0; round < 300; ++round) {
     INFO("round " << round);
@@ -260,7 +260,7 @@ TEST_CASE("pages: an index that is being built is not read") {
   CHECK(d.list(q).why().kind == rejection_kind::building);
 }
 
-TEST_CASE("pages: a forged position is refused, or leads to rows that the filters select") {
+TEST_CASE("pages: a forged position is rejected, or leads to rows that the filters select") {
   depot d(GENERATE(1U, 3U), 60);
   int refused = 0, shown = 0;
   for (int round = 0; round < 2000; ++round) {

@@ -1,4 +1,4 @@
-// Faults between the nodes of a cluster: each node does its own part, and every fault ends.
+// Faults between cluster nodes: each node applies its own part, and every fault ends.
 #include "cluster/facade/node_faults.hpp"
 
 #include <catch2/catch.hpp>
@@ -15,10 +15,10 @@ using std::chrono::milliseconds;
 
 namespace {
 
-/// Nodes n1 to n3, which hear each other at once.
+/// Nodes n1 to n3, with immediate message delivery.
 struct three_nodes {
   struct done {
-    std::map<std::string, connection_fault> peer_connections;  // the latest to each
+    std::map<std::string, connection_fault> peer_connections;  // the latest fault per peer
     std::vector<milliseconds> pauses;
     int steps_down = 0;
   };
@@ -49,7 +49,7 @@ struct three_nodes {
 
 }  // namespace
 
-TEST_CASE("a link is struck by the node that it begins at, whichever is asked") {
+TEST_CASE("node faults: a connection fault is applied by its source node, whichever node gets the request") {
   three_nodes t;
   const auto added = t.at("n3").add({{"target", "n1->n2"}, {"kind", "cut"}, {"durationMs", 5000}});
   REQUIRE(added);
@@ -80,7 +80,7 @@ TEST_CASE("a link is struck by the node that it begins at, whichever is asked") 
   }
 }
 
-TEST_CASE("a node pauses by itself, and whoever leads steps down") {
+TEST_CASE("node faults: a node pauses itself, and the leader steps down") {
   three_nodes t;
   REQUIRE(t.at("n1").add({{"target", "node/n2"}, {"kind", "pause"}, {"durationMs", 3000}}));
   CHECK(t.did["n2"].pauses == std::vector{milliseconds(3000)});
@@ -89,7 +89,7 @@ TEST_CASE("a node pauses by itself, and whoever leads steps down") {
   for (const auto& [name, node] : t.nodes) CHECK(t.did[name].steps_down == 1);  // the host knows whether it leads
 }
 
-TEST_CASE("what cannot be is refused, with the field that is wrong") {
+TEST_CASE("node faults: an invalid fault is rejected, naming the field") {
   three_nodes t;
   const auto with = [](json fields, const json& more) {
     fields.update(more);
@@ -107,7 +107,7 @@ TEST_CASE("what cannot be is refused, with the field that is wrong") {
   CHECK(t.did.empty());
 }
 
-TEST_CASE("faults within a node are not these") {
+TEST_CASE("node faults: faults within a node are not handled as cluster faults") {
   three_nodes t;
   const auto& n1 = t.at("n1");
   CHECK(n1.is_between_nodes({{"target", "n1->n9"}}));
@@ -124,7 +124,7 @@ TEST_CASE("a kill strikes the node that is asked, or the one that is named") {
   CHECK(t.killed == std::vector<std::string>{"n3", "n2"});
 }
 
-TEST_CASE("a zombie is one node, and all list it for as long as it is one") {
+TEST_CASE("node faults: a zombie fault affects one node, and all nodes list it while it lasts") {
   three_nodes t;
   REQUIRE(t.at("n3").add({{"target", "node"}, {"kind", "zombie"}}));
   for (int second = 0; second < 10; ++second) {

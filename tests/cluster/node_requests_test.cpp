@@ -1,4 +1,4 @@
-// What operators ask of one node, and another one answers.
+// Operator requests that one node receives and another node handles.
 #include "cluster/facade/node_requests.hpp"
 
 #include <catch2/catch.hpp>
@@ -13,7 +13,7 @@ namespace crema::cluster::node_requests_test {
 
 namespace {
 
-/// Nodes "n1" to "n3", whose messages arrive when a test says so. "n2" leads.
+/// Nodes "n1" to "n3", with "n2" as leader. The test controls message delivery.
 struct three_nodes {
   struct sent {
     std::string from, to, message;
@@ -74,7 +74,7 @@ struct three_nodes {
 
 }  // namespace
 
-TEST_CASE("node requests: given another node that leads, then that one answers, once") {
+TEST_CASE("node requests: given a remote leader, then the leader responds once") {
   three_nodes all;
   CHECK(all.nodes["n1"]->lead());
   CHECK_FALSE(all.nodes["n2"]->lead());
@@ -88,7 +88,7 @@ TEST_CASE("node requests: given another node that leads, then that one answers, 
   CHECK(t->times == 1);
 }
 
-TEST_CASE("node requests: given nobody who answers, then whoever waits is told so, and why") {
+TEST_CASE("node requests: given no response, then the caller gets an error with the reason") {
   three_nodes all;
   SECTION("nobody leads") {
     all.leader.clear();
@@ -124,7 +124,7 @@ TEST_CASE("node requests: given nobody who answers, then whoever waits is told s
   }
 }
 
-TEST_CASE("node requests: given a leader that is lost, then what only reads goes to the next one, which may be the node that was asked") {
+TEST_CASE("node requests: given a lost leader, then read-only requests go to the next leader, which may be the local node") {
   three_nodes all;
   const auto read = all.ask_leader("n1", "GET"), written = all.ask_leader("n1", "POST");
   const auto next = GENERATE(std::string("n3"), std::string("n1"));
@@ -146,7 +146,7 @@ TEST_CASE("node requests: given a leader that is lost, then what only reads goes
   CHECK(written->times == 1);
 }
 
-TEST_CASE("node requests: given a question for all, then who does not answer in time is left out") {
+TEST_CASE("node requests: given a request to all nodes, then nodes that time out are omitted") {
   three_nodes all;
   std::vector<std::string> answers;
   int times = 0;
@@ -172,7 +172,7 @@ TEST_CASE("node requests: given a question for all, then who does not answer in 
   CHECK(times == 3);
 }
 
-TEST_CASE("node requests: given bytes that no node sends, then they are refused") {
+TEST_CASE("node requests: malformed messages are rejected") {
   three_nodes all;
   (void)all.ask_leader("n1");
   const auto good = all.under_way.front().message;
@@ -180,7 +180,7 @@ TEST_CASE("node requests: given bytes that no node sends, then they are refused"
   CHECK_THROWS_AS(all.nodes["n2"]->receive("n1", "\x07\x01"), decode_error);
 }
 
-TEST_CASE("a shard is unavailable from a wait in vain until it has a leader, and the next fail-over is waited for") {
+TEST_CASE("a shard is unavailable from a timed-out wait until it has a leader, and requests wait again at the next failover") {
   three_nodes t;
   auto& n1 = *t.nodes.at("n1");
   t.leader.clear();

@@ -1,4 +1,4 @@
-// Replicas with their real logs and states, whatever happens to links, processes and the power.
+// Replicas with real logs and states, under failures of connections, processes and power.
 #include <catch2/catch.hpp>
 
 #include "tests/cluster/simulated_replicas.hpp"
@@ -9,7 +9,7 @@ namespace crema::replica_simulation_test {
 using crema::testing::run_replicas;
 
 TEST_CASE("replicas: given kills, power cuts, cut links and new members, then all have what was acknowledged, and none what was refused") {
-  const auto [first, last] = crema::testing::seeds(300);  // the power seldom goes just while a state is exchanged
+  const auto [first, last] = crema::testing::seeds(300);  // power cuts rarely coincide with the replacement of a state
   crema::testing::replicas_run all;
   for (auto seed = first; seed <= last; ++seed) {
     CAPTURE(seed);
@@ -31,12 +31,12 @@ TEST_CASE("replicas: given kills, power cuts, cut links and new members, then al
   CHECK(all.offered_again > runs / 10);  // a copy that did not arrive
 }
 
-// Few seeds come to this. If the mutant copy-of-another-state survives, look for a new one with CREMA_SEEDS.
+// Few seeds reach this case. If the mutant copy-of-another-state survives, search for a new seed with CREMA_SEEDS.
 TEST_CASE("replicas: given another copy of the state than the one that is offered, then it is not installed") {
   CHECK(run_replicas(1341).fault == "");
 }
 
-TEST_CASE("replicas: given disks that only say that they have synced, then the simulation finds it") {
+TEST_CASE("replicas: the simulation detects disks that ignore syncs") {
   std::uint64_t found = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) found += run_replicas(seed, true).fault.empty() ? 0 : 1;
   CHECK(found > 5);

@@ -1,4 +1,4 @@
-// Nodes of one cluster in this process, with real links and disks, and without actors.
+// Nodes of one cluster in this process, with real connections and disks, and without actors.
 #include "cluster/host/shard_host.hpp"
 
 #include <algorithm>
@@ -91,7 +91,7 @@ struct hosted_node {
 
 class three_nodes {
  public:
-  /// `actors`: of whoever leads.
+  /// `actors`: the leader's actors.
   explicit three_nodes(running_actors actors = {}, std::uint32_t election_ticks = 10, std::uint32_t replicas = 0)
       : actors_(std::move(actors)), election_ticks_(election_ticks), replicas_(replicas) {
     for (const std::string name : {"n1", "n2", "n3"}) join_.push_back(addresses_[name] = raw_listener().address);
@@ -106,7 +106,7 @@ class three_nodes {
         std::make_unique<hosted_node>(name, address, join_, seed_ += 1000, directory_of(name), actors_, election_ticks_, replicas_);
   }
   void stop(const std::string& name) { nodes_.erase(name); }
-  /// All stop, and start again at other addresses.
+  /// Restarts all nodes at other addresses.
   void move() {
     nodes_.clear();
     join_.clear();
@@ -117,7 +117,7 @@ class three_nodes {
   std::filesystem::path directory_of(const std::string& name) const { return directory_.path / name; }
   shard_host& at(const std::string& name) { return nodes_.at(name)->host; }
 
-  /// One leads, and all others vote, as every node knows.
+  /// Waits until every node sees one leader, and all other nodes as voters.
   void await_members() {
     const bool together = eventually([this] {
       return std::all_of(nodes_.begin(), nodes_.end(), [this](const auto& n) {
@@ -129,7 +129,7 @@ class three_nodes {
     });
     if (!together) FAIL(nodes_.begin()->second->host.status().dump(1));
   }
-  /// Whoever leads; between two leaders it waits for the next.
+  /// Returns the leader. During an election, waits for the next leader.
   std::string leader() {
     std::string name;
     REQUIRE(eventually([&] {
@@ -145,7 +145,7 @@ class three_nodes {
 
   void set_space_available(const std::string& name, bool yes) { nodes_.at(name)->disk->set_space_available(yes); }
 
-  /// No link of this node carries anything, in either direction; or all do again.
+  /// Blocks or unblocks all of this node's connections, in both directions.
   void cut_off(const std::string& name, bool cut) {
     for (const auto& [other, node] : nodes_) {
       if (other == name) continue;
@@ -153,7 +153,7 @@ class three_nodes {
       at(name).inject_connection_fault(other, {cut});
     }
   }
-  /// What the leader says to this: empty where it is done. Whoever does not lead yet, or any more, is asked again, as the door does.
+  /// Returns the leader's error, or an empty string on success. Like the facade, retries if the node is not yet or no longer the leader.
   std::string change(const std::string& name, node_change what) {
     std::optional<rejection> refused;
     REQUIRE(eventually([&] {
@@ -172,10 +172,10 @@ class three_nodes {
       try {
         at(node.empty() ? leader() : node).commit(changes);
         return true;
-      } catch (const storage::storage_error&) { return false; }  // the lead has just moved
+      } catch (const storage::storage_error&) { return false; }  // leadership has just moved
     }));
   }
-  /// Into the data of one that is stopped.
+  /// Writes to the data of a stopped node.
   void put_at_rest(const std::string& name, const std::string& key, const std::string& value) const {
     const auto state = storage::open_state_store(directory_of(name), small_store());
     const auto tx = state->write();
@@ -191,17 +191,17 @@ class three_nodes {
   const running_actors actors_;
   const std::uint32_t election_ticks_, replicas_;
   std::map<std::string, std::string> addresses_;
-  std::vector<std::string> join_;  // those of the nodes that the cluster began with
+  std::vector<std::string> join_;  // addresses of the initial nodes
   std::uint64_t seed_ = 0;
   std::map<std::string, std::unique_ptr<hosted_node>> nodes_;
 };
 
-/// What a test sees of a host's calls to its links. Called on the host's threads.
+/// Hooks for a host's calls to its transport. Called on the host's threads.
 struct link_calls {
   std::function<void(std::uint32_t channel, const std::string& message)> send = [](std::uint32_t, const std::string&) {};
 };
 
-/// The links of n1, which reach no other node.
+/// The transport of n1, which reaches no other node.
 class scripted_transport final : public peer_transport {
  public:
   explicit scripted_transport(link_calls calls) : calls_(std::move(calls)) {}
@@ -226,7 +226,7 @@ class scripted_transport final : public peer_transport {
 
 /// n1 leads a cluster of one. Each entry is flushed while it is applied, so its disk can stop the replica's thread in the middle of that.
 struct lone_leader {
-  /// `may_grow`: it has begun without cluster.join.
+  /// `may_grow`: the node started without cluster.join.
   explicit lone_leader(const link_calls& calls, bool may_grow = true)
       : node("n1", "here", {"here"}, 1000, directory.path / "n1", {}, 10, 0, [&](host_dependencies p) {
           p.connect = [this, calls](transport_events told) {
@@ -250,7 +250,7 @@ struct lone_leader {
       try {
         node.host.commit(changes);
         return true;
-      } catch (const storage::storage_error&) { return false; }  // its lead is just beginning
+      } catch (const storage::storage_error&) { return false; }  // its leadership is just beginning
     }));
   }
 
@@ -269,7 +269,7 @@ std::string stopped_follower_that_has(three_nodes& t, const std::string& key, co
 
 }  // namespace
 
-TEST_CASE("the lead goes where an operator wants it, and leaves a node that is drained") {
+TEST_CASE("leadership moves to the node that an operator chooses, and away from a drained node") {
   three_nodes t;
   const auto first = t.leader(), second = t.follower();
   CHECK(t.change(second, node_change::lead).empty());
@@ -308,7 +308,7 @@ TEST_CASE("a node whose cluster.join names only itself lets no other node in") {
   lone_leader one({}, false);
   const node_row stranger{77, "there"};
   one.events.message("n2", membership_channel, encode(announcement{"n2", stranger, 0}));
-  one.commit(put_drained("nobody", false));  // behind whatever the announcement has proposed
+  one.commit(put_drained("nobody", false));  // ordered after any proposal from the announcement
   CHECK(read_nodes(*one.node.host.state().read()).size() == 1);
 }
 
@@ -329,7 +329,7 @@ TEST_CASE("a node whose disk has no room gives up the lead, and gets it back onl
   CHECK(eventually([&] { return t.get(full, "a") == "2"; }));  // it follows
   REQUIRE(eventually([&] { return t.change(full, node_change::lead).find("is full") != std::string::npos; }));
 
-  // Of the two that are left, the other one leads.
+  // The other of the two remaining nodes is the leader.
   const auto second = t.leader();
   const std::string third = full != "n1" && second != "n1" ? "n1" : full != "n2" && second != "n2" ? "n2" : "n3";
   t.stop(second);
@@ -343,7 +343,7 @@ TEST_CASE("a node whose disk has no room gives up the lead, and gets it back onl
   CHECK(t.leads(full));
 }
 
-TEST_CASE("where no node has room, the leader stays, so that the data can be read") {
+TEST_CASE("if all disks are full, the leader stays, so that the data can be read") {
   three_nodes t;
   const auto leader = t.leader();
   for (const auto* name : {"n1", "n2", "n3"}) t.set_space_available(name, false);
@@ -367,8 +367,8 @@ TEST_CASE("a node that has begun anew does not know how old its data are before 
   CHECK(eventually([&] { return t.at(first).lag_ms() < 60'000; }));
 }
 
-TEST_CASE("a leader that hears nobody for a while leads on, where nobody else came to lead meanwhile") {
-  three_nodes t({}, 120);  // for six seconds, nobody misses it
+TEST_CASE("a temporarily isolated leader stays leader if no other node was elected") {
+  three_nodes t({}, 120);  // its absence goes undetected for six seconds
   const auto leader = t.leader();
   t.put("a", "1");
   t.cut_off(leader, true);
@@ -389,7 +389,7 @@ TEST_CASE("nodes that have all moved to new addresses find each other") {
   }
 }
 
-TEST_CASE("a node that came later is taken out once it is silent for too long, and one that the cluster began with is not") {
+TEST_CASE("a node that joined later is removed after a long silence, and an initial node is not") {
   three_nodes t;
   t.start("n4");
   t.start("n5");
@@ -423,7 +423,7 @@ TEST_CASE("a replica leaves a drained node only once another one votes in its pl
   t.stop("n4");
 
   REQUIRE(eventually([&] { return t.change("n3", node_change::drain).empty(); }));
-  // A node that comes later still is known only after the leader has looked at its replicas again.
+  // A node that joins even later is known only after the leader has checked its replicas again.
   t.start("n5");
   REQUIRE(eventually([&] { return role_of("n5") == "none"; }));
   t.start("n6");
@@ -436,7 +436,7 @@ TEST_CASE("a replica leaves a drained node only once another one votes in its pl
   CHECK(eventually([&] { return has_read("n3") && !std::filesystem::exists(t.directory_of("n3") / "moved"); }));
 }
 
-TEST_CASE("a node whose data differ from those of the others gets theirs") {
+TEST_CASE("a node whose data diverge gets a copy from the other nodes") {
   three_nodes t;
   const auto odd = stopped_follower_that_has(t, "a", "right");
   t.put_at_rest(odd, "a", "wrong");
@@ -447,7 +447,7 @@ TEST_CASE("a node whose data differ from those of the others gets theirs") {
   CHECK(std::filesystem::exists(t.directory_of(odd) / "differing" / storage::data_file_name));
 }
 
-// A read that was let go just before looks at the state without waiting again.
+// A read that was released just before accesses the state without waiting again.
 TEST_CASE("a node that is copied anew does not offer its empty state to readers") {
   three_nodes t;
   const auto odd = stopped_follower_that_has(t, "a", "right");
@@ -463,7 +463,7 @@ TEST_CASE("a node that is copied anew does not offer its empty state to readers"
   CHECK_FALSE(offered.contains("nothing"));
 }
 
-TEST_CASE("a node that cannot read some of its data goes on, and gets those of the others") {
+TEST_CASE("a node with unreadable data keeps running, and gets a copy from the other nodes") {
   three_nodes t;
   const auto odd = stopped_follower_that_has(t, "a", "right");
   const std::string value(100, 'v');
@@ -511,7 +511,7 @@ TEST_CASE("a node that was removed while it was stopped joins again as a new rep
   CHECK(std::filesystem::exists(kept));
 }
 
-TEST_CASE("a node that lost its lead and is far behind takes another state only once its actors have ended") {
+TEST_CASE("a former leader that is far behind installs a new state only after its actors have stopped") {
   std::promise<void> ended;
   const auto may_end = ended.get_future().share();
   three_nodes t({std::make_shared<fake::facade>(), [may_end] { may_end.wait(); }});
@@ -530,7 +530,7 @@ TEST_CASE("a node that lost its lead and is far behind takes another state only 
 
   t.cut_off(behind, false);
   const auto arrived = t.directory_of(behind) / "incoming" / storage::data_file_name;
-  std::set<std::filesystem::file_time_type> states;  // that came: where one is not taken, there will be another
+  std::set<std::filesystem::file_time_type> states;  // received copies; a rejected copy is followed by another
   CHECK(eventually([&] {
     std::error_code none;
     if (const auto written = std::filesystem::last_write_time(arrived, none); !none) states.insert(written);
@@ -546,11 +546,11 @@ TEST_CASE("a leader that is asked for a read index while it applies an entry tel
   lone_leader n1({.send = [&sent](std::uint32_t channel, const std::string& message) {
     if (channel != read_channel) return;
     wire::reader in(message);
-    (void)in.varint();  // the question
+    (void)in.varint();  // the request
     sent = in.varint();
   }});
   auto& host = n1.node.host;
-  // Any voter may ask, and n1 is the only one. Without a lease, the answer comes only later.
+  // Any voter may send the request, and n1 is the only voter. Without a lease, the response is delayed.
   const auto ask_during_flush = [&] {
     sent.reset();
     n1.events.message("n1", read_channel, encode(std::uint64_t{1}));
@@ -562,7 +562,7 @@ TEST_CASE("a leader that is asked for a read index while it applies an entry tel
   n1.commit(changes);
 
   std::uint64_t applied_before = 0;
-  REQUIRE(eventually([&] {  // again where the lease has run out before the flush
+  REQUIRE(eventually([&] {  // retry if the lease expired before the flush
     std::promise<void> has_lease;
     host.await_linearizable([&](const std::optional<rejection>&) { has_lease.set_value(); });
     has_lease.get_future().wait();

@@ -1,4 +1,4 @@
-// A node without a replica reads what the leader has, as if it were here.
+// A node without a replica reads the leader's data as if they were local.
 #include "cluster/facade/shard_reader.hpp"
 
 #include <atomic>
@@ -76,7 +76,7 @@ struct three_readers {
     put(at, table::state, storage::row_key({false, stored_id_of("cup")}, id),
         storage::encode_row({1, 1}, value::of(fake::cup{"ann", size, {}})));
   }
-  /// What comes of fetching a cup, as soon as something does.
+  /// Fetches a cup. The string receives the result when it arrives.
   std::shared_ptr<std::string> fetch(std::uint64_t id) {
     const auto told = std::make_shared<std::string>("waits");
     asker().fetch({}, id, [told](const result<std::optional<stored_row>>& row) {
@@ -98,13 +98,13 @@ struct three_readers {
   hand_clock time;
   std::string leader = "leader";
   bool loses = false, holds = false;
-  std::vector<std::function<void()>> under_way;  // each brings a message that was held
+  std::vector<std::function<void()>> under_way;  // each delivers one held message
   std::map<std::string, node> nodes;
 };
 
 }  // namespace
 
-TEST_CASE("shard reader: a row comes from the leader, or from the replica here") {
+TEST_CASE("shard reader: a row comes from the leader, or from the local replica") {
   three_readers t;
   t.put_cup("leader", 1, 5);
   t.put_cup("asker", 2, 5);
@@ -115,7 +115,7 @@ TEST_CASE("shard reader: a row comes from the leader, or from the replica here")
   CHECK(*t.fetch(2) == "cup 2");
 }
 
-TEST_CASE("shard reader: what is lost is asked again, and at once of a new leader") {
+TEST_CASE("shard reader: a lost request is resent, immediately if there is a new leader") {
   three_readers t;
   t.put_cup("other", 1, 5);
   t.loses = true;
@@ -133,7 +133,7 @@ TEST_CASE("shard reader: what is lost is asked again, and at once of a new leade
   CHECK(*second == "cup 1");
 }
 
-TEST_CASE("shard reader: questions for rows wait for the answer to the one before, and then go together") {
+TEST_CASE("shard reader: row requests wait for the previous response, and are then sent as a batch") {
   three_readers t;
   t.put_cup("leader", 3, 5);
   t.holds = true;
@@ -173,7 +173,7 @@ TEST_CASE("shard reader: a thread that keeps its wake-ups lets go of them before
   CHECK(t.asker().read()->get(table::meta, "a") == "1");
 }
 
-TEST_CASE("shard reader: a question is answered until just before its time limit, and refused at it") {
+TEST_CASE("shard reader: a request succeeds until just before its time limit, and fails at the limit") {
   three_readers t;
   t.put_cup("leader", 1, 5);
   t.leader = "";
@@ -188,7 +188,7 @@ TEST_CASE("shard reader: a question is answered until just before its time limit
   CHECK(*later == "cup 1");
 }
 
-TEST_CASE("shard reader: a node whose replica goes while it is asked does not say that a row is missing") {
+TEST_CASE("shard reader: a node whose replica is removed during a request does not report the row as missing") {
   three_readers t;
   t.put_cup("other", 1, 5);
   t.nodes["leader"].before_reading = [&] { t.nodes["leader"].has_replica = false; };
@@ -199,7 +199,7 @@ TEST_CASE("shard reader: a node whose replica goes while it is asked does not sa
   CHECK(*told == "cup 1");
 }
 
-TEST_CASE("shard reader: given any steps, a cursor over there does what one here does") {
+TEST_CASE("shard reader: a remote cursor behaves like a local cursor for any steps") {
   three_readers t;
   testing::rng random(7);
   const auto any_key = [&] { return "k" + std::to_string(100 + random.below(300)); };
@@ -221,7 +221,7 @@ TEST_CASE("shard reader: given any steps, a cursor over there does what one here
   }
 }
 
-TEST_CASE("shard reader: a page is sorted over there, and so is its refusal made") {
+TEST_CASE("shard reader: a page is sorted or rejected on the remote node") {
   three_readers t;
   for (std::uint64_t id = 1; id <= 10; ++id) t.put_cup("leader", id, static_cast<std::int64_t>(id % 4));
   t.put("leader", table::meta, storage::row_count_key({false, stored_id_of("cup")}), storage::number_key(10));
@@ -240,7 +240,7 @@ TEST_CASE("shard reader: a page is sorted over there, and so is its refusal made
   CHECK(t.asker().ask_for(largest_first).why().detail.find("sortRowsMax") != std::string::npos);
 }
 
-TEST_CASE("shard reader: a view that is being built over there, or is declared otherwise here, is refused") {
+TEST_CASE("shard reader: a view is rejected if the remote node is building it or declares it differently") {
   three_readers t;
   const collection_ref view{true, 0};
   const auto refusals = [&] {
@@ -274,7 +274,7 @@ TEST_CASE("shard reader: a row travels with its creation time") {
   CHECK(read_stored_row(in, type_of<fake::cup>()).created.ms == 1614227304716);
 }
 
-TEST_CASE("shard reader: a query is read as it was written, and one that names what there is not is refused") {
+TEST_CASE("shard reader: a query survives a round trip, and one with unknown names is rejected") {
   const auto system = fake::make_system();
   const auto& finder = system.contexts[0].resource->finders[0];
   for (const auto& argument : {scalar(), scalar(std::int64_t{-3}), scalar(decimal(-1, 5)), scalar(true), scalar(std::string_view("ann"))}) {

@@ -21,7 +21,7 @@ struct three {
   fake::facade shards[3];
   shard_router whole{{{&shards[0], &shards[1], &shards[2]}, rows_max, 1}};
 
-  three() {  // 1 to 9, each where its number says
+  three() {  // 1 to 9, each in the shard for its number
     for (std::uint64_t id = 1; id <= 9; ++id)
       shards[id % 3].rows[id] = {id, 1, value::of(fake::cup{id < 5 ? "ann" : "bob", static_cast<std::int64_t>(10 - id), {}})};
   }
@@ -151,7 +151,7 @@ TEST_CASE("shard router: the reference data of a missing shard are read from the
   CHECK_THROWS_AS(whole.list({}, wanted), query_rejected);
 }
 
-TEST_CASE("shard router: a finder finds in all shards") {
+TEST_CASE("shard router: a finder searches all shards") {
   const three t;
   const auto& finder = t.whole.system().contexts[0].resource->finders[0];
   const auto found = t.whole.find({}, finder, {scalar(std::string_view("ann"))}, {1, 2, {}});
@@ -179,14 +179,14 @@ TEST_CASE("shard router: events have one growing number, and none is told before
   CHECK(t.told({.from = 5, .limit = 2}) == numbers{5, 6});
 }
 
-TEST_CASE("shard router: who is ahead of a shard misses nothing that it still gets") {
+TEST_CASE("shard router: a reader that is ahead of a shard misses none of its later events") {
   three t;
   t.tell(0, 9);
   CHECK(t.whole.events({.from = 27}).next < 27 + 3);
   CHECK(t.told({.from = 27}).empty());
 }
 
-TEST_CASE("shard router: a command goes to its number's shard, and one key of what may live anywhere leads to one shard") {
+TEST_CASE("shard router: a command goes to its number's shard, and without a placement the same key always selects the same shard") {
   three t;
   const auto ask = [&](std::optional<std::uint64_t> id, std::uint8_t key) {
     command_request r;
@@ -214,12 +214,12 @@ TEST_CASE("shard router: while it does not know where old numbers live, it reads
   CHECK_FALSE(whole.ready());
 }
 
-TEST_CASE("shard router: what only the leaders know is at the shards' own doors") {
+TEST_CASE("shard router: data that only leaders have are served by each shard's own facade") {
   const three t;
   CHECK(t.whole.shards().size() == 3);
 }
 
-TEST_CASE("shard router: of the cluster it says which shards a node leads, and what is wrong with any") {
+TEST_CASE("shard router: the cluster status shows which shards a node leads, and the problems of each shard") {
   const auto seen = [](const std::string& leader, int behind, const std::vector<std::string>& problems) {
     const auto node = [&](const std::string& name) {
       return nlohmann::json{{"node", name}, {"role", name == leader ? "leader" : "follower"}, {"behind", name == "n1" ? behind : 0}};

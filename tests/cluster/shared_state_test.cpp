@@ -1,4 +1,4 @@
-// What happens to those who read a replica's state when a newer one takes its place.
+// Readers of a replica's state when a newer state replaces it.
 #include "cluster/host/shared_state.hpp"
 
 #include <catch2/catch.hpp>
@@ -12,7 +12,7 @@ namespace crema::cluster::shared_state_test {
 
 namespace {
 
-/// Its backups take for ever.
+/// A store whose backups never finish.
 class endless final : public storage::wrapping_store {
  public:
   endless() : wrapping_store(storage::make_memory_store()) {}
@@ -26,7 +26,7 @@ class endless final : public storage::wrapping_store {
 
 }  // namespace
 
-TEST_CASE("shared state: given a backup under way, when a newer state comes, then the backup is stopped, and the next one is not") {
+TEST_CASE("shared state: given a backup in progress, when a newer state comes, then the backup is stopped, and the next one is not") {
   shared_state state;
   for (int n = 0; n < 2; ++n) {
     endless now;

@@ -37,7 +37,7 @@ struct no_transactions final : storage::commit_order {
 struct node {
   replica_id id = 0;
   bool made = false;
-  std::unique_ptr<replica> there;  // null: it is down
+  std::unique_ptr<replica> there;  // null while it is down
 };
 
 class replicated_shard {
@@ -97,7 +97,7 @@ class replicated_shard {
       return storage::open_state_store(copy, of);
     };
     p.open_state = [o, this](const fs::path& d) {
-      // LMDB trusts its pages, and reads behind the end of the file where a disk that lied has lost some.
+      // LMDB trusts its pages, and reads past the end of the file if a disk that ignores syncs has lost pages.
       if (disks_lie_ && fs::exists(d / storage::data_file_name)) storage::require_intact_pages(d, "The disk lies");
       return storage::open_state_store(d, o);
     };
@@ -108,7 +108,7 @@ class replicated_shard {
     return p;
   }
 
-  // A link brings the copy first, and then the message that offers it.
+  // The transport delivers the copy first, and then the message that offers it.
   void send(replica_id from, outgoing out) {
     // Its own sync, or other members, may commit more after a message was made.
     const auto& r = nodes_.at(from).there;
@@ -128,12 +128,12 @@ class replicated_shard {
       copy_bytes(out.state / storage::data_file_name, state / "arriving");
       storage::rename_durably(state / "arriving", state / storage::data_file_name);
     }
-    // Soon the power goes, perhaps: it should also go while a state is exchanged for another.
+    // Sometimes cut the power soon, so that power cuts also occur while a state is replaced.
     if (!state.empty() && is_troubled_ && random_.one_in(2)) cut_power_within(150);
     network_.send({from, out.what.to, std::move(out.what.payload), state, out.what.snapshot}, now_);
   }
 
-  // Whatever a node does may end with the power of all.
+  // Any operation of a node may end in a power cut for all nodes.
   void guard(node& n, const std::function<void()>& act) {
     try {
       act();
@@ -156,7 +156,7 @@ class replicated_shard {
       if (!n.made) {
         std::error_code why;
         fs::remove_all(directory_of(n.id), why);
-        if (why) throw storage_error(storage::storage_errc::io, why.message());  // the power may go here, too
+        if (why) throw storage_error(storage::storage_errc::io, why.message());  // a power cut may occur here too
         make_replica(parts_of(n.id), {});
         n.made = true;
       }
@@ -187,7 +187,7 @@ class replicated_shard {
       if (n > 5) storage::append_change(changes, {table::outbox, storage::number_key(n - 5), std::nullopt});
       storage::append_change(changes, {table::outbox, key, ""});
       const auto term = r.agreement().status().term;
-      const auto decided_in = random_.one_in(10) ? term - 1 : term;  // 0: whenever
+      const auto decided_in = random_.one_in(10) ? term - 1 : term;  // 0: any term
       const auto take = [this, n, term, is_old = decided_in != 0 && decided_in != term](proposal_result o) {
         if (is_old && o != proposal_result::refused) fail("what was decided in an earlier term may come true");
         if (o == proposal_result::committed) acknowledged_.insert(n), last_term_ = std::max(last_term_, term);
@@ -198,7 +198,7 @@ class replicated_shard {
     });
   }
 
-  // One that is cut off may not know yet that another leads.
+  // A partitioned leader may not know of the new leader yet.
   void look_at(replica& r) {
     if (!r.is_ready_to_lead() || acknowledged_.empty() || r.agreement().status().term < last_term_) return;
     if (!r.state().read()->get(table::journal, storage::number_key(*acknowledged_.rbegin())))
@@ -282,7 +282,7 @@ class replicated_shard {
     const auto now = nodes_.at(id).there->state().read();
     for (std::size_t i = 0; i < storage::table_count; ++i) {
       const auto t = static_cast<table>(i);
-      if (t == table::applied) continue;  // how far its own log goes
+      if (t == table::applied) continue;  // the replica's own log position
       for (const auto at = now->open(t); at->next();) all.emplace(std::pair(t, std::string(at->key())), at->value());
     }
     return all;
@@ -297,7 +297,7 @@ class replicated_shard {
     if (std::any_of(refused_.begin(), refused_.end(), has)) fail("what was refused is there");
   }
 
-  // Killed, they have all of it on their disks, in state and log together.
+  // After a kill, each replica's state and log together contain all data.
   void read_at_rest() {
     const auto voters = latest()->who().voters;
     for (const auto id : voters) {
@@ -318,13 +318,13 @@ class replicated_shard {
   scratch_disk scratch_;
   no_transactions no_transactions_;
   replicas_run result_;
-  members members_before_;                            // of the replica that is at work
+  members members_before_;                            // of the replica that is running
   std::map<replica_id, fs::file_time_type> offered_;  // the last copy of each replica's state
   replica_id last_id_ = 0;
   std::map<replica_id, node> nodes_;
   bool is_troubled_ = true;
   std::uint64_t now_ = 0, asked_ = 0, enough_ = 0;
-  std::uint64_t last_term_ = 0;  // in which something was acknowledged
+  std::uint64_t last_term_ = 0;  // the last term with an acknowledged write
   std::set<std::uint64_t> acknowledged_, refused_;
 };
 

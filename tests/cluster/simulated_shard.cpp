@@ -19,7 +19,7 @@ namespace {
 
 using namespace cluster;
 
-/// What entries up to `mark` made: their payloads, one behind the other.
+/// The state after the entries up to `mark`: their concatenated payloads.
 struct state {
   snapshot_metadata mark;
   std::string values;
@@ -43,7 +43,7 @@ struct proposal {
   std::uint64_t acknowledged = 0;  // the last index, when this was proposed
 };
 
-/// A work that is on its way to the disk.
+/// A pending disk write.
 struct disk_write {
   std::uint64_t due = 0;
   work what;
@@ -62,7 +62,7 @@ struct replica {
   replica_id id = 0;
   disk_content disk;                // durable
   std::deque<disk_write> writes;    // not durable yet
-  std::unique_ptr<consensus> core;  // null: it is down
+  std::unique_ptr<consensus> core;  // null while it is down
   state now;
   std::map<std::uint64_t, proposal> proposed;  // by index
   std::uint64_t paused_until = 0;
@@ -118,7 +118,7 @@ class shard {
     r.core = std::make_unique<consensus>(o, stored);
   }
 
-  // Of what was not synced, a beginning may be on the disk all the same.
+  // A prefix of the unsynced writes may survive.
   void crash(replica& r) {
     r.core.reset();
     for (auto kept = random_.below(r.writes.size() + 1); kept > 0; --kept, r.writes.pop_front()) r.writes.front().happen_to(r.disk);
@@ -189,7 +189,7 @@ class shard {
     note(e.index * 7 + e.term);
     const auto mine = r.proposed.find(e.index);
     if (mine != r.proposed.end() && mine->second.term == e.term) acknowledge(e, mine->second);
-    // What is applied is written to the state on the disk now and then; then the log may go.
+    // Applied entries are occasionally flushed to the stored state. The log can then be truncated.
     if (!random_.one_in(12)) return;
     r.disk.kept = r.now;
     const auto needed_from = e.index - std::min(e.index, random_.below(20));
@@ -234,7 +234,7 @@ class shard {
     for (auto& [id, r] : replicas_) {
       if (!is_running(r)) continue;
       write(r);
-      if (!random_.one_in(10)) r.core->tick();  // clocks do not go alike
+      if (!random_.one_in(10)) r.core->tick();  // clocks drift
       pump(r);
     }
   }
@@ -269,7 +269,7 @@ class shard {
     }
   }
 
-  // Whoever leads exchanges a voter for a new replica.
+  // The leader replaces a voter with a new replica.
   void replace_one(replica& leader) {
     if (!is_running(leader) || leader.core->status().as != role::leader) return;
     auto voters = leader.now.mark.who.voters;
@@ -282,8 +282,7 @@ class shard {
     ++result_.replaced;
   }
 
-  // All lose their power, and no more than a majority comes back: of the present members and, where they are being changed, of the next
-  // ones.
+  // All replicas lose power, and only a majority restarts: of the current members and, during a membership change, of the new members.
   void come_back_without_some() {
     constexpr std::uint64_t ticks_max = 1000;
     network_.heal();
@@ -336,13 +335,13 @@ class shard {
   state first_;
   std::map<replica_id, replica> replicas_;
   replica_id last_id_ = 0;
-  std::vector<replica_id> voters_, next_voters_;  // of the last change that is committed, and that was asked for
+  std::vector<replica_id> voters_, next_voters_;  // of the last committed and the last requested change
   std::uint64_t now_ = 0;
 
   std::map<std::uint64_t, replica_id> leaders_;                             // by term
-  std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> applied_;  // index → term, payload; whoever was first
-  std::uint64_t asked_ = 0, acknowledged_ = 0, acknowledged_before_ = 0;    // the last write; the last index; how many before the quiet
-  std::map<std::uint64_t, std::uint64_t> reads_;                            // read → acknowledged_ when it was asked for
+  std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> applied_;  // index → term, payload, as first applied
+  std::uint64_t asked_ = 0, acknowledged_ = 0, acknowledged_before_ = 0;    // last write; last index; count before the faults ended
+  std::map<std::uint64_t, std::uint64_t> reads_;                            // read → acknowledged_ when the read began
 };
 
 }  // namespace

@@ -1,8 +1,11 @@
-// A shard's replicas in virtual time: consensus over links and disks that fail as a seed has it, with clients that write and read. A run is
-// a function of its seed and canary.
+// A shard's replicas in virtual time: consensus over faulty connections and disks, with clients that write and read. A run is a function of
+// its seed and canary.
 //
-// What must hold: one leader a term; every replica applies the same entries in the same order; what was acknowledged is there for ever, in
-// the order in which it was acknowledged; a read sees all that was acknowledged before it; once nothing fails any more, writes go on.
+// Invariants:
+// - Each term has at most one leader, and every replica applies the same entries in the same order.
+// - Acknowledged writes are never lost, and keep the order of their acknowledgements.
+// - A read sees every write that was acknowledged before it.
+// - Writes resume once the faults end.
 #pragma once
 
 #include <cstdint>
@@ -11,15 +14,15 @@
 
 namespace crema::testing {
 
-/// A rule that is broken on purpose, and must be found.
+/// A deliberate bug that the simulation must detect.
 enum class shard_canary : std::uint8_t {
-  acknowledge_before_sync,  ///< a replica says that it has what is not durable yet
-  vote_after_amnesia,       ///< a replica whose disk was replaced goes on under its old name
+  acknowledge_before_sync,  ///< a replica acknowledges entries that are not durable yet
+  vote_after_amnesia,       ///< a replica keeps its identity after its disk is replaced
 };
 
 struct shard_run {
-  std::string fault;        ///< what does not hold; empty: all does
-  std::uint64_t trace = 0;  ///< a hash of all that happened
+  std::string fault;        ///< the violated invariant, if any
+  std::uint64_t trace = 0;  ///< a hash of the whole run
   std::uint64_t acknowledged = 0, reads = 0, elections = 0, installed = 0, fetched = 0, replaced = 0;
 };
 

@@ -1,4 +1,4 @@
-// A node's store with little on the disk, of which a test may have many.
+// A node's store with a small disk footprint, so that a test can open many.
 #pragma once
 
 #include "storage/node_store.hpp"

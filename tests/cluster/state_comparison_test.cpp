@@ -1,4 +1,4 @@
-// Replicas hash the same pieces of their states, and a majority is right.
+// Replicas hash the same chunks of their states, and the majority decides.
 #include "cluster/host/state_comparison.hpp"
 
 #include <catch2/catch.hpp>
@@ -22,7 +22,7 @@ std::shared_ptr<storage::store> with_rows(int count, const std::string& last) {
   return s;
 }
 
-/// The digests of all pieces, from the first to the beginning of the next round.
+/// The digests of all chunks in one round.
 std::vector<std::uint64_t> digests(const storage::store& s, std::uint64_t bytes) {
   std::vector<std::uint64_t> all;
   const auto now = s.read();
@@ -38,7 +38,7 @@ std::vector<std::uint64_t> digests(const storage::store& s, std::uint64_t bytes)
 
 }  // namespace
 
-TEST_CASE("equal states have equal digests, piece by piece, and one other byte makes one other digest") {
+TEST_CASE("state comparison: equal states have equal chunk digests, and one changed byte changes one digest") {
   const auto a = digests(*with_rows(100, "x"), 200), b = digests(*with_rows(100, "x"), 200), c = digests(*with_rows(100, "y"), 200);
   CHECK(a.size() > 5);
   CHECK(a == b);
@@ -48,7 +48,7 @@ TEST_CASE("equal states have equal digests, piece by piece, and one other byte m
   CHECK(differ == 1);
 }
 
-TEST_CASE("what a replica keeps about itself is not compared") {
+TEST_CASE("state comparison: a replica's own metadata is not compared") {
   const auto a = with_rows(10, "x"), b = with_rows(10, "x");
   const auto tx = b->write();
   tx->put(table::applied, "place", "elsewhere");
@@ -57,7 +57,7 @@ TEST_CASE("what a replica keeps about itself is not compared") {
   CHECK(digests(*a, 1000) == digests(*b, 1000));
 }
 
-TEST_CASE("an entry that asks for a digest is told from all others") {
+TEST_CASE("state comparison: a digest request is distinguished from all other entries") {
   const auto asked = put_state_chunk({5, {table::views, "k7"}});
   CHECK(asks_for_digest(asked));
   CHECK_FALSE(asks_for_digest(asked.substr(0, 4)));
@@ -67,7 +67,7 @@ TEST_CASE("an entry that asks for a digest is told from all others") {
   CHECK_FALSE(asks_for_digest(other));
 }
 
-TEST_CASE("a majority of all voters is right") {
+TEST_CASE("state comparison: a majority of all voters decides") {
   CHECK(compare_digests({{"n1", 1}, {"n2", 1}, {"n3", 1}}, 3) == digest_verdict{});
   CHECK(compare_digests({{"n1", 1}, {"n2", 2}, {"n3", 1}}, 3).odd == names{"n2"});
   CHECK(compare_digests({{"n1", 1}, {"n2", 1}}, 3) == digest_verdict{});

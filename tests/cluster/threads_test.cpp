@@ -1,4 +1,4 @@
-// Whole nodes as they run, in one process: threads, sockets, disks and actors. What the sanitizers look at.
+// Real nodes in one process, with threads, sockets, disks and actors. The sanitizers run these tests.
 #include <array>
 #include <atomic>
 #include <catch2/catch.hpp>
@@ -64,7 +64,9 @@ TEST_CASE("threads: a loop steps when it is woken and when it is due, and never 
   CHECK(steps == 4);
 }
 
-TEST_CASE("threads: given orders and readers during a hand-over, a cut link, a backup, a restart and a move, then no order is lost") {
+TEST_CASE(
+    "threads: given orders and readers during a leadership transfer, a cut connection, a backup, a restart and a move, then no order is "
+    "lost") {
   const auto system = cafeteria::cafeteria();
   const collection_ref orders{false, system.context_named("order").index};
   const scratch_directory root;

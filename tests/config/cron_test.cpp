@@ -12,7 +12,7 @@ namespace {
 constexpr std::int64_t minute_ms = 60'000, hour_ms = 60 * minute_ms;
 constexpr std::int64_t berlin_forward_ms = 1616893200000, berlin_back_ms = 1635642000000;  // 2021-03-28 and 2021-10-31, 01:00 UTC
 
-// In UTC, as "28T01:00". Whatever minute a search begins at, in either direction, it finds one of these.
+// In UTC, as "28T01:00". A search from any minute, in either direction, finds one of these times.
 std::string due_around(std::int64_t change_ms, std::int64_t reach_ms, const char* expression, const char* zone = "Europe/Berlin") {
   const cron_calendar calendar(expression, zone);
   std::string all;
@@ -43,7 +43,7 @@ TEST_CASE("cron: a day that a time zone left out fires once") {
   CHECK(due_around(samoa_change_ms, 24 * hour_ms, "0 12 * * *", "Pacific/Apia") == "29T22:00 30T10:00 30T22:00 ");
 }
 
-TEST_CASE("cron: what is an expression") {
+TEST_CASE("cron: valid and invalid expressions") {
   for (const auto* good : {"30 4 * * *", "*/2 * * * * *", "0 0 L * *", "0 9 * * MON-FRI", "0 0 29 2 *", "@daily"})
     CHECK(is_cron_expression(good));
   for (const auto* bad :
@@ -52,7 +52,7 @@ TEST_CASE("cron: what is an expression") {
   CHECK_THROWS_WITH(cron_calendar("* * * * *", "Asia/Nowhere"), Catch::Contains("Asia/Nowhere"));
 }
 
-TEST_CASE("cron: a wrong expression or time zone of a schedule is refused with the name of its setting") {
+TEST_CASE("cron: a wrong expression or time zone of a schedule is rejected with the name of its setting") {
   auto system = config::sample_system();
   system.schedules.push_back({"nightly"});
   system.settings = {{"nightly.cron", std::string("30 4 * * *"), "When."}, {"nightly.timeZone", std::string(), "Where."}};

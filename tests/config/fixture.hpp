@@ -1,4 +1,4 @@
-// A little system with settings of its own, and a directory that goes when the test ends.
+// A small system with its own settings, and a temporary directory.
 #pragma once
 
 #include <cstdlib>

@@ -38,7 +38,7 @@ TEST_CASE("settings: without any source each has its default") {
   CHECK(v.origin("http.listen") == "default");
 }
 
-TEST_CASE("settings: a text that is read from values that end there is a copy") {
+TEST_CASE("settings: a string that is read from temporary values is a copy") {
   STATIC_REQUIRE(std::is_same_v<decltype(load(sample_settings(), {}).get_text("notify.adapter")), std::string>);
   CHECK(load(sample_settings(), {}).get_text("notify.adapter") == "log");
 }
@@ -70,7 +70,7 @@ TEST_CASE("settings: file, then environment, then flags") {
   CHECK(v.origin("payment.bulkhead.callTimeoutMs") == "CREMA_PAYMENT__BULKHEAD__CALL_TIMEOUT_MS");
 }
 
-TEST_CASE("settings: every declared setting can be set from the environment to what it is") {
+TEST_CASE("settings: every declared setting can be set to its own value from the environment") {
   sources from;
   const auto all = sample_settings();
   const auto value_of = [](const declaration& d) { return d.secret ? setting("s3cret") : d.default_value; };  // a secret is never empty
@@ -83,7 +83,7 @@ TEST_CASE("settings: every declared setting can be set from the environment to w
   }
 }
 
-TEST_CASE("settings: a misspelt one is named with its place and the nearest right one") {
+TEST_CASE("settings: a misspelled name is reported with its source and the closest valid name") {
   CHECK_THAT(file_fault("{\n\"payment\": {\n\"bulkhead\": {\n\"callTimeoutMS\": 610}}}"),
              Contains("settings.json:4: payment.bulkhead.callTimeoutMS is not a setting; the nearest is payment.bulkhead.callTimeoutMs"));
   CHECK_THAT(file_fault(R"({"bulkhead": {"callTimeoutMs": 610}})"), Contains("the nearest is tab.bulkhead.callTimeoutMs"));
@@ -94,11 +94,11 @@ TEST_CASE("settings: a misspelt one is named with its place and the nearest righ
   CHECK(fault({{}, {}, {{"evil\nname", "1", "--set"}}}) == "--set: evil?name is not a setting; see crema config explain");
 }
 
-TEST_CASE("settings: variables that are no settings are passed over") {
+TEST_CASE("settings: environment variables that are not settings are ignored") {
   CHECK(fault({{}, {{"CREMA_URL", "http://x"}, {"CREMA_TOKEN", "x"}, {"CREMA_BINARY", "x"}, {"HTTP__LISTEN", "x"}}, {}}) == "none");
 }
 
-TEST_CASE("settings: one out of bounds is named with them") {
+TEST_CASE("settings: a value out of bounds is reported with the bounds") {
   CHECK(fault({{}, {{"CREMA_PAYMENT__BULKHEAD__CALL_TIMEOUT_MS", "0"}}, {}}) ==
         "CREMA_PAYMENT__BULKHEAD__CALL_TIMEOUT_MS: payment.bulkhead.callTimeoutMs is \"0\", but must be a whole number, 1 … 60000 ms");
   CHECK(fault({{}, {}, {{"node.partitions", "24", "--set"}}}) == "--set: node.partitions is \"24\", but must be a power of two, 1 … 1024");
@@ -119,7 +119,7 @@ TEST_CASE("settings: one out of bounds is named with them") {
   }
 }
 
-TEST_CASE("settings: the file's types are taken as they are") {
+TEST_CASE("settings: types in the file are not converted") {
   CHECK_THAT(file_fault(R"({"runtime": {"idleMs": "30000"}})"), Contains("runtime.idleMs is \"30000\", but must be a whole number"));
   CHECK_THAT(file_fault(R"({"runtime": {"idleMs": 1.5}})"), Contains("must be a whole number"));
   CHECK_THAT(file_fault(R"({"runtime": {"idleMs": 99999999999999999999}})"), Contains("must be a whole number"));
@@ -131,7 +131,7 @@ TEST_CASE("settings: the file's types are taken as they are") {
   CHECK_THAT(file_fault(R"({"http": {"listen": null}})"), Contains("http.listen is null; leave it out"));
 }
 
-TEST_CASE("settings: a file that is no settings file is refused with one line") {
+TEST_CASE("settings: an invalid settings file is rejected with a one-line error") {
   CHECK_THAT(file_fault("{\n\n\"http\": }"), Contains("settings.json:3: is not JSON"));
   CHECK_THAT(file_fault("[1]"), Contains("list in its list") || Contains("is not"));
   CHECK_THAT(file_fault("12"), Contains("is not an object"));
@@ -174,7 +174,7 @@ TEST_CASE("settings: a secret may be in a file, and is never shown") {
   CHECK_THAT(fault({{}, {}, {{"http.listenFile", path, "--set"}}}), Contains("http.listenFile is not a setting"));
 }
 
-TEST_CASE("settings: some must fit together") {
+TEST_CASE("settings: constraints between settings are checked") {
   CHECK(fault({{}, {}, {{"payment.slow.minMs", "400", "--set"}}}) ==
         "--set: payment.slow.minMs is 400, but must be at most payment.slow.maxMs, which is 0");
   CHECK(fault({{}, {{"CREMA_NOTIFY__ADAPTER", "webhook"}}, {}}) ==

@@ -18,7 +18,7 @@ TEST_CASE("registry: names become environment variables, and no two become the s
   for (const auto& d : r.all()) CHECK(names.insert(environment_name(d.name)).second);
 }
 
-TEST_CASE("registry: every setting says what it means in a sentence") {
+TEST_CASE("registry: every setting has a sentence as its description") {
   const auto r = sample_settings();
   for (const auto& d : r.all()) {
     CAPTURE(d.name);
@@ -79,7 +79,7 @@ TEST_CASE("registry: decimals and lists keep their bounds") {
   CHECK(value_text(setting(0.25)) == "0.25");
 }
 
-TEST_CASE("registry: the nearest name forgives case, slips and a missing section") {
+TEST_CASE("registry: name suggestions tolerate wrong case, typos and a missing section") {
   const auto r = sample_settings();
   CHECK(r.nearest("HTTP.LISTEN") == "http.listen");
   CHECK(r.nearest("runtime.idelMs") == "runtime.idleMs");

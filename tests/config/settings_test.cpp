@@ -11,7 +11,7 @@
 namespace crema::config::settings_test {
 namespace {
 
-// What some settings ask of others, whatever is changed.
+// Settings that other settings require, set in every case.
 const std::vector<flag> company{{"notify.webhookUrl", "https://receiver.example", "--set"},
                                 {"notify.smtp.from", "shop@example.com", "--set"},
                                 {"trace.otlp.url", "https://collector.example", "--set"},
@@ -25,7 +25,7 @@ const std::vector<flag> company{{"notify.webhookUrl", "https://receiver.example"
                                 {"tab.slow.maxMs", "2", "--set"},
                                 {"pages.slow.maxMs", "2", "--set"}};
 
-// Another one than it has, within its bounds and near: what must not be more than another setting stays so.
+// A different valid value, close to the current one so that constraints between settings still hold.
 std::string another_value(const declaration& d, const setting& present) {
   if (const auto* b = std::get_if<bool>(&present)) return *b ? "false" : "true";
   if (const auto* n = std::get_if<std::int64_t>(&present)) {
@@ -39,7 +39,7 @@ std::string another_value(const declaration& d, const setting& present) {
   return {};
 }
 
-// What a node is told, as the settings that would say so.
+// Converts a node's configuration back into settings.
 registry written_back(const node_settings& told) {
   registry r;
   auto n = told;
@@ -71,7 +71,7 @@ TEST_CASE("settings: the rate of a role is a whole number from 1 to 1000000") {
     CHECK_FALSE(is_rate_of_role(bad));
 }
 
-TEST_CASE("settings: a password in the URL of a database is seen, wherever it stands") {
+TEST_CASE("settings: a password is detected anywhere in a database URL") {
   for (const auto* url :
        {"postgresql://crema:secret@db/shop", "postgresql://crema:se/cret@db/shop", "postgresql://db/shop?password=secret"})
     CHECK(has_password(url));
@@ -79,7 +79,7 @@ TEST_CASE("settings: a password in the URL of a database is seen, wherever it st
     CHECK_FALSE(has_password(url));
 }
 
-TEST_CASE("settings: given those of a bulkhead that two contexts share, when the members are filled, then both have them") {
+TEST_CASE("settings: the settings of a shared bulkhead apply to both contexts") {
   auto system = sample_system();
   system.contexts[0].bulkhead = "payment";
   auto all = runtime_settings();
@@ -92,7 +92,7 @@ TEST_CASE("settings: given those of a bulkhead that two contexts share, when the
   CHECK(contexts.at("payment").slow_max == std::chrono::milliseconds(0));
 }
 
-TEST_CASE("settings: an external service has its own, which begin with its defaults, also below a scope") {
+TEST_CASE("settings: an external service has its own settings with its own defaults, also under a system prefix") {
   system_builder b("bar");
   b.setting({"payment.provider", std::string("none"), "Who takes the money.", 0, 0, {"none", "till"}});
   b.external("till", "https://till.example")

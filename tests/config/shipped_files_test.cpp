@@ -1,4 +1,4 @@
-// The files under config/ are what a newcomer starts with: each must load, and the drills must say what their authors used.
+// New users start with the files under config/. Each must load, and the drills must have the values of the original experiments.
 #include <catch2/catch.hpp>
 #include <filesystem>
 
@@ -38,7 +38,7 @@ TEST_CASE("shipped files: the cafeteria starts where the contract says") {
   CHECK(v.get_text("data.directory") == "./data");
 }
 
-TEST_CASE("shipped files: the breaker drill has its authors' figures") {
+TEST_CASE("shipped files: the breaker drill has the values of the original experiment") {
   const auto v = load_shipped("cafeteria-breaker.json");
   CHECK(v.get_int("payment.slow.minMs") == 400);
   CHECK(v.get_int("payment.slow.maxMs") == 620);

@@ -23,7 +23,7 @@ std::string stored(const text_formats& formats, std::string_view text, text_form
 
 }  // namespace
 
-TEST_CASE("phone numbers: every usual spelling is one number") {
+TEST_CASE("phone numbers: all common spellings have the same canonical form") {
   for (const auto* text :
        {"01012345678", "010-1234-5678", "010 1234 5678", "+82 10-1234-5678", "+82 (0)10 1234 5678", "821012345678", "０１０.1234.5678"})
     CHECK(stored(in("KR"), text) == "01012345678");
@@ -33,7 +33,7 @@ TEST_CASE("phone numbers: every usual spelling is one number") {
   CHECK(stored(in("US"), "(201) 555-0123") == "12015550123");
 }
 
-TEST_CASE("phone numbers: what is none is refused, unless the shop has no country") {
+TEST_CASE("phone numbers: an invalid number is rejected, unless the shop has no country") {
   for (const auto* text :
        {"abc", "1", "010", "010-1234-ABCD", "Kim 01012345678", "010-1234-5678#12", "0101234567890123", "+999 1234567", "+320053981659"}) {
     CHECK(stored(in("KR"), text) == "refused");
@@ -41,7 +41,7 @@ TEST_CASE("phone numbers: what is none is refused, unless the shop has no countr
   }
 }
 
-TEST_CASE("phone numbers: in every country, what is stored stays as it is, with and without the library") {
+TEST_CASE("phone numbers: in every country, a canonical number is unchanged, with and without the library") {
   using namespace i18n::phonenumbers;
   const auto& library = *PhoneNumberUtil::GetInstance();
   std::set<std::string> countries;
@@ -58,7 +58,7 @@ TEST_CASE("phone numbers: in every country, what is stored stays as it is, with 
       auto text = national;
       for (auto at = 1 + round % 4; at < text.size(); ++at) text[at] = static_cast<char>('0' + random() % 10);
       CAPTURE(country, text);
-      const auto once = stored(formats, text + " ");  // with a blank, it goes through the library
+      const auto once = stored(formats, text + " ");  // a space forces the path through the library
       CHECK((stored(formats, text) == once && stored(formats, once) == once));
     }
   }

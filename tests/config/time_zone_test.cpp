@@ -1,4 +1,4 @@
-// Time zones as this machine's database has them.
+// Time zones from the system's database.
 #include "config/text_formats.hpp"
 
 #include <catch2/catch.hpp>
@@ -18,7 +18,7 @@ std::string shown(const std::string& zone, const std::string& utc) {
 
 }  // namespace
 
-TEST_CASE("time zone: a moment is shown as the clocks there show it, with summer time and half hours") {
+TEST_CASE("time zone: times are converted to local time, including summer time and half-hour offsets") {
   CHECK(shown("UTC", "2021-01-31T23:30:00.123Z") == "2021-01-31T23:30:00.123");
   CHECK(shown("Asia/Seoul", "2021-01-31T23:30:00.123Z") == "2021-02-01T08:30:00.123");
   CHECK(shown("America/New_York", "2021-03-14T06:59:59.999Z") == "2021-03-14T01:59:59.999");
@@ -26,7 +26,7 @@ TEST_CASE("time zone: a moment is shown as the clocks there show it, with summer
   CHECK(shown("Asia/Kolkata", "1969-12-31T23:59:59.999Z") == "1970-01-01T05:29:59.999");
 }
 
-TEST_CASE("time zone: a name that the database lacks is none") {
+TEST_CASE("time zone: a name that is not in the database is invalid") {
   for (const auto* name : {"Asia/Soul", "", "KST+9", "../../etc/passwd", "asia"}) {
     INFO(name);
     CHECK_FALSE(is_time_zone(name));

@@ -1,4 +1,4 @@
-// Books are counted event by event: what differs is known by its number, or at least by its group.
+// Books are updated per event. A mismatch is identified by its number, or at least by its group.
 #include "core/book_sums.hpp"
 
 #include <catch2/catch.hpp>
@@ -84,7 +84,7 @@ TEST_CASE("books: given equal sums of different numbers, then both numbers are o
   CHECK(seen.oldest[0].number == 1);
 }
 
-TEST_CASE("books: an amount of nothing is missed by the book that counts, not by the one that sums") {
+TEST_CASE("books: a missing zero amount unbalances a book that counts, but not a book that sums") {
   const auto system = harbour::harbour();
   book_sums s(system, 10);
   count<loaded>(s, 1, 0);
@@ -113,7 +113,7 @@ TEST_CASE("books: given more open numbers than are kept, then the others are cou
   CHECK(seen.open == 3);
   CHECK(seen.groups == 5);
   CHECK(seen.groups_broken == 5);
-  // One that lacks its cargo, and one that has as much too much.
+  // One lacks its cargo, and another has a surplus of the same amount.
   for (std::uint64_t n = 1; n <= 5000; ++n)
     if (n != 4000) count<landed>(s, n, n == 4001 ? 20 : 10);
   seen = s.of(cargo);
@@ -124,10 +124,10 @@ TEST_CASE("books: given more open numbers than are kept, then the others are cou
   count<loaded>(s, 4001, 10);
   CHECK(s.of(cargo).balanced());
   count<loaded>(s, 4000, 10);
-  CHECK(s.of(cargo).open == 1);  // known by its number again
+  CHECK(s.of(cargo).open == 1);  // identified by its number again
 }
 
-TEST_CASE("books: whatever happens, what was written down is read again, and goes on as if nothing had been") {
+TEST_CASE("books: stored sums can be reloaded at any point, and counting continues unchanged") {
   const auto system = harbour::harbour();
   crema::testing::rng random(1);
   for (int run = 0; run < 200; ++run) {
@@ -160,7 +160,7 @@ TEST_CASE("books: whatever happens, what was written down is read again, and goe
   }
 }
 
-TEST_CASE("books: given what other books had written down, or half of it, then nothing is taken over") {
+TEST_CASE("books: stored sums are ignored if they are incomplete or belong to other books") {
   const auto system = harbour::harbour();
   auto renamed = system;
   renamed.books[cargo].name = "freight";

@@ -1,4 +1,4 @@
-// The binary form: what is written is read back, by an older and by a newer reader, and damaged bytes are an error and nothing else.
+// The binary encoding: round trips, also with older and newer readers. Corrupt bytes only ever cause an error.
 #include "core/codec.hpp"
 
 #include <algorithm>
@@ -34,7 +34,7 @@ struct item {
   }
 };
 
-// As `item` was before its later fields were added.
+// `item` before its later fields were added.
 struct old_item {
   static constexpr std::string_view type_name = "item";
   std::int64_t number = 0;
@@ -92,7 +92,7 @@ bool decodes(F f) {
 
 }  // namespace
 
-TEST_CASE("codec: every kind of field comes back") {
+TEST_CASE("codec: every kind of field survives a round trip") {
   CHECK(read<item>(fields_of(full())) == full());
   CHECK(read<item>(fields_of(item{})) == item{});
   item edge;
@@ -103,7 +103,7 @@ TEST_CASE("codec: every kind of field comes back") {
   CHECK(read<item>(fields_of(edge)) == edge);
 }
 
-TEST_CASE("codec: a default takes no byte, a set optional says so") {
+TEST_CASE("codec: a default takes no bytes, and a set optional is marked as present") {
   CHECK(fields_of(item{}).empty());
   item zero;
   zero.shelf = 0;
@@ -133,7 +133,7 @@ TEST_CASE("codec: an older reader refuses a field that it does not know, a newer
   CHECK_FALSE(newer.shelf.has_value());
 }
 
-TEST_CASE("codec: an older version is raised, a newer one is refused") {
+TEST_CASE("codec: an older version is upcast, and a newer one is rejected") {
   const auto bytes = fields_of(eggs{2});
   CHECK(read<eggs>(bytes, 1).count == 24);
   CHECK(read<eggs>(bytes, 2).count == 2);
@@ -200,7 +200,7 @@ TEST_CASE("codec: a field of another type, an unknown literal and an endless num
   CHECK(refused(head("title", 3)));                                      // as null
 }
 
-TEST_CASE("codec: the pieces of an envelope come back and end with an error") {
+TEST_CASE("codec: the parts of an envelope survive a round trip, and reading past the end is an error") {
   std::string out;
   const std::vector<std::uint64_t> numbers{0, 1, 127, 128, 300, 1ULL << 32U, std::numeric_limits<std::uint64_t>::max()};
   for (const auto n : numbers) wire::put_varint(out, n);
@@ -232,7 +232,7 @@ TEST_CASE("codec: keys sort as their values do") {
   CHECK(ordered_key(std::monostate{}).empty());
 }
 
-TEST_CASE("codec: a length that is written afterwards is the same as one written before, at each size of it") {
+TEST_CASE("codec: a backfilled length has the same encoding as one written in advance, at every size") {
   const std::string text(GENERATE(0U, 1U, 17U, 33U, 127U, 128U, 254U, 16'383U, 16'384U), 'x');
   wire::writer out;
   out.byte(7);

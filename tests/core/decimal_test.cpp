@@ -1,4 +1,4 @@
-// Money: what is read is kept, multiplied and shown exactly, or refused.
+// Amounts are stored, multiplied and formatted exactly, or rejected.
 #include <catch2/catch.hpp>
 #include <limits>
 #include <string>
@@ -32,7 +32,7 @@ std::string shown(std::string_view text) {
 
 }  // namespace
 
-TEST_CASE("decimal: what is read is shown, with a point and no zeros that say nothing") {
+TEST_CASE("decimal: a parsed value is formatted with a decimal point and without redundant zeros") {
   CHECK(shown("0") == "0.0");
   CHECK(shown("1000") == "1000.0");
   CHECK(shown("12.50") == "12.5");
@@ -54,7 +54,7 @@ TEST_CASE("decimal: a number has many spellings") {
     CHECK(read(wrong) == numeral::malformed);
 }
 
-TEST_CASE("decimal: what cannot be kept exactly is refused, however it is written") {
+TEST_CASE("decimal: a value that cannot be stored exactly is rejected in any notation") {
   CHECK(read("0.0000001") == numeral::too_fine);
   CHECK(read("1.17e-38") == numeral::too_fine);
   CHECK(read("1e-999999999999999999999") == numeral::too_fine);
@@ -86,7 +86,7 @@ TEST_CASE("decimal: a product is exact, or the one who multiplies hears of it") 
   CHECK_THROWS_AS((decimal{lowest, 0} * lowest), std::overflow_error);
 }
 
-TEST_CASE("decimal: in every order of size, what is shown is read back, and sorts as its value") {
+TEST_CASE("decimal: at every magnitude, a formatted value parses back, and sorts numerically") {
   testing::rng random(20261128);
   for (int i = 0; i < 20'000; ++i) {
     const auto some = [&] {

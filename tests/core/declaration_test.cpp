@@ -1,4 +1,4 @@
-// A declaration is checked before anything starts: each mistake has a sentence, a good system has none.
+// A declaration is validated before startup. Each mistake produces an error message, and a valid system produces none.
 #include <crema/system_builder.hpp>
 
 #include <catch2/catch.hpp>
@@ -8,7 +8,7 @@ namespace crema::declaration_test {
 
 using Catch::Contains;
 
-// The vocabulary of a system finds decide and evolve by argument, so they live beside the types.
+// decide and evolve are found by argument-dependent lookup, so they are in the namespace of the types.
 namespace tea_house {
 
 struct size {
@@ -37,7 +37,7 @@ struct pour : command<"pour", size> {};
 struct bill : state<"bill", sum> {};
 struct charge : command<"charge", sum> {};
 struct charged : event<"charged", sum> {};
-struct spilled : event<"spilled"> {};  // nobody records it
+struct spilled : event<"spilled"> {};  // no context records it
 struct pot : state<"pot", size, price> {};
 struct refilled : event<"refilled", size, price> {};
 struct ticket : state<"ticket", numbered> {};
@@ -61,7 +61,7 @@ void evolve(cup& s, const poured& e) { s.size = e.size; }
 void evolve(bill& s, const charged& e) { s.sum = e.sum; }
 void evolve(pot& s, const refilled& e) { s.size = e.size; }  // and forgets the price
 
-/// A system that is right.
+/// A valid system.
 void add_cup(system_builder& b) {
   b.context<cup>("cup", "cup", "cups").handles<pour>().records<poured>().on_create<pour>().finder("findBySize", &cup::size);
 }
@@ -80,7 +80,7 @@ struct pages : row_store {
 
 using namespace tea_house;
 
-TEST_CASE("declaration: a right system is built, with receivers, finders and types resolved") {
+TEST_CASE("declaration: a valid system is built, with receivers, finders and types resolved") {
   system_builder b("teahouse");
   add_cup(b);
   add_bill(b);
@@ -103,7 +103,7 @@ TEST_CASE("declaration: a right system is built, with receivers, finders and typ
   CHECK(told.as<charge>()->sum == 42);
 }
 
-TEST_CASE("declaration: the erased decide and evolve are the written ones") {
+TEST_CASE("declaration: the type-erased decide and evolve call the declared functions") {
   system_builder b("teahouse");
   add_cup(b);
   const auto system = std::move(b).build();
@@ -118,7 +118,7 @@ TEST_CASE("declaration: the erased decide and evolve are the written ones") {
   CHECK(context.evolver_of(type_of<charge>()) == nullptr);
 }
 
-TEST_CASE("declaration: a policy may stay silent, and may name whom it tells") {
+TEST_CASE("declaration: a policy may send no command, and may name its receiver") {
   system_builder b("teahouse");
   add_cup(b);
   add_bill(b);
@@ -174,7 +174,7 @@ TEST_CASE("declaration: each further form of a create has a required member of i
   for (const auto* member : {"price", "milk"}) CHECK_THROWS_WITH(built_with("", member), Contains("does not require"));
 }
 
-TEST_CASE("declaration: a view takes in events and its rows change") {
+TEST_CASE("declaration: a view applies events to its rows") {
   system_builder b("teahouse");
   add_cup(b);
   b.context("window");
@@ -214,14 +214,14 @@ TEST_CASE("declaration: two collections of one name") {
   CHECK_THROWS_WITH(std::move(b).build(), Contains("two collections are called 'cups'"));
 }
 
-TEST_CASE("declaration: a view's collection counts too") {
+TEST_CASE("declaration: a view's collection name must be unique too") {
   system_builder b("teahouse");
   add_cup(b);
   b.view<bill>("cup", "page", "cups");
   CHECK_THROWS_WITH(std::move(b).build(), Contains("two collections are called 'cups'"));
 }
 
-TEST_CASE("declaration: a member that is called as the number of its row") {
+TEST_CASE("declaration: a member with the same name as its row's number") {
   system_builder b("teahouse");
   add_cup(b);
   b.view<ticket>("cup", "ticket", "tickets");
@@ -255,7 +255,7 @@ TEST_CASE("declaration: an evolve that loses a field which state and event share
   CHECK_THROWS_WITH(std::move(b).build(), Contains("the evolve of 'pot' loses 'price' of 'refilled'"));
 }
 
-TEST_CASE("declaration: a policy that tells a command nobody handles") {
+TEST_CASE("declaration: a policy that sends a command without a handler") {
   system_builder b("teahouse");
   add_cup(b);
   b.whenever<poured>().tell<charge>([](const poured& e) { return charge{e.size}; });
@@ -268,7 +268,7 @@ TEST_CASE("declaration: a finder on a member that is not a field") {
   CHECK_THROWS_WITH(std::move(b).build(), Contains("finder 'findByUnlisted' of 'cups' names a member that is not in the field list"));
 }
 
-TEST_CASE("declaration: a book has what its events add and take on both sides, under the numbers of its left side") {
+TEST_CASE("declaration: a book has the additions and subtractions of both sides, keyed by the numbers of its left side") {
   system_builder b("teahouse");
   add_cup(b);
   b.context<bill>("bill", "bill", "bills").handles<charge>().records<charged>();
@@ -288,7 +288,7 @@ TEST_CASE("declaration: a book has what its events add and take on both sides, u
   CHECK(book.entries[1].number(&bill) == 7);
 }
 
-TEST_CASE("declaration: a book that cannot balance is refused") {
+TEST_CASE("declaration: a book that cannot balance is rejected") {
   const auto built_with = [](auto write) {
     system_builder b("teahouse");
     add_cup(b);

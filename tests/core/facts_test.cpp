@@ -1,4 +1,4 @@
-// Records put together from fields, and what comes with them: composing one of others, and the usual ways to decide and to evolve.
+// Records composed of fields: building one record from others, and the standard helpers for decide and evolve.
 #include <crema/record.hpp>
 
 #include <catch2/catch.hpp>
@@ -69,7 +69,7 @@ TEST_CASE("facts: given a record of parts, when a field is read or set, then it 
   CHECK(literal_of(p.status) == "Taken");
 }
 
-TEST_CASE("compose: given several that have a field, then the last of them gives it") {
+TEST_CASE("compose: given several sources with the same field, then the last one wins") {
   const auto e = compose<seated>(ann, table{7}, guest{.name = "Ben"}, table{8});
   CHECK(same(e, seated{8, "Ben", {}, seat_status::taken, false}));
   CHECK(same(compose<page>(ann, note{"late"}), page{"late", 4, "Ann", 33, seat_status::taken}));
@@ -85,7 +85,7 @@ TEST_CASE("compose: given or_default, then a field that no source has keeps its 
   CHECK(same(c, card{4, "Ann", 33, "late"}));
 }
 
-TEST_CASE("evolve: given an event, then each of its fields that the state has arrives, and the others stay") {
+TEST_CASE("evolve: an event's fields are copied to the state, and the other fields are unchanged") {
   seat s;
   evolve(s, ann);
   CHECK(same_facts(s, ann));
@@ -95,16 +95,16 @@ TEST_CASE("evolve: given an event, then each of its fields that the state has ar
     return requires { evolve(state, event); };
   };
   CHECK(folds(s, moved{}));
-  CHECK_FALSE(folds(s, swept{}));  // what it means has to be written
+  CHECK_FALSE(folds(s, swept{}));  // needs an explicit evolve
 }
 
-TEST_CASE("evolve: given one that takes what several events share, then it is not accepted for any of them") {
+TEST_CASE("evolve: an overload for the shared part of several events is not accepted for any of them") {
   CHECK(evolves_by_a_part<bench, seated>);
   CHECK_FALSE(evolves_by_a_part<seat, seated>);
   CHECK_FALSE(evolves_by_a_part<bench, moved>);
 }
 
-TEST_CASE("archived: given a state that can be voided, then it is archived when it is") {
+TEST_CASE("archived: a state that can be voided is archived once it is voided") {
   CHECK_FALSE(archived(seat{}));
   CHECK(archived(compose<seat>(seat{}, voided{true})));
 }

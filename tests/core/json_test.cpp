@@ -105,7 +105,7 @@ TEST_CASE("json: a time is written in UTC with milliseconds") {
   CHECK(day_of({1614297600000}) == calendar_date{20210226});
 }
 
-TEST_CASE("json: a stored time that no four-digit year can say is clamped, not a crash") {
+TEST_CASE("json: a stored time beyond four-digit years is clamped, without a crash") {
   CHECK(to_iso_text({std::numeric_limits<std::int64_t>::max()}) == "9999-12-31T23:59:59.999+0000");
   CHECK(to_iso_text({std::numeric_limits<std::int64_t>::min()}) == "0000-01-01T00:00:00.000+0000");
 }
@@ -133,7 +133,7 @@ TEST_CASE("json: a time is read with its zone") {
   }
 }
 
-TEST_CASE("json: a text is escaped so that any reader gives it back") {
+TEST_CASE("json: a string is escaped so that any parser restores it") {
   CHECK(escaped("plain") == "\"plain\"");
   CHECK(escaped("") == "\"\"");
   CHECK(escaped("\"\\\b\f\n\r\t") == R"("\"\\\b\f\n\r\t")");
@@ -170,7 +170,7 @@ TEST_CASE("json: every kind of field is written in its form, hidden ones are not
   CHECK(j["day"].is_null());
 }
 
-TEST_CASE("json: a decimal is kept and shown as its digits say") {
+TEST_CASE("json: a decimal is stored and written with its exact digits") {
   for (const auto& [sent, kept] : std::vector<std::pair<json, decimal>>{{12, 12_dec},
                                                                         {"12.5", 12.5_dec},
                                                                         {179006636.3, 179006636.3_dec},
@@ -183,7 +183,7 @@ TEST_CASE("json: a decimal is kept and shown as its digits say") {
   CHECK(bad(with("amt", "0.0000001")).detail == "Field 'amt' must have at most six decimal places.");
 }
 
-TEST_CASE("json: a record without fields is nothing") {
+TEST_CASE("json: a record without fields produces no output") {
   const empty_record e;
   std::string out;
   append_json_fields(out, type_of<empty_record>(), &e);
@@ -200,7 +200,7 @@ TEST_CASE("json: a field that is omitted if null is written only with a value") 
   CHECK(written({""}) == R"("link":"","note":null)");
 }
 
-TEST_CASE("json: what was written is read back") {
+TEST_CASE("json: a record survives a round trip") {
   cup c;
   c.phone_number = "010-1234";
   c.qty = 3;
@@ -213,7 +213,7 @@ TEST_CASE("json: what was written is read back") {
   CHECK(text_of(good(json::parse(text_of(c)))) == text_of(c));
 }
 
-TEST_CASE("json: a number or a boolean sent as a text is one") {
+TEST_CASE("json: a number or a boolean is accepted as a string") {
   CHECK(good(with("qty", "2")).qty == 2);
   CHECK(good(with("qty", "+2")).qty == 2);
   CHECK(good(with("qty", "2.0")).qty == 2);
@@ -224,7 +224,7 @@ TEST_CASE("json: a number or a boolean sent as a text is one") {
   CHECK_FALSE(good(with("hot", "false")).hot);
 }
 
-TEST_CASE("json: an integer sent for a text is a text") {
+TEST_CASE("json: an integer is accepted for a string field") {
   CHECK(good(json{{"phoneNumber", 1033}}).phone_number == "1033");
   CHECK(good(json{{"phoneNumber", 1033.0}}).phone_number == "1033");
   CHECK(bad(json{{"phoneNumber", 10.5}}).kind == rejection_kind::malformed);
@@ -234,7 +234,7 @@ TEST_CASE("json: an integer sent for a text is a text") {
   CHECK(bad(json{{"phoneNumber", true}}).kind == rejection_kind::malformed);
 }
 
-TEST_CASE("json: a wrong type is malformed and says what is wanted") {
+TEST_CASE("json: a wrong type is malformed, and the error names the expected type") {
   const auto why = bad(with("qty", "two"));
   CHECK(why.kind == rejection_kind::malformed);
   CHECK(why.field == "qty");
@@ -297,7 +297,7 @@ TEST_CASE("json: an unknown field is named with the nearest known one") {
   CHECK(read_record(type_of<empty_record>(), json{{"a", 1}}).why().detail == "There is no field 'a'; leave it out.");
 }
 
-TEST_CASE("json: a required field must be there, and null is not there") {
+TEST_CASE("json: a required field must be present and not null") {
   CHECK(bad(json::object()).detail == "Field 'phoneNumber' is required; send a text.");
   CHECK(bad(json{{"phoneNumber", nullptr}}).kind == rejection_kind::invalid);
   CHECK(good(with("qty", nullptr)).qty == 1);
@@ -309,7 +309,7 @@ TEST_CASE("json: an alias is another name for the same field") {
   CHECK(bad(json{{"phone", "010"}, {"phoneNumber", "011"}}).detail == "Field 'phoneNumber' must be sent once, under one of its names.");
 }
 
-TEST_CASE("json: an unknown literal is told the known ones") {
+TEST_CASE("json: the error for an unknown literal lists the valid ones") {
   CHECK(good(with("size", "Large")).size == cup_size::large_cup);
   const auto why = bad(with("size", "large"));
   CHECK(why.kind == rejection_kind::invalid);
@@ -353,7 +353,7 @@ TEST_CASE("json: a text that is not UTF-8 is malformed") {
   CHECK(from_text(spec("note"), "\xf4\x8f\xbf\xbf\xed\x9f\xbf\xc2\x80").ok());
 }
 
-TEST_CASE("json: the nearest name is near") {
+TEST_CASE("json: only similar names are suggested") {
   const std::vector<std::string_view> known{"qty", "amt", "status"};
   CHECK(nearest("qt", known) == "qty");
   CHECK(nearest("QTY", known) == "qty");
@@ -364,7 +364,7 @@ TEST_CASE("json: the nearest name is near") {
   CHECK(nearest(std::string(65, 's'), known).empty());
 }
 
-TEST_CASE("json: the schema tells types, limits and what is required") {
+TEST_CASE("json: the schema has types, limits and required fields") {
   const auto schema = json_schema(type_of<cup>());
   const auto& p = schema["properties"];
   CHECK(schema["title"] == "cup");
@@ -390,7 +390,7 @@ TEST_CASE("trace context: a traceparent is read strictly and written back") {
   CHECK(parse_traceparent("01-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-03-later")->sampled);
 }
 
-TEST_CASE("trace context: a tracestate is carried along as it is, less the blanks, what is none, or too long, is not") {
+TEST_CASE("trace context: a tracestate is propagated without its whitespace, unless it is invalid or too long") {
   CHECK(*parse_tracestate("rojo=00f067aa0ba902b7,congo=t61rcWkgMzE") == "rojo=00f067aa0ba902b7,congo=t61rcWkgMzE");
   CHECK(*parse_tracestate(" a=1 ,, b=2\t") == "a=1,b=2");
   const std::string at_the_limit = "a=" + std::string(510, 'x');
@@ -402,7 +402,7 @@ TEST_CASE("trace context: a tracestate is carried along as it is, less the blank
   }
 }
 
-TEST_CASE("trace context: what is not a traceparent is none") {
+TEST_CASE("trace context: an invalid traceparent is rejected") {
   for (const auto* wrong :
        {"", "00", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-0", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01-x",
         "ff-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01", "00-4BF92F3577B34DA6A3CE929D0E0E4736-00f067aa0ba902b7-01",

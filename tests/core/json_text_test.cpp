@@ -1,4 +1,4 @@
-// What a caller sends as JSON, before anything is known about its fields.
+// Parsing of a caller's JSON, before its fields are known.
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -19,7 +19,7 @@ rejection refused(std::string_view text) {
 
 }  // namespace
 
-TEST_CASE("json text: a document is what its text says") {
+TEST_CASE("json text: a valid document is parsed to its value") {
   const std::string_view text = R"({"a":[1,-2,18446744073709551615,"x",null,true,{"b":{}}],"c":{"a":"é"}})";
   CHECK(*parse_json(text, 8) == json::parse(text));
   CHECK(*parse_json("[]", 8) == json::array());
@@ -44,7 +44,7 @@ TEST_CASE("json text: a member that is named twice is refused by its name, at an
   CHECK(parse_json(R"({"a":{"a":1},"b":{"a":2}})", 8).ok());
 }
 
-TEST_CASE("json text: what is no JSON, too deep or beyond any number is refused") {
+TEST_CASE("json text: invalid JSON, excessive nesting and out-of-range numbers are rejected") {
   for (const auto* wrong : {"", "{", "{}}", "{'a':1}", R"({"a":01})", R"({"a":1.})", R"({"a":+1})", R"({"a":.5})", R"({"a":NaN})",
                             "{\"a\":\"\xff\"}", R"({"a":1,})", R"({"a" 1})", "// no\n{}"}) {
     INFO(wrong);

@@ -26,7 +26,7 @@ TEST_CASE("money: two currencies are never combined") {
   CHECK(eur(0) != won);
 }
 
-TEST_CASE("money: a result beyond 64 bits is refused") {
+TEST_CASE("money: a result beyond 64 bits is rejected") {
   CHECK(eur(most - 1) + eur(1) == eur(most));
   CHECK_FALSE(add(eur(most), eur(1)).ok());
   CHECK_FALSE(subtract(eur(least), eur(1)).ok());

@@ -75,7 +75,7 @@ void build(Declare declare) {
 
 }  // namespace
 
-TEST_CASE("nested: given zeros, nulls and empty lists at any depth, when they are encoded, then they come back") {
+TEST_CASE("nested: zeros, nulls and empty lists at any depth survive a round trip") {
   for (const auto& v : {value::of(full()), value::of(basket{})}) {
     std::string bytes;
     encode_fields(v.type(), v.data(), bytes);
@@ -225,11 +225,11 @@ struct birthdays {
 };
 struct family : state<"family", birthdays> {};
 
-TEST_CASE("nested: given a list that needs an item, when it is left out, then the request is refused") {
+TEST_CASE("nested: given a list that needs an item, when it is left out, then the request is rejected") {
   CHECK(read_record(type_of<family>(), nlohmann::json::object()).why().field == "birthdays");
 }
 
-TEST_CASE("nested: a declaration that cannot work is refused with the fix") {
+TEST_CASE("nested: a declaration that cannot work is rejected with the fix") {
   CHECK_NOTHROW(build([](auto& c) { c.template records<shelf_filled, shelf_emptied, shelf_set_up>(); }));
   CHECK_THROWS_WITH(build([](auto& c) { c.template records<shelf_labelled>(); }), Contains("loses 'lines'"));
   CHECK_THROWS_WITH(build<table>([](auto&) {}), Contains("add .items(fewest, most)"));

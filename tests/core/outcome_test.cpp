@@ -1,4 +1,4 @@
-// Whatever an outcome can say is carried out, or does not compile. tests/actors/timers_test.cpp asks the same of the runtime.
+// Every outcome is either executed fully or does not compile. tests/actors/timers_test.cpp checks the same for the runtime.
 #include <catch2/catch.hpp>
 
 #include <crema/system_builder.hpp>
@@ -50,7 +50,7 @@ std::string builders_after(Outcome&& o) {
   return all;
 }
 
-TEST_CASE("outcome: what the runtime could not carry out does not compile") {
+TEST_CASE("outcome: an outcome that the runtime cannot execute does not compile") {
   CHECK(builders_after(nothing()) == "atr");
   CHECK(builders_after(record_event(job_ran{}).then_after(1s, run_job{})) == "atr");
   CHECK(builders_after(nothing().answering(job_ran{})).empty());
@@ -69,7 +69,7 @@ TEST_CASE("outcome: given a job that skips two nights, then it runs in the third
   CHECK(std::chrono::milliseconds(b.now.ms - default_time.ms) == 48h);
 }
 
-TEST_CASE("outcome: given a partner that only sets a timer, then it goes off if the asker records, and nothing is undone if not") {
+TEST_CASE("outcome: given a partner that only sets a timer, then it fires if the caller records, and otherwise nothing is undone") {
   const bool fails = GENERATE(false, true);
   board b(jobs());
   rng random(1);

@@ -35,7 +35,7 @@ system_declaration shop(bool is_placed) {
 
 }  // namespace
 
-TEST_CASE("next_number: 1, 2, 3 with one shard, and each shard deals its own, beginning above 0") {
+TEST_CASE("next_number: one shard allocates 1, 2, 3, and each of several shards allocates its own numbers above 0") {
   CHECK(next_number(0, {0, 1}) == 1);
   CHECK(next_number(1, {0, 1}) == 2);
   std::set<std::uint64_t> all;
@@ -48,16 +48,16 @@ TEST_CASE("next_number: 1, 2, 3 with one shard, and each shard deals its own, be
     }
   }
   CHECK(all == std::set<std::uint64_t>{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12});
-  CHECK(next_number(7, {0, 3}) == 9);  // behind numbers that were dealt when there was one shard
+  CHECK(next_number(7, {0, 3}) == 9);  // after numbers that were allocated with a single shard
 }
 
-TEST_CASE("placement_hash: where data lie that were placed by a value never changes") {
+TEST_CASE("placement_hash: the hash of a value is frozen") {
   CHECK(placement_hash("01033132570") == 13492191777608798485ULL);
   CHECK(placement_hash(7) == placement_hash(std::int64_t{7}));
   CHECK(placement_hash(7) != placement_hash("7"));
 }
 
-TEST_CASE("placement: what is found by a key is placed by what its context says, or else by the key") {
+TEST_CASE("placement: a keyed aggregate is placed by its context's rule, or else by its key") {
   const auto days = shop(true).contexts[1], by_key = shop(false).contexts[1];
   const auto of = [](std::int64_t amount) { return value::of(count_day{amount}); };
   for (const std::int64_t amount : {100, 110, 190}) CHECK(days.shard_for(0, of(amount), 1000) == days.shard_for(0, of(100), 1000));
@@ -66,7 +66,7 @@ TEST_CASE("placement: what is found by a key is placed by what its context says,
   CHECK_FALSE(shop(true).contexts[0].shard_for(0, value::of(open_till{1}), 5));
 }
 
-TEST_CASE("placement: who asks somebody that may live elsewhere is told which line is missing") {
+TEST_CASE("placement: an ask that may cross shards is reported with the missing line") {
   CHECK(shop(true).sharding_error().empty());
   const auto why = shop(false).sharding_error();
   CHECK(why.find("'till' asks 'day'") != std::string::npos);

@@ -1,4 +1,4 @@
-// Members and offsets of groups, with time and disk in the test's hand.
+// Members and offsets of consumer groups. The test controls time and disk.
 #include <catch2/catch.hpp>
 
 #include "feed/group.hpp"
@@ -70,7 +70,7 @@ struct billing {
   }
 };
 
-TEST_CASE_METHOD(billing, "group: members that come together are one generation, and get what their leader assigns") {
+TEST_CASE_METHOD(billing, "group: members that join together form one generation, and get their leader's assignments") {
   join("a");
   pass(settings.join_delay_ms - 1);
   join("b");
@@ -86,7 +86,7 @@ TEST_CASE_METHOD(billing, "group: members that come together are one generation,
   CHECK(synced.at("b").second == "second");
 }
 
-TEST_CASE_METHOD(billing, "group: a silent member goes when its session ends, and cannot commit any more") {
+TEST_CASE_METHOD(billing, "group: a silent member is removed when its session expires, and can no longer commit") {
   settle_two();
   pass(session_ms - 1);
   CHECK(beat("b") == none);
@@ -112,7 +112,7 @@ TEST_CASE_METHOD(billing, "group: a rebalance ends without a member that only se
   CHECK(joined.at("b").members.size() == 1);
 }
 
-TEST_CASE_METHOD(billing, "group: when the leader dies before it assigns, who waits joins again") {
+TEST_CASE_METHOD(billing, "group: if the leader fails before it assigns, the waiting members rejoin") {
   join_two();
   sync("b");
   pass(session_ms);
@@ -122,7 +122,7 @@ TEST_CASE_METHOD(billing, "group: when the leader dies before it assigns, who wa
   CHECK(joined.at("b").generation == 2);
 }
 
-TEST_CASE_METHOD(billing, "group: a second life of an instance takes its place, and fences the first") {
+TEST_CASE_METHOD(billing, "group: a restarted instance replaces and fences its predecessor") {
   settings.members_max = 1;
   auto m = newcomer();
   m.instance = "till";
@@ -135,7 +135,7 @@ TEST_CASE_METHOD(billing, "group: a second life of an instance takes its place, 
   CHECK(g().leave({"", "till"}, now) == none);
 }
 
-TEST_CASE_METHOD(billing, "group: the protocol is what most prefer among those that all know") {
+TEST_CASE_METHOD(billing, "group: the chosen protocol is the most preferred one that all members support") {
   join("a", newcomer({"own", "range", "sticky"}));
   for (const auto* id : {"b", "c"}) join(id, newcomer({"sticky", "range"}));
   join("d", newcomer({"own"}));
@@ -144,7 +144,7 @@ TEST_CASE_METHOD(billing, "group: the protocol is what most prefer among those t
   CHECK(joined.at("d").error == inconsistent_group_protocol);
 }
 
-TEST_CASE_METHOD(billing, "group: each limit holds at its edge, and an id that nobody uses frees its place") {
+TEST_CASE_METHOD(billing, "group: each limit is enforced exactly, and an unused id frees its slot") {
   settings.members_max = 2;
   const auto ask = [&](const char* id, std::int64_t session, std::size_t bytes = 1) {
     auto m = newcomer({std::string(bytes, 'p')});
@@ -178,7 +178,7 @@ TEST_CASE_METHOD(billing, "coordinator: a commit is answered when it is durable,
   CHECK(whole().next_of(orders, 0) == 5);
 }
 
-TEST_CASE_METHOD(billing, "coordinator: the next one goes on with the last generation, and leaves nothing of a group that has ended") {
+TEST_CASE_METHOD(billing, "coordinator: a new coordinator continues with the last generation, and keeps nothing of an ended group") {
   settle_two();
   pass(0);
   store.commit();
@@ -206,7 +206,7 @@ TEST_CASE_METHOD(billing, "group: an assignment may be as large as a member, and
   CHECK(synced.at("a").first == none);
 }
 
-TEST_CASE_METHOD(billing, "coordinator: when the memory for groups is full, nothing grows, and what is there goes on") {
+TEST_CASE_METHOD(billing, "coordinator: when the memory for groups is full, nothing grows, and existing groups keep working") {
   join_two();
   settings.groups_bytes_max = g().bytes();
   sync("a");

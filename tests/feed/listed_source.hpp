@@ -1,4 +1,4 @@
-// A shard whose records are a list, and whose notes become durable when the test says so.
+// A shard whose records are a list. The test controls when its notes become durable.
 #pragma once
 
 #include <map>
@@ -13,7 +13,7 @@ struct listed_source final : feed_source {
   std::vector<std::pair<notes, std::function<void(bool)>>> pending;
   std::uint64_t present_term = 1;
   bool is_full = false;
-  value event;  ///< what all of them are
+  value event;  ///< used for all events
   mutable std::uint64_t visited = 0;
   mutable std::vector<std::string> decoded;
 
@@ -45,7 +45,7 @@ struct listed_source final : feed_source {
       done(true);
     }
   }
-  /// What was not committed is lost.
+  /// Discards uncommitted changes.
   void begin_term(std::uint64_t next) {
     present_term = next;
     for (const auto& lost : std::exchange(pending, {})) lost.second(false);

@@ -1,4 +1,4 @@
-// The pause between two counts, with both clocks in the test's hand.
+// The pause between two counts. The test controls both clocks.
 #include "feed/event_feed.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-// The index beside a plain count from the journal's beginning.
+// The index, compared with a plain count from the start of the journal.
 #include "feed/topics.hpp"
 
 #include <algorithm>
@@ -84,7 +84,7 @@ TEST_CASE("index: an offset is the same event from wherever it is read, over res
   }
 }
 
-TEST_CASE("index: a start and a read look at one stride, however long the journal is") {
+TEST_CASE("index: startup and reads scan one stride, regardless of the journal's length") {
   rng dice(1);
   listed_source source;
   grow(source, dice, 2005);
@@ -102,7 +102,7 @@ TEST_CASE("index: a start and a read look at one stride, however long the journa
   CHECK(source.visited <= stride);
 }
 
-TEST_CASE("index: a reader that keeps up gets what was counted without a second look at the journal, unless that is too large") {
+TEST_CASE("index: a reader that keeps up gets counted events without a second journal read, unless they are too large") {
   listed_source source;
   shard_index index(source, ids, shard, shards, stride);
   partition_read all{{}, 0, [](const partition_event&) { return true; }};

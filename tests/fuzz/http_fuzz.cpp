@@ -1,4 +1,4 @@
-// Bytes from a client through parser, router and a made-up front door: whatever comes, there is one whole answer.
+// Client bytes through the parser, the router and a fake facade. Every input gets one complete response.
 #include <cstdint>
 #include <nlohmann/json.hpp>
 #include <string_view>

@@ -1,5 +1,5 @@
-// Bytes from a disk through every decoder of the storage: damage is a decode_error or a storage_error, never anything else, and what
-// could be read can be written and read again. The first byte chooses the decoder.
+// Stored bytes through every storage decoder. Corruption causes only decode_error or storage_error, and decoded values can be encoded and
+// decoded again. The first byte chooses the decoder.
 #include <cstdint>
 #include <limits>
 #include <string>
@@ -23,7 +23,7 @@ const type_catalog& types() {
   return all;
 }
 
-// What could be read can be written, and what was written can be read.
+// Checks that a decoded value can be encoded and decoded again.
 template <class Through>
 void twice(std::string_view bytes, Through through) {
   const std::string once = through(bytes);

@@ -1,5 +1,4 @@
-// A body from a client as a command of any system: what is accepted can be kept, and comes back as it was. The first byte chooses the
-// command.
+// A request body as a command of any system. An accepted command can be stored and read back unchanged. The first byte chooses the command.
 #include <cstdint>
 #include <nlohmann/json.hpp>
 #include <string>

@@ -1,5 +1,5 @@
-// Requests of one Kafka client, each behind its size in two bytes, through the crate and the handlers. There are some events, and the
-// group "g" waits for the assignment of its member "m". No request throws, and each ends once: with a whole answer, or with none.
+// Requests of one Kafka client, each with a two-byte length prefix, through the crate and the handlers. Some events exist, and the group
+// "g" waits for the assignment of its member "m". No request throws, and each completes once, with a full response or none.
 #include <cstdint>
 #include <future>
 #include <string_view>
@@ -13,7 +13,7 @@ using namespace crema;
 
 namespace {
 
-// Also what the step has posted is done.
+// Also completes the work that the step has posted.
 void run(feed::event_feed& events, const std::function<void()>& step) {
   std::promise<void> done;
   events.post([&] {

@@ -1,4 +1,4 @@
-// A fuzzer's assertion: says what does not hold and ends the process, so that the input is kept.
+// A fuzzer's assertion: prints the violation and terminates the process, so that the input is saved.
 #pragma once
 
 #include <cstdio>

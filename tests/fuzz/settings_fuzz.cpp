@@ -1,4 +1,4 @@
-// A settings file, an environment and flags, parted by zero bytes: a config_error, or every setting within its bounds.
+// A settings file, an environment and flags, separated by zero bytes. The result is a config_error, or settings within their bounds.
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -24,7 +24,7 @@ const config::registry& declared() {
   return all;
 }
 
-/// A file without a disk.
+/// An in-memory file.
 class memory_file {
  public:
   explicit memory_file(std::string_view text) : fd_(memfd_create("settings.json", 0)) {
@@ -63,7 +63,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!parts.front().empty()) from.file = file.path();
   for (std::size_t i = 1; i < parts.size(); ++i) {
     auto [name, value] = assignment(parts[i]);
-    // A file that a setting names would be one of this machine.
+    // These settings would read real files.
     if (name.ends_with("File") || name.ends_with("_FILE")) return 0;
     if (name.starts_with("CREMA_"))
       from.environment.emplace_back(std::move(name), std::move(value));

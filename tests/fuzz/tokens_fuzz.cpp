@@ -1,4 +1,4 @@
-// What strangers send as a token, and what an issuer's address answers as its keys. The first byte chooses which of them it is.
+// Untrusted tokens, and key sets from an issuer. The first byte chooses the kind of input.
 #include <cstdint>
 #include <string>
 
@@ -16,7 +16,7 @@ constexpr std::int64_t now_s = 1'800'000'000;
 struct issuer {
   const tests::temporary_directory directory;
   const identity::token_verifier jwt_verifier{[this] {
-    (void)identity::make_development_token(directory.path, {});  // makes the keys
+    (void)identity::make_development_token(directory.path, {});  // creates the keys
     identity::token_settings s;
     s.keys_file = directory.path / "tokens.json";
     return s;

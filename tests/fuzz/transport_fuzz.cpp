@@ -1,5 +1,5 @@
-// Bytes from whoever reaches the cluster's port. First as they are: they are refused, or are frames. Then as payloads of frames, so that
-// what lies behind the checksum is reached: the greeting, and messages in parts. The first byte says how many bytes come at a time.
+// Untrusted bytes on the cluster port. First they are parsed raw, and are either rejected or valid frames. Then they become frame payloads,
+// to reach the code after the checksum: the handshake and multi-frame messages. The first byte sets the read size.
 #include <algorithm>
 #include <cstdint>
 #include <string>

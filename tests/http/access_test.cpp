@@ -1,4 +1,4 @@
-// Cookies, pages of other origins, and how much one client may have open.
+// Cookies, cross-origin pages, and per-client limits.
 #include <catch2/catch.hpp>
 #include <vector>
 
@@ -25,7 +25,7 @@ request change_of_page() {
 
 }  // namespace
 
-TEST_CASE("cookies: one is found by its whole name, whatever stands beside it") {
+TEST_CASE("cookies: a cookie is found by its full name among other cookies") {
   const std::pair<std::string_view, std::string_view> known[] = {
       {"a=1", "1"}, {"b=2; a=1", "1"}, {"ba=2;a=1;a=3", "1"}, {"b=\"; a=1", "1"}, {"a==", "="}, {"aa=1; b=a=1", ""}, {"a", ""}, {"", ""},
       {";;", ""},   {"A=1", ""}};
@@ -35,16 +35,16 @@ TEST_CASE("cookies: one is found by its whole name, whatever stands beside it") 
   }
 }
 
-TEST_CASE("cookies: what Authorization says goes first, if it is a token") {
+TEST_CASE("cookies: a token in Authorization takes precedence") {
   auto r = with_cookie("crema-session=ours");
   CHECK(token_of(r) == "ours");
-  r.authorization = "Basic eDp5";  // of a proxy that asks for a password of its own
+  r.authorization = "Basic eDp5";  // for a proxy with its own authentication
   CHECK(token_of(r) == "ours");
   r.authorization = "bearer theirs";
   CHECK(token_of(r) == "theirs");
 }
 
-TEST_CASE("cookies: one is made only if a browser keeps it") {
+TEST_CASE("cookies: a cookie is set only if a browser would store it") {
   const std::string longest(cookie_bytes_max - session_cookie.size() - 1, 'a');
   const auto line = begin_session(longest, "");
   REQUIRE(line);
@@ -53,7 +53,7 @@ TEST_CASE("cookies: one is made only if a browser keeps it") {
   CHECK(end_session("/cafe") == "Set-Cookie: crema-session=; Path=/cafe; Secure; HttpOnly; SameSite=Strict; Max-Age=0\r\n");
 }
 
-TEST_CASE("pages: only one of this origin that says so changes something by its cookie") {
+TEST_CASE("pages: a change authenticated by cookie must pass the CSRF check") {
   CHECK_FALSE(check_csrf(change_of_page()));
   const auto refused = [](auto change) {
     auto r = change_of_page();
@@ -74,7 +74,7 @@ TEST_CASE("pages: only one of this origin that says so changes something by its 
   CHECK_FALSE(refused([&](request& r) { proxied(r), r.trusted_peer = true; }));
 }
 
-TEST_CASE("open requests: each client has its own places, which come back") {
+TEST_CASE("open requests: each client has its own slots, which are released") {
   open_requests open(2);
   auto first = open.enter(1);
   const auto second = open.enter(1);

@@ -22,7 +22,7 @@ TEST_CASE("accept: HAL unless plain JSON is preferred") {
   CHECK(prefers_plain_json("Application/JSON; charset=utf-8"));
 }
 
-TEST_CASE("accept: nothing acceptable is no error, and what stands in quotes separates nothing") {
+TEST_CASE("accept: an unsatisfiable header is not an error, and quoted separators are ignored") {
   for (const auto* accept : {"image/png", "application/xml;q=1, application/json;q=0, application/hal+json;q=0", ",,", "nonsense"})
     CHECK_FALSE(prefers_plain_json(accept));
   CHECK_FALSE(prefers_plain_json(R"(text/html;x=",application/json,")"));
@@ -78,7 +78,7 @@ TEST_CASE("forwarded: addresses and blocks") {
   CHECK_THROWS_AS(address_list({"example.org"}), std::invalid_argument);
 }
 
-TEST_CASE("forwarded: which Host may stand in a link") {
+TEST_CASE("forwarded: which Host values are allowed in links") {
   CHECK(is_authority("localhost:8080"));
   CHECK(is_authority("[::1]:80"));
   CHECK_FALSE(is_authority(""));
@@ -101,7 +101,7 @@ TEST_CASE("forwarded: the base of links") {
   r.x_forwarded_host = "shop.example, inner";
   r.x_forwarded_port = "443";
   r.x_forwarded_prefix = "/api/";
-  CHECK(base_url(r, "") == "http://inner:8080");  // nobody has said that this peer may
+  CHECK(base_url(r, "") == "http://inner:8080");  // this peer is not a trusted proxy
   r.trusted_peer = true;
   CHECK(base_url(r, "") == "https://shop.example/api");
   r.x_forwarded_port = "8443";
@@ -129,7 +129,7 @@ TEST_CASE("forwarded: RFC 7239's header, from the outermost proxy that is truste
   r = read("For=\"[2001:db8::1]:4711\" ; Host=\"shop.example\" , ,for=10.0.0.7;proto=https;host=inner.example");
   CHECK(base_url(r, "") == "http://shop.example");
   CHECK(client_address(r, trusted) == "2001:db8::1");
-  r = read("for=1.1.1.1;host=evil.example, for=192.0.2.43:80;host=shop.example");  // the first is what the client made up
+  r = read("for=1.1.1.1;host=evil.example, for=192.0.2.43:80;host=shop.example");  // the client forged the first
   CHECK(base_url(r, "") == "http://shop.example");
   CHECK(client_address(r, trusted) == "192.0.2.43");
   r = read("for=_hidden;host=shop.example");
@@ -139,7 +139,7 @@ TEST_CASE("forwarded: RFC 7239's header, from the outermost proxy that is truste
     r = read(nonsense);
     CHECK(base_url(r, "") == "http://inner:8080");
     CHECK(client_address(r, trusted) == "10.0.0.1");
-    CHECK_FALSE(r.x_forwarded_for.empty());  // somebody speaks for others: no business of management without a token
+    CHECK_FALSE(r.x_forwarded_for.empty());  // a proxied request needs a token for management
   }
 }
 
@@ -242,10 +242,10 @@ TEST_CASE("rate limit: an IPv6 client is its /64, and a flood of addresses does 
     const auto address = "10." + std::to_string(i >> 16) + "." + std::to_string(i >> 8 & 255) + "." + std::to_string(i & 255);
     if (!limiter.take(address, 0).allowed) ++refused;
   }
-  CHECK(refused > 0);  // the newcomers share one bucket
+  CHECK(refused > 0);  // new clients share one bucket
 }
 
-TEST_CASE("http: trace sampler: given more requests in a second than it may take, then the next second begins anew") {
+TEST_CASE("http: trace sampler: the limit per second resets in the next second") {
   trace_sampler three(100, 3);
   const auto taken_in = [&](std::uint32_t second) {
     int n = 0;
@@ -257,7 +257,7 @@ TEST_CASE("http: trace sampler: given more requests in a second than it may take
   CHECK(taken_in(8) == 3);
 }
 
-TEST_CASE("http: trace sampler: given a share, then so many of a hundred are taken, and without a limit all of these") {
+TEST_CASE("http: trace sampler: the configured percentage is sampled, in full if there is no limit") {
   for (const std::uint32_t percent : {0U, 1U, 50U, 100U}) {
     trace_sampler some(percent, 0);
     std::uint32_t n = 0;
@@ -266,7 +266,7 @@ TEST_CASE("http: trace sampler: given a share, then so many of a hundred are tak
   }
 }
 
-TEST_CASE("rate limit: what is charged counts as requests, and leaves nobody in debt") {
+TEST_CASE("rate limit: a charge counts as requests, and never makes the balance negative") {
   rate_limiter limiter(1, 10);
   limiter.charge("1.2.3.4", 9, 0);
   CHECK(limiter.take("1.2.3.4", 0).allowed);

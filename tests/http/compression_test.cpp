@@ -1,4 +1,4 @@
-// Which content coding a reader gets, and whether it can be read back.
+// Negotiation of the content coding, and round trips.
 #include "http/message/representation.hpp"
 
 #include <zlib.h>
@@ -41,7 +41,7 @@ std::string many(std::size_t n) {
 
 }  // namespace
 
-TEST_CASE("compression: what Accept-Encoding wants most") {
+TEST_CASE("compression: the coding that Accept-Encoding prefers is chosen") {
   CHECK(preferred_coding("gzip") == coding::gzip);
   CHECK(preferred_coding("X-GZIP") == coding::gzip);
   CHECK(preferred_coding("zstd") == coding::zstd);
@@ -55,7 +55,7 @@ TEST_CASE("compression: what Accept-Encoding wants most") {
     CHECK(preferred_coding(none) == coding::identity);
 }
 
-TEST_CASE("compression: what comes out can be read back, again and again") {
+TEST_CASE("compression: repeated outputs can all be decompressed") {
   for (const std::size_t n : {0U, 1U, 40U, 5000U, 40U}) {
     const auto text = many(n);
     const auto zipped = compress(coding::gzip, text), squeezed = compress(coding::zstd, text);
@@ -67,7 +67,7 @@ TEST_CASE("compression: what comes out can be read back, again and again") {
   CHECK(compress(coding::identity, "x") == "x");
 }
 
-TEST_CASE("compression: from the smallest length on, and only where it was asked for") {
+TEST_CASE("compression: applies from the minimum length, and only on request") {
   request q;
   q.accept_encoding = "gzip";
   response r;

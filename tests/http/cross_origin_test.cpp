@@ -1,4 +1,4 @@
-// Which pages of other origins are told that they may read an answer.
+// CORS: which origins may read a response.
 #include "http/access/authenticator.hpp"
 
 #include <catch2/catch.hpp>
@@ -31,7 +31,7 @@ bool has(const std::string& lines, const std::string& line) { return ("\r\n" + l
 
 }  // namespace
 
-TEST_CASE("cross origin: off, nothing is said") {
+TEST_CASE("cross origin: no headers are sent if CORS is off") {
   caller p({}, "https://shop.example");
   CHECK(p.lines().empty());
   CHECK_FALSE(p.preflight());
@@ -54,7 +54,7 @@ TEST_CASE("cross origin: a listed origin is named, another one is not, and a cac
   }
 }
 
-TEST_CASE("cross origin: a star names nobody and never goes with credentials") {
+TEST_CASE("cross origin: a wildcard names no origin and never allows credentials") {
   caller p({"*"}, "https://anybody.example");
   p.settings.cors_credentials = true;
   CHECK(has(p.lines(), "Access-Control-Allow-Origin: *"));
@@ -62,7 +62,7 @@ TEST_CASE("cross origin: a star names nobody and never goes with credentials") {
   CHECK(p.lines().find("Vary") == std::string::npos);
 }
 
-TEST_CASE("cross origin: a preflight is answered, an OPTIONS of somebody's own is not one") {
+TEST_CASE("cross origin: a preflight gets a response, and an ordinary OPTIONS request is not a preflight") {
   caller p({"https://shop.example"}, "https://shop.example");
   p.settings.cors_max_age_s = 60;
   const auto answer = p.preflight();

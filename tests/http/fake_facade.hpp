@@ -1,4 +1,4 @@
-// A system of one aggregate and one view, kept in memory behind the front-door port: what the HTTP tests talk to.
+// An in-memory system facade with one aggregate and one view, for the HTTP tests.
 #pragma once
 
 #include <algorithm>
@@ -260,7 +260,7 @@ class facade : public shard_facade {
   system_declaration declared = make_system();
   mutable std::atomic<int> rows_read{0};
   mode how = mode::answer;
-  std::function<void()> on_ask;                       ///< called first, on the asking thread
+  std::function<void()> on_ask;                       ///< called first, on the caller's thread
   std::function<void(const event_query&)> on_events;  ///< called first, on the reading thread
   std::function<void()> on_list;                      ///< the same
   std::vector<nlohmann::json> injected;
@@ -286,7 +286,7 @@ class facade : public shard_facade {
       if (matches(*entry.second.row.as<cup>())) all.push_back(entry.second);
     for (const auto& f : p.filters)
       std::erase_if(all, [&](const auto& r) { return !f.accepts(r.row.type().fields[f.field].get(r.row.data())); });
-    // As a large shard without indexes.
+    // Behaves like a large shard without indexes.
     const row_order order(p.sort);
     auto wanted = p;
     if (order.is_by_creation()) wanted.sort = order.by_number().keys();

@@ -36,7 +36,7 @@ inline http::webhook_dependencies with_secret(telemetry::metrics& metrics) {
   return {nullptr, [secrets](const context_declaration&) { return secrets; }, &metrics};
 }
 
-/// As a commit does.
+/// Simulates a commit.
 inline void cancel(facade& d, std::uint64_t id) {
   command_request r;
   r.id = id;

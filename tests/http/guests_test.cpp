@@ -76,7 +76,7 @@ TEST_CASE("guests: a key shows only its own rows") {
   for (const auto* const path : {"/visits", "/events", "/visits/1/trace", "/actuator/books"}) CHECK(s.status(her_key, path) == 403);
 }
 
-TEST_CASE("guests: a malformed key is refused only where a grant names guests") {
+TEST_CASE("guests: a malformed key is rejected only where a grant names guests") {
   setup s, without;
   for (const auto& key : {std::string(), std::string(31, 'a'), std::string(32, 'g'), std::string(129, 'a')})
     CHECK(s.status(key, "/visits/1") == 400);

@@ -1,4 +1,4 @@
-// What is refused before anything else looks at a request, and the one form that the rest see.
+// Header validation and normalization, which precede all other request handling.
 #include "http/connection/parser.hpp"
 
 #include <boost/asio/buffer.hpp>
@@ -45,7 +45,7 @@ TEST_CASE("header rules: a transfer coding is chunked, once, or the request is r
   CHECK(status_of_coding("chunked", true, 10) == 400);
 }
 
-TEST_CASE("header rules: HTTP/1.1 names its host, once, and it could be one") {
+TEST_CASE("header rules: HTTP/1.1 requires exactly one valid Host") {
   CHECK(status_of(get("/")) == 200);
   CHECK(status_of(get("/", "[::1]:8080")) == 200);
   CHECK(status_of(get("/", "")) == 200);  // sent, and empty: the target has no authority
@@ -79,7 +79,7 @@ TEST_CASE("header rules: the authority of an absolute target wins over Host") {
   CHECK(status_of(server) == 200);
 }
 
-TEST_CASE("header rules: a path has one spelling, and no other meaning than before") {
+TEST_CASE("header rules: a path is normalized without changing its meaning") {
   for (const auto& [sent, meant] : {std::pair("/%63afe/%6Frders", "/cafe/orders"),
                                     {"/a%2fb%7e", "/a%2Fb~"},
                                     {"/%41?x=%41", "/A?x=%41"},
@@ -94,7 +94,7 @@ TEST_CASE("header rules: a path has one spelling, and no other meaning than befo
   }
 }
 
-// Some have a number in Beast, some have none, and that changes with its versions.
+// Beast has enumerators for only some headers, depending on its version.
 TEST_CASE("headers: each one that means something is read") {
   const std::pair<std::string_view, std::string request::*> known[] = {
       {"Host", &request::host},

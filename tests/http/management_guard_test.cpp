@@ -1,4 +1,4 @@
-// Who may manage: with a token whoever sends it, without one a program on this machine.
+// Management access requires the token if one is configured, and a local client otherwise.
 #include "http/access/authenticator.hpp"
 
 #include <catch2/catch.hpp>
@@ -18,7 +18,7 @@ request local_post() {
   return r;
 }
 
-// The status of the refusal; 0: it may.
+// Returns the status of the rejection, or 0 if the request is allowed.
 unsigned refused(const management_guard& guard, const request& r) {
   const auto why = guard.refuse(r);
   return why ? kind_of(why->code).status : 0;
@@ -33,7 +33,7 @@ unsigned refused_after(Change change) {
 
 }  // namespace
 
-TEST_CASE("management: without a token, a program on this machine may") {
+TEST_CASE("management: without a token, local clients are allowed") {
   for (const auto* host : {"localhost", "LOCALHOST:80", "127.0.0.1:8080", "127.1.2.3", "[::1]", "[::1]:8080"}) {
     CAPTURE(host);
     CHECK(refused_after([&](request& r) { r.host = host; }) == 0);
@@ -41,7 +41,7 @@ TEST_CASE("management: without a token, a program on this machine may") {
   for (const auto* peer : {"127.0.0.1", "127.9.9.9", "::1"}) CHECK(refused_after([&](request& r) { r.remote_address = peer; }) == 0);
 }
 
-TEST_CASE("management: without a token, nobody else may") {
+TEST_CASE("management: without a token, all other clients are denied") {
   for (const auto* peer : {"10.0.0.1", "::2", "192.168.0.1"}) CHECK(refused_after([&](request& r) { r.remote_address = peer; }) == 403);
   for (const auto* host : {"crema.example", "localhost.example", "127.0.0.1.example", "[::2]", "10.0.0.1", ""}) {
     CAPTURE(host);
@@ -63,13 +63,13 @@ TEST_CASE("management: without a token, only a page of this very origin may") {
   CHECK(from("", "none") == 0);
   CHECK(from("http://localhost:3000", "same-site") == 403);
   CHECK(from("http://localhost:3000", "") == 403);  // an old browser
-  CHECK(from("", "same-site") == 403);              // a picture, a script
+  CHECK(from("", "same-site") == 403);              // an image or a script
   CHECK(from("null", "cross-site") == 403);
   CHECK(from("null", "") == 403);
   CHECK(from("https://evil.example", "cross-site") == 403);
 }
 
-TEST_CASE("management: what acts on a node says that it brings JSON") {
+TEST_CASE("management: a request that changes a node must declare JSON content") {
   auto r = local_post();
   CHECK_FALSE(reject_form(r));
   for (const auto* type : {"", "text/plain", "application/x-www-form-urlencoded", "multipart/form-data"}) {
@@ -83,7 +83,7 @@ TEST_CASE("management: what acts on a node says that it brings JSON") {
   }
 }
 
-TEST_CASE("management: where a token is set, it is what counts, wherever the request comes from") {
+TEST_CASE("management: a configured token decides access, regardless of the request's source") {
   const management_guard guard{"secret"};
   auto r = local_post();
   CHECK(refused(guard, r) == 401);

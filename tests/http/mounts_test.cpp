@@ -1,4 +1,4 @@
-// Several systems below their prefixes, and what stands above them.
+// Several systems under their prefixes, and the server-wide paths.
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
@@ -67,7 +67,7 @@ TEST_CASE("mounts: each system's routes have names of their own") {
   CHECK(names[h.systems.route_server_wide(house::get("/")).route] == "/");
 }
 
-TEST_CASE("mounts: who may keep an answer is said in the row of its path, below a prefix or not") {
+TEST_CASE("mounts: a path's cache policy comes from its table row, with or without a prefix") {
   const house h;
   const auto cache_policy_of = [&](const char* path) { return h.systems.cache_policy_of(h.route(path)); };
   for (const auto* path :
@@ -86,7 +86,7 @@ TEST_CASE("mounts: requests of operators and of pages leave no span") {
   CHECK(h.systems.span_name(method::post, h.route("/hotel/cups")) == "POST /hotel/cups");
 }
 
-TEST_CASE("mounts: above the systems there is a list of them, and pages on problems") {
+TEST_CASE("mounts: the server-wide paths list the systems and document the problems") {
   const house h;
   const auto links = json::parse(h.above("/").body)["_links"];
   CHECK(links.size() == 2);
@@ -100,7 +100,7 @@ TEST_CASE("mounts: above the systems there is a list of them, and pages on probl
   CHECK(h.above("*", method::options).headers.starts_with("Allow: GET, HEAD, OPTIONS, POST"));
 }
 
-TEST_CASE("mounts: health above the systems is UP only if each is") {
+TEST_CASE("mounts: server-wide health is UP only if every system is") {
   house h;
   CHECK(h.above("/actuator/health").status == 200);
   CHECK(json::parse(h.above("/actuator/health").body)["components"]["hotel"]["status"] == "UP");
@@ -116,7 +116,7 @@ TEST_CASE("mounts: health above the systems is UP only if each is") {
   CHECK(h.above("/actuator/health/readiness").status == 503);
 }
 
-TEST_CASE("mounts: what cannot be served is refused at the start") {
+TEST_CASE("mounts: invalid mounts are rejected at startup") {
   fake::facade a, b;
   const server_settings settings;
   CHECK_THROWS_AS(router(settings, {}), std::invalid_argument);

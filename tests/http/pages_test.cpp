@@ -1,4 +1,4 @@
-// The browser pages: what is sent, how it may be kept, and who is led to them.
+// The browser pages: content, cache policy and redirects.
 #include "http/handlers/pages.hpp"
 
 #include <array>
@@ -44,7 +44,7 @@ bool has(const response& r, std::string_view line) { return r.headers.find(std::
 
 }  // namespace
 
-TEST_CASE("pages: each path that is no file is index.html, for the pages' own routes") {
+TEST_CASE("pages: any path that is not a file serves index.html, for client-side routes") {
   shop s;
   for (const auto* path : {"/ui/", "/ui/index.html", "/ui/orders", "/ui/trace/order/17?x=1", "/ui/%2e%2e/orders"}) {
     const auto r = s.answer(get(path));
@@ -58,7 +58,7 @@ TEST_CASE("pages: each path that is no file is index.html, for the pages' own ro
   CHECK(s.answer(get("/ui")).status == 302);
 }
 
-TEST_CASE("pages: a file is sent from where it is, in gzip where the reader takes it and it is shorter") {
+TEST_CASE("pages: a file is sent without a copy, in gzip if the client accepts it and it is shorter") {
   shop s;
   auto asked = get("/ui/app-5QZ3K2AB.js");
   const auto plain = s.answer(asked);
@@ -80,13 +80,13 @@ TEST_CASE("pages: a file is sent from where it is, in gzip where the reader take
   CHECK(s.answer(asked).encoding.empty());
 }
 
-TEST_CASE("pages: a file of an older build is missed, not answered with a page") {
+TEST_CASE("pages: a file of an older build is not found, instead of returning a page") {
   shop s;
   CHECK(s.answer(get("/ui/app-0LDER0NE.js")).status == 404);
   CHECK(s.answer(get("/ui/part/icon.svg")).status == 404);
 }
 
-TEST_CASE("pages: what stands before /ui/ is written into the page") {
+TEST_CASE("pages: the path before /ui/ is written into the page") {
   shop s;
   CHECK(s.answer(get("/cafe/ui/x"), "/cafe").body.find("href=\"/cafe/ui/icon.svg\"><script src=\"/cafe/ui/app") != std::string::npos);
   auto behind = get("/cafe/ui/");
@@ -99,7 +99,7 @@ TEST_CASE("pages: what stands before /ui/ is written into the page") {
   CHECK(has(s.answer(behind, "/cafe"), "Location: /shop/cafe/ui/"));
 }
 
-TEST_CASE("pages: a browser at the root is led to them, a program gets links") {
+TEST_CASE("pages: a browser at the root is redirected to the pages, and a program gets links") {
   shop s;
   const auto led = s.answer(get("/", firefox));
   CHECK(led.status == 302);
@@ -111,7 +111,7 @@ TEST_CASE("pages: a browser at the root is led to them, a program gets links") {
   CHECK_FALSE(prefers_page("text/html;q=0"));
 }
 
-TEST_CASE("pages: above several systems a browser is led to the first one's") {
+TEST_CASE("pages: with several systems, a browser is redirected to the first system's pages") {
   shop s;
   const router systems(s.settings, {{"/cafe", &s.facade}, {"/hotel", &s.other}});
   const auto at_root = [&](std::string_view accept) { return std::get<response>(systems.route_server_wide(get("/", accept)).what); };
@@ -119,7 +119,7 @@ TEST_CASE("pages: above several systems a browser is led to the first one's") {
   CHECK(at_root("*/*").status == 200);
 }
 
-TEST_CASE("pages: a build without them says so, and leads nobody there") {
+TEST_CASE("pages: a build without pages reports that, and does not redirect") {
   shop s;
   s.settings.pages = {};
   const auto r = s.answer(get("/ui/", firefox));
@@ -128,7 +128,7 @@ TEST_CASE("pages: a build without them says so, and leads nobody there") {
   CHECK(s.answer(get("/", firefox)).status == 200);
 }
 
-TEST_CASE("pages: what has a hash in its name is kept for a year, the rest is asked about") {
+TEST_CASE("pages: files with hashed names are cached for a year, and others are revalidated") {
   shop s;
   const router systems(s.settings, {{"/cafe", &s.facade}});
   const auto* const at = systems.find("/cafe/ui/");

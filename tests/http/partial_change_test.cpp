@@ -16,7 +16,7 @@ result<node_response> refused(const rejection& why) {
 
 }  // namespace
 
-TEST_CASE("partial change: given shards that all carried it out, or all refused it, then there is none") {
+TEST_CASE("partial change: a change that all shards executed or all rejected is not partial") {
   CHECK_FALSE(partial_change({carried_out(), carried_out()}));
   CHECK_FALSE(partial_change({refused(rejection::conflict("It runs.")), rejection::stopped("No leader.")}));
 }
@@ -28,7 +28,7 @@ TEST_CASE("partial change: given one shard that refused, then the answer names t
   CHECK(p.detail == "It was carried out in these shards: 0, 2. Shard 1: Ask again.");
 }
 
-TEST_CASE("partial change: given a refusal beside an unknown outcome, then the outcome is unknown") {
+TEST_CASE("partial change: given a rejection beside an unknown outcome, then the outcome is unknown") {
   const auto lost = rejection::outcome_unknown("No answer came");
   for (const auto& unknown : {result<node_response>(lost), refused(lost), refused(rejection::internal("A bug."))})
     CHECK(partial_change({refused(rejection::conflict("It runs.")), unknown}).value().code == problem_code::outcome_unknown);

@@ -1,4 +1,4 @@
-// Entity tags, who may keep an answer, and the conditions of who asks again.
+// Entity tags, cache policies and conditional requests.
 #include "http/message/representation.hpp"
 
 #include <catch2/catch.hpp>
@@ -25,7 +25,7 @@ std::string quoted(const std::string& tag) { return "\"" + tag + "\""; }
 
 }  // namespace
 
-TEST_CASE("etags: lists, weak ones and stars") {
+TEST_CASE("etags: lists, weak tags and wildcards") {
   const auto versions = [](std::string_view header, bool weak) { return versions_in(parse_tags(header).value(), weak); };
   CHECK(parse_tags(" * ")->any);
   CHECK(versions(R"("1", "3-hab", "x", "")", false) == std::vector<std::uint64_t>{1, 3});
@@ -34,7 +34,7 @@ TEST_CASE("etags: lists, weak ones and stars") {
   for (const auto* broken : {"3", "\"3", "\"3\" \"4\"", "*, \"3\"", "w/\"3\""}) CHECK_FALSE(parse_tags(broken));
 }
 
-TEST_CASE("etags: empty members of a list are ignored, a list of nothing is none") {
+TEST_CASE("etags: empty list members are ignored, and an empty list counts as absent") {
   for (const auto* list : {R"("1",,"3")", R"(,"3")", R"("3",)", R"("3" , ,)"}) {
     const auto tags = parse_tags(list);
     REQUIRE(tags);
@@ -52,7 +52,7 @@ TEST_CASE("etags: each representation has its own, and begins with the version")
   CHECK(make_tag(std::nullopt, content::hal, "{}") == hal.substr(2));
 }
 
-TEST_CASE("conditions: If-None-Match means one representation, however weakly it is named") {
+TEST_CASE("conditions: If-None-Match matches one representation, by weak comparison") {
   reader r;
   const auto tag = r.get().tag;
   for (const auto& known : {quoted(tag), "W/" + quoted(tag), "\"x\",," + quoted(tag), std::string("*")}) {
@@ -69,7 +69,7 @@ TEST_CASE("conditions: If-None-Match means one representation, however weakly it
   }
 }
 
-TEST_CASE("conditions: If-Match means the state, whichever representation of it was read, and goes first") {
+TEST_CASE("conditions: If-Match matches the state in any representation, and takes precedence") {
   reader r;
   for (const auto& wanted : {quoted("3"), quoted("3-hdeadbeef-gzip"), quoted("2") + ", " + quoted("3"), std::string("*")}) {
     r.q.if_match = wanted;
@@ -101,7 +101,7 @@ TEST_CASE("conditions: a tag of another history names no version") {
   CHECK(status_for("3") == 200);
 }
 
-TEST_CASE("conditions: what shows no version is compared by its hash") {
+TEST_CASE("conditions: a response without a version is compared by its hash") {
   reader r;
   r.shown.version.reset();
   r.q.if_match = quoted(r.get().tag);
@@ -110,12 +110,12 @@ TEST_CASE("conditions: what shows no version is compared by its hash") {
   CHECK(r.get().status == 412);
 }
 
-TEST_CASE("conditions: only a successful reading of what may be kept has any") {
+TEST_CASE("conditions: they apply only to successful, cacheable reads") {
   for (const auto m : {method::post, method::patch}) {
     reader r(m);
     r.q.if_none_match = "*";
     CHECK(r.get().status == 200);
-    CHECK(r.get().tag.starts_with("3-"));  // an answer to a command shows what it made
+    CHECK(r.get().tag.starts_with("3-"));  // a command's response shows the resulting version
   }
   reader missing;
   missing.shown = {404, content::problem, "{}", {}, false};
@@ -130,7 +130,7 @@ TEST_CASE("conditions: only a successful reading of what may be kept has any") {
   CHECK(health.get().tag.empty());
 }
 
-TEST_CASE("append_cache_lines: who may keep an answer, and for whom it is") {
+TEST_CASE("append_cache_lines: the headers state which caches may store a response, and for which requests") {
   const auto lines = [](cache_policy by, bool has_immutable_content, bool is_compressed) {
     std::string head;
     append_cache_lines(head, by, has_immutable_content, is_compressed);

@@ -31,7 +31,7 @@ struct setup {
     r.verb = m;
     r.target = std::move(target);
     r.body = std::move(body);
-    r.host = r.target.starts_with("/actuator") || r.target == "/makeZombie" ? "localhost:1" : "h:1";  // for who may manage
+    r.host = r.target.starts_with("/actuator") || r.target == "/makeZombie" ? "localhost:1" : "h:1";  // for the management guard
     r.remote_address = "127.0.0.1";
     r.content_type = "application/json";
     r.remote_address = "127.0.0.1";
@@ -221,7 +221,7 @@ TEST_CASE("router: versions as conditions") {
   setup s;
   s.facade.put("010", 1);
   CHECK(s.run(method::get, "/cups/1").version == 1);
-  CHECK_FALSE(s.run(method::get, "/mycups/1").version);  // those of a view are counted anew when it is rebuilt
+  CHECK_FALSE(s.run(method::get, "/mycups/1").version);  // a view's versions restart when it is rebuilt
   CHECK_FALSE(s.run(method::get, "/cups").version);
   auto change = s.make(method::patch, "/cups/1", R"({"status":"OrderCanceled"})");
   change.if_match = "\"7\"";
@@ -231,11 +231,11 @@ TEST_CASE("router: versions as conditions") {
   change.if_match = "\"7\", \"1\"";
   CHECK(s.run(change).status == 200);
   CHECK(s.facade.asked.back().expected_version == 1);
-  change.if_match = "W/\"2\"";  // a weak one never matches
+  change.if_match = "W/\"2\"";  // a weak tag never matches
   CHECK(s.run(change).status == 412);
   change.if_match = "\"2-00000000000feed2-h0123456789abcde\"";  // read before a restore: that was another version 2
   CHECK(s.run(change).status == 412);
-  change.if_match = "\"2-00000000000feed1-h0123456789abcde-gzip\"";  // whichever representation was read: its version counts
+  change.if_match = "\"2-00000000000feed1-h0123456789abcde-gzip\"";  // only the version matters, not the representation
   CHECK(s.run(change).status == 200);
   CHECK(s.facade.asked.back().expected_version == 2);
   change.if_match = "*";
@@ -255,17 +255,17 @@ TEST_CASE("router: who is refused by a condition is told the true reason, and wh
     CHECK(refused.status == 412);
     return json::parse(refused.body)["detail"].get<std::string>();
   };
-  const auto weak = detail("W/\"1-h0123456789abcde\"");  // as nginx makes it where it compresses
+  const auto weak = detail("W/\"1-h0123456789abcde\"");  // nginx weakens tags when it compresses
   CHECK(weak.find("has not changed") != std::string::npos);
   CHECK(weak.find("Send the version alone: \"1\"") != std::string::npos);
   CHECK(detail("\"h0123456789abcde\"").find("no ETag matches this resource") != std::string::npos);
   CHECK(detail("", "\"1\"") == "If-None-Match excludes the current version, \"1\".");
-  for (const auto* other : {"\"7\"", "W/\"7\"", "\"7\", \"8\""}) CHECK(detail(other) == "Changed meanwhile.");  // it has
+  for (const auto* other : {"\"7\"", "W/\"7\"", "\"7\", \"8\""}) CHECK(detail(other) == "Changed meanwhile.");  // a real change
   change.target = "/cups/9";
   change.if_match = "W/\"1\"";
   CHECK(s.run(change).status == 404);
   change.target = "/cups/1";
-  change.if_match = "\"1\"";  // what the detail says helps
+  change.if_match = "\"1\"";  // follow the advice in the detail
   change.if_none_match.clear();
   CHECK(s.run(change).status == 200);
 }
@@ -302,7 +302,7 @@ TEST_CASE("router: who repeats a request under its key gets its answer though th
   change.idempotency_key = "k";
   change.if_match = "\"7\", \"8\"";
   (void)s.run(change);
-  CHECK(s.facade.asked.size() == 1);  // asked, not refused here: only who knows the key can tell
+  CHECK(s.facade.asked.size() == 1);  // passed on, because only the owner of the key can decide
   change.if_match.clear();
   change.if_none_match = "\"1\"";
   (void)s.run(change);
@@ -597,7 +597,7 @@ TEST_CASE("router: the OpenAPI document has every path, with the methods that it
   s.facade.put("010", 1);
   const auto paths = json::parse(s.run(method::get, "/openapi.json").body)["paths"];
   for (auto path : s.get().table.templates()) {
-    if (path == "unmatched" || path.starts_with("/ui/")) continue;  // what a browser shows is no part of the API
+    if (path == "unmatched" || path.starts_with("/ui/")) continue;  // browser pages are not part of the API
     for (const auto& [several, one] :
          {std::pair{std::string("{action}"), "stop"}, {std::string("{change}"), "drain"}, {std::string("{collection}"), "cups"}})
       if (const auto at = path.find(several); at != std::string::npos) path.replace(at, several.size(), one);
@@ -674,7 +674,7 @@ TEST_CASE("router: behind a proxy's prefix, problems and the document's server c
   s.prefix = "/cafe";
   auto r = s.make(method::get, "/cafe/nothing");
   r.x_forwarded_prefix = "/shop";
-  CHECK(json::parse(s.run(r).body)["path"] == "/cafe/nothing");  // nobody has said that this peer may
+  CHECK(json::parse(s.run(r).body)["path"] == "/cafe/nothing");  // this peer is not a trusted proxy
   r.trusted_peer = true;
   const auto body = json::parse(s.run(r).body);
   CHECK(body["path"] == "/shop/cafe/nothing");
@@ -730,7 +730,7 @@ TEST_CASE("router: operations and their token") {
     CHECK(s.run(method::get, path + "?context=nope").status == 400);
     CHECK(s.run(method::post, path).status == 405);
   }
-  CHECK(s.run(method::get, "/actuator/history").status == 404);  // none is kept here
+  CHECK(s.run(method::get, "/actuator/history").status == 404);  // this fixture has no time series
   CHECK(s.run(method::get, "/actuator/history?last=x").status == 400);
   CHECK(s.run(method::post, "/actuator/settings").status == 405);
   CHECK(s.run(method::post, "/actuator/contexts/cup/stop").status == 200);
@@ -804,7 +804,7 @@ TEST_CASE("router: of what manages, the method is checked before the media type"
         CHECK(status(verb, path, type) == 405);
       CHECK(status(method::post, path, type) == 415);
     }
-    // What takes no POST at all: no media type makes it one.
+    // These paths accept no POST, regardless of the media type.
     for (const std::string path : {"/actuator/contexts", "/actuator/deadletters", "/actuator/deadletters/1", "/actuator/faults/1"}) {
       CAPTURE(path, type);
       for (const auto verb : {method::post, method::put}) CHECK(status(verb, path, type) == 405);
@@ -906,13 +906,13 @@ TEST_CASE("router: a place of another history, or ahead of this one's end, is lo
   for (const auto* bad : {"-1", "feed1-1", "00000000000FEED1-1", "00000000000feed1-", "00000000000feed1-x"})
     CHECK(std::get<response>(routed(bad, "", "application/x-ndjson").what).status == 400);
   CHECK(std::get<response>(routed("", "18446744073709551615", "application/x-ndjson").what).status == 400);
-  CHECK(std::get<response>(routed("3&id=", "", "application/x-ndjson").what).status == 400);  // what cannot be read comes first
+  CHECK(std::get<response>(routed("3&id=", "", "application/x-ndjson").what).status == 400);  // a parse error takes precedence
 }
 
 TEST_CASE("router: given shards that have come differently far, then a place is lost only beyond the furthest") {
   setup s;
   fake::facade slow, fast;
-  for (int i = 0; i < 3; ++i) fast.put("010", 1);  // the offsets 3, 5 and 7 of the whole
+  for (int i = 0; i < 3; ++i) fast.put("010", 1);  // the global offsets 3, 5 and 7
   s.facade.parts = {&slow, &fast};
   s.facade.put("010", 1);
   s.facade.lags = true;
@@ -950,13 +950,13 @@ TEST_CASE("problems: no byte of the target can break the answer", "[problem]") {
   CHECK(body["path"] == "/%FF\"\\x");
 }
 
-TEST_CASE("problems: what an answer repeats of a request cannot act on a terminal", "[problem]") {
+TEST_CASE("problems: request text that a response echoes cannot control a terminal", "[problem]") {
   const auto body = json::parse(render(problem{problem_code::not_found, "There is no '\u202eetc\u009b'."}, request{}).body);
   CHECK(body["detail"] == "There is no '\\u202eetc\\u009b'.");
   CHECK(body["message"] == body["detail"]);
 }
 
-TEST_CASE("problems: docs/errors/README.md is the table", "[handbook]") {
+TEST_CASE("problems: docs/errors/README.md matches the table", "[handbook]") {
   const auto path = source_directory() / "docs/errors/README.md";
   if (std::getenv("CREMA_WRITE_DOCS") != nullptr) std::ofstream(path) << problem_reference();
   std::ostringstream written;

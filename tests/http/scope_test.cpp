@@ -1,4 +1,4 @@
-// The scope of a person in a collection.
+// The scope of a principal in a collection.
 #include "http/access/scope.hpp"
 
 #include <catch2/catch.hpp>
@@ -47,7 +47,7 @@ TEST_CASE("scope: what is somebody's own is told by the claim that is called lik
   CHECK_FALSE(reads(somebody({}, {{"phoneNumber", "010"}}), "010"));
 }
 
-TEST_CASE("scope: a command is somebody's own by the field of the same name, and without it nobody's") {
+TEST_CASE("scope: a command's owner comes from the field of the same name, and without that field it has no owner") {
   const auto r = cups();
   const auto requester = somebody({"customer"}, {{"phoneNumber", "010"}});
   const auto within = scope_of(requester, r, "create");

@@ -1,4 +1,4 @@
-// The server on real sockets, with a front door in memory.
+// The server on real sockets, with an in-memory facade.
 #include <arpa/inet.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -33,7 +33,7 @@ class client {
   void send(std::string_view text) { (void)::send(socket_, text.data(), text.size(), MSG_NOSIGNAL); }
   void half_close() { ::shutdown(socket_, SHUT_WR); }
 
-  /// Reads until `text` has come `times` times; false: closed or 5 s have passed.
+  /// Reads until `text` has arrived `times` times. Returns false on close, or after 5 s.
   bool until(std::string_view text, int times = 1) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
     while (count(text) < times) {
@@ -41,7 +41,7 @@ class client {
     }
     return true;
   }
-  /// Reads to the end; false: it did not come within 5 s.
+  /// Reads until the connection closes. Returns false after 5 s.
   bool until_closed() {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
     while (more(deadline)) {}
@@ -70,7 +70,7 @@ class client {
 };
 
 struct running {
-  telemetry::metrics metrics;  // before the door, whose threads may hold a session for a moment longer than the server does
+  telemetry::metrics metrics;  // declared before the facade, whose threads may hold a session slightly longer than the server
   fake::facade facade;
   server_settings settings;
   std::optional<server> it;
@@ -145,7 +145,7 @@ TEST_CASE("server: HTTP/1.0, HEAD and a traceparent") {
   CHECK(c.count("traceparent: 00-0af7651916cd43dd8448eb211c80319c-") == 1);
 }
 
-TEST_CASE("server: a slow request gets 408 however its bytes drip, and garbage gets 400") {
+TEST_CASE("server: a slow request gets 408 even if bytes trickle in, and garbage gets 400") {
   running s;
   const auto port = s.start();
   client slow(port);
@@ -153,7 +153,7 @@ TEST_CASE("server: a slow request gets 408 however its bytes drip, and garbage g
   const auto started = std::chrono::steady_clock::now();
   while (slow.count("408") == 0 && std::chrono::steady_clock::now() - started < std::chrono::seconds(3)) {
     slow.send("a");
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));  // the client's slowness, not a wait for a result
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));  // simulates a slow client; not a wait for a result
     if (std::chrono::steady_clock::now() - started > std::chrono::milliseconds(400)) break;
   }
   CHECK(slow.until("408 Request Timeout"));
@@ -170,7 +170,7 @@ TEST_CASE("server: a slow request gets 408 however its bytes drip, and garbage g
   CHECK(smuggler.count("HTTP/1.1 ") == 1);
 }
 
-TEST_CASE("server: a page's file is sent as it lies in the binary, and not again to who has it") {
+TEST_CASE("server: an embedded file is sent unchanged, and not resent to a client that has cached it") {
   constexpr std::array<page_file, 2> files{{{"app-5QZ3K2AB.js", "plain script", "packed"}, {"index.html", "<html>", "packed"}}};
   running s;
   s.settings.pages = files;
@@ -190,7 +190,7 @@ TEST_CASE("server: a page's file is sent as it lies in the binary, and not again
   CHECK(c.count("Content-Encoding: gzip\r\n") == 1);
 }
 
-TEST_CASE("server: a large answer is compressed elsewhere, in its order, and a client that leaves meanwhile harms nobody") {
+TEST_CASE("server: a large response is compressed on another thread and keeps its order, and a disconnect meanwhile is harmless") {
   running s;
   s.settings.page_size_max = 2000;
   for (int i = 0; i < 2000; ++i) s.facade.put("010", i);
@@ -202,7 +202,7 @@ TEST_CASE("server: a large answer is compressed elsewhere, in its order, and a c
   CHECK(c.count("-gzip\"\r\n") == 2);
   CHECK(c.count("HTTP/1.1 200 OK") == 3);
   CHECK(c.seen.rfind("404 Not Found") > c.seen.rfind("200 OK"));
-  CHECK(c.seen.size() < 60000);  // plain, it is ten times that
+  CHECK(c.seen.size() < 60000);  // ten times as large without compression
   {
     client gone(s.it->port());
     gone.send(get("/cups?size=2000", gzip));
@@ -212,7 +212,7 @@ TEST_CASE("server: a large answer is compressed elsewhere, in its order, and a c
   CHECK(again.until("200 OK"));
 }
 
-TEST_CASE("server: a listed origin's page may read what it gets, streams and refusals too, and is let through before any token") {
+TEST_CASE("server: an allowed origin may read responses, streams and rejections, and its preflight needs no token") {
   running s;
   s.settings.cors_origins = {"https://shop.example"};
   s.settings.management_token = "secret";
@@ -228,7 +228,7 @@ TEST_CASE("server: a listed origin's page may read what it gets, streams and ref
   CHECK(c.count("Vary: Origin\r\n") == 5);
 }
 
-TEST_CASE("server: HEAD of a stream is its head and nothing else, and takes up no place of a stream") {
+TEST_CASE("server: HEAD of a stream returns only headers, and uses no stream slot") {
   running s;
   s.settings.event_streams_max = 1;
   s.facade.put("010", 1);
@@ -289,7 +289,7 @@ TEST_CASE("server: a node that is cut off from its cluster ends its streams inst
   }
 }
 
-TEST_CASE("server: given a query that took too long, then it is refused as an overload that passes") {
+TEST_CASE("server: a query that takes too long is rejected as a temporary overload") {
   running s;
   s.facade.too_slow = true;
   client c(s.start());
@@ -363,11 +363,11 @@ TEST_CASE("server: an answer that does not come is an unknown outcome, and a lat
     late.send(post(order));
     REQUIRE(gone.facade.wait_held(1));
     gone.it.reset();
-    gone.facade.release();  // the server is no more
+    gone.facade.release();  // the server is already destroyed
   }
 }
 
-TEST_CASE("server: what looks at a row waits until the rows here are current, and no other command does") {
+TEST_CASE("server: requests that read a row wait until the local rows are current, and other commands do not") {
   running s;
   s.facade.lags = true;
   for (int i = 0; i < 3; ++i) s.facade.put("010", 1);
@@ -415,7 +415,7 @@ TEST_CASE("server: given a cluster without a majority, when somebody reads what 
   }
 }
 
-TEST_CASE("server: given a local read, when the next request on its connection is refused, then that answer tells of no lag") {
+TEST_CASE("server: given a local read, when the next request on its connection is rejected, then that response reports no lag") {
   running s;
   s.facade.lags = true;
   client c(s.start());
@@ -425,7 +425,7 @@ TEST_CASE("server: given a local read, when the next request on its connection i
   CHECK(c.count("Crema-Read: local; lagMs=") == 1);
 }
 
-TEST_CASE("server: a change that waits for current rows in vain is refused as not done") {
+TEST_CASE("server: a change whose linearizable read fails is rejected as not done") {
   running s;
   s.facade.lags = true;
   s.facade.has_majority = false;
@@ -438,7 +438,7 @@ TEST_CASE("server: a change that waits for current rows in vain is refused as no
   CHECK(s.facade.asked.empty());
 }
 
-TEST_CASE("server: an answer that nobody reads is given up in time, and counted as given") {
+TEST_CASE("server: a response that the client does not read times out, and is counted as sent") {
   running s;
   s.settings.write_timeout_ms = 100;
   for (int i = 0; i < 10; ++i) s.facade.put(std::string(1U << 20U, '0'), 1);
@@ -463,7 +463,7 @@ TEST_CASE("server: one connection too many gets 503") {
   CHECK(second.until_closed());
 }
 
-TEST_CASE("server: while few places are left, a connection may be idle for less time, and its client is told so") {
+TEST_CASE("server: near the connection limit, the idle timeout is shorter, and is announced to the client") {
   running s;
   s.settings.connections_max = 4;
   s.settings.request_read_timeout_ms = 1000;
@@ -471,7 +471,7 @@ TEST_CASE("server: while few places are left, a connection may be idle for less 
   client first(port), second(port), third(port);
   for (auto* const c : {&first, &second, &third}) {
     c->send(get("/cups"));
-    REQUIRE(c->until("Keep-Alive: timeout=60\r\n"));  // less than is true
+    REQUIRE(c->until("Keep-Alive: timeout=60\r\n"));  // less than the actual timeout
   }
   client last(port);
   last.send(get("/cups"));
@@ -505,7 +505,7 @@ TEST_CASE("server: in-flight and rate limits refuse at once") {
   CHECK(a.until("201 Created"));
 }
 
-TEST_CASE("server: a drain answers what is in flight, closes what is idle, and says when it is done") {
+TEST_CASE("server: a drain completes requests in flight, closes idle connections, and reports completion") {
   running s;
   s.facade.how = fake::facade::mode::hold;
   s.settings.request_read_timeout_ms = 3000;
@@ -560,7 +560,7 @@ TEST_CASE("server: an inherited socket keeps its queue for the successor") {
   // Less than the two seconds for which a connection lingers when its client does not close.
   REQUIRE(drained.wait_for(std::chrono::milliseconds(1500)) == std::future_status::ready);
   client b(port);
-  REQUIRE(b.connected());  // nobody accepts at present; it waits
+  REQUIRE(b.connected());  // not accepted yet, so it waits
   b.send(get("/cups"));
   CHECK(second.start(::dup(listening)) == port);
   CHECK(b.until("200 OK"));
@@ -575,7 +575,7 @@ TEST_CASE("server: NDJSON ends at the end, SSE follows and resumes") {
   lines.send(get("/events") + get("/cups/3/events", "Connection: close\r\n"));
   REQUIRE(lines.until_closed());
   CHECK(lines.count("\"eventType\":\"CupPlaced\"") == 251);
-  CHECK(lines.count("X-Accel-Buffering: no\r\n") == 2);  // else nginx holds events back
+  CHECK(lines.count("X-Accel-Buffering: no\r\n") == 2);  // otherwise nginx buffers events
   client live(port);
   live.send(get("/events", "Accept: text/event-stream\r\nLast-Event-ID: 248\r\n"));
   REQUIRE(live.until("id: 00000000000feed1-250\n"));
@@ -596,9 +596,9 @@ TEST_CASE("server: NDJSON ends at the end, SSE follows and resumes") {
   CHECK(live.seen.ends_with("0\r\n\r\n"));
 }
 
-// Connections are spread over the loops by the first one: as long as it may do that, the others must not have ended. What is posted to one
-// that has ended stays there, and holds the server.
-TEST_CASE("server: stopped while connections wait to be let in, it lets go of every one") {
+// The first loop distributes connections, so the other loops must outlive it. A handler that is posted to a stopped loop never runs, and
+// keeps the server alive.
+TEST_CASE("server: a stop releases all connections that wait to be accepted") {
   constexpr std::chrono::seconds patience{5};
   running s;
   std::promise<void> asked, go_on;
@@ -622,7 +622,7 @@ TEST_CASE("server: stopped while connections wait to be let in, it lets go of ev
 
 namespace {
 
-/// Readers of a history that leads far back: from their second page on they wait here.
+/// Blocks readers of a long event history, from their second page on.
 class held_readers {
  public:
   explicit held_readers(running& s) {
@@ -681,7 +681,7 @@ TEST_CASE("server: given readers of a long history, then others on their io thre
   CHECK(second.count("CupPlaced") == 501);
 }
 
-TEST_CASE("server: given a reader of a long history that goes, then its history is not read on") {
+TEST_CASE("server: reading a long event history stops when the client disconnects") {
   running s;
   held_readers held(s);
   const auto port = s.start();
@@ -704,7 +704,7 @@ TEST_CASE("server: given a reader of a long history that goes, then its history 
 
 namespace {
 
-/// Pages of a shard on another node: each waits here until the test lets one go.
+/// Pages of a shard on another node. Each request blocks until the test releases it.
 class remote_pages {
  public:
   void wait_for_other_node() {
@@ -714,7 +714,7 @@ class remote_pages {
     changed_.notify_all();
     changed_.wait_for(lock, patience, [&] { return turn < released_; });
   }
-  /// How many have begun, once they are at least `count`.
+  /// Waits until at least `count` requests have begun, and returns their number.
   int begun(int count) {
     std::unique_lock lock(mutex_);
     changed_.wait_for(lock, patience, [&] { return begun_ >= count; });
@@ -829,7 +829,7 @@ TEST_CASE("server: authentic webhooks do not count against the rate limit, and h
   CHECK(c.count("HTTP/1.1 429") == 1);
 }
 
-TEST_CASE("server: a browser that returns is sent on also when the node does not answer") {
+TEST_CASE("server: a returning browser is redirected even if the node does not respond") {
   running s;
   fake::add_service(s.facade);
   s.facade.how = fake::facade::mode::hold;

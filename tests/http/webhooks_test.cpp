@@ -34,7 +34,7 @@ struct setup {
   response post(std::string verdict) {
     return run(method::post, "/webhooks/till?x=1", {{"Signature", "keynot JSON\xFF"}, {"Verdict", std::move(verdict)}});
   }
-  /// The results that were counted, each as often as it was.
+  /// The counted results, each repeated by its count.
   std::string counted() const {
     std::string all;
     for (const auto& series : metrics.read())
@@ -81,7 +81,7 @@ TEST_CASE("webhooks: an authentic one becomes a fact, and its reader sees the ra
   CHECK(s.counted() == "accepted");
 }
 
-TEST_CASE("webhooks: what is refused or ignored is counted, and reaches no aggregate") {
+TEST_CASE("webhooks: what is rejected or ignored is counted, and reaches no aggregate") {
   setup s;
   CHECK(s.run(method::post, "/webhooks/till", {{"Verdict", "accepted"}}).body.find("The signature is wrong.") != std::string::npos);
   CHECK(s.run(method::post, "/webhooks/till", {{"Signature", "keynot JSON\xFF"}}).status == 400);  // the reader throws
@@ -94,7 +94,7 @@ TEST_CASE("webhooks: what is refused or ignored is counted, and reaches no aggre
   CHECK((s.facade.asked.empty() && other.facade.asked.empty()));
 }
 
-TEST_CASE("webhooks: without the secret a POST gets 503, and a browser is still sent on") {
+TEST_CASE("webhooks: without the secret a POST gets 503, and a browser is still redirected") {
   setup s(false);
   const auto answer = s.post("accepted");
   CHECK(answer.status == 503);
@@ -119,7 +119,7 @@ TEST_CASE("webhooks: only the rules' refusal of a hint is answered with 200") {
   CHECK(browser.headers == "Location: /ui/shop?a=b%0D%0Ac\r\n");
 }
 
-TEST_CASE("webhooks: the texts of a hint are held to their fields") {
+TEST_CASE("webhooks: the strings of a hint are validated against their fields") {
   setup s;
   const auto longest = type_of<fake::cancel_cup>().fields[0].max_length;
   for (const auto& reason : {std::string(longest + 1, 'a'), std::string("%FF"), std::string(longest, 'a')})
@@ -138,7 +138,7 @@ TEST_CASE("prefer: the first wait counts, and one that is no number is ignored")
   for (const auto* none : {"", "wait", "wait=-1", "wait=1.5", "await=1", "wait=x, wait=1"}) CHECK_FALSE(preferred_wait_s(none));
 }
 
-TEST_CASE("pending rows: a commit has only the rows read that it changed, however many wait") {
+TEST_CASE("pending rows: a commit rereads only the rows that it changed, regardless of the number of waiters") {
   waiting w;
   std::vector<std::unique_ptr<pending_rows::waiter>> all(100);
   for (auto& one : all) one = w.wait_for_new_cup();
@@ -173,7 +173,7 @@ TEST_CASE("pending rows: a result that came before the wait began is not missed"
   CHECK(w.told == std::vector<std::uint64_t>{1});
 }
 
-TEST_CASE("pending rows: a replica that is behind does not end the wait, but a row that has gone does") {
+TEST_CASE("pending rows: a lagging replica does not end the wait, but a removed row does") {
   waiting w;
   w.facade.lags = true;
   const stored_row known{1, 3, value::of(fake::cup{})};

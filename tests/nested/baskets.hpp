@@ -102,7 +102,7 @@ inline result<outcome> decide(const basket&, const open_basket& c, const given&)
 inline result<outcome> decide(const basket& s, const change_seats& c, const given&) {
   return record_event<seats_changed>(seats{c.seats.value_or(s.seats)});
 }
-/// It leaves the bound of the list to the node.
+/// Relies on the node to enforce the list's limit.
 inline result<outcome> decide(const basket& s, const add_seat& c, const given&) {
   auto more = s.seats;
   more.push_back(c.seat);

@@ -140,7 +140,7 @@ TEST_CASE("checkout: a session that is created after a cancel is closed, and its
   CHECK(c.s.page_url.empty());
 }
 
-TEST_CASE("checkout: a refused creation fails it, and an unknown one does not") {
+TEST_CASE("checkout: a rejected creation fails it, and an unknown one does not") {
   a_checkout c;
   auto told = c.about(from::create, is::unstated, "");
   told.is_unknown = GENERATE(true, false);
@@ -159,7 +159,7 @@ TEST_CASE("checkout: a decline leaves it open with a new session, up to the limi
   CHECK(c.hear(from::fetch, is::declined, "cs_10") == "PaymentSessionEnded CheckoutClosed");
 }
 
-TEST_CASE("checkout: only an open one confirms, once, and only its own price") {
+TEST_CASE("checkout: only an open checkout confirms, once, and only for its own price") {
   auto c = open_one("toss");
   auto told = c.about(from::fetch, is::authorized);
   SECTION("open") {
@@ -181,7 +181,7 @@ TEST_CASE("checkout: hints need the reference, and are bounded") {
   CHECK(paid_one().hint(own_reference, true) == "PaymentHintFollowed fetch_refunds");
 }
 
-TEST_CASE("checkout: other money is never taken for its own") {
+TEST_CASE("checkout: an unrelated payment is never accepted as its own") {
   auto c = open_one();
   auto told = c.about(from::webhook, is::paid);
   SECTION("a webhook for a lost checkout is a dead letter, unless it is harmless") {
@@ -284,7 +284,7 @@ TEST_CASE("checkout: an unknown refund is neither failed nor repeated while the 
   CHECK(outstanding(c.s) == 0);
 }
 
-TEST_CASE("checkout: a refund that is refused because the provider has made one already leaves nothing due") {
+TEST_CASE("checkout: a refund that is rejected because the provider has made one already leaves nothing due") {
   auto c = paid_one();
   c.tell(cancel_checkout{});
   CHECK(c.hear(from::refund, refund_status::failed, "") == "RefundFailed fetch_refunds");
@@ -319,7 +319,7 @@ TEST_CASE("checkout: in every order, with every step twice, a payment is either 
   }
 }
 
-TEST_CASE("comparison: a listed payment is learned and booked once") {
+TEST_CASE("comparison: a listed payment is recorded and accounted once") {
   auto c = open_one();
   CHECK(c.hear(from::list, is::paid) == "CheckoutPaid PaymentCompared");
   CHECK(c.hear(from::list, is::paid).empty());

@@ -29,7 +29,7 @@ inline system_settings settings_for(const std::string& provider_name) {
 inline const std::string own_reference = "11-" + testing::random_token();
 inline const money won_4500{4500, "KRW"};
 
-/// An aggregate that keeps what it decides, and gives each decision other tokens.
+/// An aggregate that applies its own decisions, and gives each decision different tokens.
 template <class State>
 struct running : lookups {
   explicit running(const std::string& provider_name = "stripe") : settings(settings_for(provider_name)) {}

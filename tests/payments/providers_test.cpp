@@ -149,7 +149,7 @@ TEST_CASE("stripe: a lookup pages, and concludes a failure only when the request
   CHECK(x.look_up(json::object()).is == verdict::retry);
 
   const exchange<create_session> again("stripe");
-  CHECK(again.look_up(stripe_list({paid_session}, true)).is == verdict::retry);  // that is the session before
+  CHECK(again.look_up(stripe_list({paid_session}, true)).is == verdict::retry);  // the previous session
   CHECK(told_in(again.look_up(stripe_list({changed(paid_session, {{"id", "cs_2"}})}))).session_id == "cs_2");
 }
 
@@ -247,7 +247,7 @@ TEST_CASE("toss: a window's page is a URL, and its title has at most 100 charact
   CHECK(x.read(200, ready("javascript:alert(1)")).is == verdict::retry);
 }
 
-TEST_CASE("toss: a window is over at the close, unless it has been confirmed") {
+TEST_CASE("toss: a payment window ends when it is closed, unless it has been confirmed") {
   exchange<close_session> x("toss");
   x.c.is_confirmed = GENERATE(true, false);
   CHECK(told_in(x.read(200, changed(toss_payment, {{"status", "IN_PROGRESS"}}))).state ==

@@ -1,5 +1,5 @@
-// The program of the tests beside it: one system in three versions. SHOP_VERSION chooses "1", "2", or "careless", which is the second
-// without the lines that its edits need.
+// The program that the tests in this directory run: one system in three versions. SHOP_VERSION chooses "1", "2", or "careless", which is
+// version 2 without the declarations that its schema changes require.
 #include <chrono>
 #include <cstdlib>
 

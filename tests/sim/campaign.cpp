@@ -39,7 +39,7 @@ void tell(std::ostream& out, const tally& all, double seconds) {
       << " s)\n";
 }
 
-// What a failing run is told with: why, with which faults, and how to see it again.
+// Reports a failed run: the reason, the faults, and how to reproduce it.
 void tell_failure(std::ostream& out, const workload& s, const run_plan& plan, const run_result& r) {
   out << "seed " << plan.seed << " of " << s.system << " fails:\n";
   for (const auto& text : r.found.all()) out << "  " << text << '\n';
@@ -80,7 +80,7 @@ void tell_journal(std::ostream& out, const final_state& end) {
   for (const auto& line : end.of_services) out << line << '\n';
 }
 
-// Until the last seed was run, and the time is over.
+// Lasts until the last seed has run and the time has elapsed.
 class stretch {
  public:
   explicit stretch(const campaign& c) : campaign_(c) {}

@@ -1,4 +1,4 @@
-// Many runs: which seeds of which systems, what is told of them, and what becomes of the first that fails.
+// A campaign of runs: its seeds and systems, its output, and the handling of the first failure.
 #pragma once
 
 #include <cstdint>
@@ -12,32 +12,32 @@
 namespace crema::sim {
 
 struct campaign {
-  std::string system;  ///< empty: the seeds take the systems in turn
+  std::string system;  ///< empty: the seeds rotate through the systems
   std::uint64_t first = 1, last = 1000;
-  std::int64_t minutes = 0;          ///< > 0: goes on beyond `last` until they are over
-  std::uint64_t twice_one_in = 10;   ///< so many runs are made twice, and must come to the same hash
-  std::optional<fault_list> faults;  ///< instead of those that a seed draws
+  std::int64_t minutes = 0;          ///< > 0: continues beyond `last` until this time has elapsed
+  std::uint64_t twice_one_in = 10;   ///< this share of runs is repeated, and must produce the same hash
+  std::optional<fault_list> faults;  ///< replaces the faults chosen by the seed
   std::optional<canary> broken;
-  bool on_files = false;         ///< all runs; else one in some
-  std::size_t nodes = 1;         ///< of a cluster, all runs
-  bool payments = false;         ///< the systems that can have a payment provider, with one, and with faults of services
-  shard_id shards = 0;           ///< > 0: of one node with payments; else of the system whose every message crosses them (shards.hpp)
+  bool on_files = false;         ///< true: all runs; false: a sample
+  std::size_t nodes = 1;         ///< cluster size for all runs
+  bool payments = false;         ///< runs the systems that support a payment provider, with a provider and service faults
+  shard_id shards = 0;           ///< > 0: with payments, shards of one node; otherwise of the system in shards.hpp
   std::string broken_in_shards;  ///< one of shards_canaries; empty: none
   bool liveness = false;         ///< the runs of liveness.hpp instead
   bool verbose = false;          ///< a line for each run
   bool journal = false;          ///< a line for each record of each run
 };
 
-/// Whose turn a seed is. Throws std::invalid_argument where there is no such system.
+/// The workload for a seed. Throws std::invalid_argument for an unknown system.
 workload workload_of(const campaign& c, std::uint64_t seed);
 
 /// The run of a seed.
 run_plan plan_of(const campaign& c, std::uint64_t seed);
 
-/// The command that makes a run again.
+/// The command that reproduces a run.
 std::string replay_command(const workload& s, const run_plan& plan);
 
-/// The first seed that fails, with its findings, told to `out`; nothing: all is well.
+/// Returns the first failing seed, if any, and writes its violations to `out`.
 std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out);
 
 }  // namespace crema::sim

@@ -1,4 +1,4 @@
-// Each check can fail: it is shown a made-up end of a run that breaks its rule, and says so.
+// Each check can fail: given a synthetic final state that breaks its rule, it reports a violation.
 #include "testkit/sim/checks.hpp"
 
 #include <catch2/catch.hpp>
@@ -18,7 +18,7 @@ namespace {
 
 enum : std::uint16_t { in_order, in_payment };
 
-/// A short journal: an order, and what its payment is sent.
+/// A short journal: an order, and its message to the payment.
 struct made_up {
   system_declaration system = cafeteria::cafeteria();
   system_settings settings;
@@ -86,7 +86,7 @@ bool says(const std::vector<std::string>& found, const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("checks: a granted order that is in the journal is acknowledged, one that is not, or differs, is found") {
+TEST_CASE("checks: an acknowledged order passes if it is in the journal, and is detected if it is missing or differs") {
   made_up m;
   m.ordered_by(1);
   CHECK(says(m.look(check_acknowledged), "which is not in the journal"));
@@ -115,7 +115,7 @@ TEST_CASE("checks: a read that missed an order is found, unless the field that i
   CHECK(m.look(check_reads).empty());
 }
 
-TEST_CASE("checks: an order that was refused for certain and is in the journal is found") {
+TEST_CASE("checks: an order that was rejected for certain and is in the journal is found") {
   made_up m;
   auto& a = m.ordered_by(1);
   a.granted.reset();
@@ -123,7 +123,7 @@ TEST_CASE("checks: an order that was refused for certain and is in the journal i
   CHECK(m.look(check_refusals).empty());
   m.order_record(1);
   CHECK(says(m.look(check_refusals), "was refused for certain"));
-  a.sent = 2;  // one of them got no answer
+  a.sent = 2;  // one attempt got no response
   CHECK(m.look(check_refusals).empty());
 }
 
@@ -139,7 +139,7 @@ TEST_CASE("checks: a key that two records use, one that none uses, and a request
   CHECK(says(found, "was sent once, and made 2"));
 }
 
-TEST_CASE("checks: a message that is completed twice, never, or out of nothing is found") {
+TEST_CASE("checks: a message that is completed twice, never, or without being sent is detected") {
   made_up m;
   const auto ref = m.sends(m.order_record(1), {in_payment, 1, {}}).ref;
   CHECK(says(m.look(check_messages_once), "was completed 0 times"));
@@ -151,7 +151,7 @@ TEST_CASE("checks: a message that is completed twice, never, or out of nothing i
   CHECK(says(m.look(check_messages_once), "which was never put"));
 }
 
-TEST_CASE("checks: messages of one sender that are consumed in another order than they were put in are found") {
+TEST_CASE("checks: messages of one sender that are consumed out of order are detected") {
   made_up m;
   const auto first = m.sends(m.order_record(1), {in_payment, 1, {}}).ref;
   const auto second = m.sends(m.order_record(2), {in_payment, 1, {}}).ref;
@@ -176,7 +176,7 @@ TEST_CASE("checks: a notification that was not delivered, differs, or is in no r
   CHECK(says(m.look(check_delivered_notifications), "is not in the journal"));
 }
 
-TEST_CASE("checks: a message that was given up is found") {
+TEST_CASE("checks: an abandoned message is detected") {
   made_up m;
   storage::dead_letter letter;
   letter.message.payload = value::of(cancel_payment{1});

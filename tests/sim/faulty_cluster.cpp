@@ -12,7 +12,7 @@ namespace crema::sim {
 
 namespace {
 
-// The 400 ms in which a fast node votes for nobody are 256 ms on a slow one: just longer than a lease.
+// The 400 ms in which a fast node grants no vote are 256 ms on a slow node: just longer than a lease.
 constexpr std::int64_t slow_percent = 80, fast_percent = 125;
 constexpr std::string_view counter_key = "simulated counter";  // in the table of the nodes' rows, which actors do not read
 
@@ -102,7 +102,7 @@ void faulty_cluster::inject_faults() {
   if (random_.one_in(300)) drain(m);
 }
 
-// The worst for a lease: its clock is slow, and the others elect the next one by fast ones.
+// The worst case for a lease: the leader's clock is slow, and the nodes that elect its successor have fast clocks.
 void faulty_cluster::cut_off_a_leader() {
   auto* const leader = cluster_.leader(static_cast<shard_id>(random_.below(counters_.size())));
   if (leader == nullptr) return;
@@ -112,7 +112,7 @@ void faulty_cluster::cut_off_a_leader() {
   leader->speed_percent = breaks_leases_ ? slow_percent / 8 : slow_percent;
 }
 
-// This one in place of any other. So the ring turns, and replicas move.
+// Makes this the only drained node, so that the ring changes and replicas move.
 void faulty_cluster::drain(const machine& m) {
   for (shard_id shard = 0; shard < counters_.size(); ++shard)
     if (const auto* const leader = cluster_.leader(shard))
@@ -121,7 +121,7 @@ void faulty_cluster::drain(const machine& m) {
                                                 [](const auto&) {});
 }
 
-// Once, and only where every shard keeps a majority.
+// At most once, and only if every shard keeps a majority.
 void faulty_cluster::lose_disk(machine& m) {
   for (shard_id shard = 0; shard < counters_.size(); ++shard)
     if (const auto* const leader = cluster_.leader(shard); leader == nullptr || leader->member->host(shard).view().who.voters.size() < 3)

@@ -1,9 +1,9 @@
-// The cluster below the shards of shards.hpp, and all that happens to it. A shard has a replica on two or three of its nodes.
+// The cluster that hosts the shards of shards.hpp, and its faults. A shard has replicas on two or three nodes.
 //
-// Nodes are killed, stopped, paused, cut off and drained. Their clocks differ in speed, as much as leader_lease allows. Writes fail, the
-// power goes, a disk is lost. Meanwhile clients raise a counter in each shard, and read it at any replica.
+// Nodes are killed, stopped, paused, partitioned and drained. Their clocks drift as much as leader_lease allows. There are failed writes,
+// power cuts and a lost disk. Meanwhile clients increment a counter in each shard, and read it at any replica.
 //
-// What must hold: no read shows less than was acknowledged or read before it began.
+// Invariant: no read returns less than was acknowledged or read before it began.
 #pragma once
 
 #include <memory>
@@ -16,15 +16,15 @@ namespace crema::sim {
 
 class faulty_cluster {
  public:
-  /// `out` gets findings and counts.
+  /// `out` receives violations and counts.
   faulty_cluster(simulated_cluster::plan plan, bool breaks_leases, shards_run& out);
   ~faulty_cluster();
 
   simulated_cluster* operator->() noexcept { return &cluster_; }
   void run_briefly();
-  /// Nothing fails any more, and the clients end.
+  /// Ends all faults and stops the clients.
   void heal();
-  /// At rest.
+  /// Requires an idle cluster.
   void check();
 
  private:

@@ -20,7 +20,7 @@ struct cluster_shape {
   shard_id shards = 0;
   std::uint32_t replicas = 0;
 };
-// Their number has no factor in common with that of the troubles, so each meets each.
+// The numbers of shapes and of faults are coprime, so every combination occurs.
 constexpr std::array<cluster_shape, 4> cluster_shapes{{{5, 5, 3}, {3, 3, 0}, {4, 1, 0}, {5, 2, 0}}};
 
 simulated_cluster::plan cafeteria_on(const cluster_shape& shape, std::uint64_t seed) {
@@ -82,7 +82,7 @@ class liveness_check {
   };
   enum class demand : std::uint8_t { none, any_answer, success };
 
-  // The troubles
+  // Faults
 
   void kill_a_leader() {
     endure_loss_of_a_leader([this](machine& m) { kill(m); });
@@ -136,7 +136,7 @@ class liveness_check {
       m.life->pause(1h);
     });
   }
-  // By degrees, so that it keeps the lead. No link is down, so its requests are as slow as the links.
+  // Gradually, so that the node stays leader. No connection is down, so its requests are as slow as the connections.
   void slow_connections_down() {
     const auto leader = slow_leader_.emplace(some_leader().index);
     tell("half of the nodes answer " + name_of_node(leader) + " late");
@@ -201,7 +201,7 @@ class liveness_check {
     cluster_.kill(m);
     m.starts_at = simulated_cluster::never;
   }
-  // As its HTTP server does, it first answers what it has.
+  // Finishes the requests in flight first, like the HTTP server.
   void stop(machine& m) {
     tell(name_of_node(m.index) + " is stopped");
     out_of_service_.insert(m.index);
@@ -224,7 +224,7 @@ class liveness_check {
     return **answer;
   }
 
-  // What must hold
+  // Invariants
 
   void endure() {
     is_planned_ = false;
@@ -262,7 +262,7 @@ class liveness_check {
     return m.member->facade().cluster_status().at("problems").dump().find(text) != std::string::npos;
   }
 
-  // Some majority of the shard can talk to each other and to this door.
+  // Whether a majority of the shard's replicas can reach each other and this node.
   bool must_serve(const machine& facade, shard_id shard) {
     if (demand_ != demand::success || is_planned_) return demand_ == demand::success;
     if (slow_leader_ && (facade.index == slow_leader_ || machines_[*slow_leader_].seats[shard].runs)) return false;
@@ -279,7 +279,7 @@ class liveness_check {
     return false;
   }
 
-  // The customers
+  // Customers
 
   // One for each shard.
   void meet_customers() {
@@ -375,14 +375,14 @@ class liveness_check {
   liveness_run& out_;
   const tests::temporary_directory backups_{testing::scratch_root()};
   std::map<shard_id, customer> customers_;
-  std::map<shard_id, std::vector<std::size_t>> voters_;  // before the trouble
+  std::map<shard_id, std::vector<std::size_t>> voters_;  // before the fault
   collection_ref orders_collection_;
-  std::vector<order> orders_;  // without an answer
+  std::vector<order> orders_;  // awaiting a response
   std::uint64_t open_reads_ = 0;
   std::set<std::size_t> out_of_service_;
   std::optional<std::size_t> slow_leader_;
   demand demand_ = demand::none;
-  bool is_planned_ = true;  // all that has happened, so every door must serve every shard
+  bool is_planned_ = true;  // only planned changes so far, so every node must serve every shard
   simulated_cluster cluster_;
   std::deque<machine>& machines_ = cluster_.machines();
 };

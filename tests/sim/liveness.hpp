@@ -1,13 +1,13 @@
-// Whether a cluster stays up. The cafeteria runs on a simulated cluster, customers order and read at every node, and one trouble strikes
-// and lasts. The seed chooses the trouble, the cluster's shape, and whom it strikes.
+// Cluster availability. The cafeteria runs on a simulated cluster, customers order and read at every node, and one lasting fault is
+// injected. The seed chooses the fault, its target and the cluster's shape.
 //
-// What must hold:
-// - Whenever a shard's majority can talk to each other and to a door, its requests there succeed again within `recovery_max`, and that
-//   node is ready.
-// - Leads come to rest. A lost leader is replaced once.
-// - What is planned fails no request and flips no readiness.
-// - The status names a shard without a majority and a link that is cut, and raises no false alarm.
-// - Afterwards replicas and leads return to their places.
+// Invariants:
+// - If a majority of a shard's replicas can reach each other and a node, the shard's requests at that node succeed again within
+//   `recovery_max`, and the node is ready.
+// - Leadership stabilizes. A lost leader is replaced once.
+// - Planned changes fail no request and do not change readiness.
+// - The status reports a shard without a majority and a cut connection, and raises no false alarm.
+// - Afterwards replicas and leaders return to their assigned nodes.
 #pragma once
 
 #include <chrono>
@@ -19,12 +19,12 @@
 namespace crema::sim {
 
 inline constexpr std::chrono::seconds recovery_max{6};
-/// So many seeds in a row have each kind of trouble once.
+/// This many consecutive seeds cover each kind of fault once.
 inline constexpr std::uint64_t liveness_troubles = 11;
 
 struct liveness_run {
   violations found;
-  std::string workload;  ///< for people: the cluster, and what struck it
+  std::string workload;  ///< a description of the cluster and its fault
   std::uint64_t requests = 0, required = 0, granted = 0;
 };
 

@@ -7,7 +7,7 @@ namespace crema::sim::liveness_test {
 
 namespace {
 
-/// That seed, and the next with the same trouble in another cluster.
+/// Runs this seed, and the next seed that has the same fault in another cluster.
 void check_trouble(std::uint64_t first_seed, const std::string& workload) {
   for (const auto seed : {first_seed, first_seed + liveness_troubles}) {
     const auto run = run_liveness(seed);
@@ -30,6 +30,6 @@ TEST_CASE("liveness: a node restarts") { check_trouble(7, "is stopped"); }
 TEST_CASE("liveness: nodes are drained") { check_trouble(8, "is drained"); }
 TEST_CASE("liveness: a backup is updated") { check_trouble(9, "backup"); }
 TEST_CASE("liveness: a node is paused") { check_trouble(10, "is paused"); }
-TEST_CASE("liveness: many links are cut") { check_trouble(11, "is cut"); }
+TEST_CASE("liveness: many connections are cut") { check_trouble(11, "is cut"); }
 
 }  // namespace crema::sim::liveness_test

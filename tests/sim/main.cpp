@@ -1,4 +1,4 @@
-// crema-sim: the simulator's command line. Exit codes: 0 all is well, 1 a run fails, 2 usage.
+// crema-sim: the simulator's command line. Exit codes: 0 success, 1 a run failed, 2 usage error.
 #include <CLI/CLI.hpp>
 #include <charconv>
 #include <cstdio>

@@ -1,4 +1,4 @@
-// Orders that are paid at providers that lie: the money is right, the runs reach the hard cases, and the canaries are found.
+// Orders paid at faulty providers: the amounts are correct, the runs reach the hard cases, and the canaries are detected.
 #include <catch2/catch.hpp>
 #include <map>
 #include <string>
@@ -31,8 +31,7 @@ std::map<std::string, std::uint64_t> cases_of_sound_runs(const campaign& c, std:
 
 }  // namespace
 
-TEST_CASE(
-    "payments: given providers that lie and a node that fails, then each order that stands is paid once, and other money is returned") {
+TEST_CASE("payments: given faulty providers and node failures, then each valid order is paid once, and other payments are refunded") {
   const auto cases = cases_of_sound_runs(with_payments(), 24);
   for (const auto* met : {"paid", "paid later", "declined", "customer walked away", "customer closed the tab", "refunded at once",
                           "refund failed later", "refunded in the dashboard", "manager's refund", "manager's retry-refund", "response lost",
@@ -42,13 +41,13 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("payments: given providers that lie and a cluster that fails, then the money is right") {
+TEST_CASE("payments: given faulty providers and cluster failures, then the amounts are correct") {
   auto c = with_payments();
   c.nodes = 3;
   CHECK(cases_of_sound_runs(c, 4).contains("paid"));
 }
 
-TEST_CASE("payments: given providers that lie and three shards, then the money is right") {
+TEST_CASE("payments: given faulty providers and three shards, then the amounts are correct") {
   auto c = with_payments();
   c.shards = 3;
   CHECK(cases_of_sound_runs(c, 6).contains("paid"));

@@ -31,7 +31,7 @@ client_operation next(testing::rng& random, const client_knowledge& known) {
            {"amt", random.one_in(4) ? price + 1 : price}}};
 }
 
-// The first products were answered before any order was sent.
+// The first products were acknowledged before any order was sent.
 void check_orders(const final_state& end, violations& found) {
   for (const auto& a : end.requests) {
     if (a.verb != method::post || a.path != "/orders" || !end.requests[std::stoul(a.body.value("productName", ""))].granted) continue;
@@ -51,7 +51,7 @@ void check_copy(const final_state& end, violations& found) {
 
 }  // namespace
 
-TEST_CASE("simulated menu: given shards and faults, then orders meet the menu, and the copy ends as the original") {
+TEST_CASE("simulated menu: given shards and faults, then orders match the menu, and the copy converges to the original") {
   auto s = workload_of("cafeteria");
   for (std::size_t n = 0; n < first_products; ++n) s.opening.push_back(new_product(n));
   s.next = next;

@@ -1,8 +1,8 @@
-// A system that is restored into any number of shards behaves as the one that was never restored.
+// A system that is restored into any number of shards behaves like one that was never restored.
 //
-// A system works until it is in the middle of much: messages wait for a stopped context, steps are pending, handlers and the receiver of
-// notifications fail. Then it is stopped. One twin starts again on the same data, the other one on a restore of them. Both are asked the
-// same, and must answer the same. The restored twin is the system of the next round.
+// The system is stopped with much work in progress: messages wait for a stopped context, steps are pending, and handlers and the
+// notification receiver fail. One twin restarts on the same data, and the other on a restore. Both get the same requests, and must give the
+// same responses. The next round continues with the restored twin.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <deque>
@@ -42,7 +42,7 @@ std::string bytes_of(const client_operation& w, std::size_t key) {
   return out + "Content-Type: application/json\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
 }
 
-// Empty: nothing was made.
+// Empty if nothing was created.
 std::string location_of(const http::response& r) {
   const auto at = r.headers.find("Location: ");
   if (at == std::string::npos) return {};
@@ -50,7 +50,7 @@ std::string location_of(const http::response& r) {
   return r.headers.substr(path, r.headers.find('\r', path) - path);
 }
 
-// The shards of one system behind their door, from one start to one stop.
+// The shards of one system and their facade, from start to stop.
 class running_system {
  public:
   running_system(const workload& s, actors::runtime_settings settings, disks data, milliseconds age, bool loads_shard_map)
@@ -108,7 +108,7 @@ class running_system {
     for (auto& n : nodes_) REQUIRE(n.node().add_fault({{"target", context}, {"kind", "throw"}}));
   }
 
-  /// In an order that does not depend on their shards. For each, what it was and whether that worked.
+  /// Replays in an order that is independent of the shards. Returns a description and the result of each replay.
   std::vector<std::string> replay_dead_letters() {
     std::multimap<std::string, std::pair<actors::node*, std::uint64_t>> all;
     for (auto& n : nodes_)
@@ -126,7 +126,7 @@ class running_system {
     return outcomes;
   }
 
-  /// Of all collections. Left out are rows that a view numbers itself, and the numbers of aggregates that are found by a key.
+  /// The rows of all collections, without rows that a view numbers itself, and without the numbers of keyed aggregates.
   std::multiset<std::string> rows() {
     std::multiset<std::string> all;
     for_each_row([&](const resource_declaration& r, const stored_row& row, bool has_own_number) {
@@ -150,7 +150,7 @@ class running_system {
     return all;
   }
 
-  /// As for a backup, all shards come equally far. No actor runs any more.
+  /// Brings all shards to the same point, as a backup does. No actor runs afterwards.
   disks stop() {
     std::uint64_t furthest = 0;
     for (auto& n : nodes_) {
@@ -167,7 +167,7 @@ class running_system {
 
   const std::shared_ptr<testing::recording_sink> sink = std::make_shared<testing::recording_sink>();
   milliseconds worked{0};
-  std::set<std::string> found_stopped;  ///< contexts, at its start
+  std::set<std::string> found_stopped;  ///< contexts that were stopped at startup
 
  private:
   shard_id count() const noexcept { return static_cast<shard_id>(disks_.size()); }
@@ -231,7 +231,7 @@ actors::runtime_settings settings_for(const workload& s) {
   return settings;
 }
 
-// What the restores of a test had to carry over.
+// The state that a test's restores had to preserve.
 struct carried {
   std::size_t waiting = 0, dead_letters = 0, notifications = 0, keys = 0, stopped = 0;
 };
@@ -355,14 +355,14 @@ class twins {
     }
   }
 
-  // They may be carried out only now, and get other numbers in each twin.
+  // These requests may execute only now, and get different numbers in each twin.
   void repeat_other_requests() {
     for (const auto& r : requests_)
       if (!was_granted(r)) expect_same_status(r.bytes, r.bytes);
     std::erase_if(requests_, [](const request& r) { return !was_granted(r); });
   }
 
-  // Each twin is asked with its own numbers.
+  // Requests to each twin use that twin's numbers.
   void ask_both(bool may_create) {
     for (int n = 0; n < 16; ++n) {
       known_to_original_.asked = ++known_.asked;
@@ -389,7 +389,7 @@ class twins {
   milliseconds age_{0};
   client_knowledge known_, known_to_original_;
   std::vector<request> requests_;
-  std::set<std::string> undelivered_;  // ids of notifications that were tried
+  std::set<std::string> undelivered_;  // ids of attempted notifications
   std::unique_ptr<running_system> original_, restored_;
 };
 

@@ -49,7 +49,7 @@ result<outcome> decide(const person&, const call& c, const given&) { return reco
 result<outcome> decide(const person&, const hear& c, const given&) { return record_event<heard>(c); }
 result<outcome> decide(const person&, const thank& c, const given&) { return record_event<thanked>(c); }
 
-// To whom it was said, by whoever says it.
+// Builds a command that names the event's sender as its peer.
 template <class Command>
 auto from_me() {
   return [](const auto& e, const event_meta& m) { return compose<Command>(peer{m.number()}, static_cast<const serial&>(e)); };
@@ -77,7 +77,7 @@ void copy_rows(const storage::store& from, storage::store& to) {
   tx->commit();
 }
 
-// A copy of a leader's state. Its commits return at once, and the other replicas hear of them later, or never.
+// A copy of a leader's state. Its commits return immediately, and are replicated later or never.
 class store_ahead_of_majority final : public storage::wrapping_store {
  public:
   using proposer = std::function<void(std::string_view changes)>;
@@ -130,18 +130,18 @@ class shard_site {
  public:
   virtual ~shard_site() = default;
   virtual void take_step() = 0;
-  /// Null: it has no leader.
+  /// Null if the shard has no leader.
   virtual testing::virtual_node* actors_of(shard_id shard) = 0;
   virtual void ask(command_request r, response_handler on_answer) = 0;
-  /// The shards are copied while they work. What was answered before is in it, whatever comes after.
+  /// Copies the running shards. The backup contains every change that was acknowledged before it began.
   virtual shard_stores back_up(const std::function<void()>& meanwhile) = 0;
-  /// Nothing fails any more. Returns at rest.
+  /// Ends all faults and runs until idle.
   virtual void settle() = 0;
 
  protected:
   explicit shard_site(shard_id shards) : shards_(shards) {}
 
-  // `lacks` says what is waited for; empty: nothing.
+  // `lacks` describes the unmet condition, or returns an empty string when done.
   void await(const std::function<std::string()>& lacks, std::chrono::minutes limit = std::chrono::minutes(1)) {
     for (const auto end = now_ + limit; !lacks().empty(); take_step())
       if (now_ >= end) throw std::runtime_error("after " + std::to_string(limit.count()) + " min, " + lacks());
@@ -219,7 +219,7 @@ class unreplicated_shards final : public shard_site {
  private:
   struct machine {
     std::shared_ptr<storage::store> disk;
-    std::shared_ptr<canary_disk> sick;  // null: the disk is sound
+    std::shared_ptr<canary_disk> sick;  // null if the disk is healthy
     std::unique_ptr<testing::virtual_node> node;
   };
 
@@ -254,7 +254,7 @@ class unreplicated_shards final : public shard_site {
   shards_run& out_;
   storage::shard_map shard_map_;
   std::vector<machine> machines_;
-  std::multimap<milliseconds, std::function<void()>> under_way_;  // by when it arrives
+  std::multimap<milliseconds, std::function<void()>> under_way_;  // by arrival time
   bool is_troubled_ = true;
 };
 
@@ -283,7 +283,7 @@ class replicated_shards final : public shard_site {
   void ask(command_request r, response_handler on_answer) override {
     if (auto& m = any(); m.runs()) m.member->facade().ask(std::move(r), std::move(on_answer));
   }
-  // Again and again, until one gets through the trouble.
+  // Retries until a backup succeeds despite the faults.
   shard_stores back_up(const std::function<void()>& meanwhile) override {
     const auto made = std::make_shared<std::filesystem::path>();
     milliseconds asks_at{0};
@@ -296,7 +296,7 @@ class replicated_shards final : public shard_site {
         const auto begin = [&facade, made, directory](const std::optional<rejection>& stale) {
           if (!stale) facade.backup({directory, false}, [=](const std::optional<rejection>& why) { *made = why ? *made : directory; });
         };
-        shards_ > 1 ? begin(std::nullopt) : facade.await_linearizable(begin);  // of one shard, a backup is what the node has
+        shards_ > 1 ? begin(std::nullopt) : facade.await_linearizable(begin);  // a single shard is backed up from local state
       }
       return made->empty() ? "no backup was made" : "";
     };
@@ -321,7 +321,7 @@ class replicated_shards final : public shard_site {
                                      simulated_cluster::store_options());
   }
 
-  // The first node begins a cluster on restored data, as docs/cluster.md has it.
+  // The first node bootstraps a cluster from restored data, as described in docs/cluster.md.
   void before_start(simulated_cluster::machine& m, cluster::member_dependencies& p) {
     if (!restored_.empty()) p.cluster.join.clear();
     for (shard_id shard = 0; const auto& data : std::exchange(restored_, {})) copy_rows(*data, *open_shard(p.directory, shard++));
@@ -353,7 +353,7 @@ class world {
   }
 
   void run() {
-    const int steps = plan_.nodes > 1 ? 8000 : 4000;  // of a cluster, most steps are its own
+    const int steps = plan_.nodes > 1 ? 8000 : 4000;  // a cluster uses most steps internally
     const auto moves_at = random_.one_in(2) || plan_.broken == shards_canary::back_up_without_cut ? steps / 2 : 0;
     for (int step = 1; step <= steps; ++step) {
       perhaps_ask();
@@ -366,7 +366,7 @@ class world {
   }
 
  private:
-  using pair = std::pair<std::uint64_t, std::uint64_t>;  // who says something to whom
+  using pair = std::pair<std::uint64_t, std::uint64_t>;  // sender and receiver
   struct said {
     std::int64_t serial = 0;
     std::uint64_t offset = 0;  // among the events of all shards
@@ -471,9 +471,9 @@ class world {
   actors::runtime_settings settings_;
   shards_run& out_;
   std::uint64_t calls_ = 0;
-  std::vector<std::uint64_t> people_;  // who are known to be there
+  std::vector<std::uint64_t> people_;  // known to exist
   sayings answered_;
-  std::unique_ptr<shard_site> site_;  // last: it answers until it ends
+  std::unique_ptr<shard_site> site_;  // declared last: it sends responses until it is destroyed
 };
 
 }  // namespace

@@ -1,9 +1,11 @@
-// Shards of a system whose every policy leads to another one: nodes that are killed, links between them that lose, double and delay, and
-// now and then a backup of all that is restored into another number of shards. A shard is one store in memory, or replicas on
-// several nodes (faulty_cluster.hpp).
+// A sharded system in which every policy crosses shards. Nodes are killed, and connections lose, duplicate and delay messages. Occasionally
+// a backup is restored into a different number of shards. A shard is one in-memory store, or replicas on several nodes
+// (faulty_cluster.hpp).
 //
-// What must hold: whoever was called has heard it once, and each caller's calls in their order; the caller has his thanks once; no effect
-// comes before its cause in the events of all shards; what was answered is there.
+// Invariants:
+// - Each call is received exactly once, in its caller's order, and the caller is thanked exactly once.
+// - No effect precedes its cause in the merged events of all shards.
+// - No acknowledged change is lost.
 #pragma once
 
 #include <cstdint>
@@ -16,12 +18,12 @@
 
 namespace crema::sim {
 
-/// A rule that is broken on purpose, and must be found.
+/// A deliberate bug that the simulation must detect.
 enum class shards_canary : std::uint8_t {
-  forget_arrivals,      ///< a node that starts does not know how far other shards had come
-  send_before_durable,  ///< a message leaves before its record is sure to stay
-  back_up_without_cut,  ///< of each shard, a backup has all that came until it was copied
-  hold_lease_too_long,  ///< of several nodes: a leader's clock is eight times as slow as its lease allows
+  forget_arrivals,      ///< a restarted node forgets which messages it received from other shards
+  send_before_durable,  ///< a message is sent before its record is durable
+  back_up_without_cut,  ///< each shard is backed up as of the time of its own copy
+  hold_lease_too_long,  ///< clusters only: a leader's clock is eight times as slow as its lease allows
 };
 inline const std::map<std::string, shards_canary> shards_canaries{{"forget-arrivals", shards_canary::forget_arrivals},
                                                                   {"send-before-durable", shards_canary::send_before_durable},
@@ -38,10 +40,10 @@ struct shards_plan {
 struct shards_run {
   violations found;
   std::uint64_t calls = 0, kills = 0, lost = 0, doubled = 0, restored = 0;
-  std::uint64_t leased_reads = 0, moves = 0, power_cuts = 0, lost_disks = 0;  ///< of several nodes; moves: while faults strike
+  std::uint64_t leased_reads = 0, moves = 0, power_cuts = 0, lost_disks = 0;  ///< clusters only; moves: during faults
 };
 
-/// Adds its findings and counts to `out`.
+/// Adds its violations and counts to `out`.
 void run_shards(const shards_plan& plan, shards_run& out);
 
 }  // namespace crema::sim

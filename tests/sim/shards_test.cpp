@@ -1,4 +1,4 @@
-// Messages between shards, leases and moves of replicas, and whether the simulation finds what would be wrong with them.
+// Cross-shard messages, leases and replica moves, and whether the simulation detects bugs in them.
 #include "tests/sim/shards.hpp"
 
 #include <catch2/catch.hpp>
@@ -50,20 +50,20 @@ TEST_CASE("shards: given replicas that move among five nodes that fail in every 
   check_moving_replicas(5);
 }
 
-TEST_CASE("shards: given a seed of several nodes, when it runs again, then the same happens") {
+TEST_CASE("shards: the same seed produces the same run on several nodes") {
   const auto first = run_seeds(1, 5), again = run_seeds(1, 5);
   CHECK(std::tie(first.leased_reads, first.lost, first.moves) == std::tie(again.leased_reads, again.lost, again.moves));
 }
 
-TEST_CASE("shards: given a node that forgets what had arrived, then it is found") {
+TEST_CASE("shards: a node that forgets received messages is detected") {
   CHECK(is_found(shards_canary::forget_arrivals, GENERATE(1U, 3U), " times, which was "));
 }
 
-TEST_CASE("shards: given messages that leave before their record is sure to stay, then it is found") {
+TEST_CASE("shards: messages that are sent before their record is durable are detected") {
   CHECK(is_found(shards_canary::send_before_durable, GENERATE(1U, 3U), " times, which was "));
 }
 
-TEST_CASE("shards: given a backup whose shards are of different moments, then it is found") {
+TEST_CASE("shards: a backup that is inconsistent across shards is detected") {
   CHECK(is_found(shards_canary::back_up_without_cut, GENERATE(1U, 3U), " times, which was "));
 }
 

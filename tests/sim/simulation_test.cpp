@@ -1,4 +1,4 @@
-// The simulator itself: it comes to the same run twice, its canaries are found, and each of its checks can fail.
+// The simulator itself: runs are deterministic, its canaries are detected, and each of its checks can fail.
 #include <catch2/catch.hpp>
 #include <sstream>
 
@@ -29,7 +29,7 @@ void change(storage::store& disk, const std::function<void(storage::transaction&
   t->commit();
 }
 
-/// Some orders are refused, and their numbers stay unused.
+/// Some orders are rejected, and their numbers stay unused.
 std::uint64_t order_after(std::uint64_t number, const storage::snapshot& data) {
   while (!data.get(storage::table::state, storage::row_key({false, stored_id_of("order")}, ++number))) REQUIRE(number < 100);
   return number;
@@ -37,7 +37,7 @@ std::uint64_t order_after(std::uint64_t number, const storage::snapshot& data) {
 
 }  // namespace
 
-TEST_CASE("simulation: given a seed and its faults, when it runs again, then it comes to the same hash, another seed comes to another") {
+TEST_CASE("simulation: the same seed and faults produce the same hash, and another seed produces a different hash") {
   for (const auto& s : all_workloads()) {
     const auto faults = faults_of(11);
     const auto first = run(s, {11, faults, {}});
@@ -49,7 +49,7 @@ TEST_CASE("simulation: given a seed and its faults, when it runs again, then it 
   }
 }
 
-TEST_CASE("simulation: given a seed on files, when it runs again, then it comes to the same hash") {
+TEST_CASE("simulation: the same seed produces the same hash on files") {
   for (const auto& s : all_workloads()) {
     const run_plan plan{11, faults_of(11, place::on_files), {}, true};
     const auto first = run(s, plan);
@@ -60,7 +60,7 @@ TEST_CASE("simulation: given a seed on files, when it runs again, then it comes 
   }
 }
 
-TEST_CASE("simulation: given a seed of a cluster, when it runs again, then it comes to the same hash") {
+TEST_CASE("simulation: the same seed produces the same hash on a cluster") {
   for (const auto& s : all_workloads()) {
     run_plan plan{11, faults_of(11, place::on_cluster), {}};
     plan.nodes = 3;
@@ -78,7 +78,7 @@ TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, th
     for (const auto& s : all_workloads()) {
       const auto rule = *find_canary(name);
       if (is_of_services(rule) || !concerns(rule, s.declare()) || (is_of_clusters(rule) && s.system != "cafeteria"))
-        continue;  // nodes agree alike in all systems
+        continue;  // consensus is the same for all systems
       ++broken;
       campaign c;
       c.system = s.system;
@@ -90,10 +90,10 @@ TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, th
       CHECK(told.str().find("crema-sim --system " + std::string(s.system) + " --replay ") != std::string::npos);
       CHECK(told.str().find("--canary " + name) != std::string::npos);
     }
-  CHECK(broken == 6 * 5 + 2 + 2);  // aggregates are found by a text in the cafeteria and in the hotel
+  CHECK(broken == 6 * 5 + 2 + 2);  // the cafeteria and the hotel have keyed aggregates
 }
 
-TEST_CASE("simulation: given a state row is changed behind its journal, then the fold and verify notice") {
+TEST_CASE("simulation: given a state row that differs from its journal, then the fold and verify detect it") {
   std::uint64_t first = 0;
   const auto found = found_after(workload_of("cafeteria"), [&](storage::store& disk) {
     change(disk, [&](storage::transaction& t) {
@@ -106,7 +106,7 @@ TEST_CASE("simulation: given a state row is changed behind its journal, then the
   CHECK(mentions(found, "verify: The state row of order/" + std::to_string(first)));
 }
 
-TEST_CASE("simulation: given a view row is gone, then the story and verify notice") {
+TEST_CASE("simulation: given a missing view row, then the workload and verify detect it") {
   std::uint64_t first = 0;
   const auto found = found_after(workload_of("cafeteria"), [&](storage::store& disk) {
     change(disk, [&](storage::transaction& t) {
@@ -128,7 +128,7 @@ TEST_CASE("simulation: given a message stays in the outbox, then verify notices"
   CHECK(mentions(found, "verify: The outbox holds message 3-1"));
 }
 
-TEST_CASE("simulation: faults are written and read, and what cannot be read is named") {
+TEST_CASE("simulation: faults survive formatting and parsing, and invalid input is reported") {
   fault_list all;
   for (const auto kind : all_fault_kinds()) all.push_back({kind, all.size(), 7});
   CHECK(parse_faults(to_text(all)) == all);

@@ -1,4 +1,4 @@
-// The stories that are written by hand: behaviors/<system>/tests/workload.cpp.
+// The handwritten workloads: behaviors/<system>/tests/workload.cpp.
 #pragma once
 
 #include <string_view>

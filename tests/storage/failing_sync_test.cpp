@@ -1,5 +1,5 @@
-// A disk that fails to sync: the store says so and takes nothing more until it is opened again, as a second sync would "succeed" without
-// what the first one lost.
+// After a failed sync, the store reports the error and rejects writes until it is reopened. A second sync would "succeed" without the data
+// that the first one lost.
 #include <catch2/catch.hpp>
 #include <cerrno>
 
@@ -28,7 +28,7 @@ TEST_CASE(
       FAIL("the commit took place");
     } catch (const storage_error& e) { CHECK(e.code() == storage_errc::io); }
     disk.fail_syncs(0);
-    CHECK(disk.syncs() == before + 1);  // not tried again
+    CHECK(disk.syncs() == before + 1);  // not retried
     try {
       commit("after");
       FAIL("the store goes on after a failed sync");
@@ -72,7 +72,7 @@ TEST_CASE("lmdb: given no room at any operation of a commit, then the store goes
     CHECK_NOTHROW(commit("after"));
   }
   CHECK(goes_on > 1);
-  CHECK(ends == 1);  // where the last write fails, which makes the commit valid
+  CHECK(ends == 1);  // when the final write, which validates the commit, fails
 }
 
 }  // namespace crema::storage::failing_sync_test

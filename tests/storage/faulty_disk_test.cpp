@@ -1,4 +1,4 @@
-// The disk that other tests are run on: what it keeps, loses and refuses, and that it finds who does not sync.
+// The simulated disk of other tests: which writes it keeps, loses and rejects, and that it exposes missing syncs.
 #include "testkit/disk/faulty_disk.hpp"
 
 #include <fcntl.h>
@@ -51,7 +51,7 @@ class file {
 
 bool sync_directory(const fs::path& path) { return fsync(file(path, O_RDONLY | O_DIRECTORY).fd()) == 0; }
 
-/// Written and synced, with its name.
+/// Writes and syncs the file and its directory entry.
 void make(const fs::path& path, std::string_view text) {
   const file f(path);
   REQUIRE(f.put(text, 0));
@@ -67,7 +67,7 @@ std::optional<std::string> text_of(const fs::path& path) {
   return all.str();
 }
 
-/// What `look` finds after `write` and a power cut: each answer with how often it was given.
+/// The results of `look` after `write` and a power cut, each with its count.
 std::map<std::string, int> after_cuts(const std::function<void(const fs::path&)>& prepare,
                                       const std::function<void(const fs::path&)>& write,
                                       const std::function<std::string(const fs::path&)>& look) {
@@ -164,7 +164,7 @@ TEST_CASE("disk: given a synchronous descriptor, then what it writes is durable,
   }
 }
 
-TEST_CASE("disk: given a file whose directory was not synced, then a seed takes its name, with all that was synced in it") {
+TEST_CASE("disk: given a file whose directory was not synced, then a seed loses the file, including its synced data") {
   const auto write = [](const fs::path& root) {
     const file f(root / "a");
     CHECK(f.put("hello", 0));
@@ -178,7 +178,7 @@ TEST_CASE("disk: given a file whose directory was not synced, then a seed takes 
   CHECK(answers(after_cuts(nothing, synced, text_at("a"))) == those{"hello"});
 }
 
-TEST_CASE("disk: given a rename whose directory was not synced, then the old file may stand there, whole") {
+TEST_CASE("disk: given a rename whose directory was not synced, then the old file may survive intact") {
   const auto prepare = [](const fs::path& root) {
     make(root / "a", "old");
     make(root / "a.new", "new");
@@ -195,7 +195,7 @@ TEST_CASE("disk: given a rename whose directory was not synced, then the old fil
   CHECK(answers(after_cuts(prepare, synced, look)) == those{"new,(none)"});
 }
 
-TEST_CASE("disk: given a rename to another directory, when only that one was synced, then the old name may stand beside the new one") {
+TEST_CASE("disk: given a rename to another directory, when only the target was synced, then both names may survive") {
   const auto prepare = [](const fs::path& root) {
     make(root / "a", "x");
     fs::create_directory(root / "below");
@@ -230,7 +230,7 @@ TEST_CASE("disk: given an unsynced unlink, then the file may be there again, and
   CHECK(before.st_ino == after.st_ino);
 }
 
-TEST_CASE("disk: given a file that is emptied, cut or made longer without a sync, then it may have what it had") {
+TEST_CASE("disk: a file that is emptied, truncated or extended without a sync may keep its old content") {
   const auto prepare = [](const fs::path& root) { make(root / "a", "hello"); };
   CHECK(answers(after_cuts(
             prepare, [](const fs::path& root) { const file f(root / "a", O_WRONLY | O_TRUNC); }, text_at("a"))) == those{"hello", ""});
@@ -247,7 +247,7 @@ TEST_CASE("disk: given a file that is emptied, cut or made longer without a sync
             text_at("a"))) == those{"hello"});
 }
 
-TEST_CASE("disk: given new directories, then what is in one goes with it unless the one above was synced") {
+TEST_CASE("disk: a new directory is lost with its contents unless its parent was synced") {
   const auto write = [](const fs::path& root) {
     fs::create_directory(root / "d");
     make(root / "d" / "a", "x");
@@ -260,7 +260,7 @@ TEST_CASE("disk: given new directories, then what is in one goes with it unless 
   CHECK(answers(after_cuts(nothing, synced, text_at("d/a"))) == those{"x"});
 }
 
-TEST_CASE("disk: given everything lost or everything kept, then it is that, and so it stays at the next cut") {
+TEST_CASE("disk: a restart can lose or keep all unsynced data, and the result survives the next power cut") {
   for (const auto all : {unsynced::lost, unsynced::kept}) {
     scratch_disk s;
     make(s.root / "a", "1");
@@ -315,7 +315,7 @@ TEST_CASE("disk: given streams, vectors and copies, then they are on the disk as
   CHECK(operations() == 0);
 }
 
-TEST_CASE("disk: given an operation that is to fail, then it does with its error, once, and changes nothing") {
+TEST_CASE("disk: an injected failure returns its error once, and changes nothing") {
   scratch_disk s;
   make(s.root / "a", "1");
   const auto next = [&](std::uint64_t more) { return s.disk->operations() + more; };
@@ -356,7 +356,7 @@ TEST_CASE("disk: given a sync that failed, then a later one does not make durabl
   CHECK(found == those{"1B", "AB"});
 }
 
-TEST_CASE("disk: given syncs that are ignored, then they succeed and nothing of theirs is durable") {
+TEST_CASE("disk: ignored syncs succeed, but make nothing durable") {
   scratch_disk s;
   make(s.root / "a", "1");
   s.disk->ignore_syncs();
@@ -367,7 +367,7 @@ TEST_CASE("disk: given syncs that are ignored, then they succeed and nothing of 
   CHECK_FALSE(fs::exists(s.root / "b"));
 }
 
-TEST_CASE("disk: given syncs of directories that are ignored, then a new name goes, and what was synced in an old file stays") {
+TEST_CASE("disk: given ignored directory syncs, then a new name is lost, and synced data in an old file survive") {
   scratch_disk s;
   make(s.root / "a", "1");
   s.disk->ignore_syncs_of_names();
@@ -378,8 +378,7 @@ TEST_CASE("disk: given syncs of directories that are ignored, then a new name go
   CHECK(text_of(s.root / "b") == std::nullopt);
 }
 
-TEST_CASE(
-    "disk: given a process that was killed, when the next one goes on, then it reads what was not synced, and a power cut may take it") {
+TEST_CASE("disk: given a killed process, then the next process reads its unsynced data, and a power cut may still lose them") {
   scratch_disk s;
   make(s.root / "a", "1");
   CHECK(file(s.root / "a").put("2", 0));
@@ -424,7 +423,7 @@ TEST_CASE("disk: given a power cut at an operation, then it may have happened or
   CHECK(fs::is_empty(s.root));
 }
 
-TEST_CASE("disk: given no room, then a write is cut short, the next one fails, and what was allocated before can be used") {
+TEST_CASE("disk: given a full disk, then a write is short, the next one fails, and preallocated space stays usable") {
   scratch_disk s;
   const file f(s.root / "a");
   REQUIRE(posix_fallocate(f.fd(), 0, 10) == 0);
@@ -442,7 +441,7 @@ TEST_CASE("disk: given no room, then a write is cut short, the next one fails, a
   CHECK(f.put("y", 14));
 }
 
-TEST_CASE("disk: given a short write, then it takes that much and says so") {
+TEST_CASE("disk: a short write stores part of the data and returns its length") {
   scratch_disk s;
   const file f(s.root / "a");
   s.disk->short_write(s.disk->operations() + 1, 2);
@@ -451,7 +450,7 @@ TEST_CASE("disk: given a short write, then it takes that much and says so") {
   CHECK(text_of(s.root / "a") == "hello");
 }
 
-TEST_CASE("disk: given a file that is open, when it is restarted, then that is refused") {
+TEST_CASE("disk: a restart is rejected while a file is open") {
   scratch_disk s;
   {
     const file f(s.root / "a");
@@ -460,14 +459,14 @@ TEST_CASE("disk: given a file that is open, when it is restarted, then that is r
   s.disk->restart(1);
 }
 
-TEST_CASE("disk: given a flipped bit, then it is flipped") {
+TEST_CASE("disk: an injected bit flip changes the stored data") {
   scratch_disk s;
   make(s.root / "a", "hello");
   faulty_disk::flip_bit(s.root / "a", 1, 0);
   CHECK(text_of(s.root / "a") == "hdllo");
 }
 
-TEST_CASE("disk: given slow syncs, then each takes its time and writers go on beside it") {
+TEST_CASE("disk: slow syncs are delayed without blocking writers") {
   scratch_disk s;
   s.disk->slow_down(std::chrono::milliseconds(20));
   const file f(s.root / "a");
@@ -501,15 +500,15 @@ std::uint64_t times_lost(const std::map<std::string, int>& found) {
 
 }  // namespace
 
-// Canaries: writers that are wrong. If one of them is not found, no test on this disk proves anything.
+// Canaries: deliberately incorrect writers. If one goes undetected, no test on this disk proves anything.
 
-TEST_CASE("disk canary: who answers before the sync is found") {
+TEST_CASE("disk canary: acknowledging before the sync is detected") {
   const auto found = after_cuts([](const fs::path& root) { make(root / "a", ""); },
                                 [](const fs::path& root) { CHECK(file(root / "a").put("acknowledged", 0)); }, text_at("a"));
   CHECK(times_lost(found) > 0);
 }
 
-TEST_CASE("disk canary: who makes a file and does not sync its directory is found") {
+TEST_CASE("disk canary: creating a file without syncing its directory is detected") {
   const auto found = after_cuts(
       nothing,
       [](const fs::path& root) {
@@ -520,7 +519,7 @@ TEST_CASE("disk canary: who makes a file and does not sync its directory is foun
   CHECK(times_lost(found) > 0);
 }
 
-TEST_CASE("disk canary: who renames a file and does not sync its directory is found") {
+TEST_CASE("disk canary: renaming a file without syncing its directory is detected") {
   const auto found = after_cuts([](const fs::path& root) { make(root / "a", "before"); },
                                 [](const fs::path& root) {
                                   make(root / "a.new", "acknowledged");
@@ -530,7 +529,7 @@ TEST_CASE("disk canary: who renames a file and does not sync its directory is fo
   CHECK(times_lost(found) > 0);
 }
 
-TEST_CASE("disk canary: who renames a file that was not synced is found") {
+TEST_CASE("disk canary: renaming an unsynced file is detected") {
   const auto found = after_cuts(
       nothing,
       [](const fs::path& root) {

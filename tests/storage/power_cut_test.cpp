@@ -1,5 +1,5 @@
-// The store as a node opens it, on a disk whose power goes, or that fails, at every one of its operations: what was acknowledged is there
-// and whole, what was under way is there whole or not at all, and there is nothing else.
+// A node's store with a power cut or disk failure at each operation. Acknowledged commits survive intact, a commit in progress is atomic,
+// and no other data appear.
 #include <catch2/catch.hpp>
 #include <cerrno>
 #include <functional>
@@ -37,8 +37,8 @@ lmdb_options reading() {
   return o;
 }
 
-// As a node has it. Segments are so short that there are several and old ones are used again. Nothing happens beside, so that each run
-// has the same operations.
+// A node's real store. Segments are short, so that there are several and old ones are reused. There is no background work, so each run has
+// the same operations.
 std::unique_ptr<store> open_store(const fs::path& directory, const lmdb_options& options = small_options(), std::uint64_t log_kept = 0) {
   node_store_options o;
   o.state = options;
@@ -56,7 +56,7 @@ using place = std::pair<table, std::string>;
 using rows = std::map<place, std::string>;
 using changes = std::vector<std::pair<place, std::optional<std::string>>>;
 
-/// One commit each. Some rows are larger than a page; some go again.
+/// One commit each. Some rows are larger than a page, and some are erased later.
 const std::vector<changes>& commits() {
   static const std::vector<changes> all = [] {
     std::vector<changes> made;
@@ -79,7 +79,7 @@ const std::vector<changes>& commits() {
   return all;
 }
 
-/// What there is after so many commits.
+/// The expected rows after `many` commits.
 const rows& after(std::size_t many) {
   static const std::vector<rows> all = [] {
     std::vector<rows> states{{}};
@@ -98,7 +98,7 @@ const rows& after(std::size_t many) {
   return all.at(many);
 }
 
-// `applied` is the store's own.
+// Omits the internal table `applied`.
 rows contents(const store& s) {
   rows all;
   const auto now = s.read();
@@ -128,7 +128,7 @@ struct outcome {
   std::vector<std::string> why;
 };
 
-// Tried again once where there was no room; after any other failure a node ends.
+// Retries once if the disk was full. After any other failure, a node exits.
 void commit_or_try_again(store& s, outcome& o, std::size_t n) {
   try {
     commit(s, commits()[n]);
@@ -172,7 +172,7 @@ std::string told(const rows& found, const outcome& o) {
   return text + "that of no commit";
 }
 
-/// What is wrong with what is there; empty: nothing. The store goes on with another commit, which a power cut does not take.
+/// Describes any error in the recovered data. Also checks that a further commit succeeds and survives a power cut.
 std::string fault_after(const fs::path& directory, faulty_disk& disk, const outcome& o) try {
   rows found;
   {
@@ -188,7 +188,7 @@ std::string fault_after(const fs::path& directory, faulty_disk& disk, const outc
   return contents(*open_store(directory)) == found ? "" : "what was committed after the restart is not there after another one";
 } catch (const storage_error& e) { return e.what(); }
 
-/// False: the power went, at the n-th operation.
+/// Returns false if the power was cut at the n-th operation.
 bool copies(scratch_disk& d, std::uint64_t n) {
   const auto s = open_store(d.root / "data");
   d.disk->cut_power_at(d.disk->operations() + n);
@@ -203,7 +203,7 @@ bool copies(scratch_disk& d, std::uint64_t n) {
   }
 }
 
-/// False: it is refused. There is nothing between.
+/// Returns false if the directory is rejected. Otherwise it must be complete.
 bool is_whole(const fs::path& directory) {
   std::unique_ptr<store> s;
   try {
@@ -215,7 +215,7 @@ bool is_whole(const fs::path& directory) {
   return true;
 }
 
-// Each restart that a test is to try: everything lost, everything kept, and what each seed chooses.
+// Tries each kind of restart: unsynced data are all lost, all kept, or chosen by a seed.
 void each_restart(const std::function<void(const std::function<void(faulty_disk&)>&)>& run) {
   run([](faulty_disk& d) { d.restart(unsynced::lost); });
   run([](faulty_disk& d) { d.restart(unsynced::kept); });
@@ -257,7 +257,7 @@ TEST_CASE("power cut canary: a disk whose syncs do nothing is found") {
   CHECK(found > 10);
 }
 
-TEST_CASE("power cut: given one while a directory is made, and another while that is made good, then it opens as new") {
+TEST_CASE("power cut: given one cut while a directory is created and another during recovery, then it opens as new") {
   std::uint64_t to_open = 0;
   {
     scratch_disk d;
@@ -301,9 +301,9 @@ TEST_CASE("failing disk: given an error at any operation, then nothing is acknow
     }
 }
 
-TEST_CASE("failing disk: given one that has room for only so much, then nothing is acknowledged that is not there after a restart") {
+TEST_CASE("failing disk: given limited space, then every acknowledged commit survives a restart") {
   std::uint64_t ended = 0, not_ended = 0;
-  for (std::uint64_t room = 0; room < 300'000; room += 5'000) {  // not in whole pages: a write may be cut short
+  for (std::uint64_t room = 0; room < 300'000; room += 5'000) {  // not page-aligned, to cause short writes
     CAPTURE(room);
     each_restart([&](const auto& restart) {
       scratch_disk d;
@@ -319,9 +319,9 @@ TEST_CASE("failing disk: given one that has room for only so much, then nothing 
   CHECK(not_ended > 0);
 }
 
-TEST_CASE("power cut: given one at any operation of a copy, then the copy is whole or says that it is not") {
+TEST_CASE("power cut: given a cut at any operation of a copy, then the copy is complete or marked as incomplete") {
   std::uint64_t refused = 0, n = 1;
-  for (bool cut = true; cut; ++n) {  // how many there are depends on the pieces in which the copy comes
+  for (bool cut = true; cut; ++n) {  // the number of operations depends on the copy's chunks
     CAPTURE(n);
     cut = false;
     each_restart([&](const auto& restart) {
@@ -340,7 +340,8 @@ TEST_CASE("power cut: given one at any operation of a copy, then the copy is who
   CHECK(refused > 10);
 }
 
-TEST_CASE("failing disk: given an error at any operation of a copy, then it is whole or says that it is not, and the store goes on") {
+TEST_CASE(
+    "failing disk: given an error at any operation of a copy, then it is complete or marked as incomplete, and the store keeps working") {
   for (const int error : {EIO, ENOSPC}) {
     bool ended = false;
     for (std::uint64_t n = 1; !ended; ++n) {
@@ -373,7 +374,7 @@ void make_older_backup(const fs::path& data, const fs::path& backup) {
   }
 }
 
-/// False: the disk did not let it.
+/// Returns false on a disk failure.
 bool updates(const fs::path& data, const fs::path& backup) try {
   const auto s = open_store(data, small_options(), all_kept);
   s->update_copy(backup, {});
@@ -383,7 +384,7 @@ bool updates(const fs::path& data, const fs::path& backup) try {
   return false;
 }
 
-/// Of how many commits it is; whatever was done to it, it is whole.
+/// Returns the number of commits in the backup, which must always be intact.
 std::size_t commits_in(const fs::path& backup) {
   const auto found = contents(*open_store(backup, reading()));
   for (std::size_t n = 2; n <= commits().size(); ++n)

@@ -1,5 +1,5 @@
-// A system of three contexts for the storage tests, and a hand that writes its journal as an entity would:
-// cups (by number, may be gone), tallies (by key), and a desk that owns two views.
+// A system of three contexts for the storage tests: cups (by number, can be archived), tallies (by key), and a desk that owns two views.
+// The class `hand` writes its journal as an entity would.
 #pragma once
 
 #include <functional>
@@ -88,7 +88,7 @@ struct line {
   std::int64_t total = 0;
   static std::vector<field_spec> fields() { return {field<&line::cup_id>("cupId"), field<&line::total>("total")}; }
 };
-/// The cups that are whole.
+/// The unbroken cups.
 struct shelf {
   static constexpr std::string_view type_name = "shelf";
   std::string phone{};
@@ -140,7 +140,7 @@ inline collection_id of_view(std::uint16_t view) { return the_system().views[vie
 
 inline constexpr std::uint64_t the_history = 0x0123456789abcdef;
 
-/// Writes records as entities do, one transaction a flush.
+/// Writes records as entities do, with one transaction per flush.
 class hand {
  public:
   explicit hand(store& s) : store_(s) {
@@ -250,7 +250,7 @@ inline value made(std::string phone, std::int64_t qty) { return value::of(cup_ma
 inline value filled(std::int64_t qty, std::optional<std::int64_t> discount = {}) { return value::of(cup_filled{qty, discount}); }
 inline value broken() { return value::of(cup_broken{}); }
 
-/// A message to the cup, for the record that puts it.
+/// A message to the cup, to be included in the sender's record.
 inline stored_message message_to(std::uint64_t id, std::int64_t qty, std::int64_t due_ms = 0) {
   stored_message m;
   m.to = {cups, id, {}};
@@ -287,7 +287,7 @@ inline std::map<std::pair<table, std::string>, std::string> contents(const store
   return all;
 }
 
-/// The same, whatever records the journal holds side by side in one entry.
+/// The same, independent of how journal records are grouped into blocks.
 inline std::map<std::pair<table, std::string>, std::string> by_record(const store& s) {
   auto all = contents(s);
   std::erase_if(all, [](const auto& e) { return e.first.first == table::journal; });

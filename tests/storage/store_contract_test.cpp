@@ -1,4 +1,4 @@
-// What every store promises, run against each, and reopened where there is something to reopen.
+// The contract of every store, run against each implementation. Persistent stores are also reopened.
 #include <atomic>
 #include <catch2/catch.hpp>
 #include <map>
@@ -41,7 +41,7 @@ struct faulty_bed {
 logged_options small_log() {
   logged_options o;
   o.log.segment_bytes = 4096;
-  o.log.compress_from_bytes = ~std::size_t{0};  // so that usage is what was put
+  o.log.compress_from_bytes = ~std::size_t{0};  // so that usage matches the written bytes
   o.log.ahead = false;
   o.new_log_id = 7;
   o.flush_in_background = false;
@@ -74,14 +74,14 @@ struct flushed_bed {
   }
 };
 
-// Blocks of two or three entries: what a page of entries does in the node, a handful does here.
+// Blocks of two or three entries, so that a few entries behave like a full page in a real node.
 struct packed_bed {
   std::shared_ptr<store> disk = make_memory_store();
   std::unique_ptr<store> s = make_packed_store(disk, 40);
   void reopen() { s = make_packed_store(disk, 40); }
 };
 
-// As the node has it.
+// The store of a real node.
 struct whole_bed {
   crema::tests::temporary_directory directory;
   std::unique_ptr<store> s = open();
@@ -149,7 +149,7 @@ TEMPLATE_TEST_CASE("store: what is committed is read, in its own table, also aft
   TestType bed;
   std::vector<std::size_t> tables;
   for (std::size_t i = 0; i < table_count; ++i)
-    if (static_cast<table>(i) != table::applied) tables.push_back(i);  // that one is a logged store's own
+    if (static_cast<table>(i) != table::applied) tables.push_back(i);  // internal to the logged store
   for (const auto i : tables) put_all(*bed.s, static_cast<table>(i), {{"key", "value " + std::to_string(i)}});
   for (int round = 0; round < 2; ++round) {
     const auto snap = bed.s->read();
@@ -342,7 +342,7 @@ TEMPLATE_TEST_CASE("store: a table may be changed while a cursor walks over it",
   for (bool more = c->seek("k"); more; more = c->next()) {
     CHECK(c->value() == std::string(200, 'v'));
     tx->erase(table::index, c->key());
-    if (walked % 3 == 0) tx->put(table::index, "a" + std::to_string(walked), c->value());  // behind the cursor: not met
+    if (walked % 3 == 0) tx->put(table::index, "a" + std::to_string(walked), c->value());  // sorts before the cursor, so it is not visited
     ++walked;
   }
   CHECK(walked == 300);
@@ -485,13 +485,13 @@ TEMPLATE_TEST_CASE("store: usage grows with what is kept", "", EVERY_STORE) {
   const auto before = bed.s->usage();
   put_all(*bed.s, table::journal, {{"a", std::string(100'000, 'x')}});
   const auto after = bed.s->usage();
-  CHECK(after.bytes_used >= before.bytes_used + 90'000);  // a log that a flush has let go of takes less than before
+  CHECK(after.bytes_used >= before.bytes_used + 90'000);  // the log shrinks when a flush releases it
   CHECK(after.bytes_limit >= after.bytes_used);
   bed.s->trim();
   CHECK(bed.s->read()->get(table::journal, "a")->size() == 100'000);
 }
 
-TEST_CASE("memory store: at its limit a commit is refused whole, and making room goes on") {
+TEST_CASE("memory store: at its limit a commit is rejected atomically, and freeing space still works") {
   const auto s = make_memory_store({1000});
   put_all(*s, table::index, {{"a", std::string(600, 'x')}});
   CHECK(code_of([&] { put_all(*s, table::index, {{"b", std::string(600, 'x')}}); }) == storage_errc::full);

@@ -1,4 +1,4 @@
-// Certificates that are made for one test and live for a day: a CA, servers' certificates from it, one that signs itself.
+// Test certificates that are valid for one day: a CA, server certificates that it issues, and a self-signed certificate.
 #pragma once
 
 #include <openssl/evp.h>
@@ -21,7 +21,7 @@ struct server_certificate {
   std::string certificate_pem, key_pem;
 };
 
-/// A CA of its own.
+/// A private CA.
 class authority {
  public:
   explicit authority(const std::string& name) : key_(make_key()), certificate_(make(name, key_.get())) {
@@ -31,7 +31,7 @@ class authority {
 
   std::string certificate_pem() const { return pem_of(certificate_.get()); }
 
-  /// `names`: whom it is made out to, as OpenSSL writes subjectAltName: "IP:127.0.0.1,DNS:localhost". From `until_s` on it is over.
+  /// `names`: the subjectAltName in OpenSSL's syntax, such as "IP:127.0.0.1,DNS:localhost". The certificate expires at `until_s`.
   server_certificate issue(const std::string& names, long until_s = day_s) const {
     const auto key = make_key();
     const auto c = make("a server", key.get(), until_s);
@@ -41,7 +41,7 @@ class authority {
     return {pem_of(c.get()), pem_of(key.get())};
   }
 
-  /// The CA's own certificate, taken for a server's.
+  /// The CA's own certificate, used as a server certificate.
   server_certificate self_signed() const { return {certificate_pem(), pem_of(key_.get())}; }
 
  private:
@@ -55,7 +55,7 @@ class authority {
 
   static key_ptr make_key() { return key_ptr(EVP_EC_gen("P-256")); }
 
-  // Issued by itself, for now.
+  // The issuer is initially the subject itself.
   static x509_ptr make(const std::string& name, EVP_PKEY* key, long until_s = day_s) {
     static long serial = 0;
     x509_ptr c(X509_new());
@@ -101,7 +101,7 @@ class authority {
   x509_ptr certificate_;
 };
 
-/// What a server needs to show the certificate.
+/// A server's TLS context for the certificate.
 inline std::shared_ptr<boost::asio::ssl::context> server_tls(const server_certificate& c) {
   namespace ssl = boost::asio::ssl;
   auto context = std::make_shared<ssl::context>(ssl::context::tls_server);
@@ -110,7 +110,7 @@ inline std::shared_ptr<boost::asio::ssl::context> server_tls(const server_certif
   return context;
 }
 
-/// A file with that text, gone when the test ends.
+/// A temporary file with the given text.
 class scratch_file {
  public:
   explicit scratch_file(const std::string& text) {

@@ -1,4 +1,4 @@
-// A store in which chosen values cannot be read any more, as where a bit of them was flipped on the disk: wraps any other.
+// A store wrapper that makes chosen values unreadable, as after a bit flip on disk.
 #pragma once
 
 #include <functional>

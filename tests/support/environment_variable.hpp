@@ -1,4 +1,4 @@
-// An environment variable that has a value for as long as a test lasts.
+// Sets an environment variable for the duration of a test.
 #pragma once
 
 #include <cstdlib>
@@ -7,7 +7,7 @@
 
 namespace crema {
 
-/// Afterwards the variable is as it was.
+/// The destructor restores the previous value.
 class environment_variable {
  public:
   environment_variable(const char* name, const std::string& value) : name_(name) {

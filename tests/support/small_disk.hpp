@@ -1,4 +1,4 @@
-// A disk of a test's own, as small as it wants: a file system in memory, which only root can mount.
+// A private in-memory file system of a chosen size. Mounting it requires root.
 #pragma once
 
 #include <sys/mount.h>
@@ -15,7 +15,7 @@ namespace crema::tests {
 class small_disk {
  public:
   explicit small_disk(std::uint64_t bytes) : mounted_(mount("none", at_.path.c_str(), "tmpfs", 0, size(bytes).c_str()) == 0) {}
-  /// One whose file system cannot reserve blocks, and has no end.
+  /// A file system without preallocation and without a size limit.
   small_disk() : mounted_(mount("none", at_.path.c_str(), "ramfs", 0, nullptr) == 0) {}
   ~small_disk() {
     if (mounted_) umount2(at_.path.c_str(), MNT_DETACH);
@@ -23,7 +23,7 @@ class small_disk {
   small_disk(const small_disk&) = delete;
   small_disk& operator=(const small_disk&) = delete;
 
-  /// False: this process may not mount, and the test must say that it did nothing.
+  /// False if this process may not mount. The test must then report that it was skipped.
   bool mounted() const { return mounted_; }
   const std::filesystem::path& path() const { return at_.path; }
   bool resize(std::uint64_t bytes) { return mount("none", at_.path.c_str(), "tmpfs", MS_REMOUNT, size(bytes).c_str()) == 0; }

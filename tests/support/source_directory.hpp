@@ -1,4 +1,4 @@
-// Where the source tree is, for tests that read its files. It does not depend on the directory that a test binary is started from.
+// The path of the source tree, for tests that read its files. It does not depend on the working directory.
 #pragma once
 
 #include <filesystem>

@@ -174,7 +174,7 @@ TEST_CASE("kit: given a secret that is missing, then calls wait, and an unknown 
                     Contains("no secret 'key'; it has apiKey, webhookKey"));
 }
 
-TEST_CASE("kit: given a fake service, when the simulation makes it lie, then a sound system books each parcel once") {
+TEST_CASE("kit: given a fake service with injected faults, then a correct system books each parcel once") {
   const auto report = simulate(bug::none);
   INFO(to_string(report));
   CHECK(report.passed());

@@ -1,4 +1,4 @@
-// Each check of a decision passes on what it describes, and otherwise says what differs.
+// Each assertion on a decision passes if it matches, and otherwise reports the difference.
 #include <crema/testing/given_when_then.hpp>
 
 #include <catch2/catch.hpp>

@@ -34,7 +34,7 @@ TEST_CASE("nested fields: given a list that changes, then its finder follows, an
   node.verify();
 }
 
-TEST_CASE("nested fields: given a full list, when one more is added, then a caller is refused and a message becomes a dead letter") {
+TEST_CASE("nested fields: given a full list, when one more is added, then a caller is rejected and a message becomes a dead letter") {
   testing::test_node node([] {
     system_builder s("baskets");
     declare(s);

@@ -1,4 +1,4 @@
-// The simulation that needs no driver: sound systems pass, and each planted bug is found, shrunk and repeated.
+// The simulation without a handwritten driver: correct systems pass, and each planted bug is found, shrunk and reproduced.
 #include <crema/testing/simulation.hpp>
 
 #include <catch2/catch.hpp>

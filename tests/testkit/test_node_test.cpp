@@ -47,7 +47,7 @@ TEST_CASE("kit: given a node, when a command is sent, then rows, views, finders,
   node.verify();
 }
 
-TEST_CASE("kit: given a node, when a test asks for what is not there, then the failure says what there is") {
+TEST_CASE("kit: given a node, when a test asks for something missing, then the failure lists what exists") {
   test_node node(declare());
   CHECK_THROWS_WITH(node.send(5, confirm{}), Contains("confirm {} to number 5 was rejected as not found"));
   CHECK(node.try_send(5, confirm{}).why().kind == rejection_kind::not_found);

@@ -1,4 +1,4 @@
-// The breakfast as a whole, on the board (board.hpp). A failing case prints its seed; CREMA_SEED runs one.
+// The whole breakfast system, run by the interpreter in board.hpp. A failing case prints its seed; CREMA_SEED runs one.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <cstdint>
@@ -168,7 +168,7 @@ TEST_CASE("breakfast: given two order the last units, then one wins") {
   all_is_well(b, 2, put_in, true);
 }
 
-TEST_CASE("breakfast: whatever is ordered, canceled, delivered, changed, stopped and lost, in whatever order, all is well in the end") {
+TEST_CASE("breakfast: the invariants hold after any sequence of commands, stopped contexts and lost replies") {
   constexpr std::uint64_t catalogs = 3;
   std::size_t standing = 0, canceled_orders = 0, resumed = 0, taken_back = 0, started_late = 0;
   const bool all_seeds = crema::testing::under_seeds(200, [&](rng& random) {
@@ -190,7 +190,7 @@ TEST_CASE("breakfast: whatever is ordered, canceled, delivered, changed, stopped
         case 1:
         case 2: (void)b.tell(in_order, ++tried, order()); break;
         case 3:
-          if (some <= tried) (void)b.tell(in_order, some, order());  // a number that failed may be given again
+          if (some <= tried) (void)b.tell(in_order, some, order());  // a failed order's number may be reused
           break;
         case 4:
         case 5: (void)b.tell(in_order, some, value::of(cancel_order{})); break;
@@ -233,7 +233,7 @@ TEST_CASE("breakfast: whatever is ordered, canceled, delivered, changed, stopped
   }
 }
 
-TEST_CASE("breakfast: all that belongs to an order lives with its product, however many shards there are") {
+TEST_CASE("breakfast: an order's aggregates are in its product's shard, for any number of shards") {
   crema::testing::in_shards(breakfast, [](board& b, rng& random) {
     const auto joins = value::of(join{name{"guest"}, contact{}}), offered = value::of(register_catalog{"toast", 50, 0.1_dec});
     std::vector<std::int64_t> products, guests;

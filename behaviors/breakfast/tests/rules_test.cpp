@@ -60,7 +60,7 @@ deliveries at_the_door(bool auto_ship) { return deliveries{}.where("autoShip", a
 
 }  // namespace
 
-TEST_CASE("breakfast customer: given nothing, when joined, then the customer is there with all that was said") {
+TEST_CASE("breakfast customer: given nothing, when joined, then the customer exists with all submitted fields") {
   const auto e = only<customer_joined>(customers{}.when(join{ann}));
   CHECK(same(e, has_joined));
   const auto after = customers::of(e);
@@ -68,11 +68,11 @@ TEST_CASE("breakfast customer: given nothing, when joined, then the customer is 
   CHECK(same(after.state, customer{ann, left{false}, own_number{11}}));
 }
 
-TEST_CASE("breakfast customer: given a customer, when joined again, then it is refused") {
+TEST_CASE("breakfast customer: given a customer, when joined again, then it is rejected") {
   customers::of(has_joined).when(join{ann}).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("breakfast customer: given a customer, when replaced, then what was left out is gone") {
+TEST_CASE("breakfast customer: given a customer, when replaced, then omitted fields are cleared") {
   const auto e = only<customer_changed>(customers::of(has_joined).when(replace_customer{name{"Bea"}, contact{.address = "Side Street 2"}}));
   CHECK(same(e, customer_changed{customer_facts{name{"Bea"}, contact{.address = "Side Street 2"}}, {11}}));
   CHECK(
@@ -94,7 +94,7 @@ TEST_CASE("breakfast customer: given a customer, when changed, then only what wa
              customer{customer_facts{name{"Bea"}, contact{.age = 1}}, {false}, {11}}));
 }
 
-TEST_CASE("breakfast customer: given a customer, when leaving, then the customer is gone") {
+TEST_CASE("breakfast customer: given a customer, when leaving, then the customer is archived") {
   const auto e = only<customer_left>(customers::of(has_joined).when(leave{}));
   CHECK(same(e, may_have_executed));
   const auto after = customers::of(has_joined, e);
@@ -103,11 +103,11 @@ TEST_CASE("breakfast customer: given a customer, when leaving, then the customer
   CHECK_FALSE(archived(customers::of(has_joined).state));
 }
 
-TEST_CASE("breakfast customer: given a customer, when checked, then it answers who that is and changes nothing") {
+TEST_CASE("breakfast customer: given a customer, when checked, then it returns the customer and changes nothing") {
   CHECK(same(only_answer<customer_joined>(customers::of(has_joined).when(check_customer{})), has_joined));
 }
 
-TEST_CASE("breakfast customer: given nobody or one who has left, then there is nobody to replace, change, check or let go") {
+TEST_CASE("breakfast customer: given a missing or former customer, then replacing, changing, checking and leaving fail") {
   for (const auto& past : {customers{}, customers::of(has_joined, may_have_executed)}) {
     past.when(replace_customer{ann}).then_rejected(rejection_kind::not_found);
     past.when(change_customer{new_contact{.name = "Bea"}}).then_rejected(rejection_kind::not_found);
@@ -150,14 +150,14 @@ TEST_CASE("breakfast customer: limits hold for a partial change as for a whole c
   }
 }
 
-TEST_CASE("breakfast foodCatalog: given nothing, when registered, then it is there, and its whole stock is a change") {
+TEST_CASE("breakfast foodCatalog: given nothing, when registered, then it exists, and its initial stock counts as a change") {
   const auto e = only<catalog_registered>(catalogs{}.when(register_catalog{"toast", 100, 2.5_dec}));
   CHECK(same(e, was_registered));
   CHECK(same(catalogs::of(e).state, catalog{"toast", 100, 2.5_dec, false}));
   CHECK(catalogs::of(e).exists());
 }
 
-TEST_CASE("breakfast foodCatalog: given a catalogue, when registered again, then it is refused") {
+TEST_CASE("breakfast foodCatalog: given a catalogue, when registered again, then it is rejected") {
   catalogs::of(was_registered).when(register_catalog{"toast", 100, 2.5_dec}).then_rejected(rejection_kind::conflict);
 }
 
@@ -176,7 +176,7 @@ TEST_CASE("breakfast foodCatalog: given a catalogue, when changed, then only wha
   CHECK(same(only<catalog_changed>(past.when(change_catalog{})), catalog_changed{{"toast", 100, 2.5_dec, 0}}));
 }
 
-TEST_CASE("breakfast foodCatalog: given a catalogue, when removed, then it is gone") {
+TEST_CASE("breakfast foodCatalog: given a catalogue, when removed, then it is archived") {
   const auto e = only<catalog_removed>(catalogs::of(was_registered).when(remove_catalog{}));
   CHECK(same(e, was_removed));
   const auto after = catalogs::of(was_registered, e);
@@ -185,7 +185,7 @@ TEST_CASE("breakfast foodCatalog: given a catalogue, when removed, then it is go
   CHECK_FALSE(archived(catalogs::of(was_registered).state));
 }
 
-TEST_CASE("breakfast foodCatalog: given enough is left, when stock is taken, then so much less is left, down to none") {
+TEST_CASE("breakfast foodCatalog: given enough stock, when stock is taken, then it decreases by that quantity, down to zero") {
   const auto past = catalogs::of(was_registered);
   const auto e = only<stock_changed>(past.when(take_stock{20, 11}));
   CHECK(same(e, was_taken));
@@ -196,7 +196,7 @@ TEST_CASE("breakfast foodCatalog: given enough is left, when stock is taken, the
   past.followed_by(last).when(take_stock{1, 11}).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("breakfast foodCatalog: given too few are left, when stock is taken, then it is refused with what is left") {
+TEST_CASE("breakfast foodCatalog: given too few are left, when stock is taken, then it is rejected with what is left") {
   const auto r = catalogs::of(was_registered).when(take_stock{101, 11});
   r.then_rejected(rejection_kind::conflict);
   CHECK(r.why().detail.find("100") != std::string::npos);
@@ -247,7 +247,7 @@ TEST_CASE("breakfast foodCatalog: a partial change cannot set anything to null, 
   }
 }
 
-TEST_CASE("breakfast foodCatalog: a price is answered as a decimal") {
+TEST_CASE("breakfast foodCatalog: a price is returned as a decimal") {
   CHECK(answered(catalog{"toast", 100, 1000_dec, false}) == R"("name":"toast","stock":100,"price":1000.0)");
 }
 
@@ -284,7 +284,7 @@ TEST_CASE("breakfast order: the amount is the quantity times the price at which 
   CHECK(as<approve_pay>(asked(dimes.when(place_order{3, 1, 2})).command).amount == 0.3_dec);
 }
 
-TEST_CASE("breakfast order: given an order, when placed again, then it is refused") {
+TEST_CASE("breakfast order: given an order, when placed again, then it is rejected") {
   orders::of(was_ordered).when(twenty).then_rejected(rejection_kind::conflict);
   orders::of(was_ordered, was_canceled).when(twenty).then_rejected(rejection_kind::conflict);
 }
@@ -310,7 +310,7 @@ TEST_CASE("breakfast order: given nothing, when canceled, then there is no such 
   orders{}.when(cancel_order{}).then_rejected(rejection_kind::not_found);
 }
 
-TEST_CASE("breakfast order: given an order, when the delivery reports, then its status follows, the same report twice is nothing") {
+TEST_CASE("breakfast order: given an order, when the delivery reports, then its status follows, the same report twice changes nothing") {
   auto past = orders::of(was_ordered);
   for (const auto status : {delivery_status::started, delivery_status::completed}) {
     const auto e = only<order_status_changed>(past.when(note_delivery{status}));
@@ -326,7 +326,7 @@ TEST_CASE("breakfast order: given a canceled order or none, when the delivery re
   orders{}.when(note_delivery{delivery_status::started}).then_nothing();
 }
 
-TEST_CASE("breakfast order: the odd names are answered, and the even ones accepted too") {
+TEST_CASE("breakfast order: responses use the irregular field names, and requests may also use the regular ones") {
   CHECK(answered(orders::of(was_ordered).state) == R"("qty":20,"foodcaltalogid":1,"customerid":2,"status":null)");
   for (const auto& sent :
        {json{{"qty", 20}, {"foodcaltalogid", 1}, {"customerid", 2}}, json{{"qty", 20}, {"foodCatalogId", 1}, {"customerId", 2}}}) {
@@ -342,28 +342,28 @@ TEST_CASE("breakfast order: the odd names are answered, and the even ones accept
   CHECK(invalid(read_record(type, json{{"qty", 20}, {"foodcaltalogid", 1}}), "customerid"));
 }
 
-TEST_CASE("breakfast pay: given nothing, when to be approved, then it is Paid under the order's number") {
+TEST_CASE("breakfast pay: given nothing, when approval is requested, then it is Paid under the order's number") {
   const auto e = only<paid>(pays{}.when(to_pay));
   CHECK(same(e, was_paid));
   CHECK(same_facts(pays::of(e).state, was_paid));
   CHECK(answered(pays::of(e).state) == R"("orderid":11,"amout":20,"amount":50.0,"status":"Paid")");
 }
 
-TEST_CASE("breakfast pay: given Paid, when approved again, then nothing changes and the first approval is the answer") {
+TEST_CASE("breakfast pay: given Paid, when approved again, then nothing changes and the first approval is returned") {
   CHECK(same(only_answer<paid>(pays::of(was_paid).when(approve_pay{1, 1_dec, 1})), was_paid));
 }
 
-TEST_CASE("breakfast pay: given it was canceled, when to be approved, then it is refused") {
+TEST_CASE("breakfast pay: given it was canceled, when approval is requested, then it is rejected") {
   pays::of(was_paid, was_refunded).when(to_pay).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("breakfast pay: given it was voided, when to be approved, then it begins afresh") {
+TEST_CASE("breakfast pay: given it was voided, when approval is requested, then it starts over") {
   const auto past = pays::of(was_paid, was_voided);
   CHECK_FALSE(past.exists());
   CHECK(past.followed_by(only<paid>(past.when(to_pay))).exists());
 }
 
-TEST_CASE("breakfast pay: given Paid, when voided, then it is gone, when canceled, it is still there") {
+TEST_CASE("breakfast pay: given Paid, when voided, then it is archived, when canceled, it is still there") {
   const auto past = pays::of(was_paid);
   const auto voided = only<canceled>(past.when(void_pay{}));
   CHECK(same(voided, was_voided));
@@ -375,7 +375,7 @@ TEST_CASE("breakfast pay: given Paid, when voided, then it is gone, when cancele
   CHECK(answered(past.followed_by(refunded).state) == R"("orderid":11,"amout":20,"amount":50.0,"status":"Order Canceled-payment")");
 }
 
-TEST_CASE("breakfast pay: given no payment or one already taken back, when voided or canceled, then nothing changes") {
+TEST_CASE("breakfast pay: given no payment or one already reversed, when voided or canceled, then nothing changes") {
   for (const auto& past : {pays{}, pays::of(was_paid, was_refunded), pays::of(was_paid, was_voided)}) {
     past.when(void_pay{}).then_nothing();
     past.when(cancel_pay{}).then_nothing();
@@ -426,7 +426,7 @@ TEST_CASE("breakfast delivery: given it was sent by mistake, when put back, then
   CHECK(same(only<shipped>(past.when(start_delivery{})), was_shipped));
 }
 
-TEST_CASE("breakfast delivery: every other step of the team is refused with what it is and what it cannot become") {
+TEST_CASE("breakfast delivery: any other status change is rejected, naming the current and the requested status") {
   const auto refused = [](const deliveries& past, const auto& command, std::string_view is, std::string_view to) {
     const auto r = past.when(command);
     r.then_rejected(rejection_kind::conflict);
@@ -449,7 +449,8 @@ TEST_CASE("breakfast delivery: given nothing, or nothing but a cancel that faile
   }
 }
 
-TEST_CASE("breakfast delivery: given it has not arrived, when its order is canceled, then it is Cancelled-delivery, twice is nothing") {
+TEST_CASE(
+    "breakfast delivery: given it has not arrived, when its order is canceled, then it is Cancelled-delivery, twice changes nothing") {
   for (const auto& past : {deliveries::of(was_prepared), deliveries::of(was_prepared, was_shipped)}) {
     const auto e = only<delivery_canceled>(past.when(cancel_delivery{}));
     CHECK(same(e, was_stopped));
@@ -460,7 +461,7 @@ TEST_CASE("breakfast delivery: given it has not arrived, when its order is cance
   }
 }
 
-TEST_CASE("breakfast delivery: given it has arrived, when its order is canceled, then it is refused") {
+TEST_CASE("breakfast delivery: given it has arrived, when its order is canceled, then it is rejected") {
   deliveries::of(was_prepared, was_shipped, was_delivered).when(cancel_delivery{}).then_rejected(rejection_kind::conflict);
 }
 
@@ -522,7 +523,7 @@ TEST_CASE(
   CHECK(past.state.status == delivery_status::ordered);
 }
 
-TEST_CASE("breakfast delivery: what a cancel that came first says is still said after it was on disk") {
+TEST_CASE("breakfast delivery: the state left by an early cancel survives storage") {
   std::string bytes;
   encode_fields(type_of<delivery_canceled>(), &was_stopped_unknown, bytes);
   const auto back = as<delivery_canceled>(decode_fields(type_of<delivery_canceled>(), type_of<delivery_canceled>().version, bytes));
@@ -559,11 +560,11 @@ TEST_CASE("breakfast: a canceled delivery takes the payment back, and that gives
   CHECK(all[0].to == 1);
 }
 
-TEST_CASE("breakfast: a voided payment tells nobody: the stock of its order is given back by the chain") {
+TEST_CASE("breakfast: a voided payment sends no command, because the chain returns its order's stock") {
   CHECK(policy_commands(breakfast::breakfast(), was_voided).empty());
 }
 
-TEST_CASE("breakfast: what is left tells nobody") {
+TEST_CASE("breakfast: the remaining events send no commands") {
   const auto system = breakfast::breakfast();
   CHECK(policy_commands(system, was_canceled).empty());
   CHECK(policy_commands(system, order_status_changed{{20, 1, 2, delivery_status::started}}).empty());
@@ -575,14 +576,14 @@ TEST_CASE("breakfast: what is left tells nobody") {
   CHECK(system.notifications.empty());
 }
 
-TEST_CASE("breakfast: deliveries start by themselves unless told otherwise, and every event says me") {
+TEST_CASE("breakfast: deliveries start automatically by default, and every event has the attribute me") {
   const auto system = breakfast::breakfast();
   REQUIRE(system.settings.size() == 1);
   CHECK(defaults_of(system).at("autoShip") == setting_value(true));
   CHECK(system.event_attributes == std::vector<std::pair<std::string, bool>>{{"me", true}});
 }
 
-TEST_CASE("breakfast: an order is never gone, everything else can be") {
+TEST_CASE("breakfast: every aggregate except an order can be archived") {
   for (const auto& c : breakfast::breakfast().contexts) {
     INFO(c.name);
     CHECK(static_cast<bool>(c.archived) == (c.name != "order"));
@@ -624,17 +625,18 @@ TEST_CASE("breakfast foodCatalogViews: a catalogue's row adds up what its stock 
   CHECK(page.size() == 1);
 }
 
-TEST_CASE("breakfast foodCatalogViews: given an order's chain is still open, when another takes stock, then only what counts is shown") {
+TEST_CASE(
+    "breakfast foodCatalogViews: given an order's chain is still open, when another takes stock, then only confirmed changes are shown") {
   projection<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
   page.take(was_registered);
   page.take(stock_changed{{"toast", 75, 2.5_dec, -5, 11}});  // after 20 were taken by a chain that is still open
   CHECK(page.row().stock == 95);
-  page.take(was_taken);  // which counts now
+  page.take(was_taken);  // that chain is now confirmed
   CHECK(page.row().stock == 75);
 }
 
 TEST_CASE(
-    "breakfast foodCatalogViews: given the catalogue was changed while an order's chain was open, when the chain counts, then the change "
+    "breakfast foodCatalogViews: given the catalogue was changed during an order's chain, when the chain is confirmed, then the change "
     "stays") {
   projection<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
   page.take(was_registered);

@@ -1,5 +1,5 @@
-// The cafeteria as a whole, on the board (board.hpp). The invariants are in `all_is_well`. A failing case prints its seed; CREMA_SEED runs
-// one.
+// The whole cafeteria, run by the interpreter in board.hpp. The invariants are in `all_is_well`. A failing case prints its seed; CREMA_SEED
+// runs one.
 #include <catch2/catch.hpp>
 #include <cstdint>
 #include <map>

@@ -1,4 +1,4 @@
-// The cafeteria with a payment provider: the order's rules, and the whole on the board (board.hpp), where the test is the provider.
+// The cafeteria with a payment provider: the order's rules, and the whole system (board.hpp). The test acts as the provider.
 #include <catch2/catch.hpp>
 #include <map>
 #include <set>
@@ -150,7 +150,7 @@ TEST_CASE("paying: an unpaid order ends once") {
   waiting().followed_by(closed_as(order_status::expired)).when(cancel_order{}).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("paying: an order shows a refund only if it does not stand") {
+TEST_CASE("paying: an order shows a refund only if it is no longer valid") {
   const note_refund done{refund_state::refunded};
   const auto expired = waiting().followed_by(closed_as(order_status::expired));
   const auto was_refunded = compose<refund_changed>(closed_as(order_status::expired), done);
@@ -159,7 +159,7 @@ TEST_CASE("paying: an order shows a refund only if it does not stand") {
   waiting().followed_by(was_ordered).when(done).then_nothing();
 }
 
-TEST_CASE("paying: given an order that stands, when all of its money has gone back, then it is canceled") {
+TEST_CASE("paying: given a valid order, when it is fully refunded, then it is canceled") {
   CHECK(policy_command_names(cafeteria(), payments::checkout_refunded{}) ==
         std::vector<std::string>{"cancel_refunded_order", "note_refund"});
   CHECK(only<order_canceled>(waiting().followed_by(was_ordered).when(cancel_refunded_order{})).cancel_attempt == 1);
@@ -219,7 +219,7 @@ TEST_CASE("paying: given an order with lines, then provider and receipts agree o
   CHECK(o.refund == refund_state::refunded);
 }
 
-TEST_CASE("paying: whenever customers pay and cancel, the provider keeps the money of the orders that stand, and no other") {
+TEST_CASE("paying: for any timing of payments and cancels, the provider keeps only the money of valid orders") {
   std::set<std::string> ends;
   const bool has_run_all = under_seeds(60, [&](rng& random) {
     board b(cafeteria());

@@ -1,4 +1,4 @@
-// The cafeteria's rules, one aggregate at a time: given these events, when this command, then those events (or that refusal).
+// The cafeteria's rules, one aggregate at a time: given events, when a command, then events or a rejection.
 #include "behaviors/cafeteria/cafeteria.hpp"
 
 #include <catch2/catch.hpp>
@@ -99,7 +99,7 @@ TEST_CASE("order: given nothing, when placed and paid, then it is Ordered") {
   CHECK(orders::of(e).state.status == order_status::ordered);
 }
 
-TEST_CASE("order: given an order, when placed again, then it is refused") {
+TEST_CASE("order: given an order, when placed again, then it is rejected") {
   orders::of(was_ordered).with(was_paid).when(two_coffees).then_rejected(rejection_kind::conflict);
 }
 
@@ -134,13 +134,14 @@ TEST_CASE("order: given a second cancel, when the first one's failure comes late
   orders::of(was_ordered, was_canceled, was_reverted, second).when(revert_cancel{11, 1}).then_nothing();
 }
 
-TEST_CASE("order: given an order that stands or none, when a cancel is reverted, then nothing changes") {
+TEST_CASE("order: given an uncanceled or missing order, when a cancel is reverted, then nothing changes") {
   orders::of(was_ordered).when(revert_cancel{11, 0}).then_nothing();
   orders::of(was_ordered, was_canceled, was_reverted).when(revert_cancel{11, 1}).then_nothing();
   orders{}.when(revert_cancel{11, 1}).then_nothing();
 }
 
-TEST_CASE("payment: given nothing, when to be approved, then it asks to count the sale of this month, undone by uncounting it as void") {
+TEST_CASE(
+    "payment: given nothing, when approval is requested, then it asks to count the sale of this month, undone by uncounting it as void") {
   const auto r = payments{}.when(pay);
   REQUIRE(r.ok());
   CHECK(r->events.empty());
@@ -159,7 +160,8 @@ TEST_CASE("payment: given nothing, when to be approved, then it asks to count th
   CHECK(undo->voided);
 }
 
-TEST_CASE("payment: given nothing, when to be approved and the sale is counted, then it is PaymentApproved with what the drink needs") {
+TEST_CASE(
+    "payment: given nothing, when approval is requested and the sale is counted, then it is PaymentApproved with what the drink needs") {
   const auto e = only<payment_approved>(payments{}.with(was_counted).when(pay));
   CHECK(e.order_id == 11);
   CHECK(e.product_name == "coffee");
@@ -182,7 +184,7 @@ TEST_CASE("payment: given the month turns between asking and approving, then the
   CHECK(only<payment_approved>(late.when(pay)).yyyymm == "202102");
 }
 
-TEST_CASE("payment: given an approved payment, when approved again, then nothing changes and the first approval is the answer") {
+TEST_CASE("payment: given an approved payment, when approved again, then nothing changes and the first approval is returned") {
   const auto r = payments::of(was_paid).when(pay);
   r.then_nothing();
   const auto* answer = r->answer.as<payment_approved>();
@@ -192,11 +194,11 @@ TEST_CASE("payment: given an approved payment, when approved again, then nothing
   CHECK(answer->create_time == default_time);
 }
 
-TEST_CASE("payment: given a canceled payment, when to be approved, then it is refused") {
+TEST_CASE("payment: given a canceled payment, when approval is requested, then it is rejected") {
   payments::of(was_paid, was_refunded).when(pay).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("payment: given a voided payment, when to be approved, then it begins afresh") {
+TEST_CASE("payment: given a voided payment, when approval is requested, then it starts over") {
   const auto past = payments::of(was_paid, was_voided);
   CHECK_FALSE(past.exists());
   REQUIRE(past.when(pay).ok());
@@ -207,7 +209,7 @@ TEST_CASE("payment: given a voided payment, when to be approved, then it begins 
   CHECK(again.state.status == payment_status::payment_approved);
 }
 
-TEST_CASE("payment: given an approved payment, when voided, then it is canceled and gone") {
+TEST_CASE("payment: given an approved payment, when voided, then it is canceled and archived") {
   const auto e = only<payment_canceled>(payments::of(was_paid).when(void_payment{11}));
   CHECK(e.voided);
   CHECK(e.yyyymm == "202102");
@@ -223,7 +225,7 @@ TEST_CASE("payment: given an approved payment, when canceled, then it is Payment
   CHECK(payments::of(was_paid, e).state.status == payment_status::payment_canceled);
 }
 
-TEST_CASE("payment: given no payment or one already taken back, when voided or canceled, then nothing changes") {
+TEST_CASE("payment: given no payment or one already reversed, when voided or canceled, then nothing changes") {
   for (const auto& past : {payments{}, payments::of(was_paid, was_refunded), payments::of(was_paid, was_voided)}) {
     past.when(void_payment{11}).then_nothing();
     past.when(cancel_payment{11}).then_nothing();
@@ -404,7 +406,7 @@ TEST_CASE("cafeteria: the declaration is sound, and its numbering begins as what
   CHECK(contexts == first_contexts);
   CHECK(views == first_views);
   CHECK(system.contexts[2].resource->verbs.size() == 4);
-  CHECK(system.contexts[3].resource->verbs.empty());  // PUT /sumAmt is no outsider's call
+  CHECK(system.contexts[3].resource->verbs.empty());  // PUT /sumAmt is internal
 }
 
 TEST_CASE("cafeteria: event and row names are what is on disk") {

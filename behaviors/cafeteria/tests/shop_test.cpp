@@ -1,4 +1,4 @@
-// Features beyond the original project: a menu, its own days, and a report.
+// Features beyond the original project: a menu, business days, and a report.
 #include <catch2/catch.hpp>
 
 #include <crema/testing/given_when_then.hpp>
@@ -80,7 +80,7 @@ TEST_CASE("menu: a change leaves what it does not name, and a removed product is
   CHECK_FALSE(added.followed_by(only<product_removed>(added.when(remove_product{}))).exists());
 }
 
-TEST_CASE("shop: its own time zone counts before the node's, and a day stays within the month that was counted") {
+TEST_CASE("shop: its time zone overrides the node's, and a day stays within the month that was counted") {
   const auto in_seoul = aggregate_fixture<payment>{}
                             .with_reference(shop{"Asia/Seoul"})
                             .ahead_of_utc(std::chrono::hours(9), "Asia/Seoul")
@@ -130,7 +130,7 @@ TEST_CASE("shop: given an order, then the currency stays, whether the shop or th
     CHECK(only<shop_set_up>(past.with_reference(order{}).when(in_won)).currency == "KRW");
   }
   CHECK(by_setting.with_reference(order{}).when(zone_only).ok());
-  CHECK(aggregate_fixture<shop>{}.with_reference(order{}).when(in_euros).ok());  // its amounts had none
+  CHECK(aggregate_fixture<shop>{}.with_reference(order{}).when(in_euros).ok());  // the order's amounts had no currency
 }
 
 TEST_CASE("shop: given a currency, when it is left out, then that is refused") {

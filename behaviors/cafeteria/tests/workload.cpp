@@ -37,7 +37,7 @@ client_operation next(rng& random, const client_knowledge& known) {
            {"amt", random.below(5000)}}};
 }
 
-// One that ended unpaid has no payment, drink or sale.
+// An order that ended unpaid has no payment, drink or sale.
 std::map<std::uint64_t, order> orders_once_paid(const final_state& end) {
   auto all = end.rows<order>("order");
   for (const auto& [id, e] : end.recorded<order_closed>()) all.erase(id);

@@ -1,4 +1,4 @@
-// The hotel as a whole, on the board (board.hpp). A failing case prints its seed; CREMA_SEED runs one.
+// The whole hotel, run by the interpreter in board.hpp. A failing case prints its seed; CREMA_SEED runs one.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <cstdint>
@@ -150,7 +150,7 @@ TEST_CASE("hotel: given overlaps are rejected and the payment's answer is lost, 
   all_is_well(b, 4, "Hello", true);
 }
 
-TEST_CASE("hotel: given the alarm is stopped, when stays are booked and canceled, then all are told of it after it starts, once") {
+TEST_CASE("hotel: given the alarm is stopped, when stays are booked and canceled, then each notification is sent once after it starts") {
   board b(crema::hotel::hotel());
   rng random(1);
   b.set("rejectOverlaps", false);
@@ -165,7 +165,7 @@ TEST_CASE("hotel: given the alarm is stopped, when stays are booked and canceled
   all_is_well(b, 3, "Hello", false);
 }
 
-TEST_CASE("hotel: whatever is booked, canceled, removed, stopped and lost, in whatever order, all is well in the end") {
+TEST_CASE("hotel: the invariants hold after any sequence of commands, stopped contexts and lost replies") {
   std::size_t standing = 0, canceled = 0, taken_back = 0, released = 0;
   const bool all_seeds = crema::testing::under_seeds(200, [&](rng& random) {
     board b(crema::hotel::hotel());
@@ -183,7 +183,7 @@ TEST_CASE("hotel: whatever is booked, canceled, removed, stopped and lost, in wh
         case 1:
         case 2: (void)b.tell(in_book, ++tried, some_stay(random)); break;
         case 3:
-          if (some <= tried) (void)b.tell(in_book, some, some_stay(random));  // a number that failed may be given again
+          if (some <= tried) (void)b.tell(in_book, some, some_stay(random));  // a failed booking's number may be reused
           break;
         case 4:
         case 5: (void)b.tell(in_book, some, value::of(cancel_booking{})); break;
@@ -207,7 +207,7 @@ TEST_CASE("hotel: whatever is booked, canceled, removed, stopped and lost, in wh
   }
 }
 
-TEST_CASE("hotel: all that belongs to a booking lives with its room, however many shards there are") {
+TEST_CASE("hotel: a booking's aggregates are in its room's shard, for any number of shards") {
   crema::testing::in_shards(hotel, [](board& b, rng& random) {
     b.set("rejectOverlaps", true);
     for (int i = 0; i < 20; ++i) {

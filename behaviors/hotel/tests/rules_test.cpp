@@ -64,7 +64,7 @@ reserve_stay stay_of(std::int64_t booking, calendar_date from, calendar_date to)
 place_booking by_a_guest() { return compose<place_booking>(three_nights, sender{"[guest]"}); }
 
 books guest_asks() { return books{}.with_settings(defaults_of(hotel::hotel())); }
-/// The room was never registered, and overlaps are not looked for.
+/// The room was never registered, and overlaps are not checked.
 books at_the_desk() { return guest_asks().where("rejectOverlaps", false).with(room_registered{}); }
 
 }  // namespace
@@ -75,12 +75,12 @@ TEST_CASE("hotel room: given nothing, when registered, then it is Registered as 
   CHECK(same_facts(rooms::of(e).state, was_registered));
 }
 
-TEST_CASE("hotel room: given a room, registered or removed, when registered again, then it is refused") {
+TEST_CASE("hotel room: given a room, registered or removed, when registered again, then it is rejected") {
   rooms::of(was_registered).when(register_room{1500, 20, "Sea view"}).then_rejected(rejection_kind::conflict);
   rooms::of(was_registered, was_removed).when(register_room{1500, 20, "Sea view"}).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("hotel room: given a room, when removed, then it is Removed and still readable, twice is nothing") {
+TEST_CASE("hotel room: given a room, when removed, then it is Removed and still readable, twice changes nothing") {
   const auto e = only<room_removed>(rooms::of(was_registered).when(remove_room{}));
   CHECK(same(e, was_removed));
   const auto after = rooms::of(was_registered, e);
@@ -93,12 +93,12 @@ TEST_CASE("hotel room: given nothing, when removed, then there is no such room")
   rooms{}.when(remove_room{}).then_rejected(rejection_kind::not_found);
 }
 
-TEST_CASE("hotel room: given a room, when checked, then it answers what it is and changes nothing") {
+TEST_CASE("hotel room: given a room, when checked, then it returns the room and changes nothing") {
   for (const bool required : {false, true})
     CHECK(same(only_answer<room_registered>(rooms::of(was_registered).where("requireRoom", required).when(check_room{})), was_registered));
 }
 
-TEST_CASE("hotel room: given a removed room, when checked, then the booking's roomId is refused") {
+TEST_CASE("hotel room: given a removed room, when checked, then the booking's roomId is rejected") {
   for (const bool required : {false, true})
     rooms::of(was_registered, was_removed)
         .where("requireRoom", required)
@@ -106,7 +106,7 @@ TEST_CASE("hotel room: given a removed room, when checked, then the booking's ro
         .then_rejected(rejection_kind::invalid, "roomId");
 }
 
-TEST_CASE("hotel room: given a room was never registered, when checked, then it is nobody's, and refused where a room is required") {
+TEST_CASE("hotel room: given an unregistered room, when checked, then it has no host, and is rejected if a room is required") {
   CHECK_FALSE(only_answer<room_registered>(rooms{}.where("requireRoom", false).when(check_room{})).host_id.has_value());
   rooms{}.where("requireRoom", true).when(check_room{}).then_rejected(rejection_kind::invalid, "roomId");
 }
@@ -261,29 +261,29 @@ TEST_CASE("hotel book: given nothing, when canceled, then there is no such booki
   at_the_desk().when(cancel_booking{}).then_rejected(rejection_kind::not_found);
 }
 
-TEST_CASE("hotel pay: given nothing, when to be approved, then it is PayApproved") {
+TEST_CASE("hotel pay: given nothing, when approval is requested, then it is PayApproved") {
   const auto e = only<payment_approved>(payments{}.when(to_pay));
   CHECK(same(e, was_paid));
   CHECK(same_facts(payments::of(e).state, was_paid));
 }
 
-TEST_CASE("hotel pay: given PayApproved, when approved again, then nothing changes and the first approval is the answer") {
+TEST_CASE("hotel pay: given PayApproved, when approved again, then nothing changes and the first approval is returned") {
   auto other = to_pay;
   other.price = 1;
   CHECK(same(only_answer<payment_approved>(payments::of(was_paid).when(other)), was_paid));
 }
 
-TEST_CASE("hotel pay: given PayCanceled, when to be approved, then it is refused") {
+TEST_CASE("hotel pay: given PayCanceled, when approval is requested, then it is rejected") {
   payments::of(was_paid, was_refunded).when(to_pay).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("hotel pay: given a voided payment, when to be approved, then it begins afresh") {
+TEST_CASE("hotel pay: given a voided payment, when approval is requested, then it starts over") {
   const auto past = payments::of(was_paid, was_voided);
   CHECK_FALSE(past.exists());
   CHECK(past.followed_by(only<payment_approved>(past.when(to_pay))).exists());
 }
 
-TEST_CASE("hotel pay: given PayApproved, when voided, then it is canceled and gone, when canceled, it is PayCanceled and still there") {
+TEST_CASE("hotel pay: given PayApproved, when voided, then it is canceled and archived, when canceled, it is PayCanceled and still there") {
   const auto past = payments::of(was_paid);
   const auto voided = only<payment_canceled>(past.when(void_payment{}));
   CHECK(same(voided, was_voided));
@@ -295,7 +295,7 @@ TEST_CASE("hotel pay: given PayApproved, when voided, then it is canceled and go
   CHECK(past.followed_by(canceled).state.status == pay_status::canceled);
 }
 
-TEST_CASE("hotel pay: given no payment or one already taken back, when voided or canceled, then nothing changes") {
+TEST_CASE("hotel pay: given no payment or one already reversed, when voided or canceled, then nothing changes") {
   for (const auto& past : {payments{}, payments::of(was_paid, was_refunded), payments::of(was_paid, was_voided)}) {
     past.when(void_payment{}).then_nothing();
     past.when(cancel_payment{}).then_nothing();
@@ -318,7 +318,7 @@ TEST_CASE("hotel alarm: given it was sent, when sent again, then nothing changes
       .then_nothing();
 }
 
-TEST_CASE("hotel alarm: all that one receiver is told of one booking has one key") {
+TEST_CASE("hotel alarm: all notifications to one receiver about one booking share a key") {
   const send_alarm c{11, 4711, "guest 10", booking_step::booked};
   auto other = c;
   CHECK(alarm_key(other) == alarm_key(c));
@@ -360,7 +360,7 @@ TEST_CASE("hotel calendar: given a stay, when another one only touches it, then 
   CHECK(listed(past.state) == "20210504-20210505#13 20210505-20210508#11 20210508-20210509#12");
 }
 
-TEST_CASE("hotel calendar: given a stay, when another one shares a night with it, then it is refused with the room and the days") {
+TEST_CASE("hotel calendar: given a stay, when another one shares a night with it, then it is rejected with the room and the days") {
   const auto past = calendars::of(was_reserved);
   const std::vector<std::pair<calendar_date, calendar_date>> overlaps{
       {may_5, may_8},                                 // the same
@@ -394,7 +394,7 @@ TEST_CASE("hotel calendar: a stay over the end of a year overlaps what is in the
   CHECK(past.when(stay_of(2, {20220102}, {20220103})).ok());
 }
 
-TEST_CASE("hotel calendar: given a stay, when its booking reserves again, then nothing changes and the stay is the answer") {
+TEST_CASE("hotel calendar: given a stay, when its booking reserves again, then nothing changes and the stay is returned") {
   CHECK(same(only_answer<stay_reserved>(calendars::of(was_reserved).when(stay_of(11, may_5, may_8))), was_reserved));
 }
 
@@ -426,7 +426,7 @@ TEST_CASE(
   past.when(release_stay{1, 14, may_9}).then_nothing();
 }
 
-TEST_CASE("hotel calendar: given it is full, when a stay is reserved, then it is refused, and after a release there is room") {
+TEST_CASE("hotel calendar: given it is full, when a stay is reserved, then it is rejected, and after a release there is room") {
   calendars past;
   std::int64_t booking = 0;
   const auto day = [](std::int64_t n) { return calendar_date{static_cast<std::int32_t>(20300101 + n)}; };  // any ascending numbers will do
@@ -458,7 +458,7 @@ TEST_CASE("hotel calendar: each room has its own") {
   CHECK(key_of(value::of(release_stay{1, 11})) == calendar_key(1));
 }
 
-TEST_CASE("hotel: guest and host are told of the booking and of the payment") {
+TEST_CASE("hotel: guest and host are notified of the booking and of the payment") {
   const auto system = hotel::hotel();
   const auto booking = policy_commands(system, was_booked);
   REQUIRE(booking.size() == 2);
@@ -471,7 +471,7 @@ TEST_CASE("hotel: guest and host are told of the booking and of the payment") {
   for (const auto& t : booking) CHECK(t.key == alarm_key(as<send_alarm>(t.command)));
 }
 
-TEST_CASE("hotel: given neither guest nor host is known, then their roles are told") {
+TEST_CASE("hotel: given neither guest nor host is known, then their roles are notified") {
   auto e = was_booked;
   e.guest_id = e.host_id = std::nullopt;
   const auto all = policy_commands(hotel::hotel(), e);
@@ -480,7 +480,7 @@ TEST_CASE("hotel: given neither guest nor host is known, then their roles are to
   CHECK(as<send_alarm>(all[1].command).to == "host");
 }
 
-TEST_CASE("hotel: the notification carries what the caller calls the booking, and its key the booking's number") {
+TEST_CASE("hotel: the notification has the caller's booking id, and its key has the booking's number") {
   auto e = was_booked;
   e.book_id = 4711;
   const auto all = policy_commands(hotel::hotel(), e, 12);
@@ -489,7 +489,7 @@ TEST_CASE("hotel: the notification carries what the caller calls the booking, an
   CHECK(as<send_alarm>(all[0].command).booking == 12);
 }
 
-TEST_CASE("hotel: a canceled booking cancels its payment and tells the guest, the calendar hears of it only where it knew it") {
+TEST_CASE("hotel: a canceled booking cancels its payment, notifies the guest, and updates the calendar only if it has the stay") {
   const auto system = hotel::hotel();
   CHECK(policy_command_names(system, was_canceled) == std::vector<std::string>{"cancel_payment", "send_alarm"});
   const auto all = policy_commands(system, was_canceled_by_calendar);
@@ -501,7 +501,7 @@ TEST_CASE("hotel: a canceled booking cancels its payment and tells the guest, th
   CHECK(same(as<send_alarm>(all[2].command), send_alarm{11, 11, "guest 10", booking_step::canceled}));
 }
 
-TEST_CASE("hotel: the guest is told of a canceled payment, and nobody of a voided one") {
+TEST_CASE("hotel: the guest is notified of a canceled payment, and a voided payment causes no notification") {
   const auto system = hotel::hotel();
   const auto all = policy_commands(system, was_refunded);
   REQUIRE(all.size() == 1);
@@ -509,7 +509,7 @@ TEST_CASE("hotel: the guest is told of a canceled payment, and nobody of a voide
   CHECK(policy_commands(system, was_voided).empty());
 }
 
-TEST_CASE("hotel: rooms, stays and sent notifications tell no context anything") {
+TEST_CASE("hotel: rooms, stays and sent notifications cause no commands") {
   const auto system = hotel::hotel();
   CHECK(policy_commands(system, was_registered).empty());
   CHECK(policy_commands(system, was_removed).empty());
@@ -518,7 +518,7 @@ TEST_CASE("hotel: rooms, stays and sent notifications tell no context anything")
   CHECK(policy_commands(system, was_notified).empty());
 }
 
-TEST_CASE("hotel: what was notified goes out to the person, and waits while alarm is stopped") {
+TEST_CASE("hotel: a notification is delivered to its receiver, and waits while alarm is stopped") {
   const auto system = hotel::hotel();
   REQUIRE(system.notifications.size() == 1);
   const auto& n = system.notifications.front();
@@ -543,7 +543,7 @@ TEST_CASE("hotel: by default any room can be booked, its nights are sold once, a
   }
 }
 
-TEST_CASE("hotel: only a voided payment is gone") {
+TEST_CASE("hotel: only a voided payment is archived") {
   const auto system = hotel::hotel();
   for (const auto& c : system.contexts) CHECK(static_cast<bool>(c.archived) == (c.name == "pay"));
   const auto refunded = payments::of(was_paid, was_refunded).state, voided = payments::of(was_paid, was_voided).state;
@@ -567,13 +567,13 @@ TEST_CASE("hotel mypage: a booking's row follows booking and payment, in either 
   CHECK(page.size() == 1);
 }
 
-TEST_CASE("hotel mypage: what is canceled without a row makes none") {
+TEST_CASE("hotel mypage: a cancellation without a row creates no row") {
   projection<mypage> page(hotel::hotel(), "mypage");
   page.take(was_canceled).take(was_refunded);
   CHECK(page.size() == 0);
 }
 
-TEST_CASE("hotel: dates come in three forms and are answered in one") {
+TEST_CASE("hotel: dates are accepted in three formats and returned in one") {
   const nlohmann::json body{{"roomId", 1}, {"price", 1000}};
   for (const auto& form : {nlohmann::json(20210505), nlohmann::json("20210505"), nlohmann::json("2021-05-05")}) {
     auto sent = body;

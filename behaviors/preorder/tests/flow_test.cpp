@@ -1,4 +1,4 @@
-// The pre-reservations as a whole, on the board (board.hpp). A failing case prints its seed; CREMA_SEED runs one.
+// The whole pre-reservation system, run by the interpreter in board.hpp. A failing case prints its seed; CREMA_SEED runs one.
 #include <catch2/catch.hpp>
 #include <chrono>
 #include <cstdint>
@@ -103,7 +103,7 @@ void all_is_well(const board& b, std::uint64_t tried, const std::set<std::uint64
 
 }  // namespace
 
-TEST_CASE("preorder: given the payment is stopped or its answer lost, then the reservation is history, and no receipt is ever issued") {
+TEST_CASE("preorder: given the payment is stopped or its reply is lost, then the reservation is archived, and no receipt is issued") {
   for (const bool stopped : {false, true}) {
     board b(crema::preorder::preorder());
     rng random(1);
@@ -135,7 +135,7 @@ TEST_CASE("preorder: given the receipt comes days after the payment, then the ph
   all_is_well(b, 1, {1});
 }
 
-TEST_CASE("preorder: whatever is reserved, cancelled, stopped and lost, in whatever order, all is well in the end") {
+TEST_CASE("preorder: the invariants hold after any sequence of commands, stopped contexts and lost replies") {
   std::size_t standing = 0, cancelled = 0, unpaid = 0, taken_back = 0;
   const bool all_seeds = crema::testing::under_seeds(200, [&](rng& random) {
     board b(crema::preorder::preorder());
@@ -172,7 +172,7 @@ TEST_CASE("preorder: whatever is reserved, cancelled, stopped and lost, in whate
   }
 }
 
-TEST_CASE("preorder: all that belongs to a reservation lives in its shard, however many there are") {
+TEST_CASE("preorder: a reservation's aggregates share its shard, for any number of shards") {
   crema::testing::in_shards(preorder, [](board& b, rng& random) {
     for (int i = 0; i < 20; ++i) {
       const auto wanted = phone(static_cast<std::int64_t>(random.below(5)) + 1);

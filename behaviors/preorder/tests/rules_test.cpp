@@ -60,7 +60,7 @@ TEST_CASE("preorder reservation: given nothing, when reserved, then it asks for 
   CHECK(a.undo.as<void_payment>() != nullptr);
 }
 
-TEST_CASE("preorder reservation: given the payment fails, then created and cancelled are recorded all the same, and it is gone") {
+TEST_CASE("preorder reservation: given the payment fails, then created and cancelled are recorded anyway, and it is archived") {
   const auto r = reservations{}.when(a_phone);
   REQUIRE(r.ok());
   REQUIRE(r->if_rejected.size() == 2);
@@ -84,7 +84,7 @@ TEST_CASE("preorder reservation: given it is paid, when reserved, then it is cre
   CHECK(same_facts(after.state, was_created));
 }
 
-TEST_CASE("preorder reservation: given only a user, when reserved, then nothing else is made up and the status is order") {
+TEST_CASE("preorder reservation: given only a user, when reserved, then no other field is filled in and the status is order") {
   reserve c;
   c.user_id = 1;
   CHECK(same(as<pay_reservation>(asked(reservations{}.when(c)).command), pay_reservation{11, 1, {}, {}}));
@@ -92,7 +92,7 @@ TEST_CASE("preorder reservation: given only a user, when reserved, then nothing 
   CHECK(same(e, reservation_created{{1, {}, {}, {}, "order", default_time, default_time, false, false}}));
 }
 
-TEST_CASE("preorder reservation: the caller's status is kept, but for the one that says cancelled") {
+TEST_CASE("preorder reservation: the caller's status is kept, unless it is cancelled") {
   auto c = a_phone;
   c.status = "my wish";
   CHECK(only<reservation_created>(reservations{}.with(was_paid).when(c)).status == "my wish");
@@ -101,12 +101,12 @@ TEST_CASE("preorder reservation: the caller's status is kept, but for the one th
   reservations{}.with(was_paid).when(c).then_rejected(rejection_kind::invalid, "status");
 }
 
-TEST_CASE("preorder reservation: given a reservation, when reserved again, then it is refused") {
+TEST_CASE("preorder reservation: given a reservation, when reserved again, then it is rejected") {
   reservations::of(was_created).when(a_phone).then_rejected(rejection_kind::conflict);
   reservations::of(was_created).with(was_paid).when(a_phone).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("preorder reservation: given a reservation, when cancelled, then it is gone and tells when") {
+TEST_CASE("preorder reservation: given a reservation, when cancelled, then it is archived with the time of cancellation") {
   const auto past = reservations::of(was_created).at(later);
   const auto e = only<reservation_cancelled>(past.when(cancel_reservation{}));
   CHECK(same(e, was_cancelled));
@@ -119,18 +119,18 @@ TEST_CASE("preorder reservation: given nothing or a cancelled one, when cancelle
     past.when(cancel_reservation{}).then_rejected(rejection_kind::not_found);
 }
 
-TEST_CASE("preorder payment: given nothing, when to be paid, then it is paid") {
+TEST_CASE("preorder payment: given nothing, when payment is requested, then it is paid") {
   const auto e = only<payment_created>(payments{}.when(to_pay));
   CHECK(same(e, was_paid));
   CHECK(payments::of(e).exists());
   CHECK(same_facts(payments::of(e).state, was_paid));
 }
 
-TEST_CASE("preorder payment: given it is paid, when to be paid again, then nothing changes and the first payment is the answer") {
+TEST_CASE("preorder payment: given it is paid, when payment is requested again, then nothing changes and the first payment is returned") {
   CHECK(same(only_answer<payment_created>(payments::of(was_paid).at(later).when(pay_reservation{11, 8, {.price = 1}, {}})), was_paid));
 }
 
-TEST_CASE("preorder payment: given it is paid, when voided or cancelled, then it is payment_cancelled and gone") {
+TEST_CASE("preorder payment: given it is paid, when voided or cancelled, then it is payment_cancelled and archived") {
   const auto past = payments::of(was_paid).at(later);
   const auto voided = only<payment_cancelled>(past.when(void_payment{}));
   CHECK(same(voided, was_voided));
@@ -142,14 +142,14 @@ TEST_CASE("preorder payment: given it is paid, when voided or cancelled, then it
   CHECK_FALSE(archived(past.state));
 }
 
-TEST_CASE("preorder payment: given no payment or one already taken back, when voided or cancelled, then nothing changes") {
+TEST_CASE("preorder payment: given no payment or one already reversed, when voided or cancelled, then nothing changes") {
   for (const auto& past : {payments{}, payments::of(was_paid, was_refunded), payments::of(was_paid, was_voided)}) {
     past.when(void_payment{}).then_nothing();
     past.when(cancel_payment{}).then_nothing();
   }
 }
 
-TEST_CASE("preorder payment: given a voided payment, when to be paid, then it begins afresh") {
+TEST_CASE("preorder payment: given a voided payment, when payment is requested, then it starts over") {
   const auto past = payments::of(was_paid, was_voided).at(later);
   const auto e = only<payment_created>(past.when(to_pay));
   CHECK(e.created_at == later);
@@ -169,7 +169,7 @@ TEST_CASE("preorder receipt: given a receipt, when issued again, then nothing ch
   receipts::of(was_issued).when(to_issue).then_nothing();
 }
 
-TEST_CASE("preorder receipt: given a receipt, when cancelled, then it is receipt_cancelled and gone, twice is nothing") {
+TEST_CASE("preorder receipt: given a receipt, when cancelled, then it is receipt_cancelled and archived, twice changes nothing") {
   constexpr timestamp much_later{later.ms + 1};
   const auto past = receipts::of(was_issued).at(much_later);
   const auto e = only<receipt_cancelled>(past.when(cancel_receipt{}));
@@ -201,14 +201,14 @@ TEST_CASE("preorder card: dashes and blanks do not count, wherever they are") {
   CHECK_FALSE(masked_card("            ").has_value());
 }
 
-TEST_CASE("preorder card: anything else in it makes it no card number, a masked one too") {
+TEST_CASE("preorder card: a number with any other character is invalid, including a masked number") {
   for (const auto* sent : {"1234-5678-9012-123a", "1234567890121234x", "x1234567890121234", "1234.5678.9012.1234", "1234\t5678 9012 1234",
                            "1234-****-****-1234", "１２３４５６７８９０１２"})
     CHECK_FALSE(masked_card(sent).has_value());
   CHECK_FALSE(masked_card(std::string_view("123456789012\0", 13)).has_value());
 }
 
-TEST_CASE("preorder card: what was sent as a number is nowhere in the command, its bytes or its JSON") {
+TEST_CASE("preorder card: the submitted number does not appear in the command, its bytes or its JSON") {
   const auto& type = type_of<reserve>();
   for (const auto& sent : {json("1234-5678-9012-1234"), json("1234 5678 9012 1234"), json("1234567890121234"), json(1234567890121234)}) {
     const auto r = read_record(type, json{{"userId", 7}, {"cardNo", sent}});
@@ -222,7 +222,7 @@ TEST_CASE("preorder card: what was sent as a number is nowhere in the command, i
   }
 }
 
-TEST_CASE("preorder card: a refused number is nowhere in the refusal") {
+TEST_CASE("preorder card: a rejected number is nowhere in the rejection") {
   const std::vector<json> refused{"1234-5678-901",
                                   digits(11),
                                   digits(20),
@@ -248,7 +248,7 @@ TEST_CASE("preorder card: a refused number is nowhere in the refusal") {
   CHECK(misspelt.why().detail.find("1234") == std::string::npos);
 }
 
-TEST_CASE("preorder card: none is sent, or null, and none is kept") {
+TEST_CASE("preorder card: an omitted or null number is not stored") {
   for (const auto& sent : {json{{"userId", 7}}, json{{"userId", 7}, {"cardNo", nullptr}}}) {
     const auto r = read_record(type_of<reserve>(), sent);
     REQUIRE(r.ok());
@@ -296,7 +296,7 @@ TEST_CASE("preorder: a cancelled reservation cancels its payment, and that its r
   CHECK(policy_command_names(system, was_refunded) == std::vector<std::string>{"cancel_receipt"});
 }
 
-TEST_CASE("preorder: a reservation that was never paid and a voided payment tell nobody, nor does what is left") {
+TEST_CASE("preorder: an unpaid reservation, a voided payment and the remaining events send no commands") {
   const auto system = preorder::preorder();
   CHECK(policy_commands(system, was_unpaid).empty());
   CHECK(policy_commands(system, was_voided).empty());
@@ -307,7 +307,7 @@ TEST_CASE("preorder: a reservation that was never paid and a voided payment tell
   CHECK(system.settings.empty());
 }
 
-TEST_CASE("preorder: what is cancelled leaves its collection") {
+TEST_CASE("preorder: a cancelled aggregate is removed from its collection") {
   const auto system = preorder::preorder();
   const auto stands = reservations::of(was_created).state, went = reservations::of(was_created, was_cancelled).state;
   CHECK_FALSE(system.context_named("prereservation").archived(&stands));
@@ -350,13 +350,13 @@ TEST_CASE("preorder myReservations: a cancel or a receipt without a reservation 
   CHECK(page.size() == 0);
 }
 
-TEST_CASE("preorder: the hidden marks are not answered") {
+TEST_CASE("preorder: responses omit the hidden flags") {
   CHECK(answered(reservations::of(was_created).state) ==
         R"("userId":7,"userAddress":"Main Street 1","productId":3,"productName":"Phone","price":900,"cardNo":"1234-****-****-1234",)"
         R"("status":"order","createdAt":"2021-02-25T04:28:24.716+0000","modifiedAt":"2021-02-25T04:28:24.716+0000")");
   for (const auto* type : preorder::preorder().all_types())
     for (const auto& f : type->fields) {
-      if (type == &type_of<notification>()) continue;  // of every system
+      if (type == &type_of<notification>()) continue;  // shared by all systems
       INFO(type->name << "." << f.name);
       CHECK(f.hidden == (f.name == "cancelled" || f.name == "unpaid" || f.name == "voided" || f.name == sender::field_name));
     }

@@ -1,4 +1,4 @@
-// The rewards as a whole, on the board (board.hpp). A failing case prints its seed; CREMA_SEED runs one.
+// The whole rewards system, run by the interpreter in board.hpp. A failing case prints its seed; CREMA_SEED runs one.
 #include <catch2/catch.hpp>
 #include <cstdint>
 #include <string>
@@ -101,7 +101,7 @@ TEST_CASE("rewards: given the gift's answer is lost, when the wallet is exchange
   CHECK(w->status == wallet_status::created);
   CHECK_FALSE(page->gift_id);
   b.answer_is_lost = [](const value&) { return false; };
-  REQUIRE_FALSE(b.tell(in_wallet, 1, value::of(exchange_wallet{})));  // before the undo had arrived by itself
+  REQUIRE_FALSE(b.tell(in_wallet, 1, value::of(exchange_wallet{})));  // before the undo is delivered
   REQUIRE(b.tell(in_wallet, 1, value::of(exchange_wallet{})));
   crema::testing::drain(b, random);
   all_is_well(b, 1);
@@ -120,7 +120,7 @@ TEST_CASE("rewards: given the reward is stopped, when missions are achieved, the
   all_is_well(b, 2);
 }
 
-TEST_CASE("rewards: whatever is achieved, exchanged, stopped and lost, in whatever order, all is well in the end") {
+TEST_CASE("rewards: the invariants hold after any sequence of commands, stopped contexts and lost replies") {
   std::size_t exchanged = 0, taken_back = 0;
   const bool all_seeds = crema::testing::under_seeds(200, [&](rng& random) {
     board b(crema::rewards::rewards());
@@ -154,7 +154,7 @@ TEST_CASE("rewards: whatever is achieved, exchanged, stopped and lost, in whatev
   }
 }
 
-TEST_CASE("rewards: all that belongs to a mission lives in its shard, however many there are") {
+TEST_CASE("rewards: a mission's aggregates share its shard, for any number of shards") {
   crema::testing::in_shards(rewards, [](board& b, rng& random) {
     for (int i = 0; i < 20; ++i) {
       const auto achieved = achieved_by(static_cast<std::int64_t>(random.below(5)) + 1);

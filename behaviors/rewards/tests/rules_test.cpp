@@ -46,7 +46,7 @@ TEST_CASE("rewards mission: given nothing, when achieved, then it is Achieved by
   CHECK(same_facts(after.state, was_achieved));
 }
 
-TEST_CASE("rewards mission: given a mission, when achieved again, then it is refused") {
+TEST_CASE("rewards mission: given a mission, when achieved again, then it is rejected") {
   missions::of(was_achieved).when(achieve_mission{7, mission_status::achieved}).then_rejected(rejection_kind::conflict);
 }
 
@@ -111,7 +111,7 @@ TEST_CASE("rewards wallet: given Created and the gift is handed out, when exchan
   CHECK(same_facts(wallets::of(was_created, e).state, was_emptied));
 }
 
-TEST_CASE("rewards wallet: given Exchanged, when exchanged again, then it is refused and no gift is asked for") {
+TEST_CASE("rewards wallet: given Exchanged, when exchanged again, then it is rejected and no gift is asked for") {
   wallets::of(was_created, was_emptied).when(exchange_wallet{}).then_rejected(rejection_kind::conflict);
   wallets::of(was_created, was_emptied).with(was_handed_out).when(exchange_wallet{}).then_rejected(rejection_kind::conflict);
 }
@@ -130,11 +130,11 @@ TEST_CASE("rewards gift: given nothing, when exchanged, then it is handed out fo
   CHECK_FALSE(archived(after.state));
 }
 
-TEST_CASE("rewards gift: given a gift, when exchanged again, then there is no second one and the first is the answer") {
+TEST_CASE("rewards gift: given a gift, when exchanged again, then there is no second one and the first is returned") {
   CHECK(same(only_answer<gift_exchanged>(gifts::of(was_handed_out).when(exchange_gift{11})), was_handed_out));
 }
 
-TEST_CASE("rewards gift: given a gift, when returned, then it is gone") {
+TEST_CASE("rewards gift: given a gift, when returned, then it is archived") {
   const auto e = only<gift_returned>(gifts::of(was_handed_out).when(return_gift{}));
   CHECK(same(e, was_returned));
   const auto after = gifts::of(was_handed_out, e);
@@ -169,7 +169,7 @@ TEST_CASE("rewards: an allocated reward creates its wallet and tells its mission
   for (const auto& t : all) CHECK_FALSE(t.to.has_value());
 }
 
-TEST_CASE("rewards: an exchanged wallet exchanges its reward, and nothing else tells anybody") {
+TEST_CASE("rewards: an exchanged wallet exchanges its reward, and the remaining events send no commands") {
   const auto system = rewards::rewards();
   CHECK(policy_command_names(system, was_emptied) == std::vector<std::string>{"exchange_reward"});
   CHECK(policy_command_names(system, was_rewarded).empty());
@@ -181,7 +181,7 @@ TEST_CASE("rewards: an exchanged wallet exchanges its reward, and nothing else t
   CHECK(system.settings.empty());
 }
 
-TEST_CASE("rewards: only the gift can be gone") {
+TEST_CASE("rewards: only the gift can be archived") {
   const auto system = rewards::rewards();
   for (const auto& c : system.contexts) CHECK(static_cast<bool>(c.archived) == (c.name == "gift"));
   const gift handed_out{11, gift_status::exchanged, false}, returned{11, gift_status::exchanged, true};
@@ -207,7 +207,7 @@ TEST_CASE("rewards mypage: a mission's row gathers its reward, wallet and gift a
   CHECK(page.size() == 1);
 }
 
-TEST_CASE("rewards mypage: each mission has its own row, and what belongs to no mission makes none") {
+TEST_CASE("rewards mypage: each mission has its own row, and an event without a mission creates none") {
   projection<mypage> page(rewards::rewards(), "mypage");
   page.take(was_achieved, 1).take(was_achieved, 2).take(was_allocated, 2);
   CHECK_FALSE(page.row(1).reward_id.has_value());
@@ -216,7 +216,7 @@ TEST_CASE("rewards mypage: each mission has its own row, and what belongs to no 
   CHECK(page.size() == 2);
 }
 
-TEST_CASE("rewards: a mission is answered with its reward's number, null until there is one") {
+TEST_CASE("rewards: a mission's response has its reward's number, or null until there is one") {
   CHECK(answered(missions::of(was_achieved).state) == R"("customerId":7,"rewardId":null,"status":"Achieved")");
 }
 

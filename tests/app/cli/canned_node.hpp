@@ -1,4 +1,4 @@
-// A peer that takes one request and gives one fixed answer.
+// A server that accepts one request and sends one fixed response.
 #pragma once
 
 #include <boost/asio/buffer.hpp>
@@ -13,14 +13,14 @@ namespace crema::cli {
 
 class canned_node {
  public:
-  /// `missing`: bytes that the answer promises beyond its body before the connection ends.
+  /// `missing`: bytes that the response declares, but does not send before the connection closes.
   canned_node(std::string status, std::string body, std::size_t missing = 0)
       : acceptor_(context_, {boost::asio::ip::address_v4::loopback(), 0}),
         thread_([this, text = "HTTP/1.1 " + status + "\r\nContent-Length: " + std::to_string(body.size() + missing) + "\r\n\r\n" + body] {
           serve(text);
         }) {}
   ~canned_node() {
-    // A call that never came must not leave the thread waiting for it.
+    // Unblock the thread if no request ever arrived.
     boost::system::error_code ignored;
     boost::asio::io_context own;
     boost::asio::ip::tcp::socket wake(own);
@@ -32,7 +32,7 @@ class canned_node {
   canned_node& operator=(const canned_node&) = delete;
 
   std::string url() const { return "http://127.0.0.1:" + std::to_string(acceptor_.local_endpoint().port()); }
-  /// What came, once the answer is out.
+  /// Returns the request, once the response is sent.
   std::string request() {
     join();
     return request_;

@@ -61,7 +61,7 @@ outcome_of_run crema(std::vector<std::string> words, seen* what = nullptr) {
 }
 
 struct described_command {
-  std::vector<std::string> words;  ///< with something for whatever it requires
+  std::vector<std::string> words;  ///< with a value for each required argument
   std::string help;
 };
 
@@ -90,7 +90,7 @@ std::vector<described_command> commands_from(const std::vector<std::string>& pat
   return all;
 }
 
-TEST_CASE("cli: given a flag and its variable, then the flag counts, whatever the command") {
+TEST_CASE("cli: a flag overrides its environment variable in every command") {
   const environment_variable url("CREMA_URL", "http://127.0.0.1:1"), token("CREMA_TOKEN", "of-the-environment"),
       config("CREMA_CONFIG", "/of-the-environment.json");
   std::size_t asking = 0, reading = 0;
@@ -115,7 +115,7 @@ TEST_CASE("cli: given a flag and its variable, then the flag counts, whatever th
   CHECK(reading > 5);
 }
 
-TEST_CASE("cli: help teaches with examples and is a success") {
+TEST_CASE("cli: help shows examples and exits successfully") {
   const auto r = crema({"--help"});
   CHECK(r.code == 0);
   for (const auto* command : {"serve", "context", "events", "verify", "backup", "restore", "deadletters", "fault", "config", "version"})
@@ -125,7 +125,7 @@ TEST_CASE("cli: help teaches with examples and is a success") {
   CHECK_THAT(crema({"context", "stop", "--help"}).out, Contains("NAME"));
   for (const auto& [words, help] : commands_from()) {
     CAPTURE(words);
-    CHECK((help.find("crema COMMAND --help") != std::string::npos) == words.empty());  // what stands below all commands
+    CHECK((help.find("crema COMMAND --help") != std::string::npos) == words.empty());  // the footer of the command list
   }
 }
 
@@ -157,7 +157,7 @@ TEST_CASE("cli: a program has at least one system, and no two of the same name")
   CHECK_THROWS_WITH(commands::system_catalog(list{shop, shop}), Contains("two systems called 'shop'"));
 }
 
-TEST_CASE("cli: a wrong command line is usage, with the nearest right command") {
+TEST_CASE("cli: an invalid command line is a usage error that suggests the closest command") {
   CHECK(crema({}).code == 2);
   const auto r = crema({"srve"});
   CHECK(r.code == 2);
@@ -175,7 +175,7 @@ TEST_CASE("cli: a wrong command line is usage, with the nearest right command") 
   CHECK(crema({"serve", "bakery"}).code == 2);
 }
 
-/// As a shell would split it, up to what is for another program.
+/// Splits like a shell, up to the part that belongs to another program.
 std::vector<std::string> words_of(const std::string& line) {
   static const std::regex word(R"('[^']*'|"[^"]*"|[^\s'"|>#&`)]+|[|>#&`)])");
   std::vector<std::string> words;
@@ -188,7 +188,7 @@ std::vector<std::string> words_of(const std::string& line) {
   return words;
 }
 
-TEST_CASE("cli: whatever the documentation says to type is a command, with options that it has") {
+TEST_CASE("cli: every command line in the documentation uses existing commands and options") {
   const environment_variable nowhere("CREMA_URL", "http://127.0.0.1:1");
   const std::regex command(R"((^|[`(]|\$ |-- |; |^ +)crema ([a-z].*))");
   std::size_t commands = 0;
@@ -201,14 +201,14 @@ TEST_CASE("cli: whatever the documentation says to type is a command, with optio
         try {
           const auto said = crema(words_of(found[2])).err;
           CHECK_THAT(said, !Contains("is not a command") && !Contains("is not an option"));
-        } catch (const std::bad_function_call&) {}  // it was understood, and nothing here does it
+        } catch (const std::bad_function_call&) {}  // parsed successfully, but the test has no handler for it
         ++commands;
       }
   }
   CHECK(commands > 100);
 }
 
-TEST_CASE("cli: serve hands over the system and its settings") {
+TEST_CASE("cli: serve passes on the system and its settings") {
   seen s;
   CHECK(crema({"serve", "hotel", "--listen", "0.0.0.0:9000", "--data", "/tmp/x", "--set", "log.level=debug", "--set", "runtime.idleMs=100",
                "--set", "security.insecure=true"},
@@ -229,7 +229,7 @@ TEST_CASE("cli: serve hands over the system and its settings") {
   CHECK(s.serve->system == "cafeteria");
 }
 
-TEST_CASE("cli: a wrong setting is one line, and nothing starts") {
+TEST_CASE("cli: an invalid setting gives a one-line error, and nothing starts") {
   seen s;
   const auto r = crema({"serve", "--set", "runtime.idelMs=1"}, &s);
   CHECK(r.code == 2);
@@ -239,7 +239,7 @@ TEST_CASE("cli: a wrong setting is one line, and nothing starts") {
   CHECK_THAT(crema({"serve", "--config", "/nonexistent.json"}).err, Contains("/nonexistent.json: cannot be read"));
 }
 
-TEST_CASE("cli: verify and restore hand over their options and give back the exit code") {
+TEST_CASE("cli: verify and restore pass on their options and return the exit code") {
   seen s;
   CHECK(crema({"verify", "--data", "/tmp/x", "--rebuild-views"}, &s).code == 1);
   REQUIRE(s.verify);
@@ -353,7 +353,7 @@ TEST_CASE("cli: contexts as a table, or as JSON") {
   CHECK(nlohmann::json::parse(crema({"context", "list", "--json", "--url", node.url()}).out).size() == 2);
 }
 
-TEST_CASE("cli: stop and start, dead letters and backup are the calls of the actuator") {
+TEST_CASE("cli: stop, start, dead letters and backup call the actuator endpoints") {
   const auto request_of = [](std::vector<std::string> words) {
     canned_node node("200 OK", "{}");
     words.insert(words.end(), {"--url", node.url() + "/prefix/"});
@@ -373,7 +373,7 @@ TEST_CASE("cli: stop and start, dead letters and backup are the calls of the act
              Contains("GET /prefix/events?from=5&follow=true&type=A%20B HTTP/1.1"));
 }
 
-TEST_CASE("cli: a fault is what its options say, in the node's fields") {
+TEST_CASE("cli: the options of a fault map to the node's fields") {
   canned_node node("201 Created", R"({"id": 3, "target": "payment", "kind": "slow"})");
   const auto r = crema({"fault", "add", "payment", "--kind", "slow", "--delay", "400-620", "--for", "30s", "--rate", "0.5", "--note",
                         "a drill", "--token", "t", "--url", node.url()});
@@ -407,7 +407,7 @@ TEST_CASE("cli: faults are listed as a table, and cleared one by one or all") {
   CHECK_THAT(all.request(), Contains("DELETE /actuator/faults "));
 }
 
-TEST_CASE("cli: a fault whose options cannot be read is usage, with the fix") {
+TEST_CASE("cli: invalid fault options are a usage error that shows the fix") {
   CHECK(crema({"fault", "add", "payment"}).code == usage);
   const auto unit = crema({"fault", "add", "payment", "--kind", "hang", "--for", "30"});
   CHECK(unit.code == usage);
@@ -420,7 +420,7 @@ TEST_CASE("cli: a fault whose options cannot be read is usage, with the fix") {
   CHECK_THAT(crema({"fault", "list", "--url", disabled.url()}).err, Contains("not enabled"));
 }
 
-TEST_CASE("cli: given a redirect with a body, then only the answer behind it counts") {
+TEST_CASE("cli: given a redirect with a body, then only the final response is used") {
   const auto redirected = [](std::vector<std::string> words, const std::string& status, const std::string& body) {
     const canned_node node(status, body);
     const canned_node proxy("307 Temporary Redirect\r\nLocation: " + node.url() + "/", "<html>Moved</html>");
@@ -433,14 +433,14 @@ TEST_CASE("cli: given a redirect with a body, then only the answer behind it cou
              Contains("answered 404: There is no context coffee."));
 }
 
-TEST_CASE("cli: a refusal is told in the node's words") {
+TEST_CASE("cli: a rejection is printed with the node's message") {
   canned_node node("404 Not Found", R"({"title":"Not Found","status":404,"detail":"There is no context coffee."})");
   const auto r = crema({"context", "stop", "coffee", "--url", node.url()});
   CHECK(r.code == 1);
   CHECK(r.err == "crema: " + node.url() + " answered 404: There is no context coffee.\n");
 }
 
-TEST_CASE("cli: events are printed one a line, without what could drive a terminal") {
+TEST_CASE("cli: events are printed one per line, without terminal control characters") {
   const std::string body =
       "{\"eventType\":\"Ordered\",\"timestamp\":\"20210119130159\",\"offset\":7,\"context\":\"order\",\"traceId\":\"x\",\"productName\":"
       "\"a\\u001b[2Jb\",\"qty\":2}\n\n"
@@ -463,7 +463,7 @@ TEST_CASE("cli: events are printed one a line, without what could drive a termin
   CHECK_THAT(asked.request(), Contains("GET /events?from=00000000000feed1-8 HTTP/1.1"));
 }
 
-TEST_CASE("cli: undos that fail stand below their context") {
+TEST_CASE("cli: failing undos are listed under their context") {
   canned_node node("200 OK", R"({"name": "root", "strategy": "one_for_one", "intensity": 10, "periodMs": 10000, "children": [
     {"name": "payment", "state": "running", "undos": [{"aggregate": "payment/11", "undo": "void_payment", "tries": 7,
      "since": "2021-01-19T13:01:59Z", "nextTryInMs": 3200, "lastError": "it threw"}]}]})");
@@ -473,7 +473,7 @@ TEST_CASE("cli: undos that fail stand below their context") {
                "3.2 s: it threw\n"));
 }
 
-TEST_CASE("cli: messages that wait stand below the reason, with what to do about the first") {
+TEST_CASE("cli: pending messages are grouped by reason, with advice for the first") {
   canned_node node("200 OK", R"({"more": 11900, "messages": [
     {"from": "payment/1", "to": "drink/1", "message": "make_drink", "state": "failing", "tries": 3, "nextTryInMs": 3200,
      "since": "2021-01-19T13:01:59.000+0000", "lastError": "it threw, and what it said about that is too long for the lines of a terminal"},
@@ -494,7 +494,7 @@ TEST_CASE("cli: messages that wait stand below the reason, with what to do about
   CHECK(crema({"outbox", "--url", none.url()}).out == "No messages are waiting. Failed messages: crema deadletters list\n");
 }
 
-TEST_CASE("cli: pending steps stand below the reason, with their askers") {
+TEST_CASE("cli: pending steps are grouped by reason, with their callers") {
   const std::string body = R"({"more": 0, "holds": [
     {"aggregate": "payment/11", "asker": "order/11", "undo": "void_payment", "state": "context stopped", "since": "2021-01-19T13:01:59.000+0000"},
     {"aggregate": "sale/7", "asker": "payment/12", "state": "asker under way", "since": "2021-01-19T13:02:00.000+0000"}]})";
@@ -514,7 +514,7 @@ TEST_CASE("cli: pending steps stand below the reason, with their askers") {
   CHECK(crema({"holds", "--url", other.url()}).out == "No step is pending. Waiting messages: crema outbox\n");
 }
 
-TEST_CASE("cli: books stand with both sides, then what differs, and a broken one is a failure") {
+TEST_CASE("cli: books are listed with both sides and their differences, and a broken book fails the command") {
   const std::string body = R"({"status": "broken", "behind": 3, "books": [
     {"name": "payments", "says": "Each order has its payment.", "status": "balanced", "left": {"name": "orders", "sum": 12},
      "right": {"name": "payments", "sum": 12}, "open": 0, "broken": 0, "differences": []},
@@ -548,7 +548,7 @@ TEST_CASE("cli: books stand with both sides, then what differs, and a broken one
   CHECK(crema({"books", "--url", odd.url()}).code == 0);
 }
 
-TEST_CASE("cli: cluster status says who leads, and why a node is not reached") {
+TEST_CASE("cli: cluster status shows the leader, and why a node is unreachable") {
   const std::string body = R"({"status": "UP", "cluster": "crema", "node": "n2", "leader": "n1", "term": 3, "nodes": [
     {"node": "n1", "address": "10.0.0.1:7000", "role": "leader", "link": "UP", "linkSinceMs": 12000},
     {"node": "n2", "address": "10.0.0.2:7000", "role": "follower"},
@@ -562,7 +562,7 @@ TEST_CASE("cli: cluster status says who leads, and why a node is not reached") {
   CHECK_THAT(crema({"cluster", "status", "--url", alone.url()}).out, Catch::Matchers::StartsWith("There is no leader: wait.\n"));
 }
 
-TEST_CASE("cli: what a node of a cluster is told by flags becomes its settings") {
+TEST_CASE("cli: the flags of a cluster node become its settings") {
   seen s;
   CHECK(crema({"serve", "--node", "n2", "--cluster-listen", "10.0.0.2:7000", "--join", "10.0.0.1:7000", "--join", "10.0.0.3:7000"}, &s)
             .code == 0);
@@ -573,19 +573,19 @@ TEST_CASE("cli: what a node of a cluster is told by flags becomes its settings")
   CHECK(s.serve->settings.get_list("cluster.join") == std::vector<std::string>{"10.0.0.1:7000", "10.0.0.3:7000"});
 }
 
-TEST_CASE("cli: dead letters tell which may be sent again, and why not") {
+TEST_CASE("cli: the dead letter list shows which can be replayed, and why others cannot") {
   canned_node node("200 OK", R"([{"id": 3, "context": "payment", "aggregate": 11, "kind": "ask", "message": "approve_payment",
     "state": "given up", "error": "it threw", "attempts": 5, "at": "2021-01-19T13:01:59Z", "reason": "it is an ask."}])");
   CHECK_THAT(crema({"deadletters", "list", "--url", node.url()}).out,
              Contains("approve_payment") && Contains("given up") && Contains("it threw") && Contains("it is an ask."));
 }
 
-TEST_CASE("cli: something that is no crema is recognised") {
+TEST_CASE("cli: a server that is not Crema is detected") {
   canned_node node("200 OK", "<html>");
   CHECK_THAT(crema({"deadletters", "list", "--url", node.url()}).err, Contains("is it a Crema node?"));
 }
 
-TEST_CASE("cli: no dead letters is said so") {
+TEST_CASE("cli: an empty dead letter list is reported as empty") {
   canned_node node("200 OK", R"({"deadLetters": []})");
   CHECK(crema({"deadletters", "list", "--url", node.url()}).out == "There are no dead letters.\n");
 }

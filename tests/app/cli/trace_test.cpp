@@ -23,7 +23,7 @@ const json order =
      "deadLetter":{"id":12,"attempts":5},"steps":[]},
     {"aggregate":"sale","cause":"message","state":"waiting","message":"count_sale","queuedMs":10,"steps":[]}]}]})");
 
-TEST_CASE("cli: a causal tree is drawn with its times, in ASCII for a file and as wide as it is told") {
+TEST_CASE("cli: a causal tree is drawn with its times, in ASCII for a file and at the requested width") {
   CHECK(drawn_tree(order, {92, false}) ==
         "2021-02-25T04:28:24.716+0000, 40 ms, trace 4bf9\n"
         "order/1  Ordered                                                +10 ms      ######\n"
@@ -45,7 +45,7 @@ TEST_CASE("cli: a causal tree on a terminal has lines and blocks, and no row is 
   }
 }
 
-TEST_CASE("cli: a causal tree of no length, of long waits, and one that is not complete") {
+TEST_CASE("cli: causal trees with zero duration, with long waits, and with missing steps are drawn") {
   json one = json::parse(R"({"startedAt":"2021-02-25T04:28:24.716+0000","complete":false,
     "steps":[{"aggregate":"a/1","cause":"request","state":"recorded","events":[],"handledMs":0,"steps":[]}]})");
   CHECK(drawn_tree(one, {60, false}) ==
@@ -56,7 +56,7 @@ TEST_CASE("cli: a causal tree of no length, of long waits, and one that is not c
   CHECK_THAT(drawn_tree(one, {60, false}), Contains("`- a/1  timer ring -> Rung    +90.0 s"));
 }
 
-TEST_CASE("cli: a causal tree as a Mermaid diagram: partners answer before who asked them notes its event") {
+TEST_CASE("cli: in a causal tree's Mermaid diagram, partners reply before their caller records its event") {
   CHECK(mermaid_diagram(order) ==
         "sequenceDiagram\n  participant client\n  participant p0 as order/1\n  participant p1 as payment/1\n"
         "  participant p2 as drink/1\n  participant p3 as shadow/1\n  participant p4 as sale\n"
@@ -84,7 +84,7 @@ result trace(const std::string& aggregate, const std::string& url) {
 
 TEST_CASE("cli: an aggregate is named by its context and number, with its system before them where there are several") {
   for (const auto* wrong : {"order", "order/x", "/7", "order/"}) {
-    const auto r = trace(wrong, "http://127.0.0.1:1");  // nobody is asked
+    const auto r = trace(wrong, "http://127.0.0.1:1");  // no request is sent
     CHECK(r.code == 2);
     CHECK_THAT(r.err, Contains("crema trace order/11"));
   }

@@ -1,4 +1,4 @@
-// What the command line prints, whatever a node or a customer made it of.
+// The command line's output for untrusted text from a node or a customer.
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 #include <sstream>
@@ -31,13 +31,13 @@ TEST_CASE("visible output: what would drive a terminal is written out, lines and
   CHECK(printed([](auto& out) { out << "no end of line \x9b"; }) == "no end of line \\x9b");
 }
 
-TEST_CASE("visible output: a character that comes in pieces is one") {
+TEST_CASE("visible output: a character that is split across writes stays intact") {
   CHECK(printed([](auto& out) {
           for (const char c : std::string("\u202e ☕\n")) out << c;
         }) == "\\u202e ☕\n");
 }
 
-TEST_CASE("visible output: a flush passes on what there is, in order") {
+TEST_CASE("visible output: a flush writes the buffered output in order") {
   std::stringbuf below;
   std::ostream out(&below);
   const visible_output visible(out);
@@ -47,7 +47,7 @@ TEST_CASE("visible output: a flush passes on what there is, in order") {
   CHECK(below.str() == "half\\u0007 line");
 }
 
-TEST_CASE("visible output: JSON is JSON still, and says the same") {
+TEST_CASE("visible output: JSON stays valid and keeps its meaning") {
   const json document{{"name", wicked}, {"text", "line\nnext\t\"quoted\" \\ \u0085"}};
   const auto text = printed([&](auto& out) { out << document.dump(2) << '\n'; });
   CHECK(json::parse(text) == document);
@@ -55,7 +55,7 @@ TEST_CASE("visible output: JSON is JSON still, and says the same") {
   CHECK(text.find("\u202e") == std::string::npos);
 }
 
-TEST_CASE("visible output: a cell of a table is as wide as what is seen") {
+TEST_CASE("visible output: a table cell's width is its displayed width") {
   std::ostringstream out;
   print_table(out, json::array({{{"a", "\u202ex"}, {"b", 1}}, {{"a", "yy"}, {"b", 2}}}), {"a", "b"}, "");
   CHECK(out.str() == "a        b\n\\u202ex  1\nyy       2\n");

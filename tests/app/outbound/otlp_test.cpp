@@ -1,5 +1,4 @@
-// The exporter of spans against collectors of our own on a socket of this machine: one that takes, one that is busy, one that hangs, one
-// that is not there.
+// The span exporter against local test collectors that accept, are busy, hang, or are absent.
 #include <catch2/catch.hpp>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -17,7 +16,7 @@ namespace {
 using nlohmann::json;
 using std::chrono::milliseconds;
 
-// Answers one post after the other with the next status, the last one for ever; 0: silence.
+// Responds to each POST with the next status, and repeats the last one. 0 means no response.
 class collector {
  public:
   explicit collector(const std::vector<unsigned>& statuses, std::shared_ptr<boost::asio::ssl::context> tls = nullptr)
@@ -92,7 +91,7 @@ double counted(const telemetry::metrics& m, const std::string& name) {
   return at == std::string::npos ? -1 : std::stod(text.substr(at + name.size() + 2));
 }
 
-// A ring, and an exporter that ends before it.
+// A span ring, and an exporter that is destroyed first.
 struct bench {
   telemetry::metrics metrics;
   telemetry::trace_ring ring{{1600, {}, 0}};
@@ -183,7 +182,7 @@ TEST_CASE("otlp: a request that matched no route is named by its method, one tha
   CHECK(attributes(only_span({}, s))["http.request.method"] == "_OTHER");
 }
 
-TEST_CASE("otlp: what was posted is a client's span: to whom, and what came of it") {
+TEST_CASE("otlp: an outgoing POST is a client span with its destination and result") {
   auto s = span_of(1);
   s.kind = "notify";
   s.failed = true;
@@ -210,7 +209,7 @@ TEST_CASE("otlp: what was posted is a client's span: to whom, and what came of i
   CHECK(all["error.type"] == "422");
 }
 
-TEST_CASE("otlp: whence the spans come: the name given, else that of the attributes, the system's own stays") {
+TEST_CASE("otlp: service.name is the configured name or comes from the attributes, and crema.system cannot be overridden") {
   const auto resource_of = [](const outbound::resource& r) {
     return attributes(json::parse(outbound::otlp_json(r, {{"hotel", {span_of(1)}}}))["resourceSpans"][0]["resource"]);
   };
@@ -257,7 +256,7 @@ TEST_CASE("otlp: a collector that is busy gets the same batch again") {
   }
 }
 
-TEST_CASE("otlp: a batch that the collector refuses, or did not take after all tries, is dropped and counted, the next goes out") {
+TEST_CASE("otlp: a batch that is rejected or exhausts its attempts is dropped and counted, and the next batch is sent") {
   for (const unsigned refusal : {400U, 503U}) {
     collector c(refusal == 400 ? std::vector<unsigned>{400, 200} : std::vector<unsigned>{503, 503, 200});
     bench b;
@@ -274,7 +273,7 @@ TEST_CASE("otlp: a batch that the collector refuses, or did not take after all t
   }
 }
 
-TEST_CASE("otlp: a collector that hangs holds nobody up: recording goes on, and the end comes within its limit") {
+TEST_CASE("otlp: a hanging collector does not block recording, and shutdown finishes within its limit") {
   collector c({0});
   bench b;
   auto s = quick(c.url());
@@ -294,7 +293,7 @@ TEST_CASE("otlp: a collector that hangs holds nobody up: recording goes on, and 
   CHECK(counted(b.metrics, "crema_spans_dropped_total") > 90000);
 }
 
-TEST_CASE("otlp: a collector that is not there is tried again, and what is left at the end is counted") {
+TEST_CASE("otlp: an unreachable collector is retried, and spans left at shutdown are counted") {
   std::string url;
   {
     collector gone({200});
@@ -310,7 +309,7 @@ TEST_CASE("otlp: a collector that is not there is tried again, and what is left 
   CHECK(counted(b.metrics, "crema_spans_dropped_total") == 1);
 }
 
-TEST_CASE("otlp: what was recorded before the end is sent at the end") {
+TEST_CASE("otlp: spans recorded before shutdown are sent at shutdown") {
   collector c({200});
   bench b;
   auto s = quick(c.url());
@@ -321,14 +320,14 @@ TEST_CASE("otlp: what was recorded before the end is sent at the end") {
   CHECK(span_ids(c.posts()).size() == 1);
 }
 
-TEST_CASE("otlp: a URL that cannot be posted to is refused at once, with the setting's name") {
+TEST_CASE("otlp: a URL that cannot be posted to is rejected at once, with the setting's name") {
   bench b;
   for (const auto* url : {"ftp://collector/v1/traces", "collector:4318", "http://u:p@collector/"})
     CHECK_THROWS_WITH(outbound::otlp_exporter(std::make_shared<outbound::client>(), quick(url), b.sources(), b.metrics),
                       Catch::Matchers::StartsWith("trace.otlp.url "));
 }
 
-TEST_CASE("otlp: an https:// collector whose CA is in the file gets the spans, a file that cannot be used is refused at once") {
+TEST_CASE("otlp: an https:// collector whose CA is in the file gets the spans, a file that cannot be used is rejected at once") {
   const authority ca("Crema's test CA");
   const scratch_file file(ca.certificate_pem());
   collector c({200}, server_tls(ca.issue("IP:127.0.0.1")));
@@ -346,7 +345,7 @@ TEST_CASE("otlp: an https:// collector whose CA is in the file gets the spans, a
                     Catch::Matchers::StartsWith("trace.otlp.caFile names /nonexistent/"));
 }
 
-TEST_CASE("otlp: a collector whose certificate is not trusted is tried again, and what is left at the end is counted") {
+TEST_CASE("otlp: a collector whose certificate is not trusted is retried, and what is left at the end is counted") {
   collector c({200}, server_tls(authority("Somebody's CA").issue("IP:127.0.0.1")));
   bench b;
   outbound::otlp_exporter e(std::make_shared<outbound::client>(), quick(c.url()), b.sources(), b.metrics);

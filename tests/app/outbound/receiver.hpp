@@ -1,5 +1,5 @@
-// Somebody's HTTP server on a socket of this machine: it takes one connection after the other, keeps each request, and writes the next
-// of its answers as it is, the last one for ever; an empty one: silence until the server goes. With TLS where it has a context.
+// A local HTTP server that handles one connection at a time and records each request. It sends its responses verbatim and in order, and
+// repeats the last one. An empty response makes it hang until it is destroyed. It uses TLS if given a context.
 #pragma once
 
 #include <openssl/ssl.h>
@@ -54,7 +54,7 @@ class receiver {
     std::unique_lock lock(mutex_);
     return came_.wait_for(lock, std::chrono::seconds(10), [&] { return requests_.size() >= n; });
   }
-  /// The names that clients told before a handshake that succeeded (SNI), in order; empty: it told none.
+  /// The SNI names of successful handshakes, in order. A name is empty if the client sent none.
   std::vector<std::string> names_told() {
     const std::lock_guard lock(mutex_);
     return names_told_;
@@ -87,7 +87,7 @@ class receiver {
     serve(std::move(stream), silent_tls_);
   }
 
-  // Kept before it is answered: who has the answer finds it.
+  // Records the request before responding, so that it is visible once the client has the response.
   template <class Stream>
   void serve(Stream s, std::vector<Stream>& silent) {
     boost::system::error_code e;

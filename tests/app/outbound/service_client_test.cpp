@@ -1,4 +1,4 @@
-// The transport of calls against a server on a socket of this machine.
+// The transport of calls against a local server.
 #include "app/outbound/service_client.hpp"
 
 #include <catch2/catch.hpp>
@@ -121,14 +121,14 @@ TEST_CASE("services: a request that could be split, or go elsewhere, is not sent
   CHECK(server.requests().empty());
 }
 
-TEST_CASE("services: a redirect is a response like another, with its Retry-After") {
+TEST_CASE("services: a redirect is returned like any other response, with its Retry-After") {
   receiver server({"HTTP/1.1 307 Go\r\nLocation: /other\r\nRetry-After: 3\r\nContent-Length: 0\r\n\r\n", ok});
   const auto report = setup(server.url("")).send();
   CHECK(report.response.value().status == 307);
   CHECK(report.retry_after == 3s);
 }
 
-TEST_CASE("services: a body that is cut, too long or late is no response, and the request may have left") {
+TEST_CASE("services: a truncated, oversized or late body counts as no response, and the request may have been sent") {
   receiver server({ok, "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nok!", "HTTP/1.1 402 No\r\nContent-Length: 2\r\n\r\no", ""});
   setup s(server.url(""));
   s.endpoint.response_bytes_max = 2;
@@ -158,7 +158,7 @@ TEST_CASE("services: plain HTTP to another machine needs a setting") {
   CHECK_NOTHROW(s.client());
 }
 
-TEST_CASE("services: a secret that is missing is named, comes with a reload, and stays if its file is spoiled") {
+TEST_CASE("services: a missing secret is reported, is picked up by a reload, and is kept if its file becomes invalid") {
   receiver server({ok});
   setup s(server.url(""));
   std::ofstream(s.key.path()) << "";

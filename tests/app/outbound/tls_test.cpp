@@ -1,4 +1,4 @@
-// POSTs to https:// servers of our own on sockets of this machine: who is believed, and what is said where nobody is.
+// POSTs to local HTTPS servers: which certificates are trusted, and the error messages for the others.
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <catch2/catch.hpp>
@@ -28,7 +28,7 @@ outbound::answer post_to(const std::string& url, const std::string& ca_file, mil
 
 }  // namespace
 
-TEST_CASE("tls: given a server whose CA is in the file, then it is posted to, by name or by address, and a name is told it") {
+TEST_CASE("tls: given a server whose CA is in the file, then a POST by name or address succeeds, and a name is sent as SNI") {
   const authority ca("Crema's test CA");
   const scratch_file file(ca.certificate_pem());
   receiver server(no_content, server_tls(ca.issue("IP:127.0.0.1,DNS:localhost")));
@@ -38,7 +38,7 @@ TEST_CASE("tls: given a server whose CA is in the file, then it is posted to, by
   CHECK(server.names_told() == std::vector<std::string>{"", "localhost"});
 }
 
-TEST_CASE("tls: given a certificate made out to somebody else, then nothing is posted") {
+TEST_CASE("tls: given a certificate for another host, then nothing is posted") {
   const authority ca("Crema's test CA");
   const scratch_file file(ca.certificate_pem());
   receiver server(no_content, server_tls(ca.issue("DNS:coffee.example,IP:127.0.0.2")));
@@ -51,7 +51,7 @@ TEST_CASE("tls: given a certificate made out to somebody else, then nothing is p
   CHECK(server.requests().empty());
 }
 
-TEST_CASE("tls: given a CA that nobody named, a certificate that signs itself, or one whose time is over, then nothing is posted") {
+TEST_CASE("tls: given an unknown CA, a self-signed certificate or an expired certificate, then nothing is posted") {
   const authority ca("Crema's test CA"), other("Somebody's CA");
   const scratch_file file(ca.certificate_pem());
   const auto failure_reason = [&](const server_certificate& c) {
@@ -79,7 +79,7 @@ TEST_CASE("tls: the CAs of the file are trusted beside the system's, not instead
 
 TEST_CASE("tls: given a handshake that hangs, then the time-out ends it") {
   boost::asio::io_context io;
-  boost::asio::ip::tcp::acceptor nobody(io, {boost::asio::ip::address_v4::loopback(), 0});  // the kernel connects, nobody answers
+  boost::asio::ip::tcp::acceptor nobody(io, {boost::asio::ip::address_v4::loopback(), 0});  // the kernel accepts, but nothing responds
   const auto url = "https://127.0.0.1:" + std::to_string(nobody.local_endpoint().port()) + "/";
   const auto began = std::chrono::steady_clock::now();
   CHECK(post_to(url, "", milliseconds(100)).failure_reason == "timed out while performing the TLS handshake");
@@ -95,14 +95,14 @@ TEST_CASE("tls: given a server that is silent after the handshake, then the time
   CHECK(post_to(server.url("/"), file.path(), milliseconds(500)).failure_reason == "timed out while waiting for the response");
 }
 
-TEST_CASE("tls: given a server that does not speak it, then the handshake has failed") {
+TEST_CASE("tls: given a server without TLS, then the handshake fails") {
   receiver plain(no_content);
   const auto url = "https" + plain.url("/").substr(4);
   CHECK_THAT(post_to(url, "").failure_reason, Catch::Matchers::StartsWith("TLS handshake failed: "));
   CHECK(plain.requests().empty());
 }
 
-TEST_CASE("tls: nothing older than TLS 1.2 is spoken") {
+TEST_CASE("tls: versions before TLS 1.2 are rejected") {
   const authority ca("Crema's test CA");
   const scratch_file file(ca.certificate_pem());
   const auto old_only = server_tls(ca.issue("IP:127.0.0.1"));
@@ -114,7 +114,7 @@ TEST_CASE("tls: nothing older than TLS 1.2 is spoken") {
   CHECK(server.requests().empty());
 }
 
-TEST_CASE("tls: nothing is believed where nobody is trusted, and no redirect leads from https:// to http://") {
+TEST_CASE("tls: no server is trusted without a CA, and no redirect leads from https:// to http://") {
   const authority ca("Crema's test CA");
   const scratch_file file(ca.certificate_pem());
   receiver plain(no_content);
@@ -127,7 +127,7 @@ TEST_CASE("tls: nothing is believed where nobody is trusted, and no redirect lea
   CHECK_THAT(outbound::send_and_wait(r).failure_reason, Catch::Matchers::StartsWith("certificate verify failed: "));
 }
 
-TEST_CASE("redirects: what is meant for one server only does not go to another") {
+TEST_CASE("redirects: data intended for one server are not sent to another") {
   receiver other(no_content);
   receiver first({"HTTP/1.1 307 x\r\nLocation: " + other.url("/there") + "\r\nContent-Length: 0\r\n\r\n"});
   outbound::request r;

@@ -73,7 +73,7 @@ constexpr std::size_t beyond_two_pools = 2 * transfer_set::pool_size + 1;
 
 }  // namespace
 
-TEST_CASE("transfer set: given more transfers than a pool holds, then all are under way at once, and later ones reuse their connections") {
+TEST_CASE("transfer set: given more transfers than a pool holds, then all run concurrently, and later ones reuse their connections") {
   transfers_and_server t(1h);
   for (const auto count : {beyond_two_pools, std::size_t{1}, beyond_two_pools}) {
     t.begin(count);

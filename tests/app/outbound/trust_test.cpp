@@ -1,5 +1,5 @@
-// Certificates that change while a client runs: who is believed from then on, over which connections, and what stays where they cannot
-// be read.
+// Reloading certificates while a client runs: which servers are trusted afterwards, on which connections, and the effect of an unreadable
+// file.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <condition_variable>
@@ -23,8 +23,8 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds patience{10000};
 
-// Somebody's https:// server, which keeps its connections: each has a thread. Counts requests and the handshakes that succeeded; a request
-// to /held is answered when it is let go. One to /last is not answered, and no connection is taken after it.
+// An HTTPS server with keep-alive and one thread per connection. Counts requests and successful handshakes. A request to /held waits until
+// it is released. A request to /last gets no response, and the server then accepts no more connections.
 class keeping_server {
  public:
   using tcp = boost::asio::ip::tcp;
@@ -154,7 +154,7 @@ struct poster {
     return f.get();
   }
 
-  std::vector<std::string> headers{"Idempotency-Key: 1"};  // as a webhook has it
+  std::vector<std::string> headers{"Idempotency-Key: 1"};  // as for a webhook
   const scratch_file file;
   outbound::client client;
   const std::shared_ptr<const outbound::reloadable_trust> trust = client.trust_of("notify.webhookCaFile", file.path());
@@ -224,7 +224,7 @@ TEST_CASE("trust: a connection is used again until the trust is read again, and 
   CHECK(server.requests() == 4);
 }
 
-TEST_CASE("trust: a transfer under way keeps what it had, and its connection is not used again") {
+TEST_CASE("trust: a transfer in progress keeps its old CAs, and its connection is not reused") {
   const authority before("The CA before"), after("The CA after");
   keeping_server server(before.issue("IP:127.0.0.1"));
   poster p(before.certificate_pem());
@@ -238,7 +238,7 @@ TEST_CASE("trust: a transfer under way keeps what it had, and its connection is 
   CHECK(server.requests() == 1);
 }
 
-TEST_CASE("trust: a file that cannot be used leaves the present trust, with its connections, and is named with its setting") {
+TEST_CASE("trust: an invalid file keeps the current CAs and connections, and is reported with its setting") {
   const authority ca("Crema's test CA");
   keeping_server server(ca.issue("IP:127.0.0.1"));
   poster p(ca.certificate_pem());
@@ -256,7 +256,7 @@ TEST_CASE("trust: a file that cannot be used leaves the present trust, with its 
     write(p.file, text);
     stays("");
   }
-  write(p.file, ca.certificate_pem() + ca.certificate_pem().substr(0, 200));  // somebody is still writing
+  write(p.file, ca.certificate_pem() + ca.certificate_pem().substr(0, 200));  // a partially written file
   stays("");
   std::filesystem::remove(p.file.path());
   stays("No such file or directory");
@@ -264,7 +264,7 @@ TEST_CASE("trust: a file that cannot be used leaves the present trust, with its 
   CHECK(p.client.reload_trusts().empty());
 }
 
-TEST_CASE("trust: the system's CAs are read again too, and stay where their file is gone") {
+TEST_CASE("trust: the system's CAs are reloaded too, and are kept if their file is missing") {
   const authority before("The system's CA before"), after("The system's CA after");
   const scratch_file system(before.certificate_pem());
   const environment_variable store("SSL_CERT_FILE", system.path());
@@ -288,8 +288,7 @@ TEST_CASE("trust: the system's CAs are read again too, and stay where their file
   CHECK(failure_reason(two).empty());
 }
 
-TEST_CASE(
-    "trust: given files that are read again, then notifications and spans go by the new ones, each setting is complained of by itself") {
+TEST_CASE("trust: after a reload, notifications and spans use the new files, and errors are reported per setting") {
   const authority before("The CA before"), after("The CA after");
   keeping_server receiver(after.issue("IP:127.0.0.1")), collector(after.issue("IP:127.0.0.1"));
   const scratch_file of_webhook(before.certificate_pem()), of_spans(before.certificate_pem());
@@ -322,7 +321,7 @@ TEST_CASE(
   CHECK(collector.requests() == 0);
   write(of_webhook, "");
   write(of_spans, after.certificate_pem());
-  CHECK(client->reload_trusts().size() == 1);  // two systems notify by one file
+  CHECK(client->reload_trusts().size() == 1);  // two systems share one file
   CHECK(collector.wait_for_requests(1));
   exporter.stop();
 }

@@ -1,4 +1,4 @@
-// The webhook against a server of our own on a socket of this machine.
+// The webhook against a local server.
 #include "app/outbound/notifications.hpp"
 
 #include <atomic>
@@ -35,7 +35,7 @@ outgoing_notification letter(std::string to = "01033132570", std::string text = 
   return n;
 }
 
-// One try, and what came of it.
+// Makes one attempt and returns its result.
 delivery_report deliver(outbound::webhook_sink& sink, outgoing_notification n = letter()) {
   auto done = std::make_shared<std::promise<delivery_report>>();
   auto result = done->get_future();
@@ -44,7 +44,7 @@ delivery_report deliver(outbound::webhook_sink& sink, outgoing_notification n = 
   return result.get();
 }
 
-// What comes of one try that a receiver answers so, and how many requests reached it.
+// Makes one attempt against a receiver with this response. Returns the result and the received requests.
 std::pair<delivery_report, std::vector<receiver::request>> answered(std::deque<std::string> answers) {
   receiver server(std::move(answers));
   auto sink = sink_to(server.url("/hook?a=1"));
@@ -93,7 +93,7 @@ TEST_CASE("webhook: given a URL without a path, then / is posted to") {
   CHECK(server.requests().at(0).target() == "/");
 }
 
-TEST_CASE("webhook: the trace goes along: traceparent, and tracestate where there is one") {
+TEST_CASE("webhook: traceparent is propagated, and tracestate if present") {
   receiver server(ok);
   auto sink = sink_to(server.url("/hook"));
   auto n = letter();
@@ -109,7 +109,7 @@ TEST_CASE("webhook: the trace goes along: traceparent, and tracestate where ther
   CHECK(header(got[1], "tracestate") == "vendor=1,other=2");
 }
 
-TEST_CASE("webhook: 408, 425, 429, 5xx and what is no HTTP mean not now, any other 4xx is final") {
+TEST_CASE("webhook: 408, 425, 429, 5xx and invalid HTTP are retryable, and any other 4xx is final") {
   const auto verdict_on = [](const std::string& answer) {
     INFO(answer);
     return answered({answer}).first.is;
@@ -148,11 +148,11 @@ TEST_CASE("webhook: a status line needs no reason phrase") {
   CHECK(answered({"HTTP/1.1 422\r\nContent-Length: 0\r\n\r\n"}).first.is == verdict::refused);
 }
 
-TEST_CASE("webhook: a chunked answer is an answer") {
+TEST_CASE("webhook: a chunked response is accepted") {
   CHECK(answered({"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n"}).first.is == verdict::delivered);
 }
 
-TEST_CASE("webhook: an answer longer than is read counts by its status") {
+TEST_CASE("webhook: a response beyond the read limit is judged by its status") {
   const std::string body(outbound::request{}.body_bytes_max + 1, 'x');
   CHECK(answered({"HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body}).first.is == verdict::delivered);
 }
@@ -166,7 +166,7 @@ TEST_CASE("webhook: 301, 302 and 303 are not followed: they would change the met
   }
 }
 
-TEST_CASE("webhook: 307 and 308 are followed with the same method, body and headers, so often and no more") {
+TEST_CASE("webhook: 307 and 308 are followed with the same method, body and headers, up to the limit") {
   for (const std::string status : {"307", "308"}) {
     const auto [report, requests] = answered({"HTTP/1.1 " + status + " x\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n", ok.front()});
     CHECK(report.is == verdict::delivered);
@@ -197,7 +197,7 @@ TEST_CASE("webhook: Retry-After is heeded, in seconds and as a date") {
   CHECK(*wait <= std::chrono::seconds(60));
 }
 
-TEST_CASE("webhook: given a proxy in the environment, then the whole URL is asked of it") {
+TEST_CASE("webhook: given a proxy in the environment, then the proxy receives the absolute URL") {
   receiver proxy(ok);
   const environment_variable named("http_proxy", proxy.url(""));
   auto sink = sink_to("http://receiver.invalid/hook");
@@ -206,7 +206,7 @@ TEST_CASE("webhook: given a proxy in the environment, then the whole URL is aske
   CHECK(proxy.requests()[0].target() == "http://receiver.invalid/hook");
 }
 
-TEST_CASE("webhook: given nobody at the address, then it is tried again") {
+TEST_CASE("webhook: given no listener at the address, then the delivery is retried") {
   std::string url;
   { url = receiver(ok).url("/hook"); }
   auto sink = sink_to(url);
@@ -215,7 +215,7 @@ TEST_CASE("webhook: given nobody at the address, then it is tried again") {
   CHECK(report.reason == "Connection refused");
 }
 
-TEST_CASE("webhook: given a receiver that never answers, then the try ends when the time is over, and others are not held up") {
+TEST_CASE("webhook: given a receiver that never responds, then the attempt times out without blocking others") {
   receiver dead(silence), alive(ok);
   const auto shared = std::make_shared<outbound::client>();
   outbound::webhook_sink slow(shared, {dead.url("/hook"), milliseconds(100)}), fast(shared, {alive.url("/hook"), patience});
@@ -229,7 +229,7 @@ TEST_CASE("webhook: given a receiver that never answers, then the try ends when 
   CHECK(std::chrono::steady_clock::now() - began >= milliseconds(100));
 }
 
-TEST_CASE("webhook: given tries in flight when the client goes, then each is told once that it was not delivered") {
+TEST_CASE("webhook: given attempts in flight when the client is destroyed, then each is reported once as undelivered") {
   receiver dead(silence);
   constexpr int tries = 20;
   std::vector<std::atomic<int>> told(tries);
@@ -246,7 +246,7 @@ TEST_CASE("webhook: given tries in flight when the client goes, then each is tol
   CHECK(delivered == 0);
 }
 
-TEST_CASE("client: given more exchanges than are kept, then the next is answered at once, unless it is not counted") {
+TEST_CASE("client: an exchange beyond the limit completes immediately, unless it is exempt from the limit") {
   receiver dead(silence);
   std::atomic<int> refused{0};
   std::atomic<bool> ending{false}, is_uncounted_refused{false};
@@ -264,7 +264,7 @@ TEST_CASE("client: given more exchanges than are kept, then the next is answered
   ending = true;
 }
 
-TEST_CASE("webhook: given an https:// receiver, then it is delivered where its CA is in the file, and not where it is in no list") {
+TEST_CASE("webhook: given an https:// receiver, then delivery succeeds if its CA is in the file, and fails if the CA is unknown") {
   const authority ca("Crema's test CA");
   const scratch_file file(ca.certificate_pem());
   receiver server(ok, server_tls(ca.issue("IP:127.0.0.1")));

@@ -9,7 +9,7 @@
 
 namespace crema::process::lifetime_guard_test {
 
-TEST_CASE("gate: a call comes in until it is closed, and may be made when it is gone") {
+TEST_CASE("gate: calls run until the guard is closed, and are safe after it is destroyed") {
   std::vector<int> heard;
   std::function<void(int)> call;
   {
@@ -31,7 +31,7 @@ TEST_CASE("gate: closing waits for a call that is inside") {
   std::atomic<bool> may_have_executed{false};
   const auto call = std::async(std::launch::async, g.guard([&] {
     inside.set_value();
-    closed.get_future().wait_for(std::chrono::milliseconds(100));  // in vain, unless closing does not wait
+    closed.get_future().wait_for(std::chrono::milliseconds(100));  // times out, unless closing fails to wait
     may_have_executed = true;
   }));
   inside.get_future().wait();

@@ -1,4 +1,4 @@
-// A thread that works in rounds wakes each other one once a round.
+// A thread that works in rounds wakes each other thread once per round.
 #include "base/process/wake_batch.hpp"
 
 #include <catch2/catch.hpp>
@@ -19,7 +19,7 @@ struct sleepers {
 
 }  // namespace
 
-TEST_CASE("wake batch: each is woken once, at its end, and at once where there is none") {
+TEST_CASE("wake batch: each target is woken once when the batch ends, and immediately without a batch") {
   sleepers s;
   {
     const wake_batch round;
@@ -46,7 +46,7 @@ TEST_CASE("wake batch: a flush is scheduled once in each round that has a wake-u
   CHECK(s.woken == "abab");
 }
 
-TEST_CASE("wake batch: what a wake-up wakes goes with the same flush") {
+TEST_CASE("wake batch: a wake-up caused by another wake-up is part of the same flush") {
   sleepers s;
   {
     const wake_batch round;
@@ -55,7 +55,7 @@ TEST_CASE("wake batch: what a wake-up wakes goes with the same flush") {
   CHECK(s.woken == "b");
 }
 
-TEST_CASE("wake batch: one within another keeps nothing of its own, and other threads are not concerned") {
+TEST_CASE("wake batch: a nested batch defers to the outer batch, and other threads are unaffected") {
   sleepers s;
   const wake_batch outer;
   {

@@ -22,7 +22,7 @@ namespace {
 
 using Catch::Contains;
 
-// A directory of its own for each test, and a stderr that is kept in a file while the test runs.
+// Gives each test its own directory, and redirects stderr to a file while the test runs.
 class captured {
  public:
   captured() {
@@ -150,7 +150,7 @@ TEST_CASE("log: notification lines hold the address and the text, whatever the t
   CHECK(line["notificationId"] == "n-1");
 }
 
-TEST_CASE("log: a notification is told to be on disk when its line is in the file, and not before") {
+TEST_CASE("log: a notification is reported as durable only once its line is in the file") {
   const captured c;
   auto s = c.settings();
   s.file_bytes_max = 2000;  // rotated all the time
@@ -191,17 +191,17 @@ TEST_CASE("log: a notification whose line cannot be written, or not be brought t
   std::filesystem::create_symlink("/dev/full", full.directory / "logs" / "crema.log");
   CHECK(outcome_in(full) == 0);
 
-  const captured unsynced;  // a pipe takes every byte, and cannot be synced
+  const captured unsynced;  // a pipe accepts writes, but cannot be synced
   std::filesystem::create_directories(unsynced.directory / "logs");
   const auto pipe = unsynced.directory / "logs" / "crema.log";
   REQUIRE(::mkfifo(pipe.c_str(), 0600) == 0);
-  std::signal(SIGPIPE, SIG_IGN);  // as the process does: the line's second write may find nobody
+  std::signal(SIGPIPE, SIG_IGN);  // as in the real process: the line's second write may have no reader
   const int reader = ::open(pipe.c_str(), O_RDWR | O_CLOEXEC);
   CHECK(outcome_in(unsynced) == 0);
   ::close(reader);
 }
 
-TEST_CASE("log: given files that were moved away, when they are opened anew, then what comes is in new ones and nothing is lost") {
+TEST_CASE("log: given moved files, when the log is reopened, then new lines go to new files and nothing is lost") {
   const captured c;
   start_logging(c.settings());
   log(level::error, "before");
@@ -226,7 +226,7 @@ TEST_CASE("log: given files that were moved away, when they are opened anew, the
   CHECK_THAT(c.lines("logs/crema.log").at(0), Contains("after"));
 }
 
-TEST_CASE("log: a notification for which there is no room, or no log, is told so at once") {
+TEST_CASE("log: a notification fails immediately if there is no capacity or no log") {
   bool lasts = true;
   log_notification("n-1", "0103", "before logging began", [&](bool yes) { lasts = yes; });
   CHECK_FALSE(lasts);
@@ -245,7 +245,7 @@ TEST_CASE("log: a notification for which there is no room, or no log, is told so
   CHECK(told_yes == 1);
 }
 
-TEST_CASE("log: a restart goes on in the same files") {
+TEST_CASE("log: a restart appends to the same files") {
   const captured c;
   for (int run = 0; run < 3; ++run) {
     start_logging(c.settings());
@@ -257,7 +257,7 @@ TEST_CASE("log: a restart goes on in the same files") {
   CHECK(c.lines("logs/access.log").size() == 3);
 }
 
-TEST_CASE("log: files rotate, and only so many are kept") {
+TEST_CASE("log: files rotate, and their number is limited") {
   const captured c;
   auto s = c.settings();
   s.file_bytes_max = 2000;
@@ -296,7 +296,7 @@ TEST_CASE("log: before the start, and after the stop, warnings go to stderr as t
   CHECK_THAT(c.console(), Contains("error Cannot start reason=none") && !Contains("Nobody"));
 }
 
-TEST_CASE("log: a directory that cannot be made is said at the start") {
+TEST_CASE("log: a directory that cannot be created is reported at startup") {
   const captured c;
   std::ofstream(c.directory / "logs") << "a file";
   CHECK_THROWS_AS(start_logging(c.settings()), std::runtime_error);

@@ -10,7 +10,7 @@ namespace {
 
 using Catch::Contains;
 
-TEST_CASE("metrics: counters, gauges and histograms are answered as Prometheus text") {
+TEST_CASE("metrics: counters, gauges and histograms are exported as Prometheus text") {
   metrics m;
   m.make_counter("crema_test_total", "Things.", {{"kind", "a"}}).add(3);
   m.make_gauge("crema_test_depth", "Depth.").set(7.5);
@@ -53,7 +53,7 @@ TEST_CASE("metrics: a refresh runs before each reading, may make handles, and no
   CHECK_THAT(m.text(), Contains("crema_runs 2"));
 }
 
-TEST_CASE("metrics: a default-made handle counts nothing") {
+TEST_CASE("metrics: a default-constructed handle counts nothing") {
   metrics m;
   auto c = m.make_counter("crema_reset_total", "");
   auto g = m.make_gauge("crema_reset_depth", "");
@@ -68,7 +68,7 @@ TEST_CASE("metrics: a default-made handle counts nothing") {
   CHECK(m.text() == before);
 }
 
-TEST_CASE("metrics: handles are counted on from many threads while another reads") {
+TEST_CASE("metrics: many threads update handles while another reads") {
   metrics m;
   const auto c = m.make_counter("crema_many_total", "");
   const auto h = m.make_histogram("crema_many_seconds", "", latency_bounds());

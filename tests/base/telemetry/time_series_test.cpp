@@ -1,4 +1,4 @@
-// The last hour of figures, on readings and at times that the tests make up.
+// The time series of the last hour, with synthetic readings and times.
 #include "base/telemetry/time_series.hpp"
 
 #include <catch2/catch.hpp>
@@ -29,11 +29,11 @@ struct kept {
   double last(series_id f) const { return h.last(1).points.at(0)[static_cast<std::size_t>(f)]; }
 };
 
-TEST_CASE("history: rates are per second, between one point and the next") {
+TEST_CASE("time series: rates are per second, between one point and the next") {
   kept k;
   k.answer("/orders", "201", 0.001, 1000);
   k.take();
-  CHECK(std::isnan(k.last(series_id::requests)));  // since when, nobody knows
+  CHECK(std::isnan(k.last(series_id::requests)));  // the first reading has no interval
   k.answer("/orders", "201", 0.003, 40);
   k.answer("/orders/{id}", "500", 0.2, 10);
   k.next_offset += 100;
@@ -53,13 +53,13 @@ TEST_CASE("history: rates are per second, between one point and the next") {
   CHECK(k.last(series_id::p50_ms) < 5);
   CHECK(k.last(series_id::p99_ms) > 100);
   CHECK(k.last(series_id::p99_ms) <= 250);
-  k.take(10000);  // nothing happened: no request has a time
+  k.take(10000);  // no requests, so no latency
   CHECK(k.last(series_id::requests) == 0);
   CHECK(std::isnan(k.last(series_id::p50_ms)));
   CHECK(std::isnan(k.last(series_id::commit_ms)));
 }
 
-TEST_CASE("history: event streams, operators and pages are no requests of customers") {
+TEST_CASE("time series: event streams, management requests and pages do not count as customer requests") {
   kept k;
   k.take();
   for (const auto* route : {"/events", "/orders/{id}/events", "/actuator/health", "/ui/{file}", "unmatched"}) k.answer(route, "200", 60, 5);
@@ -68,7 +68,7 @@ TEST_CASE("history: event streams, operators and pages are no requests of custom
   CHECK(std::isnan(k.last(series_id::p99_ms)));
 }
 
-TEST_CASE("history: each of several systems has its own figures") {
+TEST_CASE("time series: each system has its own series") {
   kept k("hotel");
   k.take();
   k.answer("/hotel/books", "201", 0.001, 5);
@@ -81,7 +81,7 @@ TEST_CASE("history: each of several systems has its own figures") {
   CHECK(k.last(series_id::active) == 7);
 }
 
-TEST_CASE("history: what waits is in mailboxes and before the journal, and the shards of a node are added up") {
+TEST_CASE("time series: the backlog includes mailboxes and the journal's queue, summed over a node's shards") {
   kept k;
   k.m.make_gauge("crema_mailbox_depth", "", {{"context", "a"}}).set(3);
   k.m.make_gauge("crema_mailbox_depth", "", {{"context", "b"}}).set(4);
@@ -99,7 +99,7 @@ TEST_CASE("history: what waits is in mailboxes and before the journal, and the s
   CHECK(k.last(series_id::commit_ms) == 1500);
 }
 
-TEST_CASE("history: it is an hour long, and of steps that were missed nothing is known") {
+TEST_CASE("time series: a series covers one hour, and missed intervals have no value") {
   kept k;
   k.take();
   k.take(5100);

@@ -23,8 +23,8 @@ std::vector<std::uint64_t> ids_of(const std::vector<span>& spans) {
 
 using ids = std::vector<std::uint64_t>;
 
-TEST_CASE("trace: given a full ring, when more is recorded, then the oldest span of its shard goes") {
-  trace_ring ring({48, {}, 0});  // three a shard
+TEST_CASE("trace: given a full ring, when a span is recorded, then the oldest span of its shard is evicted") {
+  trace_ring ring({48, {}, 0});  // three per shard
   for (std::uint64_t i = 1; i <= 5; ++i) ring.record(span_of(1, i, static_cast<std::int64_t>(i)));
   ring.record(span_of(2, 100, 100));
   CHECK(ids_of(ring.recent(10, {})) == ids{100, 5, 4, 3});
@@ -55,7 +55,7 @@ TEST_CASE("trace: a ring of no size keeps nothing") {
   CHECK(ring.take_new(10).spans.empty());
 }
 
-TEST_CASE("trace: what is new is taken once, oldest first, and what the ring lost meanwhile is counted") {
+TEST_CASE("trace: new spans are consumed once, oldest first, and lost spans are counted") {
   trace_ring ring({48, {}, 0});
   for (std::uint64_t i = 1; i <= 2; ++i) ring.record(span_of(1, i));
   CHECK(ids_of(ring.take_new(10).spans) == ids{1, 2});
@@ -67,10 +67,10 @@ TEST_CASE("trace: what is new is taken once, oldest first, and what the ring los
   t = ring.take_new(10);
   CHECK(ids_of(t.spans) == ids{7});
   CHECK(t.lost == 0);
-  CHECK(ring.recent(10, {}).size() == 3);  // taking is not removing
+  CHECK(ring.recent(10, {}).size() == 3);  // reading does not remove spans
 }
 
-TEST_CASE("trace: given many threads, then what was taken and what was lost is all that was recorded") {
+TEST_CASE("trace: given many threads, then consumed and lost spans add up to the recorded spans") {
   trace_ring ring({1600, {}, 0});
   constexpr std::uint64_t each = 20000;
   std::vector<std::thread> writers;

@@ -1,4 +1,4 @@
-// Who gets in with which certificate.
+// Authentication of peers by certificate.
 #include <boost/asio/connect.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -51,12 +51,11 @@ TEST_CASE("transport: given certificates of the cluster's authority, then messag
   CHECK(std::filesystem::file_size(n2.file().value()) == large.size());
 }
 
-TEST_CASE(
-    "transport: given a certificate of another authority, one that signs itself, or one whose time is over, then its node is refused") {
+TEST_CASE("transport: a node is rejected if its certificate is from another CA, self-signed or expired") {
   const authority ours("ours"), theirs("theirs");
   const certificate_files f2(ours, ours.issue("DNS:n2"));
   connected_node n2("n2", f2.settings());
-  // Each trusts n2, so that it is n2 who refuses.
+  // Each peer trusts n2, so the rejection comes from n2.
   const std::pair<server_certificate, std::string> cases[] = {{theirs.issue("DNS:n1"), "unable to get local issuer certificate"},
                                                               {theirs.self_signed(), "self-signed certificate"},
                                                               {ours.issue("DNS:n1", -3600), "certificate has expired"}};
@@ -89,7 +88,7 @@ TEST_CASE("transport: given a node that trusts another authority, then it does n
   CHECK_FALSE(n1.to("n2").up);
 }
 
-TEST_CASE("transport: given somebody without a certificate, or without TLS, then it is refused") {
+TEST_CASE("transport: a peer without a certificate or without TLS is rejected") {
   const authority ours("ours");
   const certificate_files f2(ours, ours.issue("DNS:n2"));
   connected_node n2("n2", f2.settings());
@@ -110,8 +109,7 @@ TEST_CASE("transport: given somebody without a certificate, or without TLS, then
   CHECK_FALSE(plain.to("n2").up);
 }
 
-TEST_CASE(
-    "transport: given new certificates in the files, when they are read again, then they hold without a restart, bad ones change nothing") {
+TEST_CASE("transport: reloaded certificates take effect without a restart, and invalid ones change nothing") {
   const authority first("first"), second("second");
   certificate_files f2(first, first.issue("DNS:n2"));
   const certificate_files old(first, first.issue("DNS:n1")), fresh(second, second.issue("DNS:n3"));
@@ -128,7 +126,7 @@ TEST_CASE(
   f2.replace(second, second.issue("DNS:n2"));
   n2.on.reload_certificates();
   CHECK(n3.up("n2"));
-  CHECK(n1.to("n2").up);  // it was let in before
+  CHECK(n1.to("n2").up);  // it was admitted earlier
 }
 
 TEST_CASE("transport: given no certificate, then the node does not listen, and says what to do") {

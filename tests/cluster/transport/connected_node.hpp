@@ -1,4 +1,4 @@
-// Links of one node on loopback, with what came over them; and others who speak the links' format by hand, or something else.
+// One node's transport on loopback, which records received data, and raw peers that send handwritten frames or arbitrary bytes.
 #pragma once
 
 #include <arpa/inet.h>
@@ -30,7 +30,7 @@ namespace crema::cluster {
 
 using namespace std::chrono_literals;
 
-inline constexpr auto patience = 20s;  // for what comes within milliseconds on a machine that has nothing else to do
+inline constexpr auto patience = 20s;  // for events that take milliseconds on an idle machine
 
 template <class Condition>
 bool eventually(Condition holds) {
@@ -77,7 +77,7 @@ class connected_node {
                           const std::string& system = "cafeteria")
       : owner{cluster, system, node, directory_.path / "arriving"}, opened(open_transport(s, owner, events())) {}
 
-  /// Waits until there are so many, and takes them.
+  /// Waits for `count` messages, and consumes them.
   std::vector<arrived_message> messages(std::size_t count) {
     std::unique_lock lock(mutex_);
     came_.wait_for(lock, patience, [&] { return messages_.size() >= count; });
@@ -110,7 +110,7 @@ class connected_node {
   bool refuses(const std::string& why) const {
     return eventually([&] { return on.refused().last.find(why) != std::string::npos; });
   }
-  /// What send_file() ends with.
+  /// Returns the result of send_file().
   std::string send_file(const std::string& node, const std::filesystem::path& file, const std::string& name) {
     std::optional<std::string> result;
     on.send_file(node, file, name, [&](const std::string& error) {
@@ -152,7 +152,7 @@ class connected_node {
   peer_transport& on = *opened;
 };
 
-/// One end of a connection, driven by hand.
+/// One end of a connection, driven by the test.
 class raw_connection {
  public:
   explicit raw_connection(int socket) : socket_(socket) {}
@@ -167,7 +167,7 @@ class raw_connection {
   raw_connection(const raw_connection&) = delete;
   raw_connection& operator=(const raw_connection&) = delete;
 
-  /// False: the other side has closed.
+  /// Returns false if the peer has closed.
   bool write(std::string_view bytes) {
     while (!bytes.empty()) {
       const auto n = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
@@ -181,7 +181,7 @@ class raw_connection {
     put_frame(bytes, f);
     return write(bytes);
   }
-  /// The next frame that is no ping or pong. Nothing: the other side has closed.
+  /// The next frame other than a ping or pong. Empty if the peer has closed.
   std::optional<frame> next() {
     while (true) {
       while (const auto f = frames_.next())
@@ -194,13 +194,13 @@ class raw_connection {
       frames_.filled(static_cast<std::size_t>(n));
     }
   }
-  /// Greets a node of the tests, as if it were "n1".
+  /// Performs the handshake with a test node, as "n1".
   bool greet(const std::string& node, connection_purpose purpose = connection_purpose::messages, std::uint32_t silence_ms_max = 10000) {
     send({frame_kind::hello, 0, encode(hello{peer_protocol_version, "ours", "cafeteria", "n1", node, purpose, silence_ms_max})});
     const auto answer = next();
     return answer && answer->kind == frame_kind::welcome;
   }
-  /// Gone without a word, as after a crash of its machine's network.
+  /// Closes abruptly, as after a network failure.
   void reset() {
     const linger at_once{1, 0};
     ::setsockopt(socket_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
@@ -212,7 +212,7 @@ class raw_connection {
   frame_reader frames_;
 };
 
-/// Who can be dialled, and does what the test says.
+/// A listener that the test controls.
 class raw_listener {
  public:
   raw_listener() : socket_(::socket(AF_INET, SOCK_STREAM, 0)) {
@@ -230,7 +230,7 @@ class raw_listener {
   raw_listener& operator=(const raw_listener&) = delete;
 
   int accept() const { return ::accept(socket_, nullptr, nullptr); }
-  /// The next connection, whose greeting it has answered.
+  /// Accepts the next connection and completes its handshake.
   std::unique_ptr<raw_connection> welcome(std::uint32_t version = peer_protocol_version) const {
     auto c = std::make_unique<raw_connection>(accept());
     const auto greeting = c->next();

@@ -1,4 +1,4 @@
-// Files from node to node.
+// File transfer between nodes.
 #include <atomic>
 #include <fstream>
 #include <iterator>
@@ -52,7 +52,7 @@ struct two_nodes {
 
 }  // namespace
 
-TEST_CASE("transport: given files of any length, when they are sent, then they arrive whole, and both sides are told") {
+TEST_CASE("transport: files of any length arrive intact, and both sides are notified") {
   two_nodes nodes;
   for (const std::size_t bytes : {std::size_t{0}, std::size_t{1}, piece_bytes, 20 * piece_bytes + 17}) {
     const auto text = text_of(bytes);
@@ -75,7 +75,7 @@ TEST_CASE("transport: given the beginning of a file from an earlier attempt, the
   REQUIRE(have);
   CHECK((have->kind == frame_kind::file_have && have->number == 30));
 
-  // Who sends finds the same digest, and goes on from there.
+  // The sender computes the same digest, and resumes from there.
   const std::string digest(have->payload);
   const raw_listener receiver;
   nodes.n1.dial("n3", receiver.address);
@@ -101,7 +101,7 @@ TEST_CASE("transport: given the beginning of another file under the same name, t
 }
 
 TEST_CASE(
-    "transport: given a file under way, when it is sent anew, then the first attempt ends, and the next goes on behind what arrived") {
+    "transport: given a file in transit, when it is resent, then the first attempt ends, and the second resumes after the received bytes") {
   auto slow = in_plain_text();
   slow.file_bytes_per_s = 1U << 20U;
   std::atomic<bool> ended = false;
@@ -119,7 +119,7 @@ TEST_CASE(
   CHECK(eventually([&] { return ended.load(); }));
 }
 
-TEST_CASE("transport: given a file that is removed once it is on its way, then it arrives all the same") {
+TEST_CASE("transport: given a file that is removed once it is on its way, then it arrives anyway") {
   two_nodes nodes;
   const auto text = text_of(3 * piece_bytes), file = (nodes.directory.path / "file").string();
   write(file, text);
@@ -128,7 +128,7 @@ TEST_CASE("transport: given a file that is removed once it is on its way, then i
   CHECK((read(nodes.n2.file().value()) == text));
 }
 
-TEST_CASE("transport: given a bound on the speed, then a file takes as long as that") {
+TEST_CASE("transport: a file transfer respects the rate limit") {
   auto slow = in_plain_text();
   slow.file_bytes_per_s = 4U << 20U;
   two_nodes nodes(slow);
@@ -137,7 +137,7 @@ TEST_CASE("transport: given a bound on the speed, then a file takes as long as t
   CHECK(std::chrono::steady_clock::now() - began > 400ms);
 }
 
-TEST_CASE("transport: given a name that leads elsewhere, or no room, or no file, then the sender is told why") {
+TEST_CASE("transport: given a name outside the directory, a full disk or a missing file, then the sender gets the reason") {
   two_nodes nodes;
   for (const char* name : {"../state", "", ".hidden", "a/b"}) CHECK_FALSE(nodes.send("text", name).empty());
   CHECK(nodes.n1.send_file("n2", nodes.directory.path / "nothing", "state").find("Cannot open") == 0);
@@ -152,7 +152,7 @@ TEST_CASE("transport: given a name that leads elsewhere, or no room, or no file,
   CHECK(answer->payload.find("There is no space") == 0);
 }
 
-TEST_CASE("transport: given pieces that are not what was offered, then the file is not taken, and nothing of it is kept") {
+TEST_CASE("transport: given chunks that do not match the offer, then the file is rejected and deleted") {
   connected_node n2("n2");
   raw_connection sender(n2.on.address());
   REQUIRE(sender.greet("n2", connection_purpose::file));

@@ -16,7 +16,7 @@ const std::string long_text = [] {
   return text;
 }();
 
-// Hands the bytes over `step` at a time.
+// Feeds the input in chunks of `step` bytes.
 std::vector<std::string> payloads_of(std::string_view bytes, std::size_t step) {
   frame_reader frames;
   std::vector<std::string> found;
@@ -37,7 +37,7 @@ struct joined {
   friend bool operator==(const joined&, const joined&) = default;
 };
 
-// Takes all that the queue has, as another node gets it.
+// Drains the queue, and returns the messages as a peer receives them.
 std::vector<joined> all_of(message_queue& queue) {
   frame_reader frames;
   message_joiner messages;
@@ -55,14 +55,14 @@ std::vector<joined> all_of(message_queue& queue) {
 
 }  // namespace
 
-TEST_CASE("transport: given frames that come in pieces of any size, then each is found whole") {
+TEST_CASE("transport: frames are reassembled from chunks of any size") {
   const std::vector<std::string> payloads{"", "a", std::string(frame_payload_max, 'x'), "b", std::string(frame_payload_max, 'y'), ""};
   std::string bytes;
   for (const auto& p : payloads) put_frame(bytes, {frame_kind::message_end, 7, p});
   for (const std::size_t step : {1U, 19U, 20U, 4096U, 1U << 20U}) CHECK(payloads_of(bytes, step) == payloads);
 }
 
-TEST_CASE("transport: given a frame in which any byte is another, then it is refused or still waits for its end") {
+TEST_CASE("transport: a frame with any changed byte is rejected or stays incomplete") {
   std::string bytes;
   put_frame(bytes, {frame_kind::message_end, 7, "some text"});
   for (auto& byte : bytes) {
@@ -77,14 +77,14 @@ TEST_CASE("transport: given a frame in which any byte is another, then it is ref
   CHECK(payloads_of(bytes, bytes.size()) == std::vector<std::string>{"some text"});
 }
 
-TEST_CASE("transport: given a length beyond the limit, then it is refused before anything of that length is there") {
+TEST_CASE("transport: a length beyond the limit is rejected before the payload arrives") {
   std::string bytes;
   put_frame(bytes, {frame_kind::message_end, 7, {}});
   bytes[3] = 1;  // 16 MiB
   CHECK_THROWS_AS(payloads_of(bytes, bytes.size()), decode_error);
 }
 
-TEST_CASE("transport: given a greeting, then all of it comes back, and what a later version adds is passed over") {
+TEST_CASE("transport: a handshake survives a round trip, and fields from a later version are ignored") {
   const hello h{3, "ours", "hotel", "n1", "n2", connection_purpose::file, 2000};
   const auto back = decode<hello>(encode(h) + "more");
   CHECK((back.version == 3 && back.cluster == "ours" && back.system == "hotel" && back.node == "n1" && back.to == "n2"));
@@ -92,8 +92,7 @@ TEST_CASE("transport: given a greeting, then all of it comes back, and what a la
   CHECK_THROWS_AS(decode<hello>("GET / HTTP/1.1"), decode_error);
 }
 
-TEST_CASE(
-    "transport: given a long message before it, then a short one of another channel arrives first, and one of the same channel behind it") {
+TEST_CASE("transport: a short message overtakes a long one on another channel, but not on the same channel") {
   message_queue queue;
   REQUIRE(queue.push(1, long_text));
   REQUIRE(queue.push(1, "behind"));
@@ -107,7 +106,7 @@ TEST_CASE("transport: given a queue that is full, then no more fits until someth
   message_queue queue;
   std::size_t fitted = 0;
   while (queue.push(1, std::string(1U << 20U, 'x'))) ++fitted;
-  CHECK(fitted == 63);  // each takes the room of its frame's head as well
+  CHECK(fitted == 63);  // each frame's header counts too
   while (queue.push(2, "")) ++fitted;
   CHECK(fitted < unsent_bytes_max / frame_head_bytes);
   CHECK(all_of(queue).size() == fitted);
@@ -116,8 +115,7 @@ TEST_CASE("transport: given a queue that is full, then no more fits until someth
   CHECK(queue.take().empty());
 }
 
-TEST_CASE(
-    "transport: given a node that begins more messages than it may have under way, or parts that are nearly empty, then it is refused") {
+TEST_CASE("transport: a peer is rejected if it begins too many messages concurrently, or sends nearly empty parts") {
   const std::string full(frame_payload_max, 'x');
   message_joiner messages;
   for (std::uint32_t channel = 0; channel < unsent_bytes_max / frame_payload_max; ++channel)

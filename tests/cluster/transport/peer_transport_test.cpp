@@ -1,4 +1,4 @@
-// Nodes on loopback, in plain text: messages, and others who do not behave.
+// Nodes on loopback, without TLS: messages, and misbehaving peers.
 #include <memory>
 
 #include "tests/cluster/transport/connected_node.hpp"
@@ -30,7 +30,7 @@ TEST_CASE("transport: given two nodes, when both send, then every message arrive
   CHECK(n1.to("n2").messages_dropped == 0);
 }
 
-TEST_CASE("transport: given nobody to send to, then a message is dropped and its sender told") {
+TEST_CASE("transport: a message without a reachable peer is dropped, and the sender is notified") {
   connected_node n1("n1");
   CHECK_FALSE(n1.on.send("n2", 0, "to nobody"));
   const raw_listener silent;
@@ -39,7 +39,7 @@ TEST_CASE("transport: given nobody to send to, then a message is dropped and its
   CHECK(n1.to("n2").messages_dropped == 1);
 }
 
-TEST_CASE("transport: given a node that is gone, then the others are told, and find it again at its new address") {
+TEST_CASE("transport: peers detect a stopped node, and reconnect to its new address") {
   connected_node n1("n1");
   auto n2 = std::make_unique<connected_node>("n2");
   n1.dial("n2", n2->on.address());
@@ -52,7 +52,7 @@ TEST_CASE("transport: given a node that is gone, then the others are told, and f
   CHECK(n2->messages(1) == std::vector<arrived_message>{{"n1", 1, "again"}});
 }
 
-TEST_CASE("transport: given a peer that was removed, then nothing goes there any more, and it is no loss") {
+TEST_CASE("transport: a removed peer gets no more messages, and does not count as lost") {
   connected_node n1("n1"), n2("n2");
   n1.dial("n2", n2.on.address());
   REQUIRE(n1.up("n2"));
@@ -61,7 +61,7 @@ TEST_CASE("transport: given a peer that was removed, then nothing goes there any
   CHECK(n1.on.state().empty());
 }
 
-TEST_CASE("transport: given nodes that accept and say nothing, then they are given up in time, and delay nobody") {
+TEST_CASE("transport: peers that accept but stay silent time out, and do not delay others") {
   connected_node n1("n1", in_plain_text(200ms)), n2("n2");
   std::vector<std::unique_ptr<raw_listener>> silent;
   for (int i = 0; i < 10; ++i) n1.dial("silent" + std::to_string(i), silent.emplace_back(std::make_unique<raw_listener>())->address);
@@ -74,7 +74,7 @@ TEST_CASE("transport: given nodes that accept and say nothing, then they are giv
   CHECK(n2.messages(1).size() == 1);
 }
 
-TEST_CASE("transport: given a node that falls silent, or resets its connection, then its link is down, and is made anew") {
+TEST_CASE("transport: given a peer that falls silent or resets, then the connection is marked down and reestablished") {
   connected_node n1("n1", in_plain_text(200ms));
   const raw_listener other;
   n1.dial("n2", other.address);
@@ -90,7 +90,7 @@ TEST_CASE("transport: given a node that falls silent, or resets its connection, 
   CHECK(n1.up("n2"));
 }
 
-TEST_CASE("transport: given a node that answers and does not read, then what does not fit is dropped, and the link ends") {
+TEST_CASE("transport: given a peer that responds but does not read, then excess messages are dropped, and the connection closes") {
   connected_node n1("n1", in_plain_text(1s));
   const raw_listener other;
   n1.dial("n2", other.address);
@@ -114,7 +114,7 @@ TEST_CASE("transport: given a node that asks and does not read the answers, then
   CHECK(written > 0);
 }
 
-TEST_CASE("transport: given somebody who does not speak the format, then it is refused at once") {
+TEST_CASE("transport: a peer that does not use the protocol is rejected immediately") {
   connected_node n2("n2");
   std::string corrupt, too_early;
   put_frame(corrupt, {frame_kind::hello, 0, "x"});
@@ -132,14 +132,14 @@ TEST_CASE("transport: given somebody who does not speak the format, then it is r
   CHECK(n2.on.refused().count == 3);
 }
 
-TEST_CASE("transport: given half a frame, before or after the greeting, then the connection ends in time, however slowly the rest drips") {
+TEST_CASE("transport: given a partial frame before or after the handshake, then the connection times out, even if bytes trickle in") {
   connected_node n2("n2", in_plain_text(200ms));
   std::string greeting;
   put_frame(greeting, {frame_kind::hello, 0, std::string(1000, 'x')});
   raw_connection stranger(n2.on.address());
   const auto began = std::chrono::steady_clock::now();
   for (std::size_t i = 0; i < 1000 && stranger.write(greeting.substr(i, 1)); ++i)
-    ::poll(nullptr, 0, 20);  // its slowness: no wait for a result
+    ::poll(nullptr, 0, 20);  // simulates a slow peer; not a wait for a result
   CHECK(std::chrono::steady_clock::now() - began < 10s);
   CHECK(n2.refuses("no answer for 200 ms"));
 
@@ -149,7 +149,7 @@ TEST_CASE("transport: given half a frame, before or after the greeting, then the
   CHECK_FALSE(member.next());
 }
 
-TEST_CASE("transport: given more silent strangers than there is room for, then a node comes in all the same") {
+TEST_CASE("transport: given more silent unknown clients than the limit, then a node can still connect") {
   connected_node n1("n1"), n2("n2", in_plain_text(60s));
   std::vector<std::unique_ptr<raw_connection>> strangers;
   for (int i = 0; i < 100; ++i) strangers.push_back(std::make_unique<raw_connection>(n2.on.address()));
@@ -158,8 +158,7 @@ TEST_CASE("transport: given more silent strangers than there is room for, then a
   CHECK(n2.refuses("it has not completed the handshake"));
 }
 
-TEST_CASE(
-    "transport: given a node of another cluster, of another system, or that looks for another node, then it is refused and both are told") {
+TEST_CASE("transport: a peer of another cluster or system, or that expects another node, is rejected and both sides report it") {
   connected_node n2("n2");
   connected_node foreign("n1", in_plain_text(), "theirs"), hotel("n1", in_plain_text(), "ours", "hotel"), lost("n1");
   foreign.dial("n2", n2.on.address());
@@ -172,9 +171,7 @@ TEST_CASE(
   CHECK_FALSE((foreign.to("n2").up || hotel.to("n2").up || lost.to("n3").up));
 }
 
-TEST_CASE(
-    "transport: given a node that speaks a version which this one does not, then the link says so, an older one is answered in its "
-    "version") {
+TEST_CASE("transport: an unsupported protocol version is reported, and an older peer gets responses in its own version") {
   connected_node n1("n1");
   const raw_listener newer;
   n1.dial("n2", newer.address);
@@ -188,7 +185,7 @@ TEST_CASE(
   CHECK((answer->kind == frame_kind::welcome && answer->number == peer_protocol_version));
 }
 
-TEST_CASE("transport: given an event that throws, then its connection ends, and the others go on") {
+TEST_CASE("transport: given an event that throws, then its connection ends, and the others continue") {
   connected_node n1("n1", in_plain_text(200ms)), n2("n2"), n3("n3");
   n1.dial("n2", n2.on.address());
   n3.dial("n2", n2.on.address());
@@ -200,7 +197,7 @@ TEST_CASE("transport: given an event that throws, then its connection ends, and 
   REQUIRE(n1.up("n2"));
 }
 
-TEST_CASE("transport: given addresses that cannot be, then they are refused with a sentence") {
+TEST_CASE("transport: invalid addresses are rejected with an error message") {
   auto s = in_plain_text();
   s.listen = "somewhere:7000";
   CHECK_THROWS_WITH(connected_node("n1", s), Catch::Contains("cluster.listen is somewhere:7000"));
@@ -216,13 +213,13 @@ TEST_CASE("transport: given addresses that cannot be, then they are refused with
   CHECK(n1.fails("n2", "Service not found"));
 }
 
-TEST_CASE("transport: given a node's address as a name, then it is found") {
+TEST_CASE("transport: a host name in a node's address is resolved") {
   connected_node n1("n1"), n2("n2");
   n1.dial("n2", "localhost" + n2.on.address().substr(std::string("127.0.0.1").size()));
   CHECK(n1.up("n2"));
 }
 
-TEST_CASE("transport: given a link that is cut on purpose, then it is down in that direction, until it is mended") {
+TEST_CASE("transport: an injected cut blocks one direction until it is healed") {
   connected_node n1("n1"), n2("n2");
   n1.dial("n2", n2.on.address());
   n2.dial("n1", n1.on.address());
@@ -236,7 +233,7 @@ TEST_CASE("transport: given a link that is cut on purpose, then it is down in th
   CHECK(n1.up("n2"));
 }
 
-TEST_CASE("transport: given a link that loses or delays messages on purpose, then some never arrive, and none overtakes another") {
+TEST_CASE("transport: given injected loss or delay, then some messages never arrive, and none is reordered") {
   connected_node n1("n1"), n2("n2");
   n1.dial("n2", n2.on.address());
   REQUIRE(n1.up("n2"));

@@ -10,7 +10,7 @@ namespace crema::cluster::shared_transport_test {
 
 namespace {
 
-/// What one shard of a node hears.
+/// Records what one shard of a node receives.
 struct heard_here {
   std::mutex mutex;
   std::vector<arrived_message> messages;
@@ -56,7 +56,7 @@ struct node_of_two {
 
 }  // namespace
 
-TEST_CASE("shared transport: each shard hears its own messages and files only") {
+TEST_CASE("shared transport: each shard receives only its own messages and files") {
   node_of_two n1("n1"), n2("n2");
   for (auto& port : n1.ports) port->set_peer("n2", n2.ports[0]->address());
   REQUIRE(n1.reaches("n2"));
@@ -73,7 +73,7 @@ TEST_CASE("shared transport: each shard hears its own messages and files only") 
   CHECK(n2.heard[0].files.empty());
 }
 
-TEST_CASE("shared transport: a link stays for as long as one shard wants it, and tells of one cluster") {
+TEST_CASE("shared transport: a connection stays open while any shard needs it, and announces one cluster") {
   node_of_two n1("n1"), n2("n2");
   for (auto& port : n1.ports) port->set_peer("n2", n2.ports[0]->address());
   n2.ports[1]->set_cluster(7);  // only the first shard's counts
@@ -86,7 +86,7 @@ TEST_CASE("shared transport: a link stays for as long as one shard wants it, and
   CHECK(n1.ports[0]->state().empty());
 }
 
-TEST_CASE("shared transport: who has gone hears nothing, and the others go on") {
+TEST_CASE("shared transport: a removed shard receives nothing, and the others continue") {
   node_of_two n1("n1"), n2("n2");
   n1.ports[0]->set_peer("n2", n2.ports[0]->address());
   REQUIRE(n1.reaches("n2"));

@@ -1,4 +1,4 @@
-// A log that tells when somebody has changed it.
+// The tamper-evident audit log.
 #include "http/identity/audit_log.hpp"
 
 #include <catch2/catch.hpp>
@@ -73,7 +73,7 @@ TEST_CASE("audit: given lines that are missing at the end, then a digest that wa
   CHECK_FALSE(a.verify(noted).found);
 }
 
-TEST_CASE("audit: given a crash in the middle of a line, then the next start goes on behind the last whole one") {
+TEST_CASE("audit: given a crash in the middle of a line, then the next run continues after the last complete line") {
   const audited a;
   a.note(2);
   std::ofstream(a.file, std::ios::app) << R"({"atMs": 1)";
@@ -82,7 +82,7 @@ TEST_CASE("audit: given a crash in the middle of a line, then the next start goe
   CHECK(a.verify().wrong_line == 0);
 }
 
-TEST_CASE("audit: given more refusals than anybody reads, then some are only counted, and what changed the node never is") {
+TEST_CASE("audit: given a flood of denials, then some are only counted, but changes to the node are always logged") {
   const audited a;
   audit_log log(a.file);
   const auto note = [&](unsigned status, std::int64_t at_ms) { REQUIRE(log.note({at_ms, "", "10.0.0.1", "GET", "/orders", status, ""})); };

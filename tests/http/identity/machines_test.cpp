@@ -1,4 +1,4 @@
-// Programs with an API key or a certificate: who they are, and what is said of a list that is wrong.
+// Authentication by API key or client certificate, and error messages for invalid lists.
 #include "http/identity/machines.hpp"
 
 #include <catch2/catch.hpp>
@@ -28,7 +28,7 @@ struct list_file {
 
 }  // namespace
 
-TEST_CASE("machines: given a key, then it tells who comes, and the file does not tell the key") {
+TEST_CASE("machines: an API key identifies its principal, and the file does not reveal the key") {
   const list_file file;
   const auto key = add_machine(file.path, {"till-3", {"barista"}, {{"branch", "7"}}, {}, now_s + 10});
   CHECK(is_api_key(key));
@@ -44,7 +44,7 @@ TEST_CASE("machines: given a key, then it tells who comes, and the file does not
   CHECK_FALSE(all.verify_client_certificate("till-3", now_s).requester);
 }
 
-TEST_CASE("machines: given a certificate, then its name tells who comes, and no digest in the list counts as a name") {
+TEST_CASE("machines: a certificate's name identifies its principal, and a digest in the list never matches as a name") {
   const list_file file;
   CHECK(add_machine(file.path, {"books", {"manager"}, {}, "books.example", 0}).empty());
   const auto key = add_machine(file.path, {"till-3", {"barista"}, {}, {}, 0});
@@ -54,7 +54,7 @@ TEST_CASE("machines: given a certificate, then its name tells who comes, and no 
   CHECK(all.verify_api_key(key, now_s).requester->subject == "till-3");
 }
 
-TEST_CASE("machines: given one of the same name is added, then the former key does not count any more") {
+TEST_CASE("machines: adding a machine with the same name invalidates the former key") {
   const list_file file;
   const auto first = add_machine(file.path, {"till", {"barista"}, {}, {}, 0});
   machine_list all(file.path);
@@ -65,7 +65,7 @@ TEST_CASE("machines: given one of the same name is added, then the former key do
   CHECK(all.verify_api_key(second, now_s).requester);
 }
 
-TEST_CASE("machines: what a node would refuse is not written") {
+TEST_CASE("machines: an entry that a node would reject is not written") {
   const list_file file;
   (void)add_machine(file.path, {"books", {"manager"}, {}, "books.example", 0});
   const auto before = file.read();
@@ -74,7 +74,7 @@ TEST_CASE("machines: what a node would refuse is not written") {
   CHECK(file.read() == before);
 }
 
-TEST_CASE("machines: given a list that is wrong, then the entry is named and what is expected, and the old list stays") {
+TEST_CASE("machines: given an invalid list, then the error names the entry and the expected form, and the old list stays") {
   const list_file file;
   const auto key = add_machine(file.path, {"till", {"barista"}, {}, {}, 0});
   machine_list all(file.path);

@@ -1,4 +1,4 @@
-// Attempts to sign in at the issuer, and what has ended before its time.
+// Sign-in attempts at the issuer, and revoked tokens.
 #include <catch2/catch.hpp>
 
 #include "http/identity/digest.hpp"
@@ -10,7 +10,7 @@ namespace {
 constexpr std::int64_t now_s = 1'800'000'000;
 }
 
-TEST_CASE("sign-in: given what the browser kept, then the attempt is the same, and no other one is") {
+TEST_CASE("sign-in: the value stored in the browser restores the same attempt, and no other") {
   const auto begun = sign_in_attempt::begin("/ui/orders?a=1.5", now_s), other = sign_in_attempt::begin("/ui/orders?a=1.5", now_s);
   const auto read = sign_in_attempt::read(begun.text(), now_s + 599);
   REQUIRE(read);
@@ -23,7 +23,7 @@ TEST_CASE("sign-in: given what the browser kept, then the attempt is the same, a
   CHECK(begun.state() != begun.verifier());
 }
 
-TEST_CASE("sign-in: given an attempt that is old, from later, or changed, then it is none, or another one") {
+TEST_CASE("sign-in: an expired, future or modified attempt is invalid or does not match") {
   const auto begun = sign_in_attempt::begin("/ui/", now_s);
   const auto& text = begun.text();
   CHECK_FALSE(sign_in_attempt::read(text, now_s + 600));
@@ -35,14 +35,14 @@ TEST_CASE("sign-in: given an attempt that is old, from later, or changed, then i
 }
 
 // RFC 7636, appendix B.
-TEST_CASE("sign-in: SHA-256 in base64 is as others have it") {
+TEST_CASE("sign-in: SHA-256 in base64 matches the test vector") {
   CHECK(to_base64(digest_bytes_of("dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk")) == "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw+cM=");
   const auto challenge = sign_in_attempt::begin("/ui/", now_s).challenge();
   CHECK(challenge.size() == 43);
   CHECK(challenge.find_first_of("+/=") == std::string::npos);
 }
 
-TEST_CASE("ended: given more than it keeps, then it forgets what would end first") {
+TEST_CASE("revoked tokens: a full list evicts the entry that expires first") {
   revocation_list list;
   for (std::size_t i = 0; i < revocation_list::entries_max; ++i)
     REQUIRE(list.add(std::to_string(i), now_s + 10 + static_cast<std::int64_t>(i), now_s));
@@ -51,7 +51,7 @@ TEST_CASE("ended: given more than it keeps, then it forgets what would end first
   CHECK_FALSE(list.has("0"));
   CHECK(list.has("1"));
   CHECK(list.has("one more"));
-  CHECK(list.add("later", now_s + 99'999, now_s + 20));  // meanwhile, some have ended by themselves
+  CHECK(list.add("later", now_s + 99'999, now_s + 20));  // some entries have expired by now
   CHECK_FALSE(list.has("9"));
   CHECK(list.has("11"));
 }

@@ -1,4 +1,4 @@
-// Which tokens count, and when.
+// Token validation.
 #include "http/identity/tokens.hpp"
 
 #include <catch2/catch.hpp>
@@ -29,7 +29,7 @@ struct issuer {
 
 }  // namespace
 
-TEST_CASE("tokens: given one that counts, then it tells who sends it, also when it comes again") {
+TEST_CASE("tokens: a valid token identifies its sender, also on repeated use") {
   const issuer ours;
   const auto token = ours.issue({{"sub", "kim"}, {"phoneNumber", "010"}});
   const token_verifier jwt_verifier(ours.settings());
@@ -51,7 +51,7 @@ TEST_CASE("tokens: given clocks that differ, then a token counts until its end a
   CHECK(jwt_verifier.verify_credential(token, now_s + 160).refused == "The token has expired.");  // though it was seen before
 }
 
-TEST_CASE("tokens: given other keys, when they are read, then the old tokens do not count any more, and a bad file changes nothing") {
+TEST_CASE("tokens: reloading other keys invalidates the old tokens, and an invalid file changes nothing") {
   const issuer ours, next;
   const auto old = ours.issue(), fresh = next.issue();
   token_verifier jwt_verifier(ours.settings());
@@ -91,7 +91,7 @@ TEST_CASE("tokens: given another issuer or audience, or roles elsewhere, then th
   CHECK(token_verifier(s).verify_credential(token, now_s).requester->roles.empty());
 }
 
-TEST_CASE("tokens: given text that is no base64url, in a token or in a key, then it is refused, and the process goes on") {
+TEST_CASE("tokens: invalid base64url in a token or key is rejected without a crash") {
   const issuer ours;
   const auto token = ours.issue();
   const token_verifier jwt_verifier(ours.settings());
@@ -110,11 +110,11 @@ TEST_CASE("tokens: given text that is no base64url, in a token or in a key, then
   }
 }
 
-TEST_CASE("tokens: given somebody who signs out, then his token does not count, also written in another way, and others do") {
+TEST_CASE("tokens: signing out revokes the token in all its encodings, and no other token") {
   const issuer ours;
   const auto token = ours.issue({{"sub", "kim"}}), other = ours.issue({{"sub", "lee"}});
   token_verifier jwt_verifier(ours.settings());
-  // The last letter of a signature says less than it could, so it can be written in several ways.
+  // The last character of a signature has unused bits, so it has several encodings.
   auto spelling = token;
   const std::string_view letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   spelling.back() = letters[letters.find(token.back()) ^ 1U];
@@ -128,7 +128,7 @@ TEST_CASE("tokens: given somebody who signs out, then his token does not count, 
   CHECK_FALSE(jwt_verifier.verify_credential(token, now_s).requester);
 }
 
-TEST_CASE("tokens: an ID token counts for the client that asked, with its nonce, in its time") {
+TEST_CASE("tokens: an ID token is valid only for the requesting client, with its nonce, until it expires") {
   const issuer ours;
   const auto token = ours.issue({{"aud", "the node"}, {"nonce", "n"}});
   const token_verifier jwt_verifier(ours.settings());

@@ -1,4 +1,4 @@
-// Files and directories survive a power cut at every operation that makes them: as they were, or as they became.
+// After a power cut at any operation, files and directories have either their old or their new content.
 #include "storage/directory/durable_file.hpp"
 
 #include <catch2/catch.hpp>
@@ -37,7 +37,7 @@ bool succeeds(const std::function<void()>& f) {
   }
 }
 
-/// What is at `name` after `change` and a power cut at any of its operations. What was acknowledged has to be there.
+/// The possible contents of `name` after a power cut at each operation of `change`. An acknowledged change must survive.
 std::set<std::string> after_cuts(const std::function<void(const fs::path&)>& prepare, const std::function<void(const fs::path&)>& change,
                                  const std::string& name, const std::string& acknowledged) {
   std::set<std::string> found;
@@ -71,7 +71,7 @@ TEST_CASE("durable file: given a power cut while a file is replaced, then it has
   CHECK(after_cuts([](const fs::path&) {}, old, "a", "old") == those{"(none)", "old"});
 }
 
-TEST_CASE("durable file: given a power cut while a file gets its final name, then it has it or not") {
+TEST_CASE("durable file: the final rename is atomic under a power cut") {
   const auto prepare = [](const fs::path& root) { replace_file(root / "a.part", "text"); };
   CHECK(after_cuts(
             prepare, [](const fs::path& root) { rename_durably(root / "a.part", root / "a"); }, "a", "text") == those{"(none)", "text"});
@@ -87,7 +87,7 @@ TEST_CASE("durable file: given directories whose making ended at any operation, 
   for (std::uint64_t n = 1; !ended; ++n) {
     CAPTURE(n);
     scratch_disk d;
-    d.disk->fail_operation(n, EIO);  // as good as a process that is killed there
+    d.disk->fail_operation(n, EIO);  // equivalent to killing the process at this operation
     ended = succeeds([&] { play(d); });
     if (!ended) play(d);
     d.disk->restart(unsynced::lost);
@@ -95,7 +95,7 @@ TEST_CASE("durable file: given directories whose making ended at any operation, 
   }
 }
 
-TEST_CASE("durable file: given an empty directory that somebody made, then its name is durable once it is used") {
+TEST_CASE("durable file: given an existing empty directory, then its name is durable once it is used") {
   scratch_disk d;
   fs::create_directory(d.root / "data");
   make_private_directories(d.root / "data");

@@ -7,7 +7,7 @@
 
 namespace crema::storage::paced_sync_test {
 
-TEST_CASE("paced sync: a write-back that fails fails the sync, of this file and thread alone") {
+TEST_CASE("paced sync: a failed write-back fails the sync of only this file and thread") {
   int ends[2];  // a pipe cannot be written back
   REQUIRE(pipe(ends) == 0);
   { const paced_sync over(ends[1], 4096); }

@@ -1,4 +1,4 @@
-// A data directory that is not whole is never opened as whole, nor as an empty one.
+// An incomplete data directory is never opened as intact or as empty.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -60,7 +60,7 @@ void run_and_kill(const std::function<void()>& f) {
   REQUIRE(WIFSIGNALED(status));
 }
 
-// As cp does it, with time for the writer between two pieces.
+// Copies like cp, and lets the writer run between chunks.
 void copy_in_pieces(const fs::path& from, const fs::path& to) {
   std::ifstream in(from, std::ios::binary);
   std::ofstream out(to, std::ios::binary);
@@ -94,7 +94,7 @@ TEST_CASE("whole: an empty data file, or none where there was one, is refused an
   temporary_directory copied;  // only the data file, as from a backup
   std::ofstream(copied.path / "data.mdb").close();
   CHECK(opening(copied.path).code == storage_errc::corrupt);
-  temporary_directory left;  // what LMDB leaves beside it
+  temporary_directory left;  // only LMDB's auxiliary file
   std::ofstream(left.path / "lock.mdb").close();
   CHECK(opening(left.path).code == storage_errc::corrupt);
 }
@@ -109,7 +109,7 @@ TEST_CASE("whole: a directory that was begun and never had a commit is made anew
     CHECK(opening(d.path).text.empty());
   }
   CHECK_THAT(opening(d.path, reading()).text, Catch::Contains("not fully initialized"));
-  fs::resize_file(d.path / "data.mdb", 64U << 20U);  // nobody begins with so much
+  fs::resize_file(d.path / "data.mdb", 64U << 20U);  // too large for a new file
   CHECK(opening(d.path).code == storage_errc::corrupt);
   fs::resize_file(d.path / "data.mdb", 4096);
   put(*open_lmdb(d.path), "a", "1");
@@ -120,7 +120,7 @@ TEST_CASE("whole: a directory that was begun and never had a commit is made anew
 TEST_CASE("whole: given a directory that was begun, when what is in it cannot be removed, then that is refused with a sentence") {
   crema::testing::scratch_disk d;
   open_lmdb(d.root).reset();
-  for (std::uint64_t more = 3; more <= 4; ++more) {  // data.mdb and lock.mdb; before them the process's number goes to the lock file
+  for (std::uint64_t more = 3; more <= 4; ++more) {  // data.mdb and lock.mdb; before them, the PID is written to the lock file
     CAPTURE(more);
     d.disk->fail_operation(d.disk->operations() + more, EIO);
     const auto why = opening(d.root);
@@ -241,7 +241,7 @@ TEST_CASE("whole: a closed file that was cut short is refused, a killed process'
         CHECK_FALSE(s->integrity_warning().empty());
         CHECK(s->read()->get(table::state, "key 1"));
       }
-      CHECK(fs::file_size(file) == cut);  // what is found there is not changed
+      CHECK(fs::file_size(file) == cut);  // the existing file is unchanged
     }
     const auto s = open_lmdb(at, reading());
     std::ptrdiff_t read = 0;
@@ -339,7 +339,7 @@ TEST_CASE("whole: a directory of one system is not one of several, nor the other
   CHECK(again.has("one"));
   CHECK_FALSE(again.has("two"));
 
-  put(*open_lmdb(beside.path / "hotel"), "a", "1");  // ./data/hotel, where ./data is to be the cafeteria's
+  put(*open_lmdb(beside.path / "hotel"), "a", "1");  // ./data/hotel, while ./data is opened for the cafeteria
   CHECK(refusal_of([&] { require_one_system(beside.path); }).text.empty());
 }
 

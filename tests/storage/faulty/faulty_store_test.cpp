@@ -1,4 +1,4 @@
-// The faults are the asked ones, each leaves a store that recovers, and each place of a scenario can be made to fail.
+// The store injects exactly the requested faults and recovers from each. Every operation of a scenario can be made to fail.
 #include "storage/faulty/faulty_store.hpp"
 
 #include <catch2/catch.hpp>
@@ -93,7 +93,7 @@ TEST_CASE("faulty: after a failed put its transaction cannot be committed") {
   CHECK_FALSE(run(*d.s).has_value());
 }
 
-TEST_CASE("faulty: both ends of a failed commit come up under a seed, the same ones each time") {
+TEST_CASE("faulty: a seed produces both outcomes of a failed commit, deterministically") {
   const auto ends = [] {
     std::vector<std::string> all;
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
@@ -130,7 +130,7 @@ TEST_CASE("faulty: commits take longer within the given range, and only commits"
   CHECK(slept.size() == 100);
 }
 
-TEST_CASE("faulty: whoever advises is asked before each commit, and what he says happens to that one") {
+TEST_CASE("faulty: the fault hook runs before each commit, and its result applies to that commit") {
   std::chrono::milliseconds slept{0};
   disk d(1, [&](std::chrono::milliseconds for_so_long) { slept += for_so_long; });
   int asked = 0;
@@ -151,8 +151,7 @@ TEST_CASE("faulty: whoever advises is asked before each commit, and what he says
   CHECK(account(*d.inner) == "2");
 }
 
-TEST_CASE(
-    "faulty: a torn commit is there or not, by the seed, and the store takes no more, where the process dies, it dies in the commit") {
+TEST_CASE("faulty: the seed decides whether a torn commit survives, later writes fail, and a crash occurs within the commit") {
   std::set<std::string> found;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     disk d(seed);
@@ -169,7 +168,7 @@ TEST_CASE(
   int dead_lettered = 0;
   d.plan->advise([] { return commit_fault{{}, true, 0ms}; });
   d.plan->on_torn([&] { ++dead_lettered; });
-  CHECK(run(*d.s) == storage_errc::io);  // for a process that lives on: it hears of nothing good
+  CHECK(run(*d.s) == storage_errc::io);  // a surviving process keeps getting errors
   CHECK(dead_lettered == 1);
 }
 

@@ -1,4 +1,4 @@
-// The filter's one promise: what is there is never denied. And that it is worth having: what is not there mostly is.
+// The Bloom filter has no false negatives, and few false positives.
 #include "storage/filtered/filtered_store.hpp"
 
 #include <atomic>
@@ -76,7 +76,7 @@ class tells_of_commits final : public wrapping_store {
   std::function<void()> at_commit;
 };
 
-// Its first read waits until it is let go on.
+// Its first read blocks until it is released.
 class slow_to_read final : public wrapping_store {
  public:
   using wrapping_store::wrapping_store;
@@ -133,7 +133,7 @@ struct promised {
 
 }  // namespace
 
-TEST_CASE("filter: what was added is never denied, and what was not is denied mostly") {
+TEST_CASE("filter: there are no false negatives and few false positives") {
   bloom_filter f(16384);
   std::mt19937_64 random(5);
   std::vector<std::uint64_t> added(16384 * std::size_t{8} / 12);  // 12 bits each
@@ -145,7 +145,7 @@ TEST_CASE("filter: what was added is never denied, and what was not is denied mo
   CHECK(in_vain < asked / 100);
 }
 
-TEST_CASE("filter: the smallest there is has one block, and denies all before the first is added") {
+TEST_CASE("filter: the smallest filter has one block, and reports all keys as absent while it is empty") {
   bloom_filter f(1);
   std::mt19937_64 random(6);
   for (int n = 0; n < 1000; ++n) REQUIRE_FALSE(f.may_contain(random()));
@@ -154,10 +154,10 @@ TEST_CASE("filter: the smallest there is has one block, and denies all before th
   CHECK(f.may_contain(h));
 }
 
-TEST_CASE("filter: what several threads add at once is all there") {
+TEST_CASE("filter: concurrent additions are all present") {
   constexpr std::uint64_t each = 20'000, threads = 4;
   constexpr std::uint64_t odd = 0x9E3779B97F4A7C15ULL;
-  bloom_filter f(4096);  // small: they meet in its words
+  bloom_filter f(4096);  // small, so that the threads share words
   std::vector<std::thread> all;
   for (std::uint64_t t = 0; t < threads; ++t)
     all.emplace_back([&f, t] {
@@ -170,7 +170,7 @@ TEST_CASE("filter: what several threads add at once is all there") {
   for (std::uint64_t n = 0; n < threads * each; ++n) REQUIRE(f.may_contain(n * odd));
 }
 
-TEST_CASE("index group: a prefix that has one has that of every key that begins with it, whatever the bytes") {
+TEST_CASE("index group: if a prefix has a group, then every key with that prefix has the same group") {
   std::mt19937 random(9);
   int with_group = 0;
   for (int n = 0; n < 20'000; ++n) {
@@ -188,7 +188,9 @@ TEST_CASE("index group: a prefix that has one has that of every key that begins 
   CHECK(with_group > 5000);
 }
 
-TEST_CASE("index group: keys of one text and owner share it, another text, collection, finder or kind has another, numbers have none") {
+TEST_CASE(
+    "index group: keys with the same text and owner share a group, other texts, collections, finders and kinds differ, and numbers have "
+    "none") {
   const auto prefix = [](collection_ref c, std::uint16_t finder, std::string_view text) { return prefix_of(c, finder, {text}, false); };
   const auto mine = prefix({true, 1}, 2, "010-1234");
   CHECK(index_group(mine) == mine);
@@ -201,17 +203,17 @@ TEST_CASE("index group: keys of one text and owner share it, another text, colle
   CHECK(index_group(prefix_of({true, 1}, 2, {std::string_view("x")}, true)).empty());
   CHECK(index_group("").empty());
   CHECK(index_group(std::string_view(mine).substr(0, mine.size() - 1)).empty());
-  for (const std::size_t length : {0U, 1U, 95U, 96U, 97U, 300U}) {  // beyond 96 a hash stands for the rest
+  for (const std::size_t length : {0U, 1U, 95U, 96U, 97U, 300U}) {  // bytes beyond 96 are replaced by a hash
     const std::string text(length, 'x');
     CHECK(index_group(unique_key(stored_id{3}, text)) == unique_key(stored_id{3}, text));
     CHECK(index_group(unique_key(stored_id{3}, text)) != index_group(unique_key(stored_id{3}, text + "y")));
   }
 }
 
-TEST_CASE("filtered: over an empty store all is denied until it is committed") {
+TEST_CASE("filtered: in an empty store, every key is absent until it is committed") {
   const auto s = make_filtered_store(make_memory_store(), bytes, learning::at_opening);
   CHECK(denies(*s, key_of(1)));
-  s->write()->put(table::index, key_of(1), number_key(1));  // given up
+  s->write()->put(table::index, key_of(1), number_key(1));  // aborted
   CHECK(denies(*s, key_of(1)));
   put(*s, {key_of(1), key_of(2)});
   CHECK_FALSE(denies(*s, key_of(1)));
@@ -224,7 +226,7 @@ TEST_CASE("filtered: over an empty store all is denied until it is committed") {
   CHECK_FALSE(denies(*make_filtered_store(make_memory_store(), 0, learning::at_opening), key_of(1)));  // no filter
 }
 
-TEST_CASE("filtered: whoever sees what a commit put is not told that it is not there, however early") {
+TEST_CASE("filtered: a key that a reader can see is never reported as absent") {
   const auto told = std::make_shared<tells_of_commits>(make_memory_store());
   const auto s = make_filtered_store(told, bytes, learning::at_opening);
   int denied = -1;
@@ -233,7 +235,7 @@ TEST_CASE("filtered: whoever sees what a commit put is not told that it is not t
   CHECK(denied == 0);
 }
 
-TEST_CASE("filtered: hashes added at once are known as those added one by one") {
+TEST_CASE("filtered: adding hashes in bulk is equivalent to adding them one by one") {
   const auto count = GENERATE(as<std::size_t>(), 0, 1, 7, 8, 9, 500);
   std::mt19937_64 rng(3);
   std::vector<std::uint64_t> hashes(count);
@@ -246,7 +248,7 @@ TEST_CASE("filtered: hashes added at once are known as those added one by one") 
     if (const auto h = rng(); at_once.may_contain(h) != one_by_one.may_contain(h)) FAIL("another answer");
 }
 
-TEST_CASE("filtered: what was there at the opening is not denied, also past the pieces it is read in") {
+TEST_CASE("filtered: existing keys are present after opening, across chunk boundaries") {
   const std::size_t entries = GENERATE(as<std::size_t>(), 0, 1, 999, 1000, 1001, 2000, 4321);
   CAPTURE(entries);
   const std::shared_ptr<store> disk = make_memory_store();
@@ -262,7 +264,7 @@ TEST_CASE("filtered: what was there at the opening is not denied, also past the 
   CHECK(denied > 980);
 }
 
-TEST_CASE("filtered: until all is learnt nothing is denied, and what is put meanwhile is known afterwards") {
+TEST_CASE("filtered: no key is reported as absent during loading, and keys written meanwhile are present afterwards") {
   const auto slow = std::make_shared<slow_to_read>(make_memory_store());
   put(*slow, {key_of(1)});
   promised end;
@@ -278,7 +280,7 @@ TEST_CASE("filtered: until all is learnt nothing is denied, and what is put mean
   CHECK(denies(*s, key_of(3)));
 }
 
-TEST_CASE("filtered: a store that cannot be read is told of, and nothing is denied") {
+TEST_CASE("filtered: an unreadable store is reported, and no key is reported as absent") {
   class unreadable final : public wrapping_store {
    public:
     using wrapping_store::wrapping_store;
@@ -290,8 +292,7 @@ TEST_CASE("filtered: a store that cannot be read is told of, and nothing is deni
   CHECK_FALSE(denies(*s, key_of(1)));
 }
 
-TEST_CASE(
-    "filtered: while it learns it gives pages back now and then, closed, it learns no more, however much is left, and tells of nothing") {
+TEST_CASE("filtered: loading releases pages periodically, and closing stops it without an error") {
   const auto disk = std::make_shared<endless>();
   bool told = false;
   auto s = make_filtered_store(disk, bytes, learning::in_background, [&](const std::string&) { told = true; });
@@ -301,7 +302,7 @@ TEST_CASE(
   CHECK_FALSE(told);
 }
 
-TEST_CASE("filtered: while it learns beside a writer, through many lives, what is committed is never denied") {
+TEST_CASE("filtered: given loading during writes and many restarts, then a committed key is never reported as absent") {
   const std::shared_ptr<store> disk = make_memory_store();
   const auto plan = std::make_shared<fault_plan>(3);
   std::mt19937 random(21);
@@ -311,7 +312,7 @@ TEST_CASE("filtered: while it learns beside a writer, through many lives, what i
     const auto s = make_filtered_store(below, bytes * 4, learning::in_background);
     std::atomic<bool> over = false;
     std::atomic<std::size_t> safe = committed.size();
-    committed.reserve(committed.size() + std::size_t{40} * 60);  // readers look at what is in front of `safe`
+    committed.reserve(committed.size() + std::size_t{40} * 60);  // readers access only the elements before `safe`
     std::thread reader([&] {
       for (std::size_t n = 0; !over; n = n * 31 + 7)
         if (const auto upto = safe.load(); upto > 0 && denies(*s, committed[n % upto])) std::abort();

@@ -1,4 +1,4 @@
-// The limits of a causal tree, and messages that waited longer than a search goes on.
+// The limits of a causal tree, and messages that were delivered beyond the search limit.
 #include "storage/journal/causal_tree.hpp"
 
 #include <catch2/catch.hpp>
@@ -20,7 +20,7 @@ struct bench {
     const auto now = disk->read();
     return read_causal_forest({{now.get()}}, 0, partitions, types, cups, cup, limits);
   }
-  // Cup `from` tells cup `to`, which hears it behind `between` records of its partition.
+  // Cup `from` tells cup `to`, which receives the message after `between` records of its partition.
   void tell(std::uint64_t from, std::uint64_t to, int between, std::vector<value> heard) {
     auto sends = hand::step(cups, from, {made("a", 1)});
     sends.messages.push_back(message_to(to, 5));
@@ -43,7 +43,7 @@ tree_limits search_at_most(std::size_t records) {
 
 }  // namespace
 
-TEST_CASE("causal tree: given a message that waited behind more records than a search looks at, then its receiver's history tells") {
+TEST_CASE("causal tree: a message that was delivered beyond the search limit is found through its receiver's events") {
   bench b;
   b.tell(1, 6, 20, {made("x", 1)});
   const auto found = b.tree(1, search_at_most(5));
@@ -66,7 +66,7 @@ TEST_CASE("causal tree: given a message whose late consumer left no event, when 
   CHECK(whole->roots[0].steps[0].state == step_state::recorded);
 }
 
-TEST_CASE("causal tree: given more records of its own than are climbed from, then the newest are shown and the tree says so") {
+TEST_CASE("causal tree: given more records of the aggregate than the limit, then the newest are shown and the tree reports that") {
   bench b;
   for (int i = 0; i < 8; ++i) (void)b.h.write(hand::step(cups, 1, {filled(1)}));
   tree_limits few;
@@ -102,7 +102,7 @@ TEST_CASE("causal tree: given an endless chain, then it ends at the limit of ste
   CHECK(depth == 51);  // the last message waits
 }
 
-TEST_CASE("causal tree: given a gone aggregate, then its tree is still there") {
+TEST_CASE("causal tree: an archived aggregate still has its tree") {
   bench b;
   b.tell(1, 6, 0, {made("x", 1)});
   (void)b.h.write(hand::step(cups, 6, {broken()}));

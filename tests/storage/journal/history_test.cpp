@@ -1,4 +1,4 @@
-// One aggregate's history, page by page: what is read, and how much is looked at for it.
+// Paging through one aggregate's events: the results, and the number of journal reads.
 #include <catch2/catch.hpp>
 
 #include "storage/memory/memory_store.hpp"
@@ -11,7 +11,7 @@ using namespace small;
 
 namespace {
 
-/// Counts how often the journal is looked into: a record read is one look.
+/// Counts journal accesses, one per record read.
 class counting_snapshot : public snapshot {
  public:
   explicit counting_snapshot(std::unique_ptr<snapshot> below) : below_(std::move(below)) {}
@@ -41,7 +41,7 @@ whole_history read_all(const store& disk, std::uint64_t id, std::uint64_t from =
   q.scan_limit = scan_limit;
   whole_history all;
   for (bool at_end = false; !at_end;) {
-    const counting_snapshot now(disk.read());  // as a reader has it: a new one for each page
+    const counting_snapshot now(disk.read());  // a new snapshot for each page, as in a real reader
     const auto page = read_events(now, types, q);
     for (const auto& e : page.events) all.offsets.push_back(e.offset);
     REQUIRE(page.events.size() <= q.limit);
@@ -72,7 +72,7 @@ std::vector<std::uint64_t> fill_often(hand& h, int times) {
 
 }  // namespace
 
-TEST_CASE("history: given a long one, then each event comes once, in order, from wherever the reading begins") {
+TEST_CASE("history: given many events, then each is returned once, in order, from any starting point") {
   auto disk = make_memory_store();
   hand h(*disk);
   const auto offsets = fill_often(h, 1000);
@@ -93,14 +93,14 @@ TEST_CASE("history: given a long one, then all its pages together look at each r
   CHECK(all.looks_a_page_max <= 200 + 2 * aggregate_walk_stride);
 }
 
-TEST_CASE("history: given a small limit on what is looked at, then the reading comes to its end nevertheless") {
+TEST_CASE("history: given a small scan limit, then reading still reaches the end") {
   auto disk = make_memory_store();
   hand h(*disk);
   const auto offsets = fill_often(h, 300);
   for (const std::uint32_t limit : {1U, 2U, 7U, 65U}) CHECK(read_all(*disk, 1, 0, limit).offsets == offsets);
 }
 
-TEST_CASE("history: given events that come while it is read, then they are in the next reading") {
+TEST_CASE("history: events that are recorded during a read appear in the next read") {
   auto disk = make_memory_store();
   hand h(*disk);
   const auto offsets = fill_often(h, 200);
@@ -125,7 +125,7 @@ TEST_CASE("history: given events that come while it is read, then they are in th
   CHECK(read_all(*disk, 1, q.from).offsets == std::vector{later});
 }
 
-TEST_CASE("history: of what never recorded anything there is nothing, and nothing is looked at") {
+TEST_CASE("history: an aggregate without records has no events, and causes no reads") {
   auto disk = make_memory_store();
   hand h(*disk);
   fill_often(h, 10);

@@ -78,7 +78,7 @@ TEST_CASE("block: given records with gaps between their offsets, then they are r
   check_same(w, few);
 }
 
-TEST_CASE("block: given many records, then they take less room, and are read as they were written") {
+TEST_CASE("block: many records are compressed, and survive a round trip") {
   std::vector<std::string> bodies;
   for (std::uint64_t n = 0; n < 100; ++n) bodies.push_back(prose(200, n));
   std::vector<raw_record> many;
@@ -89,7 +89,7 @@ TEST_CASE("block: given many records, then they take less room, and are read as 
   check_same(w, many);
 }
 
-TEST_CASE("block: given what does not get smaller, or is small, then it is kept as it is") {
+TEST_CASE("block: small or incompressible data are stored uncompressed") {
   std::string noise;
   for (std::uint64_t n = 1; noise.size() < 4000; n = n * 6364136223846793005ULL + 1442695040888963407ULL)
     noise.push_back(static_cast<char>(n >> 56U));
@@ -127,7 +127,7 @@ TEST_CASE("block: it is full from 32 KiB on") {
   }
 }
 
-TEST_CASE("block: given a record that is elsewhere than it was written, then it is not intact") {
+TEST_CASE("block: a record at the wrong position fails the integrity check") {
   const auto w = block_of({record(1, 0, "a body")});
   CHECK(block_reader(1, w.value).next()->intact());
   CHECK_FALSE(block_reader(2, w.value).next()->intact());
@@ -138,7 +138,7 @@ TEST_CASE("block: given a record that is elsewhere than it was written, then it 
   CHECK_FALSE(r->intact());
 }
 
-TEST_CASE("block: given damage, then it is said where") {
+TEST_CASE("block: corruption is reported with its location") {
   const auto body = prose(3000, 1);
   for (const auto& w : {block_of({record(7, 0, "a body"), record(8, 0, "another")}), block_of({record(7, 0, body)})}) {
     CHECK(reading(7, "") == storage_errc::corrupt);
@@ -150,7 +150,7 @@ TEST_CASE("block: given damage, then it is said where") {
   CHECK(reading(7, std::string("\x01\x28\xB5\x2F\xFD\xE0\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x00\x01\x00\x00", 17)) == storage_errc::corrupt);
 }
 
-TEST_CASE("block: a seek goes to the record that holds an offset, and the chain goes on from there") {
+TEST_CASE("block: a seek goes to the record that holds an offset, and the chain continues from there") {
   const auto w = block_of({record(5, 1, "a"), record(6, 1, "b"), record(9, 1, "c")});
   const auto [offset, sequence] =
       GENERATE(Catch::Generators::table<std::uint64_t, std::uint64_t>({{5, 5}, {6, 6}, {8, 6}, {9, 9}, {20, 9}}));

@@ -90,7 +90,7 @@ TEST_CASE("log: given a hold put in one batch and confirmed in a later one, then
   confirming.confirmed = {held->hold_ref()};
   confirming.messages = held->held->messages;
   const auto last = h.write(std::move(confirming));
-  REQUIRE(count(*disk, table::outbox) == 1);  // the hold is gone; its message is the asker's now
+  REQUIRE(count(*disk, table::outbox) == 1);  // the hold is removed; its message now belongs to the caller
   CHECK(disk->read()->get(table::outbox, outbox_key(last->messages[0].ref, the_types())));
 }
 
@@ -116,7 +116,7 @@ TEST_CASE("log: given a timer, when it fires, then it leaves the timers and its 
   }
 }
 
-TEST_CASE("log: given a reopened store, then the chain and the numbers go on where they ended") {
+TEST_CASE("log: given a reopened store, then the chain and the numbers continue where they ended") {
   auto disk = make_memory_store();
   {
     hand h(*disk);
@@ -147,7 +147,7 @@ TEST_CASE("log: given a reopened store, then the chain and the numbers go on whe
   CHECK(read_number(*now, table::meta, counter_key(id_of(cups))) == 8U);
 }
 
-TEST_CASE("log: given a damaged tail, then the writer does not go on after it") {
+TEST_CASE("log: given a damaged tail, then the writer does not continue after it") {
   auto disk = make_memory_store();
   {
     hand h(*disk);
@@ -167,7 +167,7 @@ TEST_CASE("log: given a damaged tail, then the writer does not go on after it") 
   }
 }
 
-TEST_CASE("log: given a journal without the last record that was noted, then the writer does not go on") {
+TEST_CASE("log: given a journal without the last record that was noted, then the writer does not continue") {
   auto disk = make_memory_store();
   {
     hand h(*disk);
@@ -202,7 +202,7 @@ TEST_CASE("log: given records of several partitions, then they are read in log o
   CHECK(page.at_end);
 }
 
-TEST_CASE("log: given an aggregate that goes and comes back, then row, count and index follow") {
+TEST_CASE("log: given an aggregate that is archived and re-created, then row, count and index are updated") {
   auto disk = make_memory_store();
   hand h(*disk);
   h.write(hand::step(cups, 1, {made("010", 1)}));
@@ -338,7 +338,7 @@ TEST_CASE("queries: a finder by equality, from either end") {
   const auto& r = *cup_context().resource;
   const auto find = [&](std::string_view phone, page_request q, bool newest) {
     q.sort = {{{}, newest}};
-    return ids(*find_rows(*now, r, r.finders[0], {phone}, q, 0));  // nothing is sorted: no limit counts
+    return ids(*find_rows(*now, r, r.finders[0], {phone}, q, 0));  // no sorting, so the limit does not apply
   };
   CHECK(find("020", page_of(0, 9), false) == id_list{3, 4, 5});
   CHECK(find("020", page_of(0, 1), true) == id_list{5});
@@ -372,7 +372,7 @@ TEST_CASE("queries: several sort keys count in order, each in its direction, nul
   CHECK(sorted({{2, true}, {{}, false}}) == id_list{2, 4, 1, 3, 5});
 }
 
-TEST_CASE("queries: a finder sorts, counts all matches, and gives up where there are more than it may look at") {
+TEST_CASE("queries: a finder sorts, counts all matches, and fails beyond its scan limit") {
   const auto disk = five_cups();
   const auto now = disk->read();
   const auto& r = *cup_context().resource;
@@ -419,7 +419,7 @@ TEST_CASE("queries: a finder with an upper bound includes it, and leaves out row
   CHECK(find(2, 6).empty());
 }
 
-TEST_CASE("queries: the event feed stops at its limits and says where to read on") {
+TEST_CASE("queries: the event feed stops at its limits and returns the position to resume from") {
   auto disk = make_memory_store();
   hand h(*disk);
   h.add(cups, 1, {made("010", 1), filled(1), filled(1)});  // 1 … 3

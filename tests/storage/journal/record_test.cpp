@@ -1,4 +1,4 @@
-// Records as bytes: what a message shares with its bearer is not written again, and everything comes back as it was.
+// Record encoding: fields that a message shares with its record are stored once, and every value survives a round trip.
 #include "storage/journal/record.hpp"
 
 #include <catch2/catch.hpp>
@@ -64,7 +64,7 @@ void check_same(const stored_message& a, const stored_message& b) {
   CHECK(b.payload.as<fill_cup>()->qty == a.payload.as<fill_cup>()->qty);
 }
 
-// One message for each thing in which it can differ from its bearer, and one that differs in all.
+// One message for each field that can differ from the enclosing record, and one that differs in all fields.
 std::vector<stored_message> messages_that_differ() {
   const std::vector<std::function<void(stored_message&)>> differences{
       [](stored_message&) {},
@@ -103,7 +103,7 @@ std::vector<stored_message> messages_that_differ() {
 
 }  // namespace
 
-TEST_CASE("record: given messages that differ from their record in something, then they come back, with the record's numbers") {
+TEST_CASE("record: messages that differ from their record survive a round trip, with the record's numbers") {
   const auto messages = messages_that_differ();
   const auto r = back(cup_1_with(messages));
   REQUIRE(r.messages.size() == messages.size());
@@ -115,7 +115,7 @@ TEST_CASE("record: given messages that differ from their record in something, th
   }
 }
 
-TEST_CASE("record: given a hold with messages, then all of it comes back, from a record and alone") {
+TEST_CASE("record: a hold with messages survives a round trip, within a record and alone") {
   auto r = cup_1_with({});
   r.held = hold{r.subject, {tallies, 3, "a key"}, trace_of(1, 5), value::of(fill_cup{-5}), messages_that_differ()};
   for (const auto& held : {*back(r).held, decode_hold(encode_hold(*r.held, the_types()), the_system().catalog())}) {
@@ -128,7 +128,7 @@ TEST_CASE("record: given a hold with messages, then all of it comes back, from a
   }
 }
 
-TEST_CASE("record: given a record of a conversation that another began, or of nobody's trace, then that comes back") {
+TEST_CASE("record: a record of another aggregate's conversation, or without a trace, survives a round trip") {
   auto r = cup_1_with({});
   r.correlation = {tallies, 9, "a key"};
   r.trace = {};
@@ -148,7 +148,7 @@ TEST_CASE("record: given a message of the same sender, conversation and trace, t
   CHECK(with_message - alone == payload + 8);                               // part, flags, partition, address of four, causation
 }
 
-TEST_CASE("record: given a message outside of a record, then it comes back with its own number") {
+TEST_CASE("record: a message outside a record is decoded with its own number") {
   for (auto m : messages_that_differ()) {
     m.ref.id = {42, 3};
     std::string bytes;
@@ -161,7 +161,7 @@ TEST_CASE("record: given a message outside of a record, then it comes back with 
   }
 }
 
-TEST_CASE("record: given a trace state, then a message that has another, or none, comes back with that") {
+TEST_CASE("record: a message keeps its own or absent trace state if its record has another") {
   auto r = cup_1_with({to_cup_2(), to_cup_2(), to_cup_2()});
   r.trace.state = std::make_shared<const std::string>("vendor=1");
   r.messages[0].trace.state = r.trace.state;
@@ -173,13 +173,13 @@ TEST_CASE("record: given a trace state, then a message that has another, or none
   CHECK(b.messages[2].trace.state == nullptr);
 }
 
-TEST_CASE("record: given flags that nobody knows, then it is refused") {
+TEST_CASE("record: unknown flags are rejected") {
   auto bytes = encode_body(cup_1_with({}), the_types());
   bytes[0] = static_cast<char>(bytes[0] | 64);
   CHECK_THROWS_WITH(decode_body(7, 1, bytes, the_system().catalog()), Catch::Contains("unknown flags"));
 }
 
-TEST_CASE("record: given a dead letter, then it says how its message had come, and what a request promised") {
+TEST_CASE("record: a dead letter stores how its message arrived, and the conditions of a request") {
   dead_letter plain{to_cup_2(), "it fell", 5, {1000}};
   plain.was = dead_letter_kind::ask;
   const auto ask = decode_dead_letter(encode_dead_letter(plain, the_types()), the_system().catalog());

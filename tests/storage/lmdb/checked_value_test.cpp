@@ -1,4 +1,4 @@
-// Every value read from disk is checked: a flipped bit is an error that says where, whatever way it is read.
+// Every value read from disk is checked. On every read path, a flipped bit causes an error that names its location.
 #include "storage/lmdb/data_file.hpp"
 
 #include <array>
@@ -28,7 +28,7 @@ std::string flipped(std::string bytes, std::size_t bit) {
   return bytes;
 }
 
-// What a failure says; empty where there is none.
+// Returns the error message, or an empty string on success.
 template <class F>
 std::string damage(F f) {
   try {
@@ -40,7 +40,7 @@ std::string damage(F f) {
   return {};
 }
 
-// Flips a bit of each place of the file that holds `what`: of the pages that are in use and those that were.
+// Flips a bit in each occurrence of `what` in the file, in both used and freed pages.
 void flip_in_file(const fs::path& file, const std::string& what) {
   std::ifstream in(file, std::ios::binary);
   std::string bytes{std::istreambuf_iterator<char>(in), {}};
@@ -74,7 +74,7 @@ constexpr auto every_table = [] {
 
 }  // namespace
 
-TEST_CASE("checked value: what was written comes back, and each flipped bit of it is noticed") {
+TEST_CASE("checked value: a value survives a round trip, and every flipped bit is detected") {
   for (const auto size : {0U, 1U, 16U, 100U, 300U, 5000U}) {
     const std::string value(size, 'v');
     const auto bytes = stored(table::state, "a key", value);
@@ -85,7 +85,7 @@ TEST_CASE("checked value: what was written comes back, and each flipped bit of i
   }
 }
 
-TEST_CASE("checked value: a value under another key, in another table or cut short is not taken") {
+TEST_CASE("checked value: a value is rejected under another key, in another table, or if truncated") {
   const auto bytes = stored(table::state, "a key", "value");
   for (std::size_t bit = 0; bit < 40; ++bit)
     CHECK_FALSE(damage([&] { checked_value(table::state, flipped("a key", bit), bytes); }).empty());
@@ -123,7 +123,7 @@ TEST_CASE("lmdb: given a bit flipped in a value of any table, then whoever reads
       CHECK(at.get(t, behind) == "sound");
       const auto c = at.open(t);
       REQUIRE(c->seek(key));
-      CHECK(c->key() == key);  // who needs only keys goes on
+      CHECK(c->key() == key);  // reading only keys still works
       CHECK(names_place(damage([&] { (void)c->value(); })));
       REQUIRE(c->next());
       CHECK(c->value() == "sound");

@@ -63,7 +63,7 @@ inline std::string with_page_zeroed(std::string bytes, std::size_t page) {
   return bytes.replace(page * page_bytes, page_bytes, page_bytes, '\0');
 }
 
-/// What is damaged, as text; the file is changed.
+/// Corrupts the file, and returns a description of the corruption.
 inline std::string damage(std::string& file, crema::testing::rng& random) {
   const auto some_page = [&] { return static_cast<std::size_t>(random.below(file.size() / page_bytes)); };
   switch (random.below(5)) {
@@ -89,14 +89,14 @@ inline std::string damage(std::string& file, crema::testing::rng& random) {
     }
     default: {
       const auto n = some_page();
-      const auto at = n * page_bytes + random.below(random.one_in(2) ? 64 : page_bytes);  // heads more often than chance would have it
+      const auto at = n * page_bytes + random.below(random.one_in(2) ? 64 : page_bytes);  // biased toward page headers
       file[at] = static_cast<char>(file[at] ^ (1 << random.below(8)));
       return "a bit of byte " + std::to_string(at) + " flipped";
     }
   }
 }
 
-/// What an LMDB page says of itself.
+/// Fields of an LMDB page header.
 inline std::uint64_t number_of_page(const std::string& bytes, std::size_t page) {
   std::uint64_t n = 0;
   std::memcpy(&n, bytes.data() + page * page_bytes, sizeof n);

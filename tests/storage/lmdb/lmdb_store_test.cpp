@@ -1,4 +1,4 @@
-// What the store on a disk promises beyond the contract: one process, limits, copies, damaged files, a killed process.
+// Guarantees of the LMDB store beyond the contract: exclusive access, limits, copies, corrupt files, a killed process.
 #include "storage/lmdb/lmdb_store.hpp"
 
 #include <sys/wait.h>
@@ -40,7 +40,7 @@ std::optional<storage_errc> code_of(F f) {
   return std::nullopt;
 }
 
-// Runs f in a child process, which ends with f's result.
+// Runs f in a child process, which exits with f's result.
 template <class F>
 int in_child(F f) {
   const auto child = fork();
@@ -101,7 +101,7 @@ TEST_CASE("lmdb: a killed process leaves its commits, and nothing of what it had
   put_one(*s, "and on", "it goes");
 }
 
-TEST_CASE("lmdb: at the map's limit it is full, keeps what it had, and reopens with more room") {
+TEST_CASE("lmdb: at the map's limit the store is full, keeps its data, and reopens with a larger map") {
   temporary_directory d;
   lmdb_options small;
   small.map_bytes_max = 2 << 20;
@@ -135,7 +135,7 @@ TEST_CASE("lmdb: near the map's limit nothing new begins, a restart at it comes 
     const auto used = fs::file_size(d.path / "data.mdb");
     CHECK(used <= small.map_bytes_max - small.map_reserve_bytes + 100'000);
     CHECK(used >= small.map_bytes_max - small.map_reserve_bytes - 100'000);
-    CHECK(fill(*s) > kept);  // what is under way goes on: the same keys again, then more
+    CHECK(fill(*s) > kept);  // work in progress continues: the same keys again, then more
   }
   for (int restart = 0; restart < 3; ++restart) {
     const auto s = open_lmdb(d.path, small);
@@ -151,7 +151,7 @@ TEST_CASE("lmdb: near the map's limit nothing new begins, a restart at it comes 
   put_one(*s, "more", std::string(4 << 20, 'x'));
 }
 
-TEST_CASE("lmdb: below the reserve of free disk space a commit is refused and reading goes on") {
+TEST_CASE("lmdb: below the reserve of free disk space a commit is rejected and reading continues") {
   temporary_directory d;
   put_one(*open_lmdb(d.path), "a", "1");
   lmdb_options greedy;
@@ -160,7 +160,7 @@ TEST_CASE("lmdb: below the reserve of free disk space a commit is refused and re
     const auto s = open_lmdb(d.path, greedy);
     CHECK(code_of([&] { put_one(*s, "b", "2"); }) == storage_errc::full);
     CHECK(code_of([&] { put_one(*s, "b", "2"); }) == storage_errc::full);
-    s->write()->commit();  // nothing to write needs no room
+    s->write()->commit();  // an empty commit needs no space
     CHECK(s->read()->get(table::state, "a") == "1");
   }
   CHECK(open_lmdb(d.path)->read()->count(table::state) == 1);
@@ -188,7 +188,7 @@ TEST_CASE("lmdb: a copy taken while the store is written to is whole") {
   CHECK(walked == count);
 }
 
-TEST_CASE("lmdb: what is not a store is refused") {
+TEST_CASE("lmdb: what is not a store is rejected") {
   temporary_directory d;
   std::ofstream(d.path / "data.mdb") << std::string(10'000, 'x');
   CHECK(code_of([&] { open_lmdb(d.path); }) == storage_errc::format);
@@ -197,7 +197,7 @@ TEST_CASE("lmdb: what is not a store is refused") {
   CHECK(code_of([&] { open_lmdb(d.path / "file"); }) == storage_errc::io);
 }
 
-TEST_CASE("lmdb: a file cut short is an error or a loss that is seen, not a crash") {
+TEST_CASE("lmdb: a truncated file causes an error or a detected loss, not a crash") {
   temporary_directory d;
   {
     const auto s = open_lmdb(d.path);
@@ -223,10 +223,10 @@ TEST_CASE("lmdb: a file cut short is an error or a loss that is seen, not a cras
   }
 }
 
-TEST_CASE("lmdb: snapshots are reused, and too many at once are refused") {
+TEST_CASE("lmdb: snapshots are reused, and too many concurrent snapshots are rejected") {
   temporary_directory d;
   lmdb_options few;
-  few.readers_max = 126;  // fills the reader table's first page, below which LMDB does not go
+  few.readers_max = 126;  // fills the reader table's first page, which is LMDB's minimum
   const auto s = open_lmdb(d.path, few);
   put_one(*s, "a", "1");
   for (int i = 0; i < 5000; ++i) CHECK(s->read()->get(table::state, "a") == "1");
@@ -266,7 +266,7 @@ TEST_CASE("lmdb: pages of erased rows are used again") {
 
 namespace {
 
-// What of the mapped file is in memory, as the kernel counts it for this process.
+// The resident size of the mapped file, as the kernel reports it for this process.
 std::size_t resident_kb(const fs::path& file) {
   std::ifstream maps("/proc/self/smaps");
   std::size_t kb = 0;

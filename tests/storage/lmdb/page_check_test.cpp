@@ -1,4 +1,4 @@
-// A data file whose pages were damaged in any way: looking at it ends, says so, and what is said to be whole can be read to its end.
+// For any page corruption, the check terminates and reports it. Data that are reported as intact can be read completely.
 #include "storage/lmdb/page_check.hpp"
 
 #include <sys/wait.h>
@@ -30,7 +30,7 @@ const progress_handler quiet = [](const std::string&, std::uint64_t) {};
 
 enum class found : int { clean = 10, in_pages, in_verify, refused };
 
-// As `crema verify` does it. In a process of its own, which a deadline ends.
+// Checks like `crema verify`, in a child process with a deadline.
 int look_at(const fs::path& directory) {
   const auto child = fork();
   if (child == 0) {
@@ -78,7 +78,7 @@ big_values two_big_values() {
 
 }  // namespace
 
-TEST_CASE("page check: given a sound file, then nothing is at fault") {
+TEST_CASE("page check: an intact file has no faults") {
   const auto report = check_pages(the_file().directory.path / "data.mdb");
   INFO((report.faults.empty() ? "" : report.faults.front()));
   CHECK(report.sound());
@@ -86,7 +86,7 @@ TEST_CASE("page check: given a sound file, then nothing is at fault") {
   CHECK(look_at(the_file().directory.path) == static_cast<int>(found::clean));
 }
 
-TEST_CASE("page check: given a file that was used again and again, then nothing is at fault") {
+TEST_CASE("page check: a heavily reused file has no faults") {
   temporary_directory d;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     rng random(seed);
@@ -111,7 +111,7 @@ TEST_CASE("page check: given a file that was used again and again, then nothing 
   }
 }
 
-TEST_CASE("page check: given any damage, then looking at the file ends in time with a word about it, or finds nothing that matters") {
+TEST_CASE("page check: given any corruption, then the check terminates in time and reports it, or the corruption is harmless") {
   const std::uint64_t base = 20210225;
   int noticed = 0;
   constexpr int rounds = 100;
@@ -172,7 +172,7 @@ TEST_CASE("page check: given a page that is in use and free, then it is noticed"
     std::memcpy(&n, f.bytes.data() + at, sizeof n);
     return n;
   };
-  // The root of the list of free pages, as the newer of the two metas has it: somewhere in it are the numbers of free pages.
+  // The root of the free list, according to the newer meta page. It contains the numbers of free pages.
   constexpr std::size_t root_at = 80, transaction_at = 144;
   const bool second_is_newer = number_at(transaction_at) < number_at(page_bytes + transaction_at);
   const auto root = static_cast<std::size_t>(number_at((second_is_newer ? page_bytes : 0) + root_at));

@@ -1,4 +1,4 @@
-// What verify and restore say of a data file whose pages are damaged: the place, and what can still be had.
+// Reports of verify and restore on corrupt pages: the location, and which data are recoverable.
 #include "storage/lmdb/page_check.hpp"
 
 #include <algorithm>
@@ -41,7 +41,7 @@ const std::vector<page_zeroed>& all_zeroed() {
   return all;
 }
 
-// The first that `wanted` takes.
+// The first case that satisfies `wanted`.
 template <class Wanted>
 const page_zeroed& some_zeroed(Wanted wanted) {
   const auto at = std::find_if(all_zeroed().begin(), all_zeroed().end(), wanted);
@@ -92,7 +92,7 @@ TEST_CASE("page damage: given a journal or its description that is damaged from 
   }
 }
 
-TEST_CASE("page damage: given any other table that is damaged, then a restore makes it anew from the journal") {
+TEST_CASE("page damage: given any other table that is damaged, then a restore rebuilds it from the journal") {
   for (const auto t : {table::views, table::state, table::index}) {
     const auto& z = some_zeroed([&](const page_zeroed& p) { return p.only(t); });
     const auto d = directory_with(z);
@@ -114,7 +114,7 @@ TEST_CASE("page damage: given any page in use that is lost, then the report of v
     CHECK_FALSE(report.readable);
     REQUIRE_FALSE(report.faults.empty());
     const auto text = to_text(report), json = to_json(report);
-    CHECK(text.find("FAULT: Page " + std::to_string(z.page) + " of ") == 0);  // no figures: nothing was counted
+    CHECK(text.find("FAULT: Page " + std::to_string(z.page) + " of ") == 0);  // no statistics: nothing was counted
     CHECK(text.find("clean") == std::string::npos);
     CHECK(text.find("nothing else was checked") != std::string::npos);
     CHECK(json.find("{\"clean\":false,\"readable\":false,") == 0);
@@ -122,7 +122,7 @@ TEST_CASE("page damage: given any page in use that is lost, then the report of v
   }
 }
 
-TEST_CASE("page damage: given a file in doubt, then it is refused with the first fault, unless its pages are sound") {
+TEST_CASE("page damage: a suspect file is rejected with its first fault, unless its pages are intact") {
   CHECK_NOTHROW(require_intact_pages(the_file().directory.path, "It was copied"));
   for (const auto t : {table::journal, table::views}) {
     const auto& z = some_zeroed([&](const page_zeroed& p) { return p.only(t); });
@@ -133,13 +133,13 @@ TEST_CASE("page damage: given a file in doubt, then it is refused with the first
   }
 }
 
-TEST_CASE("page damage: given a sound file or none, then nothing is in the way, and nobody looks while another process writes") {
+TEST_CASE("page damage: an intact or missing file passes, and the check is skipped while another process writes") {
   CHECK(inspect_pages(the_file().directory.path)->sound());
   CHECK_NOTHROW(require_readable(the_file().directory.path, {}));
   CHECK_FALSE(inspect_pages("/nonexistent"));
   const damaged_directory empty("");
   CHECK_FALSE(inspect_pages(empty.directory.path));
-  CHECK_NOTHROW(require_readable(empty.directory.path, {}));  // opening it says why not
+  CHECK_NOTHROW(require_readable(empty.directory.path, {}));  // the error is reported on opening
 
   const damaged_directory held(the_file().bytes);
   const directory_lock writer(held.directory.path);

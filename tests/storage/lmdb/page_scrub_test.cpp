@@ -1,4 +1,4 @@
-// A scrub of a store that is in use: whatever is damaged is told once a round, and what is behind it is looked at, too.
+// A scrub of a store in use reports each corruption once per round, and continues past it.
 #include "storage/lmdb/page_check.hpp"
 
 #include <fcntl.h>
@@ -93,7 +93,7 @@ texts places_in(texts told) {
 
 }  // namespace
 
-TEST_CASE("scrub: given a sound store, when it is scrubbed in pieces of any size, then all is read and nothing is told") {
+TEST_CASE("scrub: an intact store is read completely and without errors, in chunks of any size") {
   const scrubbed_store s;
   const auto whole = scrub_all(*s.disk, 1 << 30U);
   CHECK(whole.pieces == 1);
@@ -116,7 +116,7 @@ TEST_CASE("scrub: given damaged values, the first, the last or several, then eac
   }
 }
 
-TEST_CASE("scrub: given a damaged value, when keys come and go between the pieces, then it is told once and nothing else is") {
+TEST_CASE("scrub: given a corrupt value, when keys change between chunks, then only that value is reported, once") {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     CAPTURE(seed);
     const scrubbed_store s;
@@ -138,7 +138,7 @@ TEST_CASE("scrub: given a damaged value, when keys come and go between the piece
   }
 }
 
-TEST_CASE("scrub: given any damage of the file, then a round ends, and what lies behind the damage is looked at") {
+TEST_CASE("scrub: given any corruption of the file, then a round finishes, and checks the data after the corruption") {
   const temporary_directory d;
   std::filesystem::copy_file(the_file().directory.path / "data.mdb", d.path / "data.mdb");
   std::filesystem::copy_file(the_file().directory.path / "contents", d.path / "contents");

@@ -1,4 +1,4 @@
-// Blocks that are reserved ahead of what the store uses, and what becomes of it where the disk has none left.
+// Preallocation of disk blocks, and the store's behavior on a full disk.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/stat.h>
@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr std::uint64_t kib = 1024, mib = 1024 * kib;
-constexpr std::uint64_t slack = 64 * kib;  // what a file system counts for its own tables
+constexpr std::uint64_t slack = 64 * kib;  // file system metadata
 
 void put_one(store& s, std::size_t number, std::size_t bytes = 50'000) {
   const auto tx = s.write();
@@ -69,13 +69,12 @@ bool left_out(bool possible, const char* why) {
 
 }  // namespace
 
-TEST_CASE(
-    "preallocation: between half a step and a whole one is ahead after each commit, behind the file's end, and given back at the close") {
+TEST_CASE("preallocation: after each commit, half a step to one step is reserved past the file's end, and closing releases it") {
   temporary_directory d;
   if (left_out(can_reserve(d.path), no_blocks)) return;
   {
     const auto s = open_lmdb(d.path, in_steps(4 * mib));
-    CHECK(file_of(d.path).blocks <= file_of(d.path).length + slack);  // opening alone takes nothing
+    CHECK(file_of(d.path).blocks <= file_of(d.path).length + slack);  // opening allocates nothing
     for (std::size_t i = 0; i < 200; ++i) {
       put_one(*s, i);
       const auto now = file_of(d.path);
@@ -104,7 +103,7 @@ TEST_CASE("preallocation: a step of 0 reserves nothing, and one that is larger t
   CHECK(s->has_capacity());
 }
 
-TEST_CASE("preallocation: a copy has nothing ahead, and what a killed process had is given back by the next one") {
+TEST_CASE("preallocation: a copy has no reserved space, and the next process releases that of a killed process") {
   temporary_directory d, other;
   if (left_out(can_reserve(d.path), no_blocks)) return;
   const auto child = fork();
@@ -124,8 +123,7 @@ TEST_CASE("preallocation: a copy has nothing ahead, and what a killed process ha
   CHECK(s->read()->count(table::state) == 1);
 }
 
-TEST_CASE(
-    "preallocation: on a disk that fills up there is first no room for more, then a commit is refused, and all that was kept is there") {
+TEST_CASE("preallocation: as the disk fills, the store first reports no capacity, then rejects a commit, and keeps all committed data") {
   small_disk disk(48 * mib);
   if (left_out(disk.mounted(), no_disk)) return;
   constexpr auto reserve = 8 * mib, step = 8 * mib;
@@ -140,14 +138,14 @@ TEST_CASE(
     while (!(refused = refusal_of(*s, kept)) && kept < 2000) ++kept;
     CHECK(refused == storage_errc::full);
     CHECK((kept - before) * 50'000 >= step / 2 * 3 / 4);  // half a step at least, with LMDB's own pages
-    CHECK(disk.bytes_free() >= reserve - mib);            // what one commit of these may take of it
+    CHECK(disk.bytes_free() >= reserve - mib);            // allows for one of these commits
     CHECK(refusal_of(*s, kept) == storage_errc::full);
     CHECK(s->read()->count(table::state) == kept);
   }
   CHECK(open_lmdb(disk.path(), in_steps(step, reserve))->read()->count(table::state) == kept);
 }
 
-TEST_CASE("preallocation: where room is made on a disk that was short of it, the store has room again, without a commit") {
+TEST_CASE("preallocation: when disk space is freed, the store has capacity again without a commit") {
   small_disk disk(32 * mib);
   if (left_out(disk.mounted(), no_disk)) return;
   const auto s = open_lmdb(disk.path(), in_steps(8 * mib, 8 * mib));
@@ -156,14 +154,14 @@ TEST_CASE("preallocation: where room is made on a disk that was short of it, the
   s->reclaim_space();
   CHECK_FALSE(s->has_capacity());
   REQUIRE(disk.resize(64 * mib));
-  CHECK_FALSE(s->has_capacity());  // nobody has looked
+  CHECK_FALSE(s->has_capacity());  // free space has not been polled yet
   s->reclaim_space();
   CHECK(s->has_capacity());
   put_one(*s, kept);
   CHECK(s->read()->count(table::state) == kept + 1);
 }
 
-TEST_CASE("preallocation: a disk that has less than a step and the reserve is short from the first commit on") {
+TEST_CASE("preallocation: a disk with less than a step plus the reserve has no capacity from the first commit on") {
   small_disk disk(16 * mib);
   if (left_out(disk.mounted(), no_disk)) return;
   {
@@ -178,7 +176,7 @@ TEST_CASE("preallocation: a disk that has less than a step and the reserve is sh
   CHECK(s->read()->count(table::state) == 2);
 }
 
-TEST_CASE("preallocation: without a reserve the disk is filled to its last block, which is an error and not the process's end") {
+TEST_CASE("preallocation: without a reserve, the disk fills completely, which causes an error and no crash") {
   small_disk disk(16 * mib);
   if (left_out(disk.mounted(), no_disk)) return;
   std::size_t kept = 0;
@@ -188,7 +186,7 @@ TEST_CASE("preallocation: without a reserve the disk is filled to its last block
     std::optional<storage_errc> refused;
     for (; !(refused = refusal_of(*s, kept)) && kept < 2000; ++kept) was_short = was_short || !s->has_capacity();
     CHECK(was_short);
-    CHECK((refused == storage_errc::full || refused == storage_errc::io));  // LMDB takes a write that was cut short for an I/O error
+    CHECK((refused == storage_errc::full || refused == storage_errc::io));  // LMDB reports a short write as an I/O error
     CHECK(disk.bytes_free() < mib);
     CHECK(s->read()->count(table::state) == kept);
   }
@@ -199,7 +197,7 @@ TEST_CASE("preallocation: without a reserve the disk is filled to its last block
   CHECK(walked == kept);
 }
 
-TEST_CASE("preallocation: a file system that cannot reserve blocks has room until a commit finds none") {
+TEST_CASE("preallocation: a file system without preallocation reports capacity until a commit fails") {
   small_disk disk;
   if (left_out(disk.mounted(), no_disk)) return;
   REQUIRE_FALSE(can_reserve(disk.path()));

@@ -1,4 +1,4 @@
-// The write-ahead log: what was synced is there after any end, what was torn ends it, and what was damaged is never passed over.
+// The write-ahead log: synced entries survive any crash, a torn write ends the log, and corruption is never skipped.
 #include "storage/log/write_ahead_log.hpp"
 
 #include <algorithm>
@@ -94,7 +94,7 @@ void flip(const fs::path& file, std::uint64_t bit) {
   overwrite(file, bit / 8, byte);
 }
 
-// What open_log says, and whether it is the kind of fault that is expected.
+// Returns the error message of open_log, and checks the error code.
 std::string refusal(const bed& b, storage_errc expected = storage_errc::corrupt) {
   try {
     (void)b.all();
@@ -146,7 +146,7 @@ TEST_CASE("log: payloads of any size are kept, compressed where that helps") {
   CHECK(b.all() == expected);
   std::uint64_t bytes = 0;
   for (const auto& f : b.files()) bytes += fs::file_size(f);
-  CHECK(bytes < 20'000);  // of 105,301, most of which says nothing
+  CHECK(bytes < 20'000);  // of 105,301 mostly redundant bytes
 }
 
 TEST_CASE("log: an entry that is longer than a segment has one of its own") {
@@ -166,7 +166,7 @@ TEST_CASE("log: an entry that is longer than a segment has one of its own") {
   CHECK(found[4].payload == payload_of(5));
 }
 
-TEST_CASE("log: given an entry cut off at any byte, then the log ends before it, and goes on from there") {
+TEST_CASE("log: given an entry cut off at any byte, then the log ends before it, and continues from there") {
   bed b;
   const auto before = append_some(*b.open(), 1, 3);
   const auto file = b.files().front();
@@ -206,7 +206,7 @@ TEST_CASE("log: given any bit flipped in an entry that others follow, then it do
       CAPTURE(found[f], bit);
       flip(found[f], bit);
       const auto said = refusal(b);
-      // A byte that only fills up to the next entry means nothing.
+      // Padding bytes before the next entry are ignored.
       if (said.empty()) REQUIRE(b.all().size() == 8);
       if (!said.empty() && bit / 8 >= segment_head_bytes)
         REQUIRE(said.find(found[f].filename().string() + " at offset ") != std::string::npos);
@@ -215,7 +215,7 @@ TEST_CASE("log: given any bit flipped in an entry that others follow, then it do
   }
 }
 
-TEST_CASE("log: given a bit flipped in its last entry, then that is its torn end: nobody can tell that it was whole") {
+TEST_CASE("log: a flipped bit in the last entry is treated as a torn write") {
   bed b;
   const auto all = append_some(*b.open(), 1, 2);
   const auto file = b.files().front();
@@ -260,7 +260,7 @@ TEST_CASE("log: given a segment that is missing, of another log, or renamed, the
   }
 }
 
-TEST_CASE("log: what nobody needs goes or is used again, segment by segment, and never what a shard still needs") {
+TEST_CASE("log: unneeded segments are deleted or reused, but never those that a shard still needs") {
   bed b;
   entry_list expected;
   {
@@ -303,7 +303,7 @@ TEST_CASE("log: what was written and never synced does not come back behind a la
   bed b;
   const auto before = append_some(*b.open(), 1, 2);
   {
-    const auto log = b.open();  // dies with three entries that nobody was told of
+    const auto log = b.open();  // crashes with three unacknowledged entries
     for (std::uint64_t n = 3; n <= 5; ++n) log->append({0, 1, n, "lost, and as long as the next"});
   }
   const auto file = b.files().front();
@@ -345,7 +345,7 @@ TEST_CASE("log: given entries in a new segment that were never synced, when the 
   CHECK(b.all() == expected);
 }
 
-TEST_CASE("log: one that is only read changes nothing and takes nothing") {
+TEST_CASE("log: a read-only log changes nothing and accepts no writes") {
   bed b;
   (void)append_some(*b.open(), 1, 3);
   const auto before = content(b.files().front());
@@ -358,7 +358,7 @@ TEST_CASE("log: one that is only read changes nothing and takes nothing") {
   CHECK(content(b.files().front()) == before);
 }
 
-TEST_CASE("log: segments made ahead by a thread are the same log") {
+TEST_CASE("log: segments that a background thread prepares produce the same log") {
   bed b;
   b.options.ahead = true;
   entry_list expected;
@@ -374,7 +374,7 @@ TEST_CASE("log: segments made ahead by a thread are the same log") {
 }
 
 TEST_CASE("log: given a segment that could not be let go of, then the others stay, too, and the log opens") {
-  // Each operation by which a release lets go of many segments fails once; then there is another release.
+  // Each operation in a release of many segments fails once. Another release follows.
   std::uint64_t failed = 0;
   for (std::uint64_t n = 1; failed + 1 >= n; ++n) {
     CAPTURE(n);
@@ -397,7 +397,7 @@ TEST_CASE("log: given a segment that could not be let go of, then the others sta
   CHECK(failed > 10);
 }
 
-// What read() gives of a shard, and whether it was all there.
+// The entries that read() returns for a shard, and whether they are complete.
 std::pair<std::vector<std::string>, bool> read_from(const write_ahead_log& log, std::uint64_t from, std::uint16_t shard = 0) {
   std::vector<std::string> found;
   const bool all = log.read(shard, from, [&](const log_entry& e) {
@@ -444,7 +444,7 @@ TEST_CASE("log: what is released is kept up to a limit, goes first where the dis
     return log->usage();
   };
   const auto usage = fill(1, 100);
-  CHECK(usage.segments == 6);  // with the one that is written to
+  CHECK(usage.segments == 6);  // including the active segment
   CHECK(usage.bytes <= b.options.segment_bytes);
   const auto log = b.open();
   CHECK(log->usage().segments >= 6);
@@ -474,7 +474,7 @@ TEST_CASE("log: given somebody who gets a copy of the state, then what is behind
   log->release(0, 20);
   constexpr std::uint64_t segments = 8;
   log->retain_after(0, 20, segments * b.options.segment_bytes);
-  log->retain_after(0, 30, segments * b.options.segment_bytes);  // somebody else's copy takes nothing from the first
+  log->retain_after(0, 30, segments * b.options.segment_bytes);  // a second copy does not reduce the retention for the first
   std::uint64_t n = 20;
   const auto go_on = [&] {
     (void)append_some(*log, n + 1, n + 1);
@@ -506,12 +506,12 @@ TEST_CASE("log: opening it reads nothing of what is kept, whatever has become of
   const auto log = open_behind(39).first;
   CHECK(read_from(*log, 35).first.size() == 6);
   CHECK_THROWS_WITH(read_from(*log, 1), Catch::Contains(files[1].filename().string() + " at offset "));
-  CHECK(refusal(b).find(files[1].filename().string()) != std::string::npos);  // who needs all of it is told
+  CHECK(refusal(b).find(files[1].filename().string()) != std::string::npos);  // a reader of the whole log gets an error
   fs::remove(files[0]);
   CHECK_THROWS_WITH(open_log(b.directory, b.options, [](const log_entry&) {}, {{0, 0}}), Catch::Contains("begins with entry"));
 }
 
-TEST_CASE("log: given a reader beside commits and releases, then it gets entries as they were, without a gap, or is told that they went") {
+TEST_CASE("log: a reader during commits and releases gets unchanged entries without gaps, or learns that they were released") {
   bed b;
   b.options.ahead = true;
   b.options.kept_bytes = 6 * b.options.segment_bytes;
@@ -582,7 +582,7 @@ TEST_CASE("log: given a shard that has a note, when the segment with it is long 
     if (e.kind == entry_kind::note) notes[e.shard] = e.payload;
   });
   CHECK(notes == std::map<std::uint16_t, std::string>{{0, "second note"}, {3, "of another shard"}});
-  CHECK(read_from(*log, n).first == std::vector<std::string>{payload_of(n)});  // a note is no entry of the shard
+  CHECK(read_from(*log, n).first == std::vector<std::string>{payload_of(n)});  // a note is not an entry of the shard
 }
 
 TEST_CASE("log: given a shard that has a note, then an entry may take the place of another, and a note may leave some out") {

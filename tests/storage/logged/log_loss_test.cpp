@@ -1,4 +1,4 @@
-// A log that is damaged before its end: what would be lost is said first; once it is accepted, everything before the damage is there.
+// Corruption in the middle of the log: the loss is reported first. Once it is accepted, all commits before the corruption are recovered.
 #include "storage/logged/log_loss.hpp"
 
 #include <algorithm>
@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-// Twenty commits of one event each, killed. `flush_at`: after so many, the state store has them.
+// A store killed after twenty commits of one event each. `flush_at`: the number of commits flushed to the state store.
 struct killed {
   static constexpr int commits = 20;
   crema::tests::temporary_directory above;
@@ -48,7 +48,7 @@ struct killed {
       tx->commit();
       if (n == flush_at) s->trim();
     }
-    // What a process that is killed leaves: the state as it is now.
+    // A killed process leaves the state store as it is now.
     auto copy = make_memory_store();
     {
       const auto tx = copy->write();
@@ -69,7 +69,7 @@ struct killed {
     for (const auto& s : list_segments(log)) found.push_back(s.path);
     return found;
   }
-  /// How many of the commits are there: the first ones, and no others.
+  /// Returns the number of surviving commits, which must be a prefix.
   int there() const {
     const auto s = open();
     const auto now = s->read();
@@ -116,7 +116,7 @@ TEST_CASE("log loss: given damage in any segment, then it is told what is kept a
       CHECK(loss->last_event_lost == killed::commits);
       CHECK(loss->last_event_kept >= kept_before);
       kept_before = loss->last_event_kept;
-      CHECK_THROWS_AS(k.open(), storage_error);  // nothing was lost by looking
+      CHECK_THROWS_AS(k.open(), storage_error);  // the inspection discarded nothing
       accept_loss(*k.state, k.log, *loss, k.aside);
       CHECK(k.there() == static_cast<int>(loss->last_event_kept));
       CHECK_FALSE(fs::is_empty(k.aside));

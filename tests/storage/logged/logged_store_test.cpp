@@ -1,5 +1,5 @@
-// The store of a node: durable in the log, seen at once, and later in the state store. What every store promises is in
-// store_contract_test; here is what this one does besides.
+// A node's store: a commit is durable in the log, visible immediately, and flushed to the state store later. store_contract_test covers the
+// guarantees common to all stores.
 #include "storage/logged/logged_store.hpp"
 
 #include <atomic>
@@ -44,7 +44,7 @@ logged_options manual_scheduler() {
   return o;
 }
 
-// What outlives a process: a state store, and a log beside it.
+// The persistent parts: a state store and its log.
 struct bed {
   crema::tests::temporary_directory above;
   fs::path log = above.path / "log";
@@ -54,12 +54,12 @@ struct bed {
   logged_options options = manual_scheduler();
 
   std::unique_ptr<store> open() const { return make_logged_store(state, log, options); }
-  /// The process is gone: nothing of what is in memory reaches the state any more.
+  /// Simulates a kill: changes in memory are never flushed.
   void kill(std::unique_ptr<store> s) {
     plan->fail_all(storage_errc::io);
     s.reset();
     plan->clear();
-    state = make_faulty_store(platter, plan);  // it was broken for good
+    state = make_faulty_store(platter, plan);  // the old one has failed permanently
   }
 };
 
@@ -112,7 +112,7 @@ TEST_CASE("logged: a commit is seen at once, is in the log, and reaches the stat
   }
 }
 
-TEST_CASE("logged: given a damaged value below what is in memory, when a cursor steps over it, then only who reads it hears of it") {
+TEST_CASE("logged: given a corrupt value below the memtable, then a cursor can pass it, and only reading it fails") {
   bed b;
   const auto spoilt = std::make_shared<crema::testing::damaged_store>(b.state);
   b.state = spoilt;
@@ -205,13 +205,13 @@ TEST_CASE("logged: a flush writes the last version of each key, in the order of 
   tx->commit();
   const auto before = b.plan->operations(write_operation::put);
   s->trim();
-  CHECK(b.plan->operations(write_operation::put) - before == 1 + 9 + 1);  // the place, too
+  CHECK(b.plan->operations(write_operation::put) - before == 1 + 9 + 1);  // including the position
   CHECK(b.plan->operations(write_operation::commit) == 2);                // the first one began the log
   CHECK(all_of(*b.platter->read()) == all_of(*s->read()));
   CHECK(b.platter->read()->get(table::state, "hot") == "499");
 }
 
-TEST_CASE("logged: a snapshot stays what it was through commits and flushes") {
+TEST_CASE("logged: a snapshot is unaffected by commits and flushes") {
   bed b;
   b.options.flush_bytes = 0;
   const auto s = b.open();
@@ -273,7 +273,7 @@ TEST_CASE("logged: given a snapshot that stays while more is flushed than it may
   CHECK(now->value() == "2");
 }
 
-TEST_CASE("logged: given a disk without room for a flush, then it says so, loses nothing, and goes on when there is some") {
+TEST_CASE("logged: given no disk space for a flush, then the store reports it, loses nothing, and resumes when space is freed") {
   bed b;
   b.options.flush_bytes = 0;
   std::string failure_reason;
@@ -284,7 +284,7 @@ TEST_CASE("logged: given a disk without room for a flush, then it says so, loses
   put(*s, "a", "1");
   CHECK_FALSE(failure_reason.empty());
   CHECK_FALSE(s->has_capacity());
-  put(*s, "b", "2");  // what is under way goes on
+  put(*s, "b", "2");  // work in progress continues
   CHECK(all_of(*b.platter->read()) == model{{"0", "0"}});
   s->reclaim_space();
   CHECK(s->has_capacity());
@@ -334,7 +334,7 @@ TEST_CASE("logged: given a disk that fails under a flush, then that is told at o
   CHECK(all_of(*open_node_store(d.root / "data", o)->read()) == model{{"a", "1"}});
 }
 
-TEST_CASE("logged: through many lives, killed or closed, with and without flushes, everything committed is there and nothing else") {
+TEST_CASE("logged: after many kills and closes, with and without flushes, exactly the committed data exist") {
   for (const std::uint64_t flush_bytes : {std::uint64_t{0}, std::uint64_t{300'000}, std::uint64_t{1} << 30U}) {
     bed b;
     b.options.flush_bytes = flush_bytes;
@@ -403,12 +403,12 @@ TEST_CASE("logged: a copy has all that was committed, in memory or flushed, besi
     reading.state.read_only = true;
     const auto in_copy = all_of(*open_node_store(d.path / "copy", reading)->read());
     CHECK(in_copy.size() >= 50);
-    for (std::size_t n = 0; n < in_copy.size(); ++n) REQUIRE(in_copy.contains("key " + std::to_string(n)));  // what came first, and no gap
+    for (std::size_t n = 0; n < in_copy.size(); ++n) REQUIRE(in_copy.contains("key " + std::to_string(n)));  // a prefix without gaps
     CHECK(all_of(*open_node_store(d.path / "copy", o)->read()) == in_copy);
   }
 }
 
-TEST_CASE("logged: given a disk that becomes short, then what the log only keeps goes, and nothing is refused for it") {
+TEST_CASE("logged: given low disk space, then retained log segments are deleted, and no commit is rejected") {
   crema::tests::small_disk disk(64ULL << 20U);
   if (!disk.mounted()) {
     WARN("left out: only root can mount a disk");
@@ -437,7 +437,7 @@ TEST_CASE("logged: given a disk that becomes short, then what the log only keeps
   CHECK(usage.bytes_limit > 40ULL << 20U);
 }
 
-TEST_CASE("logged: where flushes cannot keep up, commits wait, that is said, and memory stays within its limit") {
+TEST_CASE("logged: if flushes cannot keep up, then commits wait, this is reported, and memory stays within its limit") {
   bed b;
   b.options.flush_in_background = true;
   b.options.flush_bytes = 1ULL << 20U;
@@ -451,7 +451,7 @@ TEST_CASE("logged: where flushes cannot keep up, commits wait, that is said, and
   b.plan->advise([&flushes, until = goes_on.get_future().share()] {
     ++flushes;
     until.wait();
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));  // a disk that is slow, not a wait for a result
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));  // simulates a slow disk; not a wait for a result
     return commit_fault{};
   });
   CHECK_FALSE(s->usage().slows_commits);
@@ -493,7 +493,7 @@ TEST_CASE("logged: given a flush that is not durable yet, then the log still has
   s->trim();
   REQUIRE(hangs.get_future().wait_for(std::chrono::seconds(20)) == std::future_status::ready);
   commit_some();
-  // What a process would find that starts now.
+  // The data that a restart would find now.
   const auto found = b.log.parent_path() / "found";
   fs::copy(b.log, found);
   auto reading = b.options;
@@ -502,7 +502,7 @@ TEST_CASE("logged: given a flush that is not durable yet, then the log still has
   goes_on.set_value();
 }
 
-TEST_CASE("logged: readers beside the writer and the flushing thread see whole commits only") {
+TEST_CASE("logged: readers see only whole commits during concurrent writes and flushes") {
   bed b;
   b.options.flush_in_background = b.options.log.ahead = true;
   b.options.flush_bytes = 1;
@@ -537,7 +537,7 @@ TEST_CASE("logged: readers beside the writer and the flushing thread see whole c
   CHECK_FALSE(torn);
 }
 
-TEST_CASE("logged store: given the data of a cluster's node, when it is opened alone, then it says how it can be") {
+TEST_CASE("logged store: given a cluster node's data, when they are opened standalone, then the error explains how to open them") {
   bed b;
   put(*b.open(), "a", "1");
   open_log(b.log, b.options.log, [](const log_entry&) {})->append({standalone_shard, 1, 2, "", entry_kind::members});
@@ -547,7 +547,7 @@ TEST_CASE("logged store: given the data of a cluster's node, when it is opened a
 TEST_CASE("logged: collections that grow side by side fill their pages to four fifths at least") {
   const crema::tests::temporary_directory data;
   const auto state = open_lmdb(data.path, {});
-  constexpr std::uint64_t flushes = 4, rows = 5000, stored_bytes = 84;  // with key, check and LMDB's own
+  constexpr std::uint64_t flushes = 4, rows = 5000, stored_bytes = 84;  // including key, checksum and LMDB overhead
   for (std::uint64_t flush = 0; flush < flushes; ++flush) {
     memtable m(flush);
     for (std::uint16_t collection = 0; collection < 3; ++collection)

@@ -1,4 +1,4 @@
-// An incremental backup: a copy that is brought forward by the log, and refused where that would not make it what the store is.
+// An incremental backup updates a copy from the log. It is rejected if the result would differ from the store.
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <map>
@@ -97,7 +97,7 @@ TEST_CASE("incremental backup: given commits, flushes and restarts between them,
   CHECK(b.in(b.copy) != bed::all_of(*s));
 }
 
-TEST_CASE("incremental backup: given no backup yet, then it says to make a whole one first") {
+TEST_CASE("incremental backup: given no backup yet, then the error asks for a full backup first") {
   bed b;
   const auto s = b.open(b.data);
   const auto first = Catch::Contains("make a full backup first, without --incremental");
@@ -106,7 +106,7 @@ TEST_CASE("incremental backup: given no backup yet, then it says to make a whole
   CHECK_THROWS_WITH(s->update_copy(b.copy, {}), first);
 }
 
-TEST_CASE("incremental backup: given a log that does not reach back, then it is refused, and says which setting helps") {
+TEST_CASE("incremental backup: given a log that does not reach back, then it is rejected, and says which setting helps") {
   bed b;
   b.options.log.log.kept_bytes = 0;
   const auto s = b.open(b.data);
@@ -164,7 +164,7 @@ TEST_CASE("incremental backup: given a directory that is no backup of this node 
   }
 }
 
-TEST_CASE("incremental backup: a copy stays as of its moment, also where it comes to lie beside the log that it was made from") {
+TEST_CASE("incremental backup: a copy keeps its point in time, even when placed next to its source's log") {
   bed b;
   auto s = b.open(b.data);
   b.commit(*s, 10);

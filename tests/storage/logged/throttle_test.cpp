@@ -1,5 +1,5 @@
-// How long commits wait for flushes: the rule at its edges, and what comes of it where a node writes more than its disk takes. No time
-// passes: a run is computed.
+// How long commits wait for flushes: edge cases of the rule, and its effect when a node writes faster than its disk. Runs are computed, so
+// no real time passes.
 #include "storage/logged/flusher.hpp"
 
 #include <algorithm>
@@ -24,9 +24,9 @@ memory_load with(std::uint64_t bytes) { return {64 * mb, 128 * mb, bytes / 2, 10
 
 using random_source = std::mt19937_64;
 using sizes = std::function<std::uint64_t(random_source&)>;
-using speeds = std::function<double(random_source&)>;  // bytes a second, of one flush
+using speeds = std::function<double(random_source&)>;  // bytes per second, for one flush
 
-// A writer that always has more to commit, and a disk, as storage/logged/flusher.cpp has them.
+// A model of storage/logged/flusher.cpp, with a disk and a writer that always has more to commit.
 class run {
  public:
   run(sizes size, speeds speed) : size_(std::move(size)), speed_(std::move(speed)) {}
@@ -84,7 +84,7 @@ class run {
 
 }  // namespace
 
-TEST_CASE("throttle: given what is in memory, then nobody waits up to what is free, then ever longer without a jump, then for the flush") {
+TEST_CASE("throttle: commits do not wait below a memory threshold, then wait gradually longer, and finally wait for the flush") {
   CHECK(commit_delay(with(0)) == nanoseconds(0));
   CHECK(commit_delay(with(64 * mb)) == nanoseconds(0));
   CHECK(commit_delay(with(128 * mb)) == std::nullopt);
@@ -100,7 +100,7 @@ TEST_CASE("throttle: given what is in memory, then nobody waits up to what is fr
   CHECK(before > std::chrono::milliseconds(100));
 }
 
-TEST_CASE("throttle: given no flush, or the first commit beside one, then it does not wait") {
+TEST_CASE("throttle: a commit does not wait if no flush is running, or if it is the first during a flush") {
   CHECK(commit_delay({64 * mb, 128 * mb, 100 * mb, 100, 0, std::chrono::seconds(1)}) == nanoseconds(0));
   CHECK(commit_delay({64 * mb, 128 * mb, 0, 0, 100 * mb, std::chrono::seconds(1)}) == nanoseconds(0));
 }

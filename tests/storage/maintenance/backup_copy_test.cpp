@@ -1,4 +1,4 @@
-// A restore that copies: it leads to what a replay leads to, and never takes damage along.
+// A restore by copying gives the same result as a replay, and never propagates corruption.
 #include <catch2/catch.hpp>
 
 #include "storage/directory/data_directory.hpp"
@@ -48,7 +48,7 @@ std::string backup_after(const std::function<void(transaction&)>& change = [](tr
   return bytes_of(d.path / "backup" / data_file_name);
 }
 
-// As `crema restore` does it.
+// Restores like `crema restore`.
 restore_report copy(const std::string& file, const std::vector<fs::path>& to, const system_declaration& system = the_system()) {
   const damaged_directory backup(file);
   if (!require_readable(backup.directory.path, {})) throw needs_replay("pages");
@@ -87,7 +87,7 @@ TEST_CASE("backup copy: data and report are those of a replay, and nothing ties 
   CHECK(verify(*copied, the_system(), two_cores).clean());
 }
 
-TEST_CASE("backup copy: given flipped bits, lost pages or a cut file, then the copy is whole, or there is none") {
+TEST_CASE("backup copy: given flipped bits, lost pages or a truncated file, then the copy is intact or is not created") {
   const auto whole = backup_after();
   const auto restored = [](const std::string& file, const fs::path& to) {
     (void)copy(file, {to});

@@ -1,4 +1,4 @@
-// What is taken out of records where somebody is to be forgotten, and what stays.
+// Erasure of a person's data: which parts of records are removed, and which are kept.
 #include "storage/maintenance/forget.hpp"
 
 #include <catch2/catch.hpp>
@@ -42,7 +42,7 @@ TEST_CASE("forget: given a phone number, then it is another text everywhere, and
   CHECK_FALSE(e.erase(others));
   CHECK_FALSE(e.erase(others_filled));
 
-  // Also where it is in keys, and in messages of any kind.
+  // The value is also erased from keys, and from messages of any kind.
   auto carries = step(3, cup_broken{});
   carries.subject.key = phone + "/202102";
   stored_message m;
@@ -61,7 +61,7 @@ TEST_CASE("forget: given a phone number, then it is another text everywhere, and
   }
   CHECK(encode_body(carries, the_types()).find(phone) == std::string::npos);
 
-  // Another number that ends like it is another person's.
+  // A longer number with the same suffix belongs to another person.
   auto longer = step(4, cup_broken{});
   for (const std::string begin : {"8", "031-"}) {
     longer.subject.key = begin + phone + "|202102";
@@ -69,7 +69,7 @@ TEST_CASE("forget: given a phone number, then it is another text everywhere, and
   }
 }
 
-TEST_CASE("forget: given a letter to nobody that died, then the number in it goes, and no digest of the request tells it") {
+TEST_CASE("forget: a phone number is erased from a dead-lettered notification, and no request digest reveals it") {
   eraser e(the_system(), {"phone=" + phone}, seed);
   auto r = step(1, cup_made{phone, 2});
   r.idempotency = idempotency_key{{}, 4711};
@@ -85,7 +85,7 @@ TEST_CASE("forget: given a letter to nobody that died, then the number in it goe
   CHECK(encode_body(died, the_types()).find(phone) == std::string::npos);
 }
 
-TEST_CASE("forget: given a message about him that has not arrived, then it has to arrive first") {
+TEST_CASE("forget: a pending message about the person must be delivered first") {
   eraser e(the_system(), {"phone=" + phone}, seed);
   auto sends = step(1, cup_made{phone, 2}), takes = step(2, cup_broken{});
   stored_message m;
@@ -99,7 +99,7 @@ TEST_CASE("forget: given a message about him that has not arrived, then it has t
   e.require_found();
 }
 
-TEST_CASE("forget: given a text as long as what takes its place, then a key that has it counts as changed") {
+TEST_CASE("forget: given a text of the same length as its replacement, then a key that contains it counts as changed") {
   const std::string text(26, '7');
   const eraser e(the_system(), {"phone=" + text}, seed);
   auto r = step(1, cup_broken{});
@@ -109,7 +109,7 @@ TEST_CASE("forget: given a text as long as what takes its place, then a key that
   CHECK(r.subject.key != text);
 }
 
-TEST_CASE("forget: given an aggregate, then only what is personal in it goes") {
+TEST_CASE("forget: only the personal fields of an aggregate are erased") {
   eraser e(the_system(), {"cup/1"}, seed);
   auto mine = step(1, cup_made{phone, 2}), other = step(2, cup_made{phone, 2});
   CHECK_THROWS_WITH(e.require_found(), Catch::Contains("no data matches 'cup/1'"));
@@ -120,7 +120,7 @@ TEST_CASE("forget: given an aggregate, then only what is personal in it goes") {
   CHECK_FALSE(e.erase(other));
 }
 
-TEST_CASE("forget: who cannot be meant, or is not there, is refused with what can be") {
+TEST_CASE("forget: an invalid or unknown subject is rejected, listing the valid choices") {
   const std::pair<const char*, const char*> wrong[] = {{"qty=2", "names no personal field of small; there are phone"},
                                                        {"phone=", "names no personal field"},
                                                        {"cup", "'cup' identifies no person"},

@@ -1,4 +1,4 @@
-// What a consumer group has read, before and after a restore.
+// The offsets of a consumer group, before and after a restore.
 #include "storage/maintenance/group_offsets.hpp"
 
 #include <catch2/catch.hpp>
@@ -112,7 +112,7 @@ TEST_CASE("group offsets: given events that move to other partitions, then a gro
   }
 }
 
-TEST_CASE("group offsets: given a restore up to an event, then a group goes on where it was, or at the end of what is kept") {
+TEST_CASE("group offsets: given a restore up to an event, then a group resumes at its offset, or at the end of the restored events") {
   const auto data = with_events();
   commit(data, of_cups, 4, "mine");  // it has read the cups 1 to 24
   restore_report report;
@@ -123,7 +123,7 @@ TEST_CASE("group offsets: given a restore up to an event, then a group goes on w
              Catch::Contains("not kept: the events after offset 30") && Catch::Contains("not kept: the metadata of group"));
 }
 
-TEST_CASE("group offsets: given a backup whose shards have not come equally far, then a group keeps its place, and the rest is listed") {
+TEST_CASE("group offsets: given a backup with shards at different positions, then a group keeps its offset, and the rest is listed") {
   const auto three = restored(with_events(), 3);
   commit(three, of_cups, 0);
   put_note(*three[0], std::string(next_sequence_key()), number_key(118));  // before the last cup, which is in shard 1

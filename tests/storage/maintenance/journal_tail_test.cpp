@@ -81,7 +81,7 @@ struct busy_backup {
 
   fs::path path_of(shard_id s) const { return directory.path / name_of_shard(s); }
 
-  // As it was after at least so many of its records.
+  // Copies the shard as it was after at least `records` records.
   void copy_shard(shard_id s, int records) {
     const auto now = live[s]->read();
     for (journal_reader log(*now, 0); const auto r = log.next();) {

@@ -1,4 +1,4 @@
-// verify finds what does not fit (a canary for each kind), and restore leads to the state of any moment.
+// verify detects inconsistencies (with a canary for each kind), and restore reproduces the state of any point in time.
 #include "storage/maintenance/maintenance.hpp"
 
 #include <algorithm>
@@ -18,8 +18,8 @@ namespace {
 
 const progress_handler quiet = [](const std::string&, std::uint64_t) {};
 
-// A bit of everything: made, filled, broken cups; a keyed tally; a message taken and one left over; a timer; a hold left over and one
-// confirmed; a dead letter; idempotency keys, one of them on a record without events.
+// Writes each kind of data: made, filled and broken cups; a keyed tally; a consumed and a pending message; a timer; a pending and a
+// confirmed hold; a dead letter; idempotency keys, one of them on a record without events.
 void play(
     hand& h, const std::function<void()>& after_each = [] {}) {
   const auto write = [&](journal_record r) {
@@ -108,7 +108,7 @@ std::string flipped(std::string bytes, std::size_t from_end) {
 struct corruption {
   std::string name;
   std::function<void(store&)> inject;
-  std::string fault;  // part of what must be reported
+  std::string fault;  // a substring of the expected report
 };
 
 const std::vector<corruption> corruptions{
@@ -301,7 +301,7 @@ const std::vector<corruption> corruptions{
      "of view 'shelf'"},
 };
 
-// Writes a record as it is, whatever it says of the one before it. The last thing that the hand's journal takes.
+// Writes a record verbatim, regardless of its reference to the previous record. This must be the last write to the journal.
 void write_as_it_is(hand& h, journal_record r) {
   commit_item item;
   item.body = encode_body(r, the_types());
@@ -319,8 +319,8 @@ void write_out_of_order(hand& h, std::uint64_t cup, std::uint64_t previous, std:
 
 constexpr std::uint64_t half_way_from = 100, half_way_to = 140;
 
-// Many cups, all of them half-way at the same time; some break, some are made under a key, a tally goes on and on. The views are left
-// behind: one record less would change all their rows.
+// Many cups in progress at the same time. Some break, some are made with a key, and a tally keeps growing. The views are not updated,
+// because one missing record would change all their rows.
 struct half_way {
   std::unique_ptr<store> disk = make_memory_store();
   hand writer{*disk};
@@ -411,7 +411,7 @@ const std::vector<std::pair<std::string, std::function<void(half_way&)>>> half_w
      }},
 };
 
-// Counts how often its journal is walked through, or looked into.
+// Counts journal scans and lookups.
 class counting_store final : public wrapping_store {
  public:
   explicit counting_store(const store& below) : wrapping_store({std::shared_ptr<store>(), const_cast<store*>(&below)}) {}
@@ -433,7 +433,7 @@ class counting_store final : public wrapping_store {
   };
 };
 
-// Its journal cannot be read on from an entry, however often that is tried.
+// A store whose journal scan always fails at one entry.
 class stuck_store final : public wrapping_store {
  public:
   stuck_store(const store& below, int steps) : wrapping_store({std::shared_ptr<store>(), const_cast<store*>(&below)}), steps_(steps) {}
@@ -452,7 +452,7 @@ class stuck_store final : public wrapping_store {
     std::string_view value() const override { return below->value(); }
     std::unique_ptr<cursor> below;
     int steps;
-    static constexpr int tries_max = 100;  // so that the test ends where verify would not
+    static constexpr int tries_max = 100;  // ends the test if verify loops forever
   };
   struct stuck_snapshot final : snapshot {
     stuck_snapshot(std::unique_ptr<snapshot> s, int n) : below(std::move(s)), steps(n) {}
@@ -469,7 +469,7 @@ class stuck_store final : public wrapping_store {
   const int steps_;
 };
 
-// Many batches and several commits. Rows come, go and come back, and lines add to those of long ago.
+// Many batches and several commits. Rows are created, removed and re-created, and lines depend on much older lines.
 std::unique_ptr<store> long_journal() {
   auto disk = make_memory_store();
   hand h(*disk);
@@ -480,7 +480,7 @@ std::unique_ptr<store> long_journal() {
   return disk;
 }
 
-// All that a report says, but for how long it took and in which order.
+// The content of a report, without its duration and order.
 std::string without_order(const verify_report& r) {
   auto faults = r.faults;
   std::sort(faults.begin(), faults.end());
@@ -494,7 +494,7 @@ std::string without_order(const verify_report& r) {
 
 }  // namespace
 
-TEST_CASE("verify: given a journal and what it derives, then it is clean, counted and untouched") {
+TEST_CASE("verify: a consistent journal and its derived data pass, are counted, and are not modified") {
   played p;
   const auto before = contents(*p.disk);
   const auto report = verify(*p.disk, the_system(), quiet);
@@ -551,7 +551,7 @@ TEST_CASE("verify: given any kind of damage, when aggregates are put off to anot
   }
 }
 
-TEST_CASE("verify: given more aggregates half-way than memory is for, then the journal is read again, else once") {
+TEST_CASE("verify: the journal is read once, or again if more aggregates are in progress than fit in memory") {
   half_way h;
   const auto walks = [&](std::size_t aggregates_max) {
     const counting_store counted(*h.disk);
@@ -580,7 +580,7 @@ TEST_CASE("verify: given a record that does not follow its aggregate's last one,
   CHECK_THAT(text, Catch::Contains("brings cup/700 from version 0 to 2 with 1 events."));
 }
 
-TEST_CASE("verify: given a message settled twice, or never put, then that is a fault") {
+TEST_CASE("verify: a message that was consumed twice, or never sent, is a fault") {
   played p;
   auto twice = hand::step(cups, 2, {});
   twice.consumed = {outbox_ref{{cups, 2}, {1, 1}}};
@@ -588,7 +588,7 @@ TEST_CASE("verify: given a message settled twice, or never put, then that is a f
   CHECK(all_of(verify(*p.disk, the_system(), quiet)).find("completes message 1-1, which was not outstanding") != std::string::npos);
 }
 
-TEST_CASE("verify: given views that are behind the journal, then they are compared up to where they stand") {
+TEST_CASE("verify: views that lag behind the journal are compared up to their position") {
   played p;
   p.writer.write(hand::step(cups, 9, {made("090", 1)}));
   const auto report = verify(*p.disk, the_system(), quiet);
@@ -638,7 +638,7 @@ TEST_CASE("verify: given many faults, then the first are listed and all are coun
   CHECK(to_text(report).find("more faults") != std::string::npos);
 }
 
-TEST_CASE("verify: given another system's data or none, then that is said instead") {
+TEST_CASE("verify: missing data and data of another system are reported as such") {
   auto disk = make_memory_store();
   CHECK_THROWS_AS(verify(*disk, the_system(), quiet), storage_error);
   auto other = make_system();
@@ -647,7 +647,7 @@ TEST_CASE("verify: given another system's data or none, then that is said instea
   CHECK_THROWS_AS(verify(*disk, the_system(), quiet), storage_error);
 }
 
-TEST_CASE("verify: given a journal entry that cannot be read, then it is told of once, and what lies behind it is looked at") {
+TEST_CASE("verify: an unreadable journal entry is reported once, and later entries are still checked") {
   played p;
   const auto e = first_of(*p.disk, table::journal);
   change(*p.disk, [&](transaction& tx) {
@@ -663,7 +663,7 @@ TEST_CASE("verify: given a journal entry that cannot be read, then it is told of
 }
 
 TEST_CASE("restore: given any last offset, then the result is what was there at that moment") {
-  // What the disk held after each record, with its views up to date.
+  // The disk's contents after each record, with up-to-date views.
   std::vector<std::map<std::pair<table, std::string>, std::string>> moments;
   std::vector<std::uint64_t> ends;
   auto disk = make_memory_store();
@@ -690,7 +690,7 @@ TEST_CASE("restore: given any last offset, then the result is what was there at 
   }
 }
 
-TEST_CASE("restore: given everything, then records go on where they ended") {
+TEST_CASE("restore: after a full restore, new records continue the sequence") {
   played p;
   auto to = make_memory_store();
   const auto report = restore(*p.disk, *to, the_system(), the_history, {}, quiet);
@@ -710,7 +710,7 @@ TEST_CASE("restore: given a backup, then what is restored begins another history
   CHECK_THROWS_WITH(history_of(*make_memory_store()), Catch::Contains("has no history"));
 }
 
-TEST_CASE("restore: given a directory with something in it, no data, or a damaged record, then it is refused") {
+TEST_CASE("restore: given a directory with something in it, no data, or a damaged record, then it is rejected") {
   played p;
   auto full = make_memory_store();
   change(*full, [](transaction& tx) { tx.put(table::meta, "format", number_key(1)); });
@@ -725,7 +725,7 @@ TEST_CASE("restore: given a directory with something in it, no data, or a damage
   CHECK_THROWS_WITH(restore(*p.disk, *to, the_system(), the_history, {}, quiet), Catch::Contains("is damaged"));
 }
 
-TEST_CASE("verify: given a clock that was ahead for a while, then it tells which records it dated, and nothing is at fault") {
+TEST_CASE("verify: given a clock that was temporarily ahead, then the affected records are reported, but not as faults") {
   const auto disk = make_memory_store();
   hand h(*disk);
   constexpr std::int64_t day_ms = 86'400'000;
@@ -746,7 +746,7 @@ TEST_CASE("verify: given a clock that was ahead for a while, then it tells which
   CHECK_THAT(to_json(report), Catch::Contains("\"notes\":[\"The clock was set back"));
 }
 
-TEST_CASE("cores: replaying, rebuilding and verifying lead to the same on any number of them") {
+TEST_CASE("cores: replay, rebuild and verify give the same results on any number of cores") {
   const auto disk = long_journal(), to = make_memory_store();
   const job_options job{quiet, GENERATE(1U, 2U, 7U)};
   CHECK(restore(*disk, *to, the_system(), the_history, {}, job).records == 6000);
@@ -785,7 +785,7 @@ TEST_CASE("cores: a stage bounds the tasks that wait, and with one core it runs 
   CHECK((ran_on == std::this_thread::get_id()) == (cores == 1));
 }
 
-TEST_CASE("progress: it rises from nothing to all, and the time left follows from the speed so far") {
+TEST_CASE("progress: it rises from zero to completion, and the remaining time follows from the speed so far") {
   const auto disk = long_journal();
   std::map<std::string, std::vector<std::uint64_t>> told;
   const job_options job{[&](const std::string& what, std::uint64_t per_mille) { told[what].push_back(per_mille); }, 2};

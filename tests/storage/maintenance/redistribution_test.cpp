@@ -1,4 +1,4 @@
-// Data that are put into another number of shards, and back.
+// Redistribution of data into a different number of shards, and back.
 #include <algorithm>
 #include <catch2/catch.hpp>
 
@@ -21,7 +21,7 @@ std::vector<std::unique_ptr<store>> some_stores(std::size_t n) {
   return all;
 }
 
-// Twelve cups; each even one tells the next, half of which was heard. A tally by key, a timer, a step that nobody confirmed.
+// Twelve cups. Each even cup tells the next, and half of these messages were delivered. Also a keyed tally, a timer and a pending hold.
 std::vector<std::unique_ptr<store>> with_cups() {
   auto disk = some_stores(1);
   hand h(*disk.front());
@@ -67,7 +67,7 @@ std::vector<std::string> events_of(const std::vector<std::unique_ptr<store>>& sh
   return all;
 }
 
-// Receivers of what waits, each with its shard and that of its lane.
+// The receivers of pending messages, each with its own shard and its lane's shard.
 std::vector<std::string> waiting_in(const std::vector<std::unique_ptr<store>>& shards) {
   std::vector<std::string> all;
   const auto types = the_system().catalog();
@@ -87,7 +87,7 @@ std::vector<std::string> waiting_in(const std::vector<std::unique_ptr<store>>& s
 
 }  // namespace
 
-TEST_CASE("redistribution: given data in one shard, when they are put into three and back, then the same has happened in the same order") {
+TEST_CASE("redistribution: moving data from one shard to three and back preserves the events and their order") {
   const auto one = with_cups();
   const auto before = events_of(one);
   REQUIRE(before.size() == 17);
@@ -108,7 +108,7 @@ TEST_CASE("redistribution: given data in one shard, when they are put into three
   }
 }
 
-TEST_CASE("redistribution: an aggregate whose number is a hash lives where that says") {
+TEST_CASE("redistribution: an aggregate whose number is a hash is placed by that hash") {
   constexpr std::uint64_t hash = (std::uint64_t{1} << 47U) + 2;
   auto one = some_stores(1);
   hand h(*one.front());
@@ -132,7 +132,7 @@ TEST_CASE("redistribution: rows have their creation times once they have been in
   CHECK(cup_3(again, table::views, of_view(shelves)) == cup_3(again, table::state, of_context(cups)));
 }
 
-TEST_CASE("redistribution: what waits is sent on to where its receiver lives then") {
+TEST_CASE("redistribution: pending messages are forwarded to their receivers' new shards") {
   const auto one = with_cups();
   CHECK(waiting_in(one) == std::vector<std::string>{"cup/11 in 0", "cup/3 in 0", "cup/7 in 0"});
   const auto three = moved(one, 3);
@@ -151,11 +151,10 @@ TEST_CASE("redistribution: numbers from before are found where they are, and new
   CHECK(all.is_old(cups, 13));
   CHECK_FALSE(all.is_old(cups, 14));
   CHECK(all.of(cups, 14) == 2);
-  for (const auto& s : three)
-    CHECK(read_number(*s->read(), table::meta, counter_key(id_of(cups))) == 13U);  // nobody deals one of them again
+  for (const auto& s : three) CHECK(read_number(*s->read(), table::meta, counter_key(id_of(cups))) == 13U);  // no number is reallocated
 }
 
-TEST_CASE("redistribution: who has learnt the old numbers finds them without reading a shard") {
+TEST_CASE("redistribution: a loaded shard map locates old numbers without reading a shard") {
   const auto three = moved(with_cups(), 3);
   const shard_map reading([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
   shard_map learning([](shard_id) -> const store& { throw std::logic_error("it is on another node"); }, 3, the_system());
@@ -167,7 +166,7 @@ TEST_CASE("redistribution: who has learnt the old numbers finds them without rea
     }
 }
 
-TEST_CASE("redistribution: given old numbers without their list, then they are refused until they are restored again") {
+TEST_CASE("redistribution: given old numbers without their list, then they are rejected until they are restored again") {
   const auto three = moved(with_cups(), 3);
   const auto listed = shard_map::list_old(*three[0]->read(), the_system());
   {
@@ -216,7 +215,7 @@ TEST_CASE("redistribution: given a restore to before data were divided, then no 
   for (const auto& s : early) CHECK(read_number(*s->read(), table::meta, counter_key(id_of(cups))) == 13U);
 }
 
-TEST_CASE("redistribution: given shards that have not come equally far, then what one of them has alone is left out") {
+TEST_CASE("redistribution: given shards at different positions, then records beyond their common position are omitted") {
   auto three = moved(with_cups(), 3);
   const auto whole = events_of(three).size();
   const auto tx = three[1]->write();

@@ -1,4 +1,4 @@
-// Up to where a restore goes: what cannot be meant is refused, and a time that came twice is asked back.
+// The target of a restore: impossible targets are rejected, and an ambiguous time must be clarified.
 #include <catch2/catch.hpp>
 
 #include "storage/maintenance/maintenance.hpp"

@@ -1,4 +1,4 @@
-// A backup of several shards is checked against what it says of itself.
+// A backup of several shards is checked against its manifest.
 #include "storage/maintenance/shard_set.hpp"
 
 #include <catch2/catch.hpp>
@@ -26,7 +26,7 @@ node_store_options small_store(bool read_only) {
   return o;
 }
 
-// Three shards with so many cups as a node has them, in `data`, and their backup.
+// Three shards of cups in `data`, in a node's layout, and their backup.
 struct backed_up {
   tests::temporary_directory scratch;
   const fs::path data = scratch.path / "data", backup = scratch.path / "backup";
@@ -51,7 +51,7 @@ void check_all(const fs::path& directory) {
 
 }  // namespace
 
-TEST_CASE("shard set: given a backup or a node's directory that lacks any one shard, then it is refused, and the shard is named") {
+TEST_CASE("shard set: given a backup or a node's directory that lacks any one shard, then it is rejected, and the shard is named") {
   const backed_up b(6);
   for (const auto& directory : {b.backup, b.data})
     for (const auto* const shard : {"shard-0", "shard-1", "shard-2"}) {

@@ -1,4 +1,4 @@
-// What takes several commits to make, ended at every one of its operations: what is left is whole, or says that it is not.
+// Multi-commit procedures, interrupted at each operation. The result is either complete or marked as incomplete.
 #include <catch2/catch.hpp>
 
 #include "storage/faulty/faulty_store.hpp"
@@ -22,7 +22,7 @@ std::shared_ptr<store> played(std::uint64_t many) {
   return disk;
 }
 
-// Why a node would not go on from there; empty: it would.
+// The reason why a node would refuse to start on this store, or an empty string.
 std::string refusal(store& s) {
   try {
     prepare(s, the_system(), partitions, 1);
@@ -32,7 +32,7 @@ std::string refusal(store& s) {
 
 std::vector<std::string> faults_of(const store& s) { return verify(s, the_system(), quiet).faults; }
 
-// Runs `make` on `disk` with its nth operation failing. False: there are not so many.
+// Runs `make` on `disk` with its nth operation failing. Returns false if there are fewer operations.
 template <class Make>
 bool fails_at(const std::shared_ptr<store>& disk, std::uint64_t n, Make make) {
   const auto plan = std::make_shared<fault_plan>(n);
@@ -77,7 +77,7 @@ TEST_CASE("unfinished: given a restore, when it ends at any operation, then half
     CAPTURE(n);
     const std::shared_ptr<store> to = make_memory_store();
     failed = fails_at(to, n, [&](store& s) { restore(*source, s, the_system(), 2, {}, quiet); });
-    if (to->read()->count(table::meta) == 0) continue;  // nothing of it is there
+    if (to->read()->count(table::meta) == 0) continue;  // nothing was written
     const auto why = refusal(*to);
     if (why.empty()) {
       CHECK(faults_of(*to).empty());

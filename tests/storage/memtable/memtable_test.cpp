@@ -1,4 +1,4 @@
-// The memtable: what a reader sees of it is one commit, whatever the writer does meanwhile.
+// The memtable: a reader sees the snapshot of one commit, regardless of concurrent writes.
 #include "storage/memtable/memtable.hpp"
 
 #include <atomic>
@@ -33,7 +33,7 @@ std::string key_of(std::uint64_t n) { return "key " + std::to_string(n); }
 
 }  // namespace
 
-TEST_CASE("memtable: nothing is in a new one, and all of one commit is seen at once") {
+TEST_CASE("memtable: a new memtable is empty, and a commit becomes visible atomically") {
   memtable m(41);
   CHECK(m.empty());
   m.insert(table::state, "a", "1", 42);
@@ -45,7 +45,7 @@ TEST_CASE("memtable: nothing is in a new one, and all of one commit is seen at o
   CHECK(m.of(table::views).first() == nullptr);
 }
 
-TEST_CASE("memtable: each commit is seen as it was, also of a key that changed in each, and an erased key says so") {
+TEST_CASE("memtable: each commit's snapshot is preserved, even for a key that always changes, and erased keys are marked") {
   memtable m(0);
   std::vector<entries> expected(1);
   std::mt19937 random(7);
@@ -91,7 +91,7 @@ TEST_CASE("memtable: keys in any order come out in order, whichever way they wen
     memtable m(0);
     entries expected;
     for (int n = 0; n < 500; ++n) {
-      // Runs of neighbours with jumps between them, as the changes of commits come.
+      // Runs of adjacent keys with gaps between them, as in real commits.
       auto key = std::string(1 + random() % 3, static_cast<char>('a' + random() % 26));
       for (std::uint64_t i = 0, run = random() % 8; i <= run; ++i) {
         m.insert(table::state, key, key, 1);
@@ -104,7 +104,7 @@ TEST_CASE("memtable: keys in any order come out in order, whichever way they wen
   }
 }
 
-TEST_CASE("memtable: values of any size are kept, the empty one too, and the memory is told of") {
+TEST_CASE("memtable: values of any size are stored, including empty ones, and memory usage is reported") {
   memtable m(0);
   const auto before = m.bytes();
   const std::string large(3'000'000, 'x');
@@ -116,7 +116,7 @@ TEST_CASE("memtable: values of any size are kept, the empty one too, and the mem
   CHECK(m.bytes() >= before + large.size());
 }
 
-TEST_CASE("memtable: readers beside the writer see whole commits only") {
+TEST_CASE("memtable: concurrent readers see only whole commits") {
   memtable m(0);
   std::atomic<bool> over{false}, torn{false};
   // Each commit sets all of these to its number.
@@ -167,7 +167,7 @@ TEST_CASE("memtable: whole commits of keys that end and differ around their pref
   CHECK_FALSE(at.there());
 }
 
-TEST_CASE("arena: the next one gets the large chunks of one that has gone, and none of one that lives") {
+TEST_CASE("arena: a new arena reuses the large chunks of a destroyed arena, but not those of a live one") {
   const auto pool = std::make_shared<chunk_pool>();
   const auto chunk_of = [](arena& a) { return a.allocate(chunk_pool::chunk_bytes); };
   auto first = std::make_unique<arena>(pool);
@@ -175,7 +175,7 @@ TEST_CASE("arena: the next one gets the large chunks of one that has gone, and n
   const auto* const of_first = chunk_of(*first);
   CHECK(chunk_of(second) != of_first);
   first.reset();
-  const auto would_take_it = chunk_pool().take();  // from the allocator, had it gone there
+  const auto would_take_it = chunk_pool().take();  // would reuse the chunk if it had been freed
   CHECK(chunk_of(second) == of_first);
   CHECK(chunk_of(second) != of_first);
 }

@@ -43,7 +43,7 @@ model decoded(std::string_view bytes) {
 
 }  // namespace
 
-TEST_CASE("entry block: what is put in comes out, whatever keys and values look like") {
+TEST_CASE("entry block: any keys and values survive a round trip") {
   const std::string longest(max_key_bytes, 'k');
   const auto number = [](std::uint64_t n) { return "n" + number_key(n); };
   constexpr auto all_bits = std::numeric_limits<std::uint64_t>::max();
@@ -53,7 +53,7 @@ TEST_CASE("entry block: what is put in comes out, whatever keys and values look 
                     model{{longest, "x"}, {longest.substr(1) + "l", "y"}, {longest.substr(9), ""}},
                     model{{number_key(7), ""}, {number_key(8), ""}},  // a key that is a number and nothing else
                     model{{number(0), ""}, {number((1ULL << 49U) - 1), ""}, {number(1ULL << 49U), ""}, {number(all_bits), ""}},
-                    model{{std::string(300, 'p') + "1", ""}, {std::string(300, 'p') + "2", ""}});  // alike beyond 255 bytes
+                    model{{std::string(300, 'p') + "1", ""}, {std::string(300, 'p') + "2", ""}});  // a common prefix of over 255 bytes
   const auto bytes = encoded(kept);
   CHECK(decoded(bytes) == kept);
   CHECK(entries_in_block(bytes) == kept.size());
@@ -61,7 +61,7 @@ TEST_CASE("entry block: what is put in comes out, whatever keys and values look 
   for (const auto* missing : {"", "aa", "zz"}) CHECK_FALSE(find_in_block(bytes, missing));
 }
 
-TEST_CASE("entry block: what one customer's rows add takes a sixth of what its keys do, as it is like the customer's before") {
+TEST_CASE("entry block: a customer's entries compress to a sixth of their keys, because they resemble the previous customer's") {
   entry_block b;
   std::size_t plain = 0;
   const auto put = [&](const std::string& key, const std::string& value) {
@@ -77,7 +77,7 @@ TEST_CASE("entry block: what one customer's rows add takes a sixth of what its k
   CHECK(encoded(b).size() * 6 < plain);
 }
 
-TEST_CASE("entry block: an entry is written as one before it, up to fifteen back") {
+TEST_CASE("entry block: an entry is encoded relative to one of the previous fifteen") {
   const auto shapes = GENERATE(14U, 15U, 16U, 17U);
   CAPTURE(shapes);
   model kept, first;
@@ -86,11 +86,11 @@ TEST_CASE("entry block: an entry is written as one before it, up to fifteen back
   for (auto e = kept.begin(); first.size() < shapes; ++e) first.insert(*e);
   const auto bytes = encoded(kept);
   CHECK(decoded(bytes) == kept);
-  const auto others = bytes.size() - encoded(first).size();  // a byte an entry, or four
+  const auto others = bytes.size() - encoded(first).size();  // one or four bytes per entry
   CHECK((others < std::size_t{2} * shapes * 2) == (shapes <= 15));
 }
 
-TEST_CASE("entry block: what had no room leaves no trace in what comes after it") {
+TEST_CASE("entry block: an entry that did not fit does not affect later entries") {
   const std::string first = "a" + number_key(7), too_long = "b" + number_key(1'000'000), second = "c" + number_key(8);
   entry_writer out;
   REQUIRE(out.add(first, "", no_limit));
@@ -99,7 +99,7 @@ TEST_CASE("entry block: what had no room leaves no trace in what comes after it"
   CHECK(decoded(out.finish()) == model{{first, ""}, {second, ""}});
 }
 
-TEST_CASE("entry block: numbers are written as differences, whichever way they go, in keys and as values") {
+TEST_CASE("entry block: numbers in keys and values are delta-encoded, in either direction") {
   constexpr auto highest = (std::uint64_t{1} << 49U) - 1;
   model kept;
   char name = 'a';
@@ -111,7 +111,7 @@ TEST_CASE("entry block: numbers are written as differences, whichever way they g
   CHECK(decoded(encoded(kept)) == kept);
 }
 
-TEST_CASE("entry block: puts and erases at random leave what they leave in a map") {
+TEST_CASE("entry block: random puts and erases give the same result as a map") {
   std::mt19937 rng(7);
   entry_block b;
   model expected;
@@ -148,7 +148,7 @@ TEST_CASE("entry block: a part has as many entries as fit, up to the last byte, 
   CHECK(next == 2);
 }
 
-TEST_CASE("entry block: bytes that no block has are refused") {
+TEST_CASE("entry block: malformed blocks are rejected") {
   const auto whole = encoded(model{{"key 1", "value"}, {"key 2", ""}});
   for (std::size_t n = 0; n < whole.size(); ++n) CHECK_THROWS_AS(decoded(whole.substr(0, n)), crema::decode_error);
   const auto refused = GENERATE(std::string("\1\2\0", 3),            // shares a byte with nothing
@@ -156,7 +156,7 @@ TEST_CASE("entry block: bytes that no block has are refused") {
                                 std::string("\1\3", 2),              // like the entry before the first
                                 std::string("\2\0\10k\1", 5),        // like itself
                                 std::string("\2\0\10k\5", 5),        // like the one before the first
-                                std::string("\2\0\10k\41\1", 6),     // a run behind a key without a number
+                                std::string("\2\0\10k\41\1", 6),     // a run after a key without a number
                                 std::string("\2\0\1\2\43\1\1", 7));  // a run beyond the last entry
   CHECK_THROWS_AS(decoded(refused), crema::decode_error);
   CHECK_THROWS_AS(find_in_block(refused, "z"), crema::decode_error);

@@ -1,4 +1,4 @@
-// What blocks must not change is in store_contract_test.cpp; here are the blocks' own promises.
+// Guarantees specific to index blocks. store_contract_test.cpp covers the behavior that blocks must preserve.
 #include "storage/packed/packed_store.hpp"
 
 #include <catch2/catch.hpp>
@@ -30,7 +30,7 @@ void put(store& s, const model& entries) {
 
 std::string key_of(unsigned n) { return "key " + number_key(n).substr(4); }
 
-// Each row's key is not behind its block's first entry and behind the last of the one before; no block is empty or too large.
+// Each row's key is at most its block's first key, and greater than the previous block's last key. No block is empty or too large.
 void check_rows(const store& disk, std::size_t bytes_max) {
   const auto now = disk.read();
   const auto rows = now->open(table::index);
@@ -48,7 +48,7 @@ void check_rows(const store& disk, std::size_t bytes_max) {
 
 }  // namespace
 
-TEST_CASE("packed: a few entries are one row, which goes with the last of them") {
+TEST_CASE("packed: a few entries share one row, which is deleted with the last entry") {
   const std::shared_ptr<store> disk = make_memory_store();
   const auto s = make_packed_store(disk);
   put(*s, {{"a", "1"}, {"b", ""}});
@@ -62,7 +62,7 @@ TEST_CASE("packed: a few entries are one row, which goes with the last of them")
   CHECK(disk->read()->count(table::index) == 0);
 }
 
-TEST_CASE("packed: entries that come in order fill their blocks, those that come anywhere leave room in both halves") {
+TEST_CASE("packed: sequential inserts fill their blocks, and random inserts leave space in both halves of a split") {
   const std::shared_ptr<store> disk = make_memory_store();
   const auto s = make_packed_store(disk, 200);
   for (unsigned n = 0; n < 400; ++n) put(*s, {{key_of(n), ""}});
@@ -117,7 +117,7 @@ TEST_CASE("packed: blocks that are divided and emptied at random hold what a map
   }
 }
 
-TEST_CASE("packed: a damaged block is corrupt data, not a surprise") {
+TEST_CASE("packed: a damaged block is reported as corrupt data") {
   const std::shared_ptr<store> disk = make_memory_store();
   put(*disk, {{"a", std::string("\5\0", 2)}});
   const auto s = make_packed_store(disk);

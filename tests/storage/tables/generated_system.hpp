@@ -1,7 +1,7 @@
-// A declaration that is made at run time from a plain description, for schema_edits_test.cpp.
+// A declaration that is built at run time from a plain description, for schema_edits_test.cpp.
 //
-// Every field, value and context has a `uid` that no edit changes. What a record means is JSON by uids, so it can be compared across
-// declarations without anything that Crema stores. A context's state, event, command and view row have the same fields.
+// Every field, value and context has a `uid` that no edit changes. A record's meaning is JSON keyed by uids, so it can be compared across
+// declarations independently of Crema's stored schema. A context's state, event, command and view row have the same fields.
 #pragma once
 
 #include <array>
@@ -31,7 +31,7 @@ struct field_model {
   std::size_t cell = 0;
   kind is = kind::number;
   std::string name, stored_as{};
-  json initial{};                        ///< the member's default; of a choice, the first value is
+  json initial{};                        ///< the member's default; a choice defaults to its first value
   std::optional<json> former_default{};  ///< declared
   std::vector<kind> former_kinds{};
   std::vector<value_model> values{};
@@ -70,7 +70,7 @@ struct leaf_cell {
 };
 struct inner {
   std::array<leaf_cell, cells_max> leaves;
-  static inline field_list described;  // whatever is being declared
+  static inline field_list described;  // the fields being declared
   static field_list fields() { return described; }
 };
 struct outer {
@@ -143,7 +143,7 @@ json meaning_of(const Object& from, const field_model& whole) {
   return all;
 }
 
-// What describe_with_default() does for an enumeration.
+// The equivalent of describe_with_default() for an enumeration.
 inline field_spec choice_field(const field_model& f) {
   std::vector<literal> declared;
   for (const auto& v : f.values) {
@@ -208,7 +208,7 @@ inline field_list fields_of(const field_model& whole) {
   return all;
 }
 
-/// Throws std::logic_error where two names have one id.
+/// Throws std::logic_error if two names have the same id.
 class declared_system {
  public:
   explicit declared_system(system_model m) : model(std::move(m)) {
@@ -224,7 +224,7 @@ class declared_system {
   declared_system(const declared_system&) = delete;
 
   const context_declaration& context(const context_model& c) const { return system.context_named(c.name); }
-  /// Null: it was removed.
+  /// Null if the context was removed.
   const context_model* find(int uid) const {
     const auto at = std::ranges::find(model.contexts, uid, &context_model::uid);
     return at == model.contexts.end() ? nullptr : &*at;

@@ -17,7 +17,7 @@ using namespace small;
 
 namespace {
 
-// A journal, and the views of the desk beside it: fed by hand, written when told to.
+// A journal and the desk's views. The test applies records and triggers writes.
 struct bench {
   explicit bench(std::unique_ptr<store> s = make_memory_store()) : disk(std::move(s)) {}
 
@@ -76,7 +76,7 @@ std::vector<std::string> views_on(const store& s) {
 
 }  // namespace
 
-TEST_CASE("projection: given a provisional step, then it is shown once a later record confirms it") {
+TEST_CASE("projection: given a pending step, then it is shown once a later record confirms it") {
   bench b;
   const auto held = b.apply(held_step(1, {made("010", 5)}));
   CHECK(b.write());  // the checkpoint remembers it
@@ -103,7 +103,7 @@ TEST_CASE("projection: given shards, and steps that are confirmed out of order, 
   CHECK(b.totals() == numbers{3, 8});
 }
 
-TEST_CASE("projection: given a provisional step that is undone, then neither it nor what undid it is ever shown") {
+TEST_CASE("projection: given a pending step that is undone, then neither it nor what undid it is ever shown") {
   bench b;
   const auto held = b.apply(held_step(1, {made("010", 5)}));
   auto undo = hand::step(cups, 1, {filled(-5)});
@@ -117,7 +117,7 @@ TEST_CASE("projection: given a provisional step that is undone, then neither it 
   CHECK(b.totals() == numbers{3});
 }
 
-TEST_CASE("projection: given a step confirmed by one that is itself provisional, then both wait for the last word") {
+TEST_CASE("projection: given a step confirmed by a step that is itself pending, then both wait for the final confirmation") {
   bench b;
   const auto inner = b.apply(held_step(1, {made("010", 5)}));
   auto middle = held_step(2, {made("020", 6)});
@@ -157,7 +157,7 @@ TEST_CASE("projection: the last row is found on disk, among the changes not yet 
 
 namespace {
 
-// Counts who looks through an index.
+// Counts index scans.
 class counting_store final : public store {
  public:
   mutable std::size_t index_cursors = 0;
@@ -233,7 +233,7 @@ TEST_CASE("projection: given rows that change, move and go at random, then the l
   CHECK(step > 200);
 }
 
-TEST_CASE("projection: given a row that is found by the same as before, then its index entry is not written again") {
+TEST_CASE("projection: given a row whose finder values are unchanged, then its index entry is not rewritten") {
   bench b;
   b.apply(hand::step(cups, 1, {made("010", 1)}));
   b.write();
@@ -272,7 +272,7 @@ TEST_CASE("projection: given a restart while a step is pending, then the checkpo
   CHECK(b.totals() == numbers{5});
 }
 
-TEST_CASE("projection: given records again that it has taken in, then they change nothing") {
+TEST_CASE("projection: records that were already applied change nothing") {
   bench b;
   const auto r = b.apply(hand::step(cups, 1, {made("010", 5)}));
   b.write();
@@ -282,7 +282,7 @@ TEST_CASE("projection: given records again that it has taken in, then they chang
   CHECK(b.totals() == numbers{5});
 }
 
-TEST_CASE("projection: given a record that is left out, then the ones after it are taken in") {
+TEST_CASE("projection: given a skipped record, then later records are applied") {
   bench b;
   b.views->skip(2);
   b.apply(hand::step(cups, 1, {made("010", 1)}));
@@ -298,7 +298,7 @@ TEST_CASE("projection: given records without anything to show, then nothing is w
   CHECK_FALSE(b.write());
 }
 
-TEST_CASE("projection: views rebuilt are those that were kept, whatever the size of the steps in between") {
+TEST_CASE("projection: rebuilt views equal incrementally updated views, for any step size") {
   bench b;
   std::shared_ptr<const journal_record> held;
   for (std::uint64_t n = 1; n <= 60; ++n) {

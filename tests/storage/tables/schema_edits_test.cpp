@@ -1,5 +1,5 @@
-// Random edits of a declaration that has data. After each, the start is refused with the line that the edit needs, or needs none. Then all
-// that was ever stored means what it meant: rows, events, messages, timers, answers, dead letters, finders and views.
+// Random edits of a declaration that has data. After each edit, startup either succeeds or fails with the line that the edit requires.
+// Afterwards all stored data keep their meaning: rows, events, messages, timers, responses, dead letters, finders and views.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <map>
@@ -19,7 +19,7 @@ namespace {
 
 using namespace crema::storage;
 
-// An aggregate with one event. Some also have a message, a timer, a dead letter and a kept answer, all with the same fields.
+// An aggregate with one event. Some also have a message, a timer, a dead letter and a stored response, all with the same fields.
 struct stored_thing {
   int context = 0;
   std::uint64_t id = 0, sequence = 0;
@@ -73,7 +73,7 @@ class editor {
     return all;
   }
 
-  // Nothing: the edit that was drawn does not apply.
+  // Empty if the randomly chosen edit does not apply.
   std::optional<edit> any_edit(const system_model& before, const std::vector<stored_thing>& things) {
     e_ = {{}, before, things};
     context_ = &any(e_.declared.contexts);
@@ -113,7 +113,7 @@ class editor {
     return f;
   }
 
-  // What is declared so far lacks this line.
+  // Records that the declaration so far lacks this line.
   void needs(std::string line) {
     e_.without = e_.declared;
     e_.line = std::move(line);
@@ -216,7 +216,7 @@ class editor {
     return "change a type";
   }
 
-  // Makes a choice the field that is edited.
+  // Selects a choice field as the field to edit.
   bool find_choice() {
     const auto at = std::ranges::find(record_->parts, kind::choice, &field_model::is);
     if (at != record_->parts.end()) field_ = &*at;
@@ -424,7 +424,7 @@ void check_meaning(const store& disk, const declared_system& d, const std::vecto
   REQUIRE(verify(disk, d.system, [](auto&&...) {}).faults == std::vector<std::string>());
 }
 
-// Null: two of its names have one id.
+// Null if two of its names have the same id.
 std::unique_ptr<declared_system> declare(const system_model& m) try {
   return std::make_unique<declared_system>(m);
 } catch (const std::logic_error& e) {

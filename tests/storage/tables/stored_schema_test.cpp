@@ -1,4 +1,4 @@
-// The refusals that random edits (schema_edits_test.cpp) do not reach, and what a removed field means for a person who is forgotten.
+// Schema errors that random edits (schema_edits_test.cpp) do not reach, and the erasure of personal data in a removed field.
 #include "storage/tables/stored_schema.hpp"
 
 #include <catch2/catch.hpp>
@@ -74,7 +74,7 @@ TEST_CASE("schema: two names with one id, and an upcaster or a default of anothe
   CHECK_THROWS_WITH(field<&cup::qty>("qty").formerly_defaulted_to("many"), Contains("a value of the member"));
 }
 
-TEST_CASE("schema: two finders with one id get two, in whatever order they are declared") {
+TEST_CASE("schema: two finders with colliding ids get distinct ids, in any order of declaration") {
   auto system = make_system();
   auto& finders = system.contexts[cups].resource->finders;
   finders[0].name = "qty";
@@ -143,7 +143,7 @@ TEST_CASE("schema: a book is counted again when a sign or a member changes") {
   CHECK_FALSE(goes_on(with_book(adds<cup_made>, [](const cup_filled& e) { return e.discount.value_or(0); })));
 }
 
-TEST_CASE("schema: a new field of an enumeration that has had another first value has to say its default") {
+TEST_CASE("schema: a new field must declare its default if its enumeration's first value has changed") {
   const auto review = [] {
     auto f = detail::describe_with_default("review", step::draft);
     f.offset = field<&cup::qty>("qty").offset;

@@ -4,7 +4,7 @@
 
 namespace crema::storage::used_numbers_test {
 
-TEST_CASE("used numbers: one that was overtaken is new, and none that was added is") {
+TEST_CASE("used numbers: a skipped number is still new, and an added number never is") {
   used_numbers used;
   used.add_all_up_to(10);
   used.add(13);

@@ -41,7 +41,7 @@ TEST_CASE("virtual view: its fields are those of the same name in its source") {
   CHECK(only_qty.fields.front().get(selected.row.data()) == scalar(std::int64_t{5}));
 }
 
-TEST_CASE("virtual view: a source that lacks a field or a finder is refused") {
+TEST_CASE("virtual view: a source that lacks a field or a finder is rejected") {
   auto system = make_system();
   system.views[shelves].source = desk;
   CHECK_THROWS_WITH(system.check(), Catch::Contains("'desk', which has no aggregates"));

@@ -1,4 +1,4 @@
-// A café in Seoul on a whole node, by its HTTP API and in virtual time. It begins on Thursday, 2021-02-25, at 13:00 there.
+// A café in Seoul, tested through a node's HTTP API in virtual time. The clock starts on Thursday, 2021-02-25, at 13:00 local time.
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
@@ -55,7 +55,7 @@ struct cafe {
   void make(int number) {
     for (const auto* next : {"Receipted", "Made"}) send("PATCH", "/drinks/" + std::to_string(number), {{"status", next}});
   }
-  /// "409 amt". Checks that nothing is recorded.
+  /// Returns a summary such as "409 amt". Checks that nothing is recorded.
   std::string refusal(const std::string& path, const json& body, const char* method = "POST") {
     const auto before = node.events().size();
     const auto answer = node.request(method, path, body.dump());
@@ -100,7 +100,7 @@ TEST_CASE("a sold basket has a receipt, a pickup number and a ticket, and keeps 
   c.node.verify();
 }
 
-TEST_CASE("a bad basket is refused in the customer's words") {
+TEST_CASE("an invalid basket is rejected with a message for the customer") {
   cafe c;
   const auto ordering = [&](const char* changes) { return c.refusal("/orders", with(usual, json::parse(changes))); };
   CHECK(ordering(R"({"lines": []})") == "422 lines");
@@ -117,7 +117,7 @@ TEST_CASE("a bad basket is refused in the customer's words") {
   CHECK(c.detail == "Milk: 품절입니다. 다른 메뉴를 골라 주세요.");
 }
 
-TEST_CASE("a bad menu or shop is refused") {
+TEST_CASE("a bad menu or shop is rejected") {
   cafe c;
   CHECK(c.refusal("/products/2", {{"productName", "Latte"}}, "PATCH") == "409 productName");
   CHECK(c.refusal("/products/2", R"({"options": [{"name": "a"}, {"name": "a"}]})"_json, "PATCH") == "422 options");
@@ -157,7 +157,7 @@ TEST_CASE("guests have a limited number of unpaid orders, and none reaches the b
   c.node.advance(16min);
   CHECK(c.get("/orders/1")["status"] == "Ordered");
   CHECK(c.get("/orders/2")["status"] == "Expired");
-  CHECK(c.node.notifications().size() == 1);  // of the one that was paid
+  CHECK(c.node.notifications().size() == 1);  // for the paid order
   c.node.verify();
   CHECK((orders(1) && orders(1)));
 }
@@ -207,7 +207,7 @@ TEST_CASE("the late undo of an amendment leaves the next one as it is") {
   CHECK(c.get("/drinks/1")["productName"] == "Milk");
 }
 
-TEST_CASE("an order with as many receipts as it can have can still be refunded") {
+TEST_CASE("an order with the maximum number of receipts can still be refunded") {
   cafe c;
   c.sell();
   for (std::size_t n = 1; n < receipts_max / 2; ++n) c.post("/orders/1/amend", {{"lines", usual["lines"]}, {"amt", 17000}});
@@ -267,7 +267,7 @@ TEST_CASE("a day ends after midnight, names its open orders, and never changes o
   c.node.verify();
 }
 
-TEST_CASE("the till counts the open orders that it has no room to name") {
+TEST_CASE("the till counts the open orders that exceed its list's limit") {
   cafe c;
   for (std::size_t n = 0; n <= open_orders_max; ++n) c.sell();
   CHECK(c.get("/tills/1")["unlisted"] == 1);
@@ -275,7 +275,7 @@ TEST_CASE("the till counts the open orders that it has no room to name") {
   CHECK(c.get("/tills/1")["unlisted"] == 0);
 }
 
-TEST_CASE("receipts have no gaps after refused orders, a stopped till and a crash") {
+TEST_CASE("receipts have no gaps after rejected orders, a stopped till and a crash") {
   cafe c;
   c.sell();
   c.node.stop_context("sale");
