@@ -117,9 +117,9 @@ class customer : public std::enable_shared_from_this<customer> {
 };
 
 // Starts the customers at even intervals during the ramp-up.
-class facade {
+class ramp_up {
  public:
-  facade(asio::io_context& io, tally& all, tcp::endpoint to, unsigned customers, std::chrono::nanoseconds over)
+  ramp_up(asio::io_context& io, tally& all, tcp::endpoint to, unsigned customers, std::chrono::nanoseconds over)
       : io_(io), timer_(io), all_(all), to_(std::move(to)), left_(customers), apart_(over / customers), next_(steady::now()) {}
 
   void open() {
@@ -174,9 +174,9 @@ int main(int argc, char** argv) try {
   tally all;
   all.from = steady::now() + 2 * std::chrono::seconds(*come_s);
   all.to = all.from + std::chrono::seconds(*seconds);
-  facade entrance(io, all, {asio::ip::address_v4::loopback(), static_cast<std::uint16_t>(*port)}, *customers,
-                  std::chrono::seconds(*come_s));
-  entrance.open();
+  ramp_up arrivals(io, all, {asio::ip::address_v4::loopback(), static_cast<std::uint16_t>(*port)}, *customers,
+                   std::chrono::seconds(*come_s));
+  arrivals.open();
   io.run();
   return report(all, *seconds);
 } catch (const std::exception& e) {
