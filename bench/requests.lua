@@ -31,8 +31,17 @@ end
 local sent, answered, is_over = -1, 0, nil  -- wrk makes one request that it does not send
 without_page = 0
 
+local function stop_if_all_answered()
+  if answered < sent then return end
+  wrk.thread:stop()
+  ffi.C.kill(ffi.C.getpid(), SIGINT)
+end
+
 local function counted_order()
-  if sent >= 0 and is_over() then return "" end
+  if sent >= 0 and is_over() then
+    stop_if_all_answered()
+    return ""
+  end
   sent = sent + 1
   return wrk.format("POST", path, headers, string.format(body, math.random(0, 99999999)))
 end
@@ -40,10 +49,7 @@ end
 local function count_answer(status, _, answer)
   answered = answered + 1
   if headers["Prefer"] and status < 400 and not answer:find('"paymentUrl"%s*:%s*"http') then without_page = without_page + 1 end
-  if answered == sent and is_over() then
-    wrk.thread:stop()
-    ffi.C.kill(ffi.C.getpid(), SIGINT)
-  end
+  if is_over() then stop_if_all_answered() end
 end
 
 local ask = {
