@@ -24,6 +24,19 @@ def test_events_appear_as_they_happen_also_after_a_crash(make_node, visit, phone
     expect(page.get_by_role("link", name=f"drink/{first}", exact=True)).to_be_visible()
 
 
+def test_an_event_that_happens_while_the_page_subscribes_is_shown(make_node, visit, phone):
+    node = make_node()
+    page = visit(node, "console/events")
+    page.add_init_script("""
+        const fetchNow = window.fetch, released = new Promise(resolve => { window.releaseStreams = resolve; });
+        window.fetch = (url, options) => (`${url}`.includes("follow=true") ? released : Promise.resolve()).then(() => fetchNow(url, options));""")
+    page.reload(wait_until="networkidle")
+    expect(page.get_by_text("No events yet")).to_be_visible()
+    order_id = place(node, phone)
+    page.evaluate("releaseStreams()")
+    expect(page.get_by_role("link", name=f"order/{order_id}", exact=True).first).to_be_visible()
+
+
 def test_filters_stand_in_the_address(node, visit, phone):
     order_id = place(node, phone)
     page = visit(node, "console/events")

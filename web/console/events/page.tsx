@@ -192,7 +192,10 @@ function Stream({ filters }: { filters: string }) {
     redraw();
   };
   useEvents(filters ? `/events?${filters}` : "/events", receive, setState);
+  // Past events are loaded after the subscription has started, so that no event falls between the two.
+  const isConnecting = state === "connecting";
   useEffect(() => {
+    if (isConnecting) return;
     const end = new AbortController();
     lately(filters, end.signal).then(
       past => {
@@ -206,7 +209,7 @@ function Stream({ filters }: { filters: string }) {
       end.abort();
       clearInterval(calm);
     };
-  }, []);
+  }, [isConnecting]);
 
   const { events: shown, missed, perSecond, isSample } = events.look(Date.now());
   const pause = (paused: boolean) => {
