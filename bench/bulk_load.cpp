@@ -202,7 +202,7 @@ class loader {
     if (n < count && now - shown_ < 1s) return;
     shown_ = now;
     const double seconds = std::chrono::duration<double>(now - begun_).count();
-    std::fprintf(stderr, "\r%llu of %llu orders, %.0f s, %.0f a second   ", static_cast<unsigned long long>(n),
+    std::fprintf(stderr, "\r%llu of %llu orders, %.0f s, %.0f per second   ", static_cast<unsigned long long>(n),
                  static_cast<unsigned long long>(count), seconds, static_cast<double>(n - std::min(n, first_)) / std::max(seconds, 0.001));
   }
 

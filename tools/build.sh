@@ -11,7 +11,7 @@ mkdir -p "$source_dir/build"
 # A build knows where it lies. What was compiled before is found again by ccache.
 cache="$source_dir/build/$preset/CMakeCache.txt"
 if [[ -f $cache && ! $(sed -n 's/^CMAKE_HOME_DIRECTORY:INTERNAL=//p' "$cache") -ef $source_dir ]]; then
-  echo "This checkout was copied or moved: building it anew." >&2
+  echo "This checkout was copied or moved: rebuilding from scratch." >&2
   rm -rf "${cache%/*}"
 fi
 log="$source_dir/build/$preset-configure.log"

@@ -9,5 +9,5 @@ for cargo in /usr/bin/cargo /usr/lib/rust-*/bin/cargo "$(command -v cargo)"; do
   read -r _ version _ < <("$cargo" --version 2>/dev/null)
   [[ $(printf '%s\n' "$needed" "${version:-0}" | sort -V | head -n 1) == "$needed" ]] && { echo "${cargo%/*}"; exit; }
 done
-echo "There is no Rust $needed or newer." >&2
+echo "Rust $needed or newer was not found." >&2
 exit 1

@@ -89,7 +89,7 @@ choose_names() {
     for one in "${any[@]}"; do
       [[ $(LC_ALL=C apt-cache policy "$one") == *"Candidate: "[0-9]* ]] && names+=("$one") && continue 2
     done
-    echo "This distribution has no ${package//|/ or }. What needs it will say so." >&2
+    echo "This distribution has no ${package//|/ or }. Steps that need it will report that it is missing." >&2
   done
 }
 

@@ -6,7 +6,7 @@ shopt -s nullglob nocaseglob
 export LC_ALL=C
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
-build=${1:?name the build directory: tools/notices.sh build/release}
+build=${1:?specify the build directory: tools/notices.sh build/release}
 rust=$("$source_dir/tools/find-rust.sh")
 
 # section TITLE FILE...

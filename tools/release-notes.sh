@@ -3,7 +3,7 @@
 #   tools/release-notes.sh 0.1.0
 set -euo pipefail
 
-version=${1:?which version? tools/release-notes.sh 0.1.0}
+version=${1:?specify the version: tools/release-notes.sh 0.1.0}
 changelog=$(dirname -- "${BASH_SOURCE[0]}")/../CHANGELOG.md
 notes=$(awk -v wanted="[$version]" '/^## / { found = ($2 == wanted); next } found' "$changelog")
 if [[ -z $notes ]]; then

@@ -17,9 +17,9 @@ for address in "$@"; do
   # ss prints "… users:(("python3",pid=12,fd=3))". Only root sees other users' processes.
   who=$(ss -Hltnp "sport = :$port" 2>/dev/null | sed -n 's/.*(("\([^"]*\)",pid=\([0-9]*\).*/\1 \2/p' | head -n 1) || true
   if [[ -n $who ]]; then
-    echo "Something else listens on $address: ${who% *}, process ${who##* }. Stop it (kill ${who##* })$hint." >&2
+    echo "Another process is listening on $address: ${who% *}, process ${who##* }. Stop it (kill ${who##* })$hint." >&2
   else
-    echo "Something else listens on $address. Stop it$hint." >&2
+    echo "Another process is listening on $address. Stop it$hint." >&2
   fi
 done
 exit "$taken"

@@ -87,7 +87,7 @@ require_all() {
   local i
   for ((i = 1; i <= nodes; i++)); do
     kill -0 "${processes[i - 1]}" 2>/dev/null && continue
-    echo "n$i has ended:" >&2
+    echo "n$i has exited:" >&2
     cat "$data/n$i.out" >&2
     kill "${processes[@]}" 2>/dev/null || true
     exit 1
@@ -105,15 +105,15 @@ list=/orders
 for argument in "${arguments[@]}"; do [[ $argument =~ ^(rewards|hotel|breakfast|preorder)$ ]] && order=/ list=/events; done
 cat <<END
 
-$nodes nodes serve one system, at http://127.0.0.1:8080 to $((8079 + nodes)). Ask any of them, in another terminal:
+$nodes nodes serve one system, at http://127.0.0.1:8080 to $((8079 + nodes)). Send requests to any node from another terminal:
 
   curl -s http://127.0.0.1:8080$order
   curl -s http://127.0.0.1:$((8079 + nodes))$list
   $crema cluster status
-  kill -9 \$(cat $(printf %q "$data/n1/lock"))            # any node; the others go on
-  ./run.sh$again --only n1        # and it is back
+  kill -9 \$(cat $(printf %q "$data/n1/lock"))            # kill any node; the others keep serving
+  ./run.sh$again --only n1        # restart the node
 
-Their output is in $data/n1.out, … Ctrl-C stops them all.
+The nodes write their output to $data/n1.out, … Ctrl-C stops all nodes.
 END
 [[ -z $provider ]] || { printf '\nTo pay an order:\n\n' && print_payment_commands http://127.0.0.1:8080; }
 wait || true

@@ -17,17 +17,17 @@ from suite.rows import ROWS
 def options_of(arguments):
     parser = argparse.ArgumentParser(prog="bench/run.sh", description="Measures Crema; docs/benchmarks.md explains each row.",
                                      epilog="Exit codes: 0 done; 1 a row failed, or a goal was missed with --check; 2 usage.")
-    parser.add_argument("rows", nargs="*", metavar="row", help=f"of {', '.join(ROWS)}; all where none is named")
+    parser.add_argument("rows", nargs="*", metavar="row", help=f"any of {', '.join(ROWS)}; default: all")
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--seconds", type=int, default=8, help="of each measurement")
-    parser.add_argument("--scale", type=float, default=1.0, help="of the large rows: 0.1 for a quick try, 5 for five million orders")
-    parser.add_argument("--json", type=pathlib.Path, metavar="FILE", help="write the results for programs, too")
-    parser.add_argument("--check", action="store_true", help="end with 1 where a goal is missed")
+    parser.add_argument("--seconds", type=int, default=8, help="duration of each measurement")
+    parser.add_argument("--scale", type=float, default=1.0, help="size of the large rows: 0.1 for a quick run, 5 for five million orders")
+    parser.add_argument("--json", type=pathlib.Path, metavar="FILE", help="also write the results as JSON")
+    parser.add_argument("--check", action="store_true", help="exit with 1 if a goal is missed")
     parser.add_argument("--check-gates", action="store_true",
-                        help="end with 1 where a gate is missed: POST 0.12 and GET 0.4 of the bare server, p99 of POST 40 ms")
+                        help="exit with 1 if a gate is missed: POST 0.12 and GET 0.4 of the bare server, p99 of POST 40 ms")
     parser.add_argument("--directory", type=pathlib.Path, default=crema.BINARY.parent / "bench-data",
-                        help="where data goes, on the disk to be measured")
-    parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of crema in every row")
+                        help="the data directory, on the disk to be measured")
+    parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a Crema setting for every row")
     parser.add_argument("--before", type=pathlib.Path, metavar="PROGRAM",
                         help="for the rows restore, before and cpu, instead of building an earlier commit; scale and outage then measure it, too")
     options = parser.parse_args(arguments)
@@ -37,7 +37,7 @@ def options_of(arguments):
     if unknown:
         parser.error(f"there is no row {unknown[0]}; there are {', '.join(ROWS)}")
     if options.rounds < 1 or options.seconds < 1 or not 0 < options.scale <= 10:
-        parser.error("--rounds and --seconds begin with 1; --scale lies above 0 and goes up to 10")
+        parser.error("--rounds and --seconds must be at least 1; --scale must be above 0 and at most 10")
     return options
 
 

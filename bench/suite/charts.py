@@ -45,7 +45,7 @@ def panel(axes, title, x_label, y_label, lines, log=""):
 def draw_curve(row, file):
     counts = sorted({int(m["name"].rsplit(" ", 1)[1]) for m in row["metrics"]})
     figure, (left, right) = matplotlib.pyplot.subplots(1, 2, figsize=SIZE)
-    panel(left, "POST /orders", "connections", "orders a second", {"": [(c, median_of(row, f"orders at {c}")) for c in counts]}, log="x")
+    panel(left, "POST /orders", "connections", "orders per second", {"": [(c, median_of(row, f"orders at {c}")) for c in counts]}, log="x")
     panel(right, "Latency", "connections", "ms",
           {p: [(c, median_of(row, f"{p} at {c}")) for c in counts] for p in ("p50", "p99")}, log="xy")
     save(figure, file)
@@ -53,7 +53,7 @@ def draw_curve(row, file):
 
 def draw_growth(row, file):
     figure, axes = matplotlib.pyplot.subplots(figsize=SIZE)
-    panel(axes, "POST /orders, 100 connections", "orders stored (thousands)", "µs an order", {"": [(n / 1000, us) for n, us in row["detail"]["curve"]]})
+    panel(axes, "POST /orders, 100 connections", "orders stored (thousands)", "µs per order", {"": [(n / 1000, us) for n, us in row["detail"]["curve"]]})
     save(figure, file)
 
 
@@ -67,9 +67,9 @@ def draw_in_flight(row, file):
 def draw_scale(row, file):
     figure, panels = matplotlib.pyplot.subplots(1, 2, figsize=SIZE)
     for axes, what in zip(panels, ("orders", "reads")):
-        found = [m for m in row["metrics"] if m["name"].startswith(f"{what} of ") and m["name"].endswith("one alone")]
+        found = [m for m in row["metrics"] if m["name"].startswith(f"{what} of ") and m["name"].endswith("standalone")]
         measured = [(1, 1), *((int(m["name"].split()[2]), m["median"]) for m in found)]
-        panel(axes, what.capitalize(), "nodes", "times one node alone", {"measured": measured, "goal": [(1, 1), *row["detail"][what]]})
+        panel(axes, what.capitalize(), "nodes", "throughput / standalone", {"measured": measured, "goal": [(1, 1), *row["detail"][what]]})
     save(figure, file)
 
 

@@ -67,7 +67,7 @@ class Wrk:
 
 def faultless(load):
     if load.errors or not load.requests:
-        raise MeasuredWrongly(f"{load.errors} errors beside {load.requests} answers")
+        raise MeasuredWrongly(f"{load.errors} errors and {load.requests} responses")
     return load
 
 

@@ -20,7 +20,7 @@ def to_text(machine, results, scale):
     """The machine description, then one line per metric, then the notes of each row."""
     head = [f"{name}: {value}" for name, value in machine.items()]
     if scale != 1:
-        head.append(f"SCALED: the large rows ran with {number(scale)} of their orders and connections; goals are those of the whole")
+        head.append(f"SCALED: the large rows ran with {number(scale)} of their orders and connections; the goals are for the full size")
     lines = [HEADINGS] + [line for r in results for line in lines_of(r)]
     wide = [line for line in lines if not line[1].startswith("FAILED")]
     widths = [max(len(line[i]) for line in wide) for i in range(len(HEADINGS))]

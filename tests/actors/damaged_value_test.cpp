@@ -34,7 +34,7 @@ struct node_on_damage : stepped_node {
   }
 
   std::uint64_t opened(std::int64_t amt = 100) { return ask("account", {}, deposit{amt, "open"}).resource.id; }
-  // Nobody is awake who would know better than the disk.
+  // With no active aggregate, the next request reads its state from disk.
   void passivate_all() {
     advance(milliseconds(1500));
     REQUIRE(shared().active.load() == 0);

@@ -8,11 +8,11 @@ from fixtures import make_node, node, paying_node, phone, rng, sandbox, small_di
 
 def pytest_addoption(parser):
     parser.addoption("--cluster", choices=["steady", "restarting"],
-                     help="the contract of three nodes behind one address, while they run or while one after the other is restarted")
+                     help="run the tests against three nodes behind one address, either steady or during rolling restarts")
 
 
-    parser.addoption("--shards", type=int, default=1, help="of the cluster's data")
-    parser.addoption("--replicas", type=int, default=0, help="of each shard; with fewer than 3, each node has to ask others for some")
+    parser.addoption("--shards", type=int, default=1, help="number of shards in the cluster")
+    parser.addoption("--replicas", type=int, default=0, help="replicas per shard; with fewer than 3, nodes forward some requests")
 
 
 def pytest_collection_modifyitems(config, items):
@@ -25,5 +25,5 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "one_shard: with several, docs/cluster.md says what differs, or there is no number 1")
-    config.addinivalue_line("markers", "one_process: what it looks at is one node's own, as its metrics are")
+    config.addinivalue_line("markers", "one_shard: needs a single shard: it expects id 1, or behavior that sharding changes (docs/cluster.md)")
+    config.addinivalue_line("markers", "one_process: checks state that is local to one node, such as metrics")

@@ -9,7 +9,7 @@ from fixtures import make_node, phone, rng  # noqa: E402, F401
 
 
 def pytest_addoption(parser):
-    parser.addoption("--rounds", type=int, default=30, help="how often the cafeteria is killed and restarted; each other system: a fifth of it")
+    parser.addoption("--rounds", type=int, default=30, help="kill-and-restart rounds for the cafeteria; other systems run a fifth as many")
 
 
 @pytest.fixture

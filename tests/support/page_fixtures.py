@@ -6,7 +6,7 @@ from crema import REPOSITORY
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "drill: needs a machine with nothing else to do; run by hand: python3 -m pytest tests/web -m drill")
+    config.addinivalue_line("markers", "drill: needs an idle machine; run by hand: python3 -m pytest tests/web -m drill")
 
 
 BROWSER = pytest.StashKey()

@@ -11,7 +11,7 @@ from samples import SETTINGS, SYSTEMS, Sample  # noqa: E402
 
 
 def pytest_addoption(parser):
-    parser.addoption("--system", choices=[*SYSTEMS, "none"], help="only what is tried on this system; none: only what belongs to no system")
+    parser.addoption("--system", choices=[*SYSTEMS, "none"], help="run only this system's tests; none: only system-independent tests")
 
 
 def pytest_generate_tests(metafunc):

@@ -14,7 +14,7 @@ from suite.servers import listens, node
 class SecureNode(crema.Node):
     def start(self):
         self.launch()
-        crema.wait_until(lambda: listens(self.port), what="the door")
+        crema.wait_until(lambda: listens(self.port), what="the HTTP listener")
         return self
 
 

@@ -14,8 +14,8 @@ def measure(bench):
                                 lambda n, s: run(crema_node.port, "again", CUSTOMERS, seed=n, seconds=s))
     own = [load for _, load in pairs]
     return RowResult("again", [
-        Metric("of the bare server", "", ratios(pairs), at_least(0.25)),
+        Metric("throughput / bare server", "", ratios(pairs), at_least(0.25)),
         Metric("p99 / p50", "", [load.p99_ms / load.p50_ms for load in own]),
         Metric("orders", "/s", [load.per_second for load in own]),
-        Metric("bare", "/s", [load.per_second for load, _ in pairs]),
+        Metric("bare server's throughput", "/s", [load.per_second for load, _ in pairs]),
     ])

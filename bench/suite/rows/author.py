@@ -51,7 +51,7 @@ def measure(bench):
         finally:
             terminal.close()
     return RowResult("author", [
-        Metric("crema new to the first answer", "s", [waited for waited, _ in firsts], at_most(60)),
-        Metric("its processor time", "s", [used for _, used in firsts]),
+        Metric("crema new to the first response", "s", [waited for waited, _ in firsts], at_most(60)),
+        Metric("crema new to the first response, processor time", "s", [used for _, used in firsts]),
         Metric("an edited rule to its test's result, processor time", "s", [used for _, used in edits], at_most(10)),
     ])

@@ -48,7 +48,7 @@ def measure(bench):
     return RowResult("busy", [
         Metric("p99 / p50", "", [load.p99_ms / load.p50_ms for load in loads], at_most(10)),
         Metric("p99", "ms", [load.p99_ms for load in loads]),
-        Metric("longest", "ms", [load.max_ms for load in loads]),
+        Metric("maximum latency", "ms", [load.max_ms for load in loads]),
         Metric("orders", "/s", [load.per_second for load in loads]),
         Metric("the disk's longest sync of 16 MiB", "ms", [disk.longest_ms]),
     ])

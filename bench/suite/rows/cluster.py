@@ -46,11 +46,11 @@ def measure(bench):
             pairs += measure_in_turn(bench, f"cluster, {connections} connections", lambda n, s: post([alone], alone.port, n, s),
                                      lambda n, s: post([leader, *cluster.followers()], leader.port, n, s))
     return RowResult("cluster", [
-        Metric("processor time of an order / alone", "", [sum(own[1]) / one[1][0] for one, own in busy], at_most(2.2)),
-        Metric("the same of a follower / alone", "", [sum(own[1][1:]) / 2 / one[1][0] for one, own in busy], at_most(0.2)),
-        Metric("orders / alone", "", [own[0].per_second / one[0].per_second for one, own in busy]),
+        Metric("processor time of an order / standalone", "", [sum(own[1]) / one[1][0] for one, own in busy], at_most(2.2)),
+        Metric("processor time on a follower / standalone", "", [sum(own[1][1:]) / 2 / one[1][0] for one, own in busy], at_most(0.2)),
+        Metric("orders / standalone", "", [own[0].per_second / one[0].per_second for one, own in busy]),
         Metric("orders", "/s", [own[0].per_second for _, own in busy]),
-        Metric("p50 of a single customer / alone", "", [own[0].p50_ms / one[0].p50_ms for one, own in quiet], at_most(1.8)),
+        Metric("p50 of a single customer / standalone", "", [own[0].p50_ms / one[0].p50_ms for one, own in quiet], at_most(1.8)),
         Metric("p50 of a single customer", "ms", [own[0].p50_ms for _, own in quiet]),
     ])
 
@@ -94,6 +94,6 @@ def measure_newcomer(bench):
         cluster.end()
         shutil.rmtree(directory, ignore_errors=True)
     return RowResult("newcomer", [
-        Metric("until it votes", "s", [took], at_most(60)),
+        Metric("until the new node is a voter", "s", [took], at_most(60)),
         Metric("orders meanwhile / before", "", [meanwhile.per_second / before.per_second], at_least(0.8)),
     ], notes=[f"{orders:,} stored orders"])

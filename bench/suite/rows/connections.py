@@ -20,7 +20,7 @@ def open_kept_alive(port):
     s.sendall(REQUEST)
     if not s.recv(65536).startswith(b"HTTP/1.1 200 "):
         s.close()
-        raise MeasuredWrongly("a connection to be kept open was refused")
+        raise MeasuredWrongly("an idle connection was refused")
     return s
 
 
@@ -33,7 +33,7 @@ def kept_open(port, count):
             s.setblocking(False)
             with contextlib.suppress(BlockingIOError):
                 if s.recv(1) == b"":
-                    raise MeasuredWrongly("the node closed a connection that was to be kept open")
+                    raise MeasuredWrongly("the node closed an idle connection")
 
 
 def measure(bench):

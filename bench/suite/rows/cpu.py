@@ -38,6 +38,6 @@ def measure(bench):
     return RowResult("cpu", [
         Metric("processor time of an order / before", "", [now[0] / then[0] for then, now in pairs], at_most(1)),
         Metric("processor time of an order", "µs", [now[0] for _, now in pairs]),
-        Metric("bytes written an order / before", "", [now[1] / then[1] for then, now in pairs], at_most(0.7)),
-        Metric("bytes written an order", "B", [now[1] for _, now in pairs]),
+        Metric("bytes written per order / before", "", [now[1] / then[1] for then, now in pairs], at_most(0.7)),
+        Metric("bytes written per order", "B", [now[1] for _, now in pairs]),
     ])

@@ -23,8 +23,8 @@ def measure(bench):
         pairs = measure_in_turn(bench, "finder", lambda n, s: run(bare, "finder", phones, seed=n, seconds=s),
                                 lambda n, s: run(crema_node.port, "finder", phones, seed=n, seconds=s))
     return RowResult("finder", [
-        Metric("of the bare server", "", ratios(pairs), at_least(0.65)),
+        Metric("throughput / bare server", "", ratios(pairs), at_least(0.65)),
         Metric("p99", "ms", [load.p99_ms for _, load in pairs]),
-        Metric("answers", "/s", [load.per_second for _, load in pairs]),
-        Metric("bare", "/s", [load.per_second for load, _ in pairs]),
+        Metric("responses", "/s", [load.per_second for _, load in pairs]),
+        Metric("bare server's throughput", "/s", [load.per_second for load, _ in pairs]),
     ])

@@ -15,8 +15,8 @@ def measure(bench):
         pairs = measure_in_turn(bench, "get", lambda n, s: run(bare, "get", highest, seed=n, seconds=s),
                                 lambda n, s: run(crema_node.port, "get", highest, seed=n, seconds=s))
     return RowResult("get", [
-        Metric("of the bare server", "", ratios(pairs), at_least(1.0), gate=at_least(0.4)),
+        Metric("throughput / bare server", "", ratios(pairs), at_least(1.0), gate=at_least(0.4)),
         Metric("p99", "ms", [load.p99_ms for _, load in pairs]),
-        Metric("answers", "/s", [load.per_second for _, load in pairs]),
-        Metric("bare", "/s", [load.per_second for load, _ in pairs]),
+        Metric("responses", "/s", [load.per_second for _, load in pairs]),
+        Metric("bare server's throughput", "/s", [load.per_second for load, _ in pairs]),
     ])

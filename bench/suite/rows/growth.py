@@ -22,7 +22,7 @@ def sample_until(crema_node, wrk, wanted, progress):
     samples, shown = [(0.0, crema.total(crema_node, "orders"))], 0.0
     while samples[-1][1] < wanted:
         if not wrk.running():
-            raise MeasuredWrongly("wrk ended before its time")
+            raise MeasuredWrongly("wrk exited early")
         pause.wait(SAMPLE_S)
         samples.append((time.perf_counter() - begun, crema.total(crema_node, "orders")))
         if samples[-1][0] - shown > 5:
@@ -70,11 +70,11 @@ def measure_growth(bench):
         Metric(f"first {window:,}", "/s", [first]),
         Metric(f"last {window:,}", "/s", [last]),
         Metric("p99 of all", "ms", [g["load"].p99_ms]),
-        Metric("longest", "ms", [g["load"].max_ms]),
+        Metric("maximum latency", "ms", [g["load"].max_ms]),
     ], detail={"curve": cost_curve(samples, wanted, CURVE_STEPS)})
 
 
 def measure_disk(bench):
     g = grown(bench)
-    return RowResult("disk", [Metric("bytes an order", "B", [g["bytes"] / g["orders"]], at_most(1400)),
+    return RowResult("disk", [Metric("bytes per order", "B", [g["bytes"] / g["orders"]], at_most(1400)),
                               Metric("orders", "", [g["orders"]])])

@@ -77,7 +77,7 @@ def measure(bench):
         notes.append(f"the system allows a process only {files:,} open files: raise `ulimit -Hn` to measure {LEVELS[-1]:,}")
     possible = max(level for level in (0, *levels) if level <= max(c["per_second"] for c in curve) / 2)
     return RowResult("inflight", [
-        Metric("held, p99 ≤ 0.8 s, none refused; goal: half of the orders a second", "", [held], at_least(possible)),
+        Metric("orders in flight with p99 ≤ 0.8 s, none refused; goal: half of the orders per second", "", [held], at_least(possible)),
         Metric(f"p99 at {top['customers']:,}", "s", [top["p99_ms"] / 1000]),
         Metric(f"errors at {top['customers']:,}", "", [top["errors"]], at_most(0)),
         Metric(f"orders at {top['customers']:,}", "/s", [top["per_second"]]),

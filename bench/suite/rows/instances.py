@@ -55,7 +55,7 @@ def measure_with(bench, instances):
         cluster.end()
         shutil.rmtree(directory, ignore_errors=True)
     taken = answers.count(201)
-    bench.progress(f"instances: {instances} took {taken} of {len(answers)} orders")
+    bench.progress(f"instances: {instances} accepted {taken} of {len(answers)} orders")
     return taken / len(answers), taken / (2 * bench.seconds)
 
 
@@ -63,7 +63,7 @@ def measure(bench):
     figures = {instances: measure_with(bench, instances) for instances in INSTANCES}
     metrics = []
     for instances, (available, taken) in figures.items():
-        metrics.append(Metric(f"orders taken by {instances}", "%", [100 * available]))
-        metrics.append(Metric(f"orders taken by {instances} in a second", "/s", [taken]))
-    metrics.append(Metric("orders taken by five / by one", "", [figures[5][1] / figures[1][1]], at_least(2)))
+        metrics.append(Metric(f"orders accepted by {instances}", "%", [100 * available]))
+        metrics.append(Metric(f"orders accepted by {instances} per second", "/s", [taken]))
+    metrics.append(Metric("orders accepted by five / by one", "", [figures[5][1] / figures[1][1]], at_least(2)))
     return RowResult("instances", metrics)

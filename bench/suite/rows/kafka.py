@@ -81,7 +81,7 @@ def delay_ms(own):
             message = consumer.poll(10)
             delays.append(1000 * (time.perf_counter() - answered))
             if message is None or int(message.key()) != number:
-                raise MeasuredWrongly(f"the event of order {number} did not come")
+                raise MeasuredWrongly(f"the event of order {number} did not arrive")
         return statistics.median(delays)
 
 
@@ -117,10 +117,10 @@ def measure(bench):
             orders(bench, reader, 0, bench.seconds)
         beside = measure_in_turn(bench, "kafka, orders", lambda *round_: orders(bench, None, *round_), lambda *round_: orders(bench, reader, *round_))
     return RowResult("kafka", [
-        Metric("a reader that is behind, to a Kafka broker", "×", [own / other for other, own in behind], at_least(0.5)),
-        Metric("its events", "/s", [own for _, own in behind]),
+        Metric("catch-up read throughput / a Kafka broker's", "×", [own / other for other, own in behind], at_least(0.5)),
+        Metric("catch-up read throughput", "/s", [own for _, own in behind]),
         Metric("from the answer to a waiting reader", "ms", delays, at_most(10)),
-        Metric("orders with a reader, to without", "×", [read[0] / alone[0] for alone, read in beside], at_least(0.95)),
+        Metric("orders with a reader / without", "×", [read[0] / alone[0] for alone, read in beside], at_least(0.95)),
         Metric("the same by the node's processor time", "×", [read[1] / alone[1] for alone, read in beside]),
         Metric("the reader's own share of all processors", "%", [100 * read[2] for _, read in beside]),
         Metric("from an event's recording to that reader", "ms", [read[3] for _, read in beside]),

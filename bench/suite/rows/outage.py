@@ -49,7 +49,7 @@ def trouble_after_a_kill(bench, binary):
 
 def measure(bench):
     metrics = []
-    for name, unit, run, goal in (("orders taken while one of five shards is down", "%", taken_without_a_shard, at_least(78)),
+    for name, unit, run, goal in (("orders accepted while one of five shards is down", "%", taken_without_a_shard, at_least(78)),
                                   ("from a kill to the last slow order", "s", trouble_after_a_kill, at_most(1.5))):
         now, then = [], []
         for n in range(bench.rounds):

@@ -72,10 +72,10 @@ def measure(bench):
         bench.progress(f"pages: the heap, for {HEAP_SPAN_S * bench.scale:.0f} s")
         _, before, after, _ = under_load(browser, crema_node, PAGES[0], HEAP_SPAN_S * bench.scale)
     return RowResult("pages", [
-        Metric("first contentful paint, never seen before", "ms", [ms for ms, _ in paints], at_most(1000)),
-        Metric("received for it", "KiB", [size / 1024 for _, size in paints], at_most(150)),
+        Metric("first contentful paint, first visit", "ms", [ms for ms, _ in paints], at_most(1000)),
+        Metric("bytes received, first visit", "KiB", [size / 1024 for _, size in paints], at_most(150)),
         Metric("longest task under load", "ms", [f[0] for f in found], at_most(50)),
-        Metric("events meanwhile", "/s", [f[3] for f in found]),
+        Metric("events under load", "/s", [f[3] for f in found]),
         Metric("heap after / before", "", [after / before], at_most(1.1)),
         Metric("heap", "MiB", [after]),
     ])

@@ -20,12 +20,12 @@ def measure(bench):
         pairs = measure_in_turn(bench, "post", lambda n, s: run(bare, "post", seed=n, seconds=s), lambda n, s: post(crema_node, n, s))
     own = [load for _, load in pairs]
     return RowResult("post", [
-        Metric("of the bare server", "", ratios(pairs), at_least(0.28), gate=at_least(0.12)),
+        Metric("throughput / bare server", "", ratios(pairs), at_least(0.28), gate=at_least(0.12)),
         Metric("p99 / p50", "", [load.p99_ms / load.p50_ms for load in own], at_most(3)),
         Metric("p50", "ms", [load.p50_ms for load in own]),
         Metric("p99", "ms", [load.p99_ms for load in own], gate=at_most(40)),
         Metric("orders", "/s", [load.per_second for load in own]),
-        Metric("bare", "/s", [load.per_second for load, _ in pairs]),
+        Metric("bare server's throughput", "/s", [load.per_second for load, _ in pairs]),
         Metric("processor time of an order", "µs", costs.processor_us[1:], at_most(55)),  # skip the warm-up round
-        Metric("written to the device an order", "B", costs.device_bytes[1:], at_most(3000)),
+        Metric("bytes written to disk per order", "B", costs.device_bytes[1:], at_most(3000)),
     ])

@@ -39,7 +39,7 @@ def record(bench, process_id, file):
 
 def measure(bench):
     if shutil.which("perf") is None:
-        raise MeasuredWrongly("perf is not there: install linux-perf")
+        raise MeasuredWrongly("perf was not found: install linux-perf")
     file = bench.directory / "perf.data"
     with node(bench.directory / "profile", bench.settings, make=profiled(bench)) as crema_node:
         wrk = Wrk(crema_node.port, "post", seconds=2 * bench.warm_up_s + bench.seconds)

@@ -22,7 +22,7 @@ TUNED = {"shared_buffers": "4GB", "wal_buffers": "64MB", "wal_compression": "lz4
 
 def require_same_disk(database, directory):
     if database.directory.stat().st_dev != directory.stat().st_dev:
-        raise MeasuredWrongly(f"{database.directory} is on another disk than {directory}; name a directory beside that in TMPDIR")
+        raise MeasuredWrongly(f"{database.directory} is on another disk than {directory}; set TMPDIR to a directory on the same disk")
 
 
 def build():
@@ -56,14 +56,14 @@ def measure(bench):
             require_same_disk(database, own.data)
             many, one = (measure_in_turn(bench, f"rival, {n} at a time", orders(port, n), orders(own.port, n)) for n in (100, 1))
             if database.ask("SELECT count(*) AS n FROM orders")[0]["n"] < sum(theirs.requests for theirs, _ in many + one):
-                raise MeasuredWrongly("the rival has answered orders that it does not have")
+                raise MeasuredWrongly("the rival acknowledged orders that it did not store")
         orders(own.port, 100)(0, bench.seconds)
         quiet_minute = orders(own.port, 1)(0, bench.scaled(60))
     return RowResult("rival", [
-        Metric("100 at a time, of PostgreSQL's orders", "", ratios(many), at_least(1)),
-        Metric("1 at a time, of PostgreSQL's orders", "", ratios(one), at_least(1.2)),
+        Metric("100 at a time, orders / PostgreSQL's", "", ratios(many), at_least(1)),
+        Metric("1 at a time, orders / PostgreSQL's", "", ratios(one), at_least(1.2)),
         Metric("100 at a time, p99 / p50", "", [ours.p99_ms / ours.p50_ms for _, ours in many], at_most(3)),
-        Metric("1 at a time after a rush, the longest", "ms", [quiet_minute.max_ms], at_most(20)),
+        Metric("1 at a time after a burst, maximum latency", "ms", [quiet_minute.max_ms], at_most(20)),
         *(Metric(f"{n} at a time, {who}", "/s", [pair[at].per_second for pair in pairs])
           for n, pairs in ((100, many), (1, one)) for at, who in ((1, "Crema"), (0, "PostgreSQL"))),
     ])

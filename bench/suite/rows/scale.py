@@ -44,7 +44,7 @@ def held(nodes, share):
             (group / "cgroup.procs").write_text(str(one.process.pid))
         yield
     except OSError as error:
-        raise MeasuredWrongly(f"the nodes cannot be held to a share of a core, which takes root and cgroups: {error}") from error
+        raise MeasuredWrongly(f"the nodes cannot be limited to a share of a core, which requires root and cgroups: {error}") from error
     finally:
         for group in made:
             for pid in (group / "cgroup.procs").read_text().split():
@@ -104,7 +104,7 @@ def measure(bench):
     for count, share in SHARES.items():
         for what, rounds in measure_with(bench, count, share).items():
             name = f"{what} of {count} nodes"
-            metrics.append(Metric(f"{name} / one alone", "", [many / one for one, many, *_ in rounds], at_least(GOALS[what][count])))
+            metrics.append(Metric(f"{name} / standalone", "", [many / one for one, many, *_ in rounds], at_least(GOALS[what][count])))
             metrics.append(Metric(name, "/s", [many for _, many, *_ in rounds]))
             if bench.before:
                 metrics.append(Metric(f"{name} / before", "", [many / then for _, many, then in rounds], at_least(1)))

@@ -81,7 +81,7 @@ def measure_memory(bench):
     return RowResult("memory", [
         Metric("an active aggregate", "B", [cost], at_most(2000)),
         Metric("idle node", "MiB", [idle / MIB], at_most(250)),
-        Metric("of it mapped files", "MiB", [of_the_file / MIB]),
+        Metric("of which mapped files", "MiB", [of_the_file / MIB]),
         Metric("just started", "MiB", [started / MIB]),
     ], notes=[f"idle with {bench.scaled(ORDERS):,} stored orders, after {bench.seconds} s of GETs all over them and {bench.seconds} s of new orders"])
 
