@@ -195,7 +195,7 @@ void node::start() {
   telemetry::log(telemetry::level::info, "the node recovered",
                  {{"system", given_.system->name},
                   {"next_offset", std::to_string(journal_->durable())},
-                  {"chains_to_settle", std::to_string(shared_->dispatcher.compensations())}});
+                  {"pending_undos", std::to_string(shared_->dispatcher.compensations())}});
 }
 
 void node::stop() {

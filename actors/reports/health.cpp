@@ -35,7 +35,7 @@ json notifications_health(const services& s) {
     failing += s.contexts[c.index].failing_receivers;
     waiting += s.contexts[c.index].waiting_for_receivers;
   }
-  return {{"status", "UP"}, {"failingReceivers", failing}, {"waitingForThem", waiting}};
+  return {{"status", "UP"}, {"failingReceivers", failing}, {"waitingForRetry", waiting}};
 }
 
 // Stays UP: a wrong clock is a problem of the machine.
@@ -43,7 +43,7 @@ json clock_health(const services& s, const guarded_clock& clock) {
   const auto now = clock.look();
   json j{{"status", "UP"}, {"jumps", now.jumps}};
   if (now.jumps > 0) j["lastJump"] = {{"at", to_iso_text(now.last_jump_at)}, {"byMs", now.last_jump_ms}};
-  if (now.system_clock_offset_ms != 0) j["machineOffMs"] = now.system_clock_offset_ms;
+  if (now.system_clock_offset_ms != 0) j["machineOffsetMs"] = now.system_clock_offset_ms;
   if (const auto ahead = s.records.last().ms - clock.wall().ms; ahead > s.settings.clock_jump_min.count()) j["recordsAheadMs"] = ahead;
   return j;
 }
@@ -141,10 +141,10 @@ json health_report(const services& shared, const guarded_clock& time, bool recov
             {"slowsCommits", usage.slows_commits},
             {"damagedValues", shared.scrub.damaged.load()}};  // intact data is still served
   if (const auto missing = shared.store.current_shortage(); missing != storage::shortage::none)
-    room["shortOf"] = missing == storage::shortage::disk ? "disk" : "mapBytesMax";
+    room["shortage"] = missing == storage::shortage::disk ? "disk" : "mapBytesMax";
   return {{"journal", {{"status", shared.journal.failed() ? "DOWN" : "UP"}, {"queue", shared.journal.depth()}}},
           {"storage", room},
-          {"recovery", {{"status", recovered ? "UP" : "DOWN"}, {"chainsToSettle", shared.dispatcher.compensations()}}},
+          {"recovery", {{"status", recovered ? "UP" : "DOWN"}, {"pendingUndos", shared.dispatcher.compensations()}}},
           {"undos", {{"status", shared.undos.stuck() > 0 ? "DOWN" : "UP"}, {"failing", shared.undos.stuck()}}},
           {"outbox", outbox_health(shared)},
           {"notifications", notifications_health(shared)},

@@ -24,16 +24,16 @@ constexpr std::size_t listed_max = 100;
 constexpr int timers_read_max = 10000;
 
 /// In report order: problems first.
-enum class reason : std::uint8_t { failing, context_stopped, paused, circuit_open, behind_another, on_its_way, asker_under_way, not_due };
+enum class reason : std::uint8_t { failing, context_stopped, paused, circuit_open, queued, in_transit, caller_in_progress, not_due };
 
 std::string_view name_of(reason r) noexcept {
-  constexpr std::string_view names[] = {"failing",        "context stopped", "paused",          "circuit open",
-                                        "behind another", "on its way",      "asker under way", "not due"};
+  constexpr std::string_view names[] = {"failing",    "context stopped",    "paused", "circuit open", "queued",
+                                        "in transit", "caller in progress", "not due"};
   return names[static_cast<std::size_t>(r)];
 }
 
 struct waiting {
-  reason why = reason::on_its_way;
+  reason why = reason::in_transit;
   storage::outbox_ref ref;
   failed_attempts::entry failed = {};
   pending_holds::step step = {};         // of a hold
@@ -86,15 +86,14 @@ std::string receiver_of(const storage::stored_message& m) {
   return std::to_string(m.to.context) + "/" + (n != nullptr ? n->to : m.to.key.empty() ? std::to_string(m.to.id) : m.to.key);
 }
 
-void mark_those_behind_another(std::vector<waiting>& all) {
+void mark_queued(std::vector<waiting>& all) {
   std::map<std::string, storage::message_id> first;
   for (const auto& w : all) {
     const auto [at, fresh] = first.try_emplace(receiver_of(*w.message), w.ref.id);
     if (!fresh) at->second = std::min(at->second, w.ref.id);
   }
   for (auto& w : all)
-    if (w.why != reason::context_stopped && w.why != reason::paused && first.at(receiver_of(*w.message)) < w.ref.id)
-      w.why = reason::behind_another;
+    if (w.why != reason::context_stopped && w.why != reason::paused && first.at(receiver_of(*w.message)) < w.ref.id) w.why = reason::queued;
 }
 
 class lister {
@@ -103,7 +102,7 @@ class lister {
 
   // Describes a message without reading it.
   waiting look_at(const storage::outbox_ref& ref) const {
-    waiting w{reason::on_its_way, ref};
+    waiting w{reason::in_transit, ref};
     if (const auto undo = shared_.undos.find(ref))
       w.failed = {undo->tries, undo->last_error, undo->next_attempt_ms};
     else if (const auto failed = shared_.failed.find(ref))
@@ -130,7 +129,7 @@ class lister {
       w.message = decode(now_.get(storage::table::outbox, storage::outbox_key(w.ref, shared_.types)).value(), shared_.types);
       if (w.message->call && w.why != reason::context_stopped) w.why = reason_of_call(w);
     }
-    mark_those_behind_another(all);
+    mark_queued(all);
     std::sort(all.begin(), all.end(), goes_first);
     return all;
   }
@@ -180,7 +179,7 @@ class lister {
     const auto& service = shared_.system.contexts[w.ref.where.context].service;
     const auto* const declared = service ? service->call_of(w.message->payload.type()) : nullptr;
     if (status.service.paused && declared != nullptr && !declared->only_reads) return reason::paused;
-    return w.why == reason::on_its_way && status.bulkhead.state == circuit_state::open ? reason::circuit_open : w.why;
+    return w.why == reason::in_transit && status.bulkhead.state == circuit_state::open ? reason::circuit_open : w.why;
   }
 
   // Earliest due time first.
@@ -252,7 +251,7 @@ json holds_report(services& shared, const storage::snapshot& now, std::optional<
   for (const auto& step : shared.holds.all()) {
     if (context && step.whose.context != *context) continue;
     const bool undone = shared.undos.find(step.ref).has_value();
-    all.push_back(undone ? list.look_at(step.ref) : waiting{reason::asker_under_way, step.ref});
+    all.push_back(undone ? list.look_at(step.ref) : waiting{reason::caller_in_progress, step.ref});
     all.back().step = step;
   }
   const auto open = all.size();

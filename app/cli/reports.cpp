@@ -109,8 +109,8 @@ std::string reason_of(const json& item, const std::string& receiver) {
   if (state == "context stopped") return context + with_program_name(" is stopped; start it: crema context start ") + context;
   if (state == "paused") return context + with_program_name(" is paused after a restore; see: crema calls resume --help");
   if (state == "circuit open") return "the circuit of " + context + " is open";
-  if (state == "behind another") return "queued behind an older message to the same receiver";
-  if (state == "asker under way") return "waits for its caller, which is still in progress";
+  if (state == "queued") return "queued behind an older message to the same receiver";
+  if (state == "caller in progress") return "waits for its caller, which is still in progress";
   if (state == "not due") return "a timer, due " + time_at(item, "dueAt");
   return state;
 }
@@ -249,10 +249,10 @@ void print_books(std::ostream& out, const json& document) {
   if (const auto words = advice_on_books(books); !words.empty()) out << '\n' << words << '\n';
 }
 
-std::string link_of(const json& member, const std::string& asked) {
+std::string connection_of(const json& member, const std::string& asked) {
   if (text_at(member, "node") == asked) return "(asked)";
-  const auto since = seconds(number_at(member, "linkSinceMs"));
-  if (text_at(member, "link") == "UP") return "up for " + since;
+  const auto since = seconds(number_at(member, "connectionSinceMs"));
+  if (text_at(member, "connection") == "UP") return "up for " + since;
   const auto why = text_at(member, "lastError");
   return "DOWN for " + since + (why.empty() ? "" : ": " + why);
 }
@@ -280,7 +280,7 @@ json row_of(const json& member, const std::string& asked) {
   json row{{"node", text_at(member, "node")},
            {"role", role_of(member)},
            {"address", text_at(member, "address")},
-           {"link", link_of(member, asked)}};
+           {"connection", connection_of(member, asked)}};
   if (member.contains("replicas")) row["shards"] = shards_at(member, "replicas");
   const bool heard = member.contains("version");
   row["version"] = text_at(member, "version");
@@ -302,7 +302,7 @@ void print_cluster(std::ostream& out, const json& document) {
   }
   json rows = json::array();
   for (const auto& member : array_at(document, "nodes")) rows.push_back(row_of(member, text_at(document, "node")));
-  std::vector<std::string> columns{"node", "role", "link", "behind", "load", "disk free", "version", "up", "address"};
+  std::vector<std::string> columns{"node", "role", "connection", "behind", "load", "disk free", "version", "up", "address"};
   if (document.contains("shards")) columns.insert(columns.begin() + 2, "shards");
   print_table(out, rows, columns, "No nodes are known yet.");
 }

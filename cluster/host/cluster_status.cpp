@@ -85,8 +85,8 @@ json show_node(const cluster_view& v, const std::string& name, const node_row& r
   json node{{"node", name}, {"address", row.address}, {"role", role_of(v, row.replica)}, {"drained", v.drained.contains(name)}};
   if (v.drained.contains(name)) node["stop"] = show_verdict(evaluate_stop(v, name));
   if (const auto l = v.peer_connections.find(name); l != v.peer_connections.end()) {
-    node["link"] = l->second.up ? "UP" : "DOWN";
-    node["linkSinceMs"] = l->second.since.count();
+    node["connection"] = l->second.up ? "UP" : "DOWN";
+    node["connectionSinceMs"] = l->second.since.count();
     if (l->second.up) node["roundTripUs"] = l->second.round_trip.count();
     if (!l->second.last_error.empty()) node["lastError"] = l->second.last_error;
   }

@@ -268,7 +268,7 @@ void shard_host::show_metrics() {
                                     applied = m.make_gauge("crema_cluster_applied", "Index of the last log entry that this node applied"),
                                     load = m.make_gauge("crema_cluster_load", "CPU usage of this node, as a fraction of its cores"),
                                     nodes = m.make_gauge("crema_cluster_nodes", "Cluster members known to this node"),
-                                    up = m.make_gauge("crema_cluster_links_up", "Peers that this node can reach")]() mutable {
+                                    up = m.make_gauge("crema_cluster_peers_up", "Peers that this node can reach")]() mutable {
     auto v = view();
     up.set(static_cast<double>(std::ranges::count_if(v.peer_connections, [](const auto& l) { return l.second.up; })));
     leads.set(v.agreement.as == role::leader ? 1 : 0);

@@ -10,7 +10,7 @@ metadata:
 data:
   settings.json: |
     {
-      "cluster.authorityFile": "/etc/crema/links/authority.pem",
+      "cluster.authorityFile": "/etc/crema/peers/authority.pem",
       "cluster.join": [
         "crema-0.crema-nodes:7000",
         "crema-1.crema-nodes:7000",
@@ -63,7 +63,7 @@ spec:
               app.kubernetes.io/name: crema
               app.kubernetes.io/instance: crema
               app.kubernetes.io/component: job
-    - ports: [{port: links}]
+    - ports: [{port: peers}]
       from:
         - podSelector:
             matchLabels:
@@ -107,7 +107,7 @@ spec:
     app.kubernetes.io/component: node
   ports:
     - {name: http, port: 8080, targetPort: http}
-    - {name: links, port: 7000, targetPort: links}
+    - {name: peers, port: 7000, targetPort: peers}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -134,7 +134,7 @@ spec:
         app.kubernetes.io/instance: crema
         app.kubernetes.io/component: node
       annotations:
-        checksum/settings: 67a4152ec1f8e70c6ae9ffdfafa3d47f9e6f0e5874a177a6344f2d3c70162b7a
+        checksum/settings: 3a9331f949efe072eb820c6d17935b147dc58037ea38802a53c7eea9555849ba
     spec:
       automountServiceAccountToken: false
       # Otherwise Kubernetes sets CREMA_PORT and others for the Services here, which look like settings.
@@ -172,11 +172,11 @@ spec:
             - {name: CREMA_CONFIG, value: /etc/crema/settings/settings.json}
             - {name: CREMA_CLUSTER__NODE, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: CREMA_CLUSTER__ADVERTISE, value: "$(CREMA_CLUSTER__NODE).crema-nodes:7000"}
-            - {name: CREMA_CLUSTER__CERTIFICATE_FILE, value: /etc/crema/links/$(CREMA_CLUSTER__NODE).pem}
-            - {name: CREMA_CLUSTER__KEY_FILE, value: /etc/crema/links/$(CREMA_CLUSTER__NODE)-key.pem}
+            - {name: CREMA_CLUSTER__CERTIFICATE_FILE, value: /etc/crema/peers/$(CREMA_CLUSTER__NODE).pem}
+            - {name: CREMA_CLUSTER__KEY_FILE, value: /etc/crema/peers/$(CREMA_CLUSTER__NODE)-key.pem}
           ports:
             - {name: http, containerPort: 8080}
-            - {name: links, containerPort: 7000}
+            - {name: peers, containerPort: 7000}
           # Recovery may take long. A node that is waiting for its peers is alive, and a restart would not help.
           startupProbe:
             httpGet:
@@ -211,12 +211,12 @@ spec:
             - {name: data, mountPath: /data}
             - {name: logs, mountPath: /data/logs}
             - {name: settings, mountPath: /etc/crema/settings, readOnly: true}
-            - {name: links, mountPath: /etc/crema/links, readOnly: true}
+            - {name: peers, mountPath: /etc/crema/peers, readOnly: true}
       volumes:
         - name: settings
           configMap: {name: crema}
-        - name: links
-          secret: {secretName: crema-links, defaultMode: 0440}
+        - name: peers
+          secret: {secretName: crema-peers, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -12,7 +12,7 @@ groups:
           description: Restart the node. If it does not start, the last line on standard error has the cause.
           runbook_url: docs/errors/node/README.md
 
-      - alert: CremaRequestsFail
+      - alert: CremaRequestsFailing
         expr: |
           sum by (job) (rate(crema_http_requests_total{status=~"0|5..", route!~"/actuator.*"}[2m]))
             / sum by (job) (rate(crema_http_requests_total{route!~"/actuator.*"}[2m])) > 0.05
@@ -32,7 +32,7 @@ groups:
           description: "`crema books` names them. A context is stopped, or a message failed: `crema outbox`, `crema deadletters list`."
           runbook_url: docs/operations.md#consistency-checks
 
-      - alert: CremaUndosFail
+      - alert: CremaUndosFailing
         expr: crema_undos_failing > 0
         for: 1m
         labels: {severity: critical}
@@ -49,7 +49,7 @@ groups:
           description: The disk or the memory is failing. Copy the data directory before anything else, then run `crema verify` on the copy.
           runbook_url: docs/errors/node/corrupt-data.md
 
-      - alert: CremaOutboxGrows
+      - alert: CremaOutboxGrowing
         expr: |
           crema_outbox_depth > 100
             and min_over_time(crema_outbox_depth[10m]) > max_over_time(crema_outbox_depth[10m] offset 15m)
@@ -77,7 +77,7 @@ groups:
           description: "Compare `crema calls list` with the service's records, then run `crema calls resume`."
           runbook_url: docs/errors/node/calls-wait.md#paused-after-a-restore
 
-      - alert: CremaCallsWait
+      - alert: CremaCallsWaiting
         expr: crema_call_oldest_age_seconds > 900
         labels: {severity: warning}
         annotations:
@@ -144,7 +144,7 @@ groups:
 
       # `for` is longer than the chart's cluster.removeAfterMs, so a node that was scaled away raises no alert.
       - alert: CremaClusterNodeLost
-        expr: max without (shard) (crema_cluster_nodes - 1 - crema_cluster_links_up) > 0
+        expr: max without (shard) (crema_cluster_nodes - 1 - crema_cluster_peers_up) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -99,7 +99,7 @@ DASHBOARDS = {
         ("Terms, by shard", "short", {"{{job}} {{shard}}": "max by (job, shard) (crema_cluster_term)"}),
         ("Log entries behind, in a node's worst shard", "short",
          {"{{instance}}": "max by (instance) (max by (job, shard) (crema_cluster_applied) - on (job, shard) group_right () crema_cluster_applied)"}),
-        ("Reachable peers", "short", {"{{instance}}": "min by (instance) (crema_cluster_links_up)"}),
+        ("Reachable peers", "short", {"{{instance}}": "min by (instance) (crema_cluster_peers_up)"}),
         ("CPU usage", "percentunit", {"{{instance}}": "max by (instance) (crema_cluster_load)"}),
     ]),
 }

@@ -36,7 +36,7 @@ bool is_plain_url(std::string_view text) {
 
 problem no_answer(const std::string& url, const std::string& why) {
   telemetry::log(telemetry::level::warn, "sign-in at the issuer is unavailable", {{"url", url}, {"why", why}});
-  return {problem_code::issuer_away, {}, {}, 5000};
+  return {problem_code::issuer_unavailable, {}, {}, 5000};
 }
 
 }  // namespace

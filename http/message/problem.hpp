@@ -46,7 +46,7 @@ enum class problem_code : std::uint8_t {
   being_built,
   outcome_unknown,
   partly_done,
-  issuer_away,
+  issuer_unavailable,
   timed_out
 };
 

@@ -538,12 +538,12 @@ void add_management(json& paths, const server_settings& settings) {
   add("post", node + "/add", "Return a drained node to service", nothing, {404, 409, 415});
   add("post", node + "/lead", "Transfer leadership to a node", nothing, {404, 409, 415});
   add("delete", "/actuator/groups/{name}", "Delete a consumer group that has no members", nothing, {404, 409});
-  add("post", "/actuator/backup", "Take or update a backup", done("The copy is complete.", "backup"), {409, 415, 422}, "wantedBackup");
+  add("post", "/actuator/backup", "Take or update a backup", done("The copy is complete.", "backup"), {409, 415, 422}, "backupRequest");
   if (!settings.faults_enabled) return;  // then these paths are not there
   const auto fault = schema_ref("fault");
   add("get", "/actuator/faults", "Injected faults", ok("The faults, and how often each fired.", as_json(list_of(fault))), {404});
   add("post", "/actuator/faults", "Inject a fault", {{"201", answer("The fault is active.", as_json(fault), {"Location"})}},
-      {404, 415, 422}, "wantedFault");
+      {404, 415, 422}, "faultRequest");
   add("delete", "/actuator/faults", "Remove all faults", done("The number of removed faults.", "removed"), {404});
   add("get", "/actuator/faults/{id}", "One injected fault", done("The fault, and how often it fired.", "fault"), {404});
   add("delete", "/actuator/faults/{id}", "Remove a fault", nothing, {404});

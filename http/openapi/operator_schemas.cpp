@@ -41,14 +41,14 @@ json health_schema() {
       {"journal", object({status, {"queue", number}})},
       {"storage",
        object({status, {{"bytesUsed", "bytesLimit", "bytesInMemory", "damagedValues"}, number}, {"slowsCommits", boolean_schema}},
-              {{"shortOf", one_of({"disk", "mapBytesMax"})}})},
-      {"recovery", object({status, {"chainsToSettle", number}})},
+              {{"shortage", one_of({"disk", "mapBytesMax"})}})},
+      {"recovery", object({status, {"pendingUndos", number}})},
       {"undos", object({status, {"failing", number}})},
       {"outbox", object({status, {"full", list_of(text)}, {"limit", number}})},
-      {"notifications", object({status, {{"failingReceivers", "waitingForThem"}, number}})},
+      {"notifications", object({status, {{"failingReceivers", "waitingForRetry"}, number}})},
       {"services", object({status, {"problems", list_of(text)}}, {{"details", several("externalService")}})},
       {"clock", object({status, {"jumps", number}},
-                       {{"lastJump", object({{"at", text}, {"byMs", number}})}, {{"machineOffMs", "recordsAheadMs"}, number}})},
+                       {{"lastJump", object({{"at", text}, {"byMs", number}})}, {{"machineOffsetMs", "recordsAheadMs"}, number}})},
       {"builds", object({status, {"unfinished", several("build")}})},
       {"viewCopy", object({status, {"connected", boolean_schema}}, {{"behind", number}})},
       {"contexts", object({status, {"details", map_of(one_of({"UP", "STOPPED"}))}})},
@@ -95,10 +95,10 @@ void add_context_schemas(json& all) {
 // Pending steps, durable messages and dead letters: why each is still there.
 void add_waiting_schemas(json& all) {
   const members tries{{"tries", "nextTryInMs"}, number};
-  const auto hold_state = one_of({"failing", "context stopped", "on its way", "asker under way"});
+  const auto hold_state = one_of({"failing", "context stopped", "in transit", "caller in progress"});
   all["hold"] = object({{{"aggregate", "since"}, text}, {"state", hold_state}}, {{{"asker", "undo", "lastError"}, text}, tries});
   all["holds"] = object({{"holds", several("hold")}, {"more", number}});
-  const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "behind another", "on its way", "not due"});
+  const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "queued", "in transit", "not due"});
   all["waitingMessage"] = object({{{"from", "to", "message"}, text}, {"state", state}},
                                  {{{"dueAt", "since", "lastError"}, text}, tries, {"isCall", boolean_schema}});
   all["outbox"] = object({{"messages", several("waitingMessage")}, {"more", number}});
@@ -117,7 +117,7 @@ void add_call_schemas(json& all) {
                                    {"circuit", one_of({"CLOSED", "OPEN", "HALF_OPEN"})},
                                    {"waiting", described(number, "Calls that have no result yet.")}},
                                   {{"oldestAgeMs", number}, {{"missingSetting", "unauthorized"}, text}});
-  const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "behind another", "on its way"});
+  const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "queued", "in transit"});
   all["waitingCall"] = object({{{"id", "service", "call", "aggregate", "since"}, text},
                                {"key", described(text, "The idempotency key that every attempt sends.")},
                                {"ageMs", number},
@@ -134,8 +134,8 @@ void add_cluster_schemas(json& all) {
   const auto role = one_of({"leader", "follower", "learner", "removed", "none"});
   const auto stop = object({{"state", one_of({"safe", "pending", "unsafe"})}, {"reasons", list_of(text)}});
   all["clusterNode"] = object({{{"node", "address"}, text}, {"role", role}, {"drained", boolean_schema}},
-                              {{"link", up},
-                               {{"linkSinceMs", "roundTripUs", "upMs", "diskFreeBytes", "behind"}, number},
+                              {{"connection", up},
+                               {{"connectionSinceMs", "roundTripUs", "upMs", "diskFreeBytes", "behind"}, number},
                                {{"lastError", "version"}, text},
                                {"load", decimal},
                                {"stop", described(stop, "Whether a drained node can be stopped.")},
@@ -153,7 +153,7 @@ void add_fault_schemas(json& all) {
   const members what{{"target", "kind"}, text};
   std::vector<members> how = {
       {"note", text}, {"rate", decimal}, {{"count", "durationMs", "delayMinMs", "delayMaxMs", "byMs", "seed"}, number}};
-  all["wantedFault"] = with_example(object({what}, how), {{"target", "nobody"}, {"kind", "slow"}, {"count", 1}});
+  all["faultRequest"] = with_example(object({what}, how), {{"target", "nobody"}, {"kind", "slow"}, {"count", 1}});
   how.push_back({"shard", number});
   all["fault"] = object({what, {{"id", "fired"}, number}, {"state", one_of({"on", "over"})}}, how);
   all["removed"] = object({{"removed", number}});
@@ -231,7 +231,7 @@ json operator_schemas() {
   all["info"] = object({{{"name", "version", "system"}, text}, {{"contexts", "unused"}, list_of(text)}, {"collections", map_of(text)}});
   all["permission"] = object({{"role", text}, {"may", list_of(text)}}, {{"own", text}});
   all["permissions"] = object({{"asked", boolean_schema}, {"collections", map_of(several("permission"))}});
-  all["wantedBackup"] = all["backup"] = open_object(
+  all["backupRequest"] = all["backup"] = open_object(
       {{"directory", described(not_empty, "A new or empty directory or, for an incremental backup, an earlier backup.")}},
       {{"incremental", described(with(boolean_schema, "default", false), "Adds only the newer changes to the existing backup.")}});
   add_trace_schemas(all);

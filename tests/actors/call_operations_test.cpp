@@ -68,7 +68,7 @@ TEST_CASE("calls report: given a failing call, then it is listed with its key an
   CHECK(first["lastError"] == "status 503");
   CHECK(first["ageMs"] == 5200);
   CHECK(first["nextTryInMs"] > 0);
-  CHECK(report["calls"].at(1)["state"] == "behind another");
+  CHECK(report["calls"].at(1)["state"] == "queued");
   CHECK(report["services"] ==
         json::array({{{"name", "carrier"}, {"state", "running"}, {"circuit", "CLOSED"}, {"waiting", 2}, {"oldestAgeMs", 5200}}}));
   CHECK_THAT(report.dump(), !Contains("personal"));
@@ -111,7 +111,7 @@ TEST_CASE("health: given a service that cannot be called, then health says why, 
     n.book_and_wait("read");
     CHECK_THAT(n.problems().dump(), Contains("paused after a restore"));
     CHECK(n.calls().at(0)["state"] == "paused");
-    CHECK(n.calls().at(1)["state"] == "on its way");
+    CHECK(n.calls().at(1)["state"] == "in transit");
     CHECK_THAT(n.node().metrics(), Contains("crema_service_paused{context=\"carrier\"} 1"));
   }
   CHECK(n.node().health()["services"]["status"] == "UP");
@@ -248,7 +248,7 @@ TEST_CASE("service faults: given a lost request or response, then the attempt ti
   n.break_it({{"target", loses_request ? "carrier/requests" : "carrier/responses"}, {"kind", "drop"}, {"count", 1}});
   n.book_and_wait("once");
   n.wait(1800ms, 100ms);
-  CHECK(n.calls().at(0)["state"] == "on its way");
+  CHECK(n.calls().at(0)["state"] == "in transit");
   n.wait(200ms, 100ms);
   CHECK(n.calls().at(0)["state"] == "failing");
   CHECK(n.node().inspect("circuitbreakers")["circuitBreakers"]["carrier"]["total"]["timedOut"] == 1);

@@ -314,7 +314,7 @@ TEST_CASE(
     for (const auto& l : n.sink->delivered)
       if (l.to == "ann") CHECK(std::exchange(last[l.text.substr(0, l.text.size() - 1)], l.text) < l.text);
     CHECK(n.sink->delivered.size() + n.node().inspect("deadletters").size() == 33);
-    CHECK(n.node().health()["notifications"]["waitingForThem"] == 0);
+    CHECK(n.node().health()["notifications"]["waitingForRetry"] == 0);
     check_at_rest(n);
   }
 }

@@ -53,7 +53,7 @@ TEST_CASE("outbox: given a handler that cannot reach its partner, then its messa
   CHECK(all[0]["state"] == "failing");
   CHECK(all[0]["tries"] > 1);
   CHECK(all[0]["lastError"] == "The context 'ledger' is stopped; try again when it runs.");
-  CHECK(all[1]["state"] == "behind another");
+  CHECK(all[1]["state"] == "queued");
   n.switch_context("ledger", true);
   n.advance(milliseconds(10000));
   CHECK(n.messages().empty());
@@ -71,7 +71,7 @@ TEST_CASE(
   CHECK(all[0]["state"] == "failing");
   CHECK(all[0]["lastError"] == "busy");
   CHECK(all[0]["nextTryInMs"] > 0);
-  CHECK(all[1]["state"] == "behind another");
+  CHECK(all[1]["state"] == "queued");
   CHECK(all.dump().find("bert") == std::string::npos);
   n.sink->answers = nullptr;
   n.advance(milliseconds(1000));
@@ -114,7 +114,7 @@ TEST_CASE("holds: given a step that its caller has not confirmed, then it is lis
   waiting_node n;
   patient_asker asker(n, "l");
   const auto step =
-      json{{"aggregate", "ledger/1"}, {"asker", "account/1"}, {"undo", "unbook"}, {"state", "asker under way"}, {"since", n.now()}};
+      json{{"aggregate", "ledger/1"}, {"asker", "account/1"}, {"undo", "unbook"}, {"state", "caller in progress"}, {"since", n.now()}};
   CHECK(n.node().holds({}) == json{{"holds", json::array({step})}, {"more", 0}});
   CHECK(n.node().holds(accounts).at("holds").empty());
   asker.give_up();

@@ -67,7 +67,7 @@ def test_near_the_maps_limit_callers_are_refused_also_after_a_restart_and_a_high
         assert node.get("/actuator/health/liveness").status_code == 200
         assert node.get("/actuator/health/readiness").status_code == 503
         storage = node.get("/actuator/health").json()["components"]["storage"]
-        assert (storage["status"], storage["shortOf"]) == ("DOWN", "mapBytesMax")
+        assert (storage["status"], storage["shortage"]) == ("DOWN", "mapBytesMax")
         assert total(node, "orders") == total(node, "drinks") == placed
         node.kill9()
         node.launch()
@@ -79,7 +79,7 @@ def test_near_the_maps_limit_callers_are_refused_also_after_a_restart_and_a_high
     node.settings["data.mapBytesMax"] = 64 * MIB
     node.start()
     place(node)
-    assert "shortOf" not in node.get("/actuator/health").json()["components"]["storage"]
+    assert "shortage" not in node.get("/actuator/health").json()["components"]["storage"]
 
 
 def answers(node):

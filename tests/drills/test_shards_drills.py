@@ -352,7 +352,7 @@ def test_a_fault_of_a_node_strikes_the_node_that_is_asked(tmp_path):
         wait_until(lambda: 0.01 in [f.get("rate") for f in answered(lambda: n2.get("/actuator/faults", headers=n2.as_manager)).json()])
         operate(n3, "fault", "add", "node", "--kind", "kill", fails=True)
         assert n3.process.wait(20) == -9 and n1.process.poll() is None
-        wait_until(lambda: (status := cluster.status(n1)) and status["nodes"][2]["link"] == "DOWN", 20, "n1 misses n3")
+        wait_until(lambda: (status := cluster.status(n1)) and status["nodes"][2]["connection"] == "DOWN", 20, "n1 misses n3")
         # While a leader changes, the command fails for that reason instead.
         wait_until(lambda: "1 of 3 voters would remain" in operate(n1, "cluster", "drain", "n2", fails=True), 30, "the verdict")
     finally:

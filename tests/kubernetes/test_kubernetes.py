@@ -21,7 +21,7 @@ COMPILE_S = 900  # for compiling Helm and the Kubernetes API, once per machine
 NODES = ["crema-0", "crema-1", "crema-2"]
 VALUES = """
 nodes: 3
-cluster: {secret: crema-links}
+cluster: {secret: crema-peers}
 settings: {security.insecure: true, cluster.removeAfterMs: 1000, http.drainDelayMs: 1000}  # the balancer below notices sooner than a Service
 autoscaling: {enabled: true, nodesMax: 4}
 """
@@ -78,7 +78,7 @@ def test_a_node_takes_all_settings(tmp_path):
     door = certificates(tmp_path / "door", "crema")
     run("token", tmp_path / "access", "--role", "operator")
     secrets = {
-        "crema-links": certificates(tmp_path / "links", *NODES),
+        "crema-peers": certificates(tmp_path / "peers", *NODES),
         "crema-http": {"tls.crt": door["crema.pem"], "tls.key": door["crema-key.pem"]},
         "crema-access": {"tokens.json": (tmp_path / "access" / "tokens.json").read_text(), "management-token": "of-operators"},
     }
@@ -95,7 +95,7 @@ def test_a_node_takes_all_settings(tmp_path):
 
 def test_one_node_becomes_three(tmp_path):
     """The node first becomes a single-node cluster with all its data. Then the others join."""
-    secrets = {"crema-links": certificates(tmp_path / "links", *NODES)}
+    secrets = {"crema-peers": certificates(tmp_path / "peers", *NODES)}
     running, links = [], {}
 
     def upgrade(step, values):
@@ -116,8 +116,8 @@ def test_one_node_becomes_three(tmp_path):
     try:
         running.append(upgrade("alone", "nodes: 1").pod(0).start())
         assert running[0].post("/orders", json=order_body()).status_code == 201
-        replace(upgrade("one", "nodes: 1, shards: 1, cluster: {secret: crema-links}").pod(0))
-        three = upgrade("three", "nodes: 3, shards: 1, cluster: {secret: crema-links}")
+        replace(upgrade("one", "nodes: 1, shards: 1, cluster: {secret: crema-peers}").pod(0))
+        three = upgrade("three", "nodes: 3, shards: 1, cluster: {secret: crema-peers}")
         running += [three.pod(number).launch() for number in (1, 2)]
         for pod in running:
             wait_until(pod.is_ready_or_dead, 30, "readiness")
@@ -133,7 +133,7 @@ def pods(tmp_path_factory):
     """Three pods that form a cluster, and one that is not started yet."""
     directory = tmp_path_factory.mktemp("pods")
     (directory / "values.yaml").write_text(VALUES)
-    secrets = {"crema-links": certificates(directory / "links", *NODES, "crema-3")}
+    secrets = {"crema-peers": certificates(directory / "peers", *NODES, "crema-3")}
     release = Release(directory, rendered(directory / "values.yaml"), secrets)
     all_of_them = [release.pod(number) for number in range(4)]
     try:

@@ -26,7 +26,7 @@ tests:
       - {series: 'crema_cluster_leads{job="crema", instance="a"}', values: '1x20 0 0x39'}
       - {series: 'crema_cluster_leads{job="crema", instance="b"}', values: '0x20 0 1x39'}
       - {series: 'crema_cluster_nodes{job="crema", instance="a"}', values: '2x60'}
-      - {series: 'crema_cluster_links_up{job="crema", instance="a"}', values: '1x20 0 1x39'}
+      - {series: 'crema_cluster_peers_up{job="crema", instance="a"}', values: '1x20 0 1x39'}
       - {series: 'crema_cluster_applied{job="crema", instance="a"}', values: '0+1000x60'}
       - {series: 'crema_cluster_applied{job="crema", instance="b"}', values: '0 0+1000x59'}
     promql_expr_test:
@@ -48,7 +48,7 @@ tests:
       - {series: 'crema_http_requests_total{job="crema", route="/orders", status="504"}', values: '0x10 0+10x20'}
     promql_expr_test:
       - {eval_time: 5m, expr: *firing, exp_samples: []}
-      - {eval_time: 12m, expr: *firing, exp_samples: [{labels: '{alertname="CremaRequestsFail", severity="critical"}', value: 1}]}
+      - {eval_time: 12m, expr: *firing, exp_samples: [{labels: '{alertname="CremaRequestsFailing", severity="critical"}', value: 1}]}
 
   - name: an order lacks its drink
     interval: 30s
@@ -76,14 +76,14 @@ tests:
     input_series: [{series: 'crema_call_oldest_age_seconds{instance="a", context="stripe"}', values: '0+30x40'}]
     promql_expr_test:
       - {eval_time: 15m, expr: *firing, exp_samples: []}
-      - {eval_time: 16m, expr: *firing, exp_samples: [{labels: '{alertname="CremaCallsWait", severity="warning", instance="a"}', value: 1}]}
+      - {eval_time: 16m, expr: *firing, exp_samples: [{labels: '{alertname="CremaCallsWaiting", severity="warning", instance="a"}', value: 1}]}
 
   - name: an undo fails
     interval: 30s
     input_series: [{series: 'crema_undos_failing{instance="a"}', values: '0x10 1x10'}]
     promql_expr_test:
       - {eval_time: 5m30s, expr: *firing, exp_samples: []}
-      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{alertname="CremaUndosFail", severity="critical", instance="a"}', value: 1}]}
+      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{alertname="CremaUndosFailing", severity="critical", instance="a"}', value: 1}]}
 
   - name: the disk has damaged a value
     interval: 30s
@@ -97,7 +97,7 @@ tests:
     input_series: [{series: 'crema_outbox_depth{instance="a", context="drink"}', values: '0x60 0+5x60'}]
     promql_expr_test:
       - {eval_time: 35m, expr: *firing, exp_samples: []}
-      - {eval_time: 58m, expr: *firing, exp_samples: [{labels: '{alertname="CremaOutboxGrows", severity="warning", instance="a"}', value: 1}]}
+      - {eval_time: 58m, expr: *firing, exp_samples: [{labels: '{alertname="CremaOutboxGrowing", severity="warning", instance="a"}', value: 1}]}
 
   - name: a message became a dead letter
     interval: 30s
@@ -154,7 +154,7 @@ tests:
     interval: 30s
     input_series:
       - {series: 'crema_cluster_nodes{instance="a"}', values: '3x160'}
-      - {series: 'crema_cluster_links_up{instance="a"}', values: '2x10 1x150'}
+      - {series: 'crema_cluster_peers_up{instance="a"}', values: '2x10 1x150'}
     promql_expr_test:
       - {eval_time: 6m, expr: *firing, exp_samples: []}
       - {eval_time: 70m, expr: *firing, exp_samples: [{labels: '{alertname="CremaClusterNodeLost", severity="warning", instance="a"}', value: 1}]}
@@ -173,7 +173,7 @@ tests:
     interval: 30s
     input_series:
       - {series: 'crema_cluster_nodes{instance="a"}', values: '4x15 3x30'}
-      - {series: 'crema_cluster_links_up{instance="a"}', values: '3x10 2x35'}
+      - {series: 'crema_cluster_peers_up{instance="a"}', values: '3x10 2x35'}
     promql_expr_test:
       - {eval_time: 7m30s, expr: *firing, exp_samples: []}
       - {eval_time: 20m, expr: *firing, exp_samples: []}

@@ -18,7 +18,7 @@ ALERTS = [rule for group in yaml.safe_load((OBSERVE / "alerts.yml").read_text())
 DASHBOARDS = {path.stem: json.loads(path.read_text()) for path in sorted((OBSERVE / "dashboards").glob("*.json"))}
 CHOSEN = {"$job": ".+", "$instance": ".+", "$__rate_interval": "20s", "$__range": "1h"}
 FAULTS = {"faults.enabled": "true", "http.managementToken": "a-token-for-tools"}
-OF_RATES = {"CremaDiskSlow", "CremaRequestsFail"}  # these span minutes, and depend on this machine's load
+OF_RATES = {"CremaDiskSlow", "CremaRequestsFailing"}  # these span minutes, and depend on this machine's load
 
 
 def load(path):

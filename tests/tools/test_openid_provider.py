@@ -187,7 +187,7 @@ def test_while_the_provider_is_away_nobody_signs_in_and_who_is_in_stays(serve, p
     assert browser.get("/drinks").status_code == 200
     for path in ("/session/sign-in", back):
         away = late.get(path)
-        assert away.status_code == 503 and away.json()["type"] == "/problems/issuer-away" and int(away.headers["Retry-After"]) > 0
+        assert away.status_code == 503 and away.json()["type"] == "/problems/issuer-unavailable" and int(away.headers["Retry-After"]) > 0
 
 
 @pytest.mark.parametrize("to", ["https://evil.example/", "//evil.example/ui/", "/\\evil.example", "/orders", "/ui", "/ui/../session", "/ui/%2E%2e/orders",

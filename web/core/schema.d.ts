@@ -12,6 +12,15 @@ export type components = {
              */
             incremental: boolean;
         };
+        backupRequest: {
+            /** @description A new or empty directory or, for an incremental backup, an earlier backup. */
+            directory: string;
+            /**
+             * @description Adds only the newer changes to the existing backup.
+             * @default false
+             */
+            incremental: boolean;
+        };
         bookDifference: {
             /** Format: int64 */
             left: number;
@@ -233,15 +242,15 @@ export type components = {
             address: string;
             /** Format: int64 */
             behind?: number;
+            /** @enum {string} */
+            connection?: "UP" | "DOWN";
+            /** Format: int64 */
+            connectionSinceMs?: number;
             /** Format: int64 */
             diskFreeBytes?: number;
             drained: boolean;
             lastError?: string;
             leads?: number[];
-            /** @enum {string} */
-            link?: "UP" | "DOWN";
-            /** Format: int64 */
-            linkSinceMs?: number;
             /** Format: double */
             load?: number;
             node: string;
@@ -411,6 +420,32 @@ export type components = {
             state: "on" | "over";
             target: string;
         };
+        /**
+         * @example {
+         *       "count": 1,
+         *       "kind": "slow",
+         *       "target": "nobody"
+         *     }
+         */
+        faultRequest: {
+            /** Format: int64 */
+            byMs?: number;
+            /** Format: int64 */
+            count?: number;
+            /** Format: int64 */
+            delayMaxMs?: number;
+            /** Format: int64 */
+            delayMinMs?: number;
+            /** Format: int64 */
+            durationMs?: number;
+            kind: string;
+            note?: string;
+            /** Format: double */
+            rate?: number;
+            /** Format: int64 */
+            seed?: number;
+            target: string;
+        };
         groupMember: {
             client?: string;
             host?: string;
@@ -446,7 +481,7 @@ export type components = {
                         byMs: number;
                     };
                     /** Format: int64 */
-                    machineOffMs?: number;
+                    machineOffsetMs?: number;
                     /** Format: int64 */
                     recordsAheadMs?: number;
                     /** @enum {string} */
@@ -472,7 +507,7 @@ export type components = {
                     /** @enum {string} */
                     status: "UP" | "DOWN";
                     /** Format: int64 */
-                    waitingForThem: number;
+                    waitingForRetry: number;
                 };
                 outbox?: {
                     full: string[];
@@ -483,7 +518,7 @@ export type components = {
                 };
                 recovery?: {
                     /** Format: int64 */
-                    chainsToSettle: number;
+                    pendingUndos: number;
                     /** @enum {string} */
                     status: "UP" | "DOWN";
                 };
@@ -508,7 +543,7 @@ export type components = {
                     /** Format: int64 */
                     damagedValues: number;
                     /** @enum {string} */
-                    shortOf?: "disk" | "mapBytesMax";
+                    shortage?: "disk" | "mapBytesMax";
                     slowsCommits: boolean;
                     /** @enum {string} */
                     status: "UP" | "DOWN";
@@ -575,7 +610,7 @@ export type components = {
             nextTryInMs?: number;
             since: string;
             /** @enum {string} */
-            state: "failing" | "context stopped" | "on its way" | "asker under way";
+            state: "failing" | "context stopped" | "in transit" | "caller in progress";
             /** Format: int64 */
             tries?: number;
             undo?: string;
@@ -821,7 +856,7 @@ export type components = {
             service: string;
             since: string;
             /** @enum {string} */
-            state: "failing" | "context stopped" | "paused" | "circuit open" | "behind another" | "on its way";
+            state: "failing" | "context stopped" | "paused" | "circuit open" | "queued" | "in transit";
             /** Format: int64 */
             tries?: number;
         };
@@ -835,45 +870,10 @@ export type components = {
             nextTryInMs?: number;
             since?: string;
             /** @enum {string} */
-            state: "failing" | "context stopped" | "paused" | "circuit open" | "behind another" | "on its way" | "not due";
+            state: "failing" | "context stopped" | "paused" | "circuit open" | "queued" | "in transit" | "not due";
             to: string;
             /** Format: int64 */
             tries?: number;
-        };
-        wantedBackup: {
-            /** @description A new or empty directory or, for an incremental backup, an earlier backup. */
-            directory: string;
-            /**
-             * @description Adds only the newer changes to the existing backup.
-             * @default false
-             */
-            incremental: boolean;
-        };
-        /**
-         * @example {
-         *       "count": 1,
-         *       "kind": "slow",
-         *       "target": "nobody"
-         *     }
-         */
-        wantedFault: {
-            /** Format: int64 */
-            byMs?: number;
-            /** Format: int64 */
-            count?: number;
-            /** Format: int64 */
-            delayMaxMs?: number;
-            /** Format: int64 */
-            delayMinMs?: number;
-            /** Format: int64 */
-            durationMs?: number;
-            kind: string;
-            note?: string;
-            /** Format: double */
-            rate?: number;
-            /** Format: int64 */
-            seed?: number;
-            target: string;
         };
     };
     responses: never;

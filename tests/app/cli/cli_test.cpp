@@ -497,7 +497,7 @@ TEST_CASE("cli: pending messages are grouped by reason, with advice for the firs
 TEST_CASE("cli: pending steps are grouped by reason, with their callers") {
   const std::string body = R"({"more": 0, "holds": [
     {"aggregate": "payment/11", "asker": "order/11", "undo": "void_payment", "state": "context stopped", "since": "2021-01-19T13:01:59.000+0000"},
-    {"aggregate": "sale/7", "asker": "payment/12", "state": "asker under way", "since": "2021-01-19T13:02:00.000+0000"}]})";
+    {"aggregate": "sale/7", "asker": "payment/12", "state": "caller in progress", "since": "2021-01-19T13:02:00.000+0000"}]})";
   canned_node node("200 OK", body);
   const auto r = crema({"holds", "--url", node.url()});
   CHECK_THAT(node.request(), Contains("GET /actuator/holds HTTP/1.1"));
@@ -550,9 +550,9 @@ TEST_CASE("cli: books are listed with both sides and their differences, and a br
 
 TEST_CASE("cli: cluster status shows the leader, and why a node is unreachable") {
   const std::string body = R"({"status": "UP", "cluster": "crema", "node": "n2", "leader": "n1", "term": 3, "nodes": [
-    {"node": "n1", "address": "10.0.0.1:7000", "role": "leader", "link": "UP", "linkSinceMs": 12000},
+    {"node": "n1", "address": "10.0.0.1:7000", "role": "leader", "connection": "UP", "connectionSinceMs": 12000},
     {"node": "n2", "address": "10.0.0.2:7000", "role": "follower"},
-    {"node": "n3", "address": "10.0.0.3:7000", "role": "follower", "link": "DOWN", "linkSinceMs": 500, "lastError": "Connection refused"}]})";
+    {"node": "n3", "address": "10.0.0.3:7000", "role": "follower", "connection": "DOWN", "connectionSinceMs": 500, "lastError": "Connection refused"}]})";
   canned_node node("200 OK", body);
   const auto out = crema({"cluster", "status", "--url", node.url()}).out;
   CHECK_THAT(node.request(), Contains("GET /actuator/cluster HTTP/1.1"));

@@ -44,7 +44,7 @@ bool eventually(Condition holds) {
 
 class scratch_directory {
  public:
-  scratch_directory() : path(std::filesystem::temp_directory_path() / "crema-links-XXXXXX") {
+  scratch_directory() : path(std::filesystem::temp_directory_path() / "crema-peers-XXXXXX") {
     std::string name = path.string();
     if (::mkdtemp(name.data()) == nullptr) throw std::runtime_error("cannot make a directory in the temporary one");
     path = name;

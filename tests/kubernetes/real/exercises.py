@@ -138,7 +138,7 @@ def test_logs_stay(terminal):
 
 def test_a_node_that_was_scaled_away_is_forgotten(terminal):
     """Enables all chart features, except those that need more machines or the Prometheus operator."""
-    terminal.type("helm uninstall crema --wait; kubectl delete pvc,secret --all; rm -rf links access")
+    terminal.type("helm uninstall crema --wait; kubectl delete pvc,secret --all; rm -rf peers access")
     terminal.type(block("Public access"))
     terminal.type("helm install crema deploy/helm/crema -f deploy/helm/crema/examples/everything.yaml"
                   " --set spread=preferred,serviceMonitor.enabled=false")

@@ -34,14 +34,14 @@ function Links({ cluster }: { cluster: ClusterState }) {
   const from = places.get(cluster.node) ?? { x: SIZE / 2, y: SIZE / 2 };
   return (
     <svg class="links" viewBox={`0 0 ${SIZE} ${SIZE}`} role="img" aria-label={say("picture", { node: cluster.node })}>
-      {cluster.nodes.map(({ node, link }) => {
+      {cluster.nodes.map(({ node, connection }) => {
         const to = places.get(node);
-        if (!to || !link) return null;
+        if (!to || !connection) return null;
         const middle = { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 };
         return (
-          <g key={node} class={link === "UP" ? "up" : "down"}>
+          <g key={node} class={connection === "UP" ? "up" : "down"}>
             <line x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
-            {link === "DOWN" && (
+            {connection === "DOWN" && (
               <text x={middle.x} y={middle.y + 7}>
                 ✕
               </text>
@@ -49,11 +49,11 @@ function Links({ cluster }: { cluster: ClusterState }) {
           </g>
         );
       })}
-      {cluster.nodes.map(({ node, link, role, drained }) => {
+      {cluster.nodes.map(({ node, connection, role, drained }) => {
         const at = places.get(node);
         if (!at) return null;
         return (
-          <g key={node} class={`node ${role} ${link === "DOWN" ? "away" : ""} ${drained ? "drained" : ""}`}>
+          <g key={node} class={`node ${role} ${connection === "DOWN" ? "away" : ""} ${drained ? "drained" : ""}`}>
             <circle cx={at.x} cy={at.y} r={34} />
             <text x={at.x} y={at.y + (role === "leader" ? 0 : 5)}>
               {node}
@@ -112,18 +112,18 @@ function lasting(ms: number): string {
   return found ? say(found[0], { count: number(ms / found[1]) }) : duration(ms);
 }
 
-function linkOf({ link, linkSinceMs = 0, roundTripUs }: ClusterNode): string {
-  if (!link) return say("asked");
-  const since = lasting(linkSinceMs);
-  if (link === "DOWN") return say("linkDown", { since });
-  return say("linkUp", { since, time: duration((roundTripUs ?? 0) / 1000) });
+function connectionOf({ connection, connectionSinceMs = 0, roundTripUs }: ClusterNode): string {
+  if (!connection) return say("asked");
+  const since = lasting(connectionSinceMs);
+  if (connection === "DOWN") return say("connectionDown", { since });
+  return say("connectionUp", { since, time: duration((roundTripUs ?? 0) / 1000) });
 }
 
 function factsOf(node: ClusterNode): readonly Fact[] {
-  const link: Fact = [say("link"), linkOf(node)];
-  if (node.version === undefined) return [link, [say("address"), node.address]];
+  const connection: Fact = [say("connection"), connectionOf(node)];
+  if (node.version === undefined) return [connection, [say("address"), node.address]];
   return [
-    link,
+    connection,
     [say("behind"), say("entries", { count: number(node.behind ?? 0) })],
     [say("load"), `${number(100 * (node.load ?? 0))} %`],
     [say("disk"), `${number((node.diskFreeBytes ?? 0) / GIB, 1)} GiB`],
@@ -139,7 +139,7 @@ function Actions({ node, again }: { node: ClusterNode; again: () => void }) {
     request("POST", `/actuator/cluster/${name}/${what}`).then(again);
   const remove = () => request("DELETE", `/actuator/cluster/${name}`).then(again);
   const named = (text: Parameters<typeof say>[0]) => say(text, { name });
-  if (node.link === "DOWN")
+  if (node.connection === "DOWN")
     return (
       <Sure question={named("removeIt")} costs={named("removeCosts")} onAct={remove} done={named("isRemoved")}>
         {say("remove")}
@@ -172,18 +172,18 @@ function Actions({ node, again }: { node: ClusterNode; again: () => void }) {
 }
 
 function ClusterNodeCard({ node, asked, again }: { node: ClusterNode; asked: string; again: () => void }) {
-  const { role, drained, link, lastError } = node;
+  const { role, drained, connection, lastError } = node;
   return (
-    <li class={`card ${link === "DOWN" ? "away" : ""}`}>
+    <li class={`card ${connection === "DOWN" ? "away" : ""}`}>
       <div class="row">
         <h2>{node.node}</h2>
         <Badge tone={role === "leader" ? "good" : "plain"}>{say(role)}</Badge>
         {drained && <Badge tone="busy">{say("drained")}</Badge>}
-        {link === "DOWN" && <Badge tone="bad">{say("lost")}</Badge>}
+        {connection === "DOWN" && <Badge tone="bad">{say("lost")}</Badge>}
         {node.node === asked && <small>{say("thisPage")}</small>}
       </div>
       <Facts class="facts" of={factsOf(node)} />
-      {link === "DOWN" && lastError && (
+      {connection === "DOWN" && lastError && (
         <p class="muted" lang="en">
           {lastError}
         </p>

@@ -28,9 +28,9 @@ const busy = (text: string, page: Wrong["page"]): Wrong => ({ tone: "busy", text
 
 /** Explains each DOWN component. There is no entry if its details are unavailable, or it is from a newer version. */
 function meaningOf({ storage, undos, outbox, recovery }: Components): Readonly<Record<string, Wrong | undefined>> {
-  const chains = recovery?.chainsToSettle;
+  const chains = recovery?.pendingUndos;
   return {
-    storage: storage?.shortOf && bad(say(storage.shortOf === "disk" ? "diskFull" : "mapFull"), "settings"),
+    storage: storage?.shortage && bad(say(storage.shortage === "disk" ? "diskFull" : "mapFull"), "settings"),
     journal: bad(say("journalFailed"), "settings"),
     undos: undos?.failing === undefined ? undefined : bad(say("undosFail", { count: number(undos.failing) }), "stuck"),
     outbox: outbox?.full && bad(say("outboxFull", { contexts: outbox.full.join(", ") }), "stuck"),
@@ -49,7 +49,7 @@ function ofComponents(components: Components): Wrong[] {
   if (storage?.slowsCommits) found.push(busy(say("slowDisk"), "settings"));
   const receivers = notifications?.failingReceivers ?? 0;
   if (receivers > 0) found.push(busy(say("receiversFail", { count: number(receivers) }), "stuck"));
-  if (clock?.machineOffMs || clock?.recordsAheadMs) found.push(busy(say("wrongClock"), "settings"));
+  if (clock?.machineOffsetMs || clock?.recordsAheadMs) found.push(busy(say("wrongClock"), "settings"));
   if (viewCopy?.connected === false) found.push(busy(say("viewsNotCopied"), "settings"));
   return found;
 }

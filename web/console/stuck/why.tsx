@@ -10,9 +10,9 @@ type Waiting = Outbox["messages"][number] | Holds["holds"][number] | WaitingCall
 /** `context`: the one that has to act. */
 export function Why({ of, context }: { of: Waiting; context: string }) {
   const words = {
-    "behind another": say("behind"),
-    "on its way": say("onItsWay"),
-    "asker under way": say("askerUnderWay"),
+    queued: say("behind"),
+    "in transit": say("inTransit"),
+    "caller in progress": say("callerInProgress"),
     "not due": "",
   };
   if (of.state === "failing")

@@ -1,6 +1,6 @@
 # Three nodes, which tolerate the loss of one. Reachable only by `kubectl port-forward`.
 nodes: 3
 cluster:
-  secret: crema-links
+  secret: crema-peers
 settings:
   security.insecure: true

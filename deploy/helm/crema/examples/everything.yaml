@@ -1,7 +1,7 @@
 # All of the chart's features: the HTTP API with TLS and tokens behind an Ingress, metrics, and autoscaling.
 nodes: 3
 cluster:
-  secret: crema-links
+  secret: crema-peers
 secretFiles:
   security.keysFile: {secret: crema-access, key: tokens.json}
   http.managementTokenFile: {secret: crema-access, key: management-token}

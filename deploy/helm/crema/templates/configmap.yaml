@@ -10,7 +10,7 @@
 {{- if .Values.cluster.secret }}
 {{- $_ := set $settings "cluster.listen" "0.0.0.0:7000" }}
 {{- $_ := set $settings "cluster.shards" (int .Values.shards) }}
-{{- $_ := set $settings "cluster.authorityFile" "/etc/crema/links/authority.pem" }}
+{{- $_ := set $settings "cluster.authorityFile" "/etc/crema/peers/authority.pem" }}
 {{- if gt (int .Values.nodes) 1 }}
 {{- $join := list }}
 {{- range $number := until (int .Values.nodes) }}

@@ -19,7 +19,7 @@ spec:
         {{- end }}
       {{- end }}
     {{- if .Values.cluster.secret }}
-    - ports: [{port: links}]
+    - ports: [{port: peers}]
       from:
         - podSelector:
             matchLabels: {{- include "crema.nodes" . | nindent 14 }}

@@ -30,5 +30,5 @@ spec:
     - {name: kafka, port: 9092, targetPort: kafka}
     {{- end }}
     {{- if .Values.cluster.secret }}
-    - {name: links, port: 7000, targetPort: links}
+    - {name: peers, port: 7000, targetPort: peers}
     {{- end }}

@@ -52,8 +52,8 @@ spec:
             {{- if .Values.cluster.secret }}
             - {name: CREMA_CLUSTER__NODE, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: CREMA_CLUSTER__ADVERTISE, value: "$(CREMA_CLUSTER__NODE).{{ .Release.Name }}-nodes:7000"}
-            - {name: CREMA_CLUSTER__CERTIFICATE_FILE, value: /etc/crema/links/$(CREMA_CLUSTER__NODE).pem}
-            - {name: CREMA_CLUSTER__KEY_FILE, value: /etc/crema/links/$(CREMA_CLUSTER__NODE)-key.pem}
+            - {name: CREMA_CLUSTER__CERTIFICATE_FILE, value: /etc/crema/peers/$(CREMA_CLUSTER__NODE).pem}
+            - {name: CREMA_CLUSTER__KEY_FILE, value: /etc/crema/peers/$(CREMA_CLUSTER__NODE)-key.pem}
             {{- end }}
             {{- if .Values.kafka.enabled }}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -67,7 +67,7 @@ spec:
             - {name: kafka, containerPort: 9092}
             {{- end }}
             {{- if .Values.cluster.secret }}
-            - {name: links, containerPort: 7000}
+            - {name: peers, containerPort: 7000}
             {{- end }}
           # Recovery may take long. A node that is waiting for its peers is alive, and a restart would not help.
           startupProbe:
@@ -93,7 +93,7 @@ spec:
             - {name: files, mountPath: /etc/crema/files, readOnly: true}
             {{- end }}
             {{- if .Values.cluster.secret }}
-            - {name: links, mountPath: /etc/crema/links, readOnly: true}
+            - {name: peers, mountPath: /etc/crema/peers, readOnly: true}
             {{- end }}
       volumes:
         - name: settings
@@ -108,7 +108,7 @@ spec:
               {{- end }}
         {{- end }}
         {{- with .Values.cluster.secret }}
-        - name: links
+        - name: peers
           secret: {secretName: {{ . }}, defaultMode: 0440}
         {{- end }}
   volumeClaimTemplates:
