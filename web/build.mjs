@@ -111,6 +111,7 @@ async function buildTests() {
     ],
     entryNames: "[name]",
     platform: "node",
+    inject: ["tests/globals.ts"],
     plugins: [systems],
     outdir: path.join(out, "tests"),
     outExtension: { ".js": ".mjs" },

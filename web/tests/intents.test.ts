@@ -9,6 +9,7 @@ import { answering, refusal } from "./fake_node";
 const made = { status: 201 };
 const order = (qty: number) => request("POST", "/orders", { body: { qty } });
 const keysOf = (asked: ReturnType<typeof answering>) => new Set(asked.map(({ key }) => key)).size;
+const untilWaiting = () => new Promise<void>(resolve => waiting.subscribe(all => all.length > 0 && resolve()));
 
 test("while no answer comes, a change is sent again under its key, however often", async () => {
   const proxies = Array.from({ length: 7 }, () => ({ status: 502 }));
@@ -49,7 +50,7 @@ test("who gives up is told that it may have been done, and the same once more is
   const asked = answering(undefined, made);
   const first = order(2);
   const given = assert.rejects(first, (why: Problem) => /may have received it/.test(reasonOf(why)));
-  while (waiting.value.length === 0) await new Promise(resolve => setImmediate(resolve));
+  await untilWaiting();
   waiting.value[0]?.abort();
   await given;
   await order(2);
@@ -116,7 +117,7 @@ test("nobody gets a coffee that he asked for too long ago", async t => {
   const asked = answering(undefined, made);
   const late = order(5);
   const told = assert.rejects(late, { kind: "given-up" });
-  while (waiting.value.length === 0) await new Promise(resolve => setImmediate(resolve));
+  await untilWaiting();
   Date.now = () => now() + INTENT_LIVES_MS;
   await told;
   assert.equal(asked.length, 1);

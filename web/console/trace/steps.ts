@@ -113,7 +113,7 @@ export interface PlacedSpan {
 export function nestSpans(spans: readonly Span[]): PlacedSpan[] {
   const known = new Set(spans.map(span => span.spanId));
   const parentOf = ({ parentSpanId = "" }: Span) => (known.has(parentSpanId) ? parentSpanId : "");
-  const inOrder = spans.toSorted((a, b) => a.startUs - b.startUs);
+  const inOrder = [...spans].sort((a, b) => a.startUs - b.startUs);
   const parts = grouped(inOrder, parentOf);
   const nested: PlacedSpan[] = [];
   const add = (parent: string, depth: number) => {
