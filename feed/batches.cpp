@@ -182,7 +182,8 @@ void acknowledge(event_feed& at, const std::string& group_name, const receipt& r
 void report_groups(event_feed& of, std::size_t system, const std::function<void(result<json>)>& done) {
   of.await_linearizable([&of, system, done](bool is_current) {
     if (!is_current || !of.groups().is_active(of.now_ms())) return done(rejection_of(group_error::not_coordinator));
-    done(report_all(of, system));
+    of.groups().confirm(
+        [done, report = report_all(of, system)](group_error why) { why == group_error::none ? done(report) : done(rejection_of(why)); });
   });
 }
 

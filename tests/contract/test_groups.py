@@ -101,6 +101,26 @@ def test_a_reader_that_leaves_any_node_while_it_waits_keeps_no_partition(tmp_pat
         assert ids(events) == [number] and acknowledge(node, "billing", receipt) == 204
 
 
+def test_an_offset_is_reported_as_committed_only_when_it_is_durable(make_node):
+    node = make_node({"faults.enabled": "true", "http.managementToken": "secret"})
+
+    def committed():
+        groups = wait_until(lambda: node.get("/actuator/groups", headers=node.as_manager), 30, "the groups").json()
+        return sum(partition.get("committed", 0) for group in groups for partition in group["partitions"])
+
+    place(node)
+    nothing_under_way(node)
+    _, receipt = take(node, "billing")
+    slow_disk = {"target": "journal", "kind": "slow", "delayMinMs": 500, "delayMaxMs": 500}
+    assert node.post("/actuator/faults", json=slow_disk, headers=node.as_manager).status_code == 201
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        pool.submit(acknowledge, node, "billing", receipt)  # the kill may interrupt it
+        wait_until(committed, 30, "the commit")
+        node.kill9()
+    node.start()
+    assert committed() == 1
+
+
 def test_places_and_receipts_outlive_a_kill_and_a_deleted_group_begins_anew(make_node):
     node = make_node({"feed.groupsMax": 1})
     place(node)
