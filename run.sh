@@ -65,7 +65,7 @@ done
 # Before the build, which may take minutes.
 "$source_dir/tools/require-free.sh" ", or choose another address: ./run.sh --listen 127.0.0.1:9090" "$listen"
 "$source_dir/tools/install-deps.sh"
-[[ -x $source_dir/build/release/crema ]] || echo "Building Crema. The first build takes about 6 minutes on two cores." >&2
+[[ -x $source_dir/build/release/crema ]] || echo "Building Crema. The first build takes 5 to 10 minutes on two cores." >&2
 "$source_dir/tools/build.sh" release crema
 
 [[ -z $config && -z ${CREMA_CONFIG:-} && -f "$source_dir/config/$system.json" ]] && arguments+=(--config "$source_dir/config/$system.json")

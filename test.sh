@@ -51,7 +51,7 @@ soaks+='|^sim:(shards: given replicas that move among five|simulation: given a r
 if [[ -n $soak ]]; then unset CREMA_SKIP_NIGHTLY; else export CREMA_SKIP_NIGHTLY=yes; fi
 
 if [[ -z $all$soak ]]; then
-  say "Step 1 of 3: building. On two cores, the first run takes about 10 minutes after ./run.sh, or 16 without it."
+  say "Step 1 of 3: building. On two cores, the first run takes about 10 minutes after ./run.sh, or 20 without it."
   "$source_dir/tools/install-deps.sh" test
   "$source_dir/tools/build.sh" release default_tests
   test_and_exit "$build/release" -L default -E "$slow|$soaks"
