@@ -93,7 +93,7 @@ def order_a_coffee(page):
 # Each page's URL, and the actions to perform before the screenshot.
 PICTURES = {
     "welcome": ("", order_a_coffee),
-    "books": ("console/books", lambda page: page.get_by_text("Everything agrees.").wait_for()),
+    "books": ("console/books", lambda page: page.get_by_text("All books balance.").wait_for()),
 }
 BOARD = {"barista": ("barista", lambda page: page.get_by_text("To go").wait_for())}
 STAFF = {
