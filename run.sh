@@ -21,7 +21,7 @@ for argument in "$@"; do
   [[ $argument == --cluster ]] && exec "$source_dir/tools/run-cluster.sh" "$@" ${provider:+--payments "$provider"}
 done
 
-# At once, also before the first build.
+# Works before the first build, too.
 say_help() {
   sed -n '2,/^[^#]/s/^# //p' "${BASH_SOURCE[0]}"
   echo
@@ -81,7 +81,7 @@ if [[ -n $provider || ($system == cafeteria && (-d $data/sandbox || -e $data/rea
   arguments+=("${payment_settings[@]}")
 fi
 
-# What to post first, and what to look at then.
+# Example requests for each system.
 case "$system" in
   cafeteria) first=/orders second='/mypages/search/findByPhoneNumber?phoneNumber=01012345678'
     body='{"phoneNumber":"01012345678","productName":"coffee","qty":2,"amt":1000}' ;;
@@ -90,7 +90,7 @@ case "$system" in
   breakfast) first=/foodCatalogs second=/foodCatalogViews/1 body='{"name":"toast","stock":100,"price":1000}' ;;
   preorder) first=/preReservations second=/myReservations body='{"userId":1,"cardNo":"1234-5678-9012-1234"}' ;;
   --all) first=/cafeteria/orders second=/ body='{"phoneNumber":"01012345678","productName":"coffee","qty":2,"amt":1000}' ;;
-  *) first= second=/ body= ;;  # somebody's own
+  *) first= second=/ body= ;;  # a user-defined system
 esac
 events=/events
 [[ $system == --all ]] && events=/cafeteria/events
@@ -106,7 +106,7 @@ print_first_commands() {
   echo
 }
 
-# The node takes this process over (exec), so the wait for its readiness is a process of its own, and nobody's child.
+# The node replaces this process (exec), so a detached process waits for its readiness.
 node=$$
 ( (
   while kill -0 "$node" 2>/dev/null; do

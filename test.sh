@@ -14,7 +14,7 @@ case ${1:-} in
   --all) all=yes && shift ;;
   --soak) soak=yes && shift ;;
 esac
-unset CREMA_TOKEN CREMA_URL CREMA_CONFIG  # of the node that somebody has tried in this terminal
+unset CREMA_TOKEN CREMA_URL CREMA_CONFIG  # these may point to the user's own node
 
 say() { echo "$(date +%H:%M:%S) $*" >&2; }
 
@@ -65,9 +65,7 @@ installing=$!
 wait "$installing"
 [[ -z $failed ]] || exit 1
 
-# What runs under each: the tests of a folder, or of one file or room of it that has a binary of its own (tests/CMakeLists.txt). Of the
-# actors' tests those with many threads, of http's and the cluster's those with sockets; the others run on one thread. outbound's handle
-# what C libraries allocate.
+# The test binaries for each sanitizer (tests/CMakeLists.txt): those that use threads, sockets, or memory allocated by C libraries.
 sanitizers=(asan tsan)
 asan_tests=(http:server outbound cluster:transport)
 tsan_tests=(cluster:transport)
@@ -87,7 +85,7 @@ echo "subdirs(\"$build/release\")" >"$tests"
 fixed_layout=()
 setarch -R true 2>/dev/null && fixed_layout=(setarch -R)
 
-# add_run NAME COMMAND...: one test more.
+# add_run NAME COMMAND...: adds a test.
 add_run() {
   local name=$1
   shift

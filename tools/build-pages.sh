@@ -2,7 +2,7 @@
 # Builds the browser pages, of web/ and of each system, in a directory of their own, so that the sources stay as they are: DIRECTORY/web/dist.
 # The same without the pages of systems is in DIRECTORY/web/generic. CMake runs it.
 #   tools/build-pages.sh DIRECTORY
-#   tools/build-pages.sh DIRECTORY check test     runs these scripts of package.json instead, with all that who works on the pages needs
+#   tools/build-pages.sh DIRECTORY check test     runs these scripts of package.json instead, with the development dependencies
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)

@@ -8,7 +8,7 @@ preset=$1
 shift
 
 mkdir -p "$source_dir/build"
-# A build knows where it lies. What was compiled before is found again by ccache.
+# A build directory cannot be moved. ccache makes the rebuild fast.
 cache="$source_dir/build/$preset/CMakeCache.txt"
 if [[ -f $cache && ! $(sed -n 's/^CMAKE_HOME_DIRECTORY:INTERNAL=//p' "$cache") -ef $source_dir ]]; then
   echo "This checkout was copied or moved: rebuilding from scratch." >&2
@@ -23,7 +23,7 @@ fi
 targets=("$@")
 [[ ${#targets[@]} -gt 0 ]] || targets=(all)
 ninja=(ninja -C "$source_dir/build/$preset" -j "$(nproc)" "${targets[@]}")
-# With ninja's own help about what is up to date left out, an unchanged tree builds without a word.
+# An up-to-date build prints nothing.
 [[ $("${ninja[@]}" -n) == *'ninja: no work to do'* ]] && exit 0
 # On a terminal, ninja has one line for its progress.
 [[ -t 1 ]] && exec "${ninja[@]}"

@@ -7,7 +7,7 @@
 #   tools/install-deps.sh bench   also what the benchmarks take
 #   tools/install-deps.sh package also what a Debian package takes
 #   tools/install-deps.sh sandbox also what the payment sandbox takes
-# With CREMA_INSTALL=no it installs nothing: everything is there, whoever has brought it.
+# With CREMA_INSTALL=no it installs nothing: you provide the dependencies.
 set -euo pipefail
 
 [[ ${CREMA_INSTALL:-yes} == no ]] && exit 0
@@ -22,7 +22,7 @@ END
   exit 1
 fi
 
-# a|b: whichever is there; of those that are not, the first that the distribution has.
+# a|b: either package will do. If neither is installed, the first available one is chosen.
 build_packages=(
   g++ cmake ninja-build ccache mold pkg-config curl ca-certificates
   libcaf-dev liblmdb-dev 'libboost-url-dev|libboost-url1.81-dev' libspdlog-dev nlohmann-json3-dev libcli11-dev libcctz-dev libicu-dev tzdata
@@ -80,7 +80,7 @@ for package in "${wanted[@]}"; do
 done
 [[ ${#missing[@]} -eq 0 ]] && exit 0
 
-# Of what is missing, what this distribution has: in `names`.
+# Sets `names` to the missing packages that this distribution offers.
 choose_names() {
   names=() unpack=
   for package in "${missing[@]}"; do
@@ -105,7 +105,7 @@ if [[ $(id -u) -ne 0 ]]; then
 fi
 apt_get=("${as_root[@]}" env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get)
 
-# The lists of packages. While another process holds their lock, waits for it and says for whom.
+# Updates the package lists, waiting while another process holds their lock.
 scratch=$(mktemp -d)
 log=$scratch/log
 trap 'rm -rf "$scratch"' EXIT

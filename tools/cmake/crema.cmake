@@ -51,7 +51,7 @@ if(CCACHE AND PROJECT_IS_TOP_LEVEL)
 endif()
 
 option(CREMA_UNITY "Compile the files of a folder several at a time" ON)
-# What somebody works on is compiled by itself until it is committed, so that each further change of it takes seconds.
+# A file with uncommitted changes is compiled separately, so that each further edit takes seconds.
 set(changed_files "")
 if(PROJECT_IS_TOP_LEVEL)
   execute_process(COMMAND git diff --name-only --no-relative HEAD -- *.cpp WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
@@ -63,10 +63,10 @@ list(TRANSFORM changed_files PREPEND ${PROJECT_SOURCE_DIR}/)
 add_library(crema_flags INTERFACE)
 target_include_directories(crema_flags INTERFACE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)
 target_compile_definitions(crema_flags INTERFACE CREMA_VERSION="${PROJECT_VERSION}")
-# Parts of Asio that nobody uses.
+# Unused parts of Asio.
 target_compile_definitions(crema_flags INTERFACE BOOST_ASIO_DISABLE_BOOST_DATE_TIME BOOST_ASIO_DISABLE_CO_AWAIT BOOST_ASIO_NO_DEPRECATED)
 target_compile_options(crema_flags INTERFACE -Wall -Wextra -Wpedantic -Wconversion)
-# A compiler that nobody has tried it with may warn of more. That must not stop who only wants to run it.
+# An untested compiler may add warnings, which must not stop a user's build.
 if(PROJECT_IS_TOP_LEVEL AND (NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16))
   target_compile_options(crema_flags INTERFACE -Werror)
 endif()
@@ -79,7 +79,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # These come and go with what the optimiser happens to inline, so none of them stops a build. The last is wrong about `substr(0, find(…))`.
   target_compile_options(crema_flags INTERFACE -Wno-error=array-bounds -Wno-error=dangling-pointer -Wno-error=free-nonheap-object
     -Wno-error=maybe-uninitialized -Wno-error=nonnull -Wno-error=restrict -Wno-error=stringop-overflow -Wno-stringop-overread)
-  # By itself it collects its garbage from 128 MiB on, several times for each unit.
+  # By default, g++ collects garbage from 128 MiB on, several times for each unit.
   target_compile_options(crema_flags INTERFACE --param=ggc-min-heapsize=786432)
 endif()
 # A record is given as one list of values, though its parts are structs of their own (include/crema/record.hpp). g++ warns of that only on request.
@@ -89,13 +89,13 @@ find_program(MOLD mold)
 if(MOLD AND PROJECT_IS_TOP_LEVEL)
   target_link_options(crema_flags INTERFACE -fuse-ld=mold)
 endif()
-# What turns many a memory fault into an end instead of a way in. Debian's gcc makes position-independent programs by itself.
+# Hardening. Debian's gcc makes position-independent programs by itself.
 set(is_shipped $<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>)
 target_compile_options(crema_flags INTERFACE "$<${is_shipped}:-fstack-protector-strong;-fstack-clash-protection;-fcf-protection;-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=3>")
 # A release has -O1, and the inlining of -O2. Orders are as fast as with -O2, and the build is shorter (docs/adr/0068).
 target_compile_options(crema_flags INTERFACE "$<${is_shipped}:-fdevirtualize;-findirect-inlining;-finline-small-functions;-fipa-sra>"
   "$<${is_shipped}:-foptimize-sibling-calls;-fpartial-inlining;-freorder-functions;-fstrict-aliasing>")
-# All is bound at the start, so a call into a library needs no detour.
+# Symbols are bound at startup, so library calls do not need the PLT.
 target_compile_options(crema_flags INTERFACE -fno-plt)
 if(CREMA_PACKAGED)  # CI does not build with these flags, so a warning would first appear during a release
   target_compile_options(crema_flags INTERFACE -Wno-error "-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
@@ -129,7 +129,7 @@ function(crema_compile_together target files precompiled)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${CREMA_UNITY} UNITY_BUILD_BATCH_SIZE ${files})
 endfunction()
 
-# The files below a folder, in the tree or in tests/, without its own tests, and those of rooms that are libraries of their own and were named before it.
+# The files below a folder, in the tree or in tests/, without its own tests, and those of subfolders that are libraries of their own and were named before it.
 function(crema_sources result root folder pattern)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${root}/${folder}/${pattern})
   list(FILTER sources EXCLUDE REGEX "^${root}/${folder}/tests/")
@@ -144,7 +144,7 @@ endfunction()
 
 # crema_unit(name folders… SELDOM): in a release, these folders are one library, so the templates that they share are compiled once.
 # Other builds keep them apart: a sanitizer builds only what it tests.
-# SELDOM: it runs at a start, or when somebody asks for it by hand, so it is hardly optimised.
+# SELDOM: the code runs at startup or for an operator, so it is compiled with -Og.
 function(crema_unit name)
   cmake_parse_arguments(arg SELDOM "" "" ${ARGN})
   if(NOT CREMA_UNITY OR NOT CMAKE_BUILD_TYPE STREQUAL Release)
@@ -237,6 +237,6 @@ function(crema_rust result)
     DEPENDS ${sources}
     COMMENT "base/rust" VERBATIM)
   add_custom_target(${crema_prefix}rust DEPENDS ${target}/release/libcrema_rust.a)
-  # By its path: who links it waits for it, who compiles does not.
+  # A path instead of a target, so that only linking waits for it.
   set(${result} ${target}/release/libcrema_rust.a PARENT_SCOPE)
 endfunction()
