@@ -155,7 +155,7 @@ def test_a_rolling_update_fails_no_request(pods, tmp_path):
     service = subprocess.Popen(["haproxy", "-f", tmp_path / "service.cfg"], stderr=subprocess.DEVNULL)
     try:
         wait_until(lambda: run("health", "--url", f"http://127.0.0.1:{port}").returncode == 0, 20, "the service")
-        siege = Siege(tmp_path, f"http://127.0.0.1:{port}/orders", order_body(), concurrent=10, seconds=15, connection="close").start()
+        siege = Siege(tmp_path, f"http://127.0.0.1:{port}/orders", order_body(), concurrent=10, seconds=45, connection="close").start()
         for pod in reversed(pods[:3]):
             pod.restart()
         assert siege.running(), "the load was over before the update"
