@@ -513,7 +513,7 @@ TEST_CASE("router: finders") {
   CHECK(body["_embedded"]["cups"][0]["qty"] == 5);
   CHECK(body["page"]["totalPages"] == 3);
   CHECK_THAT(body["_links"]["next"]["href"].get<std::string>(),
-             Catch::Matches(R"(http://h:1/cups/search/findByPhoneNumber\?cursor=\w+&size=2&phoneNumber=010&sort=id,desc)"));
+             Catch::Matchers::Matches(R"(http://h:1/cups/search/findByPhoneNumber\?cursor=\w+&size=2&phoneNumber=010&sort=id,desc)"));
   CHECK_FALSE(body["_links"].contains("prev"));
   body = json::parse(s.run(method::get, "/cups/search/findByPhoneNumber?phoneNumber=011").body);
   CHECK(body["_embedded"]["cups"] == json::array());
@@ -531,8 +531,8 @@ TEST_CASE("router: finders") {
   const auto link = [](const std::string& place, const char* name) {
     return R"(<http://h:1/mycups/search/findByPhoneNumber\?)" + place + "&size=2&phoneNumber=010>; rel=\"" + name + "\"";
   };
-  CHECK_THAT(plain.headers, Catch::Matches("Link: " + link("page=0", "first") + ", " + link("cursor=\\w+", "next") + ", " +
-                                           link("page=2", "last") + "\r\n"));
+  CHECK_THAT(plain.headers, Catch::Matchers::Matches("Link: " + link("page=0", "first") + ", " + link("cursor=\\w+", "next") + ", " +
+                                                     link("page=2", "last") + "\r\n"));
   body = json::parse(s.run(method::get, "/mycups/search/findByPhoneNumber?phoneNumber=010&size=2&sort=id,desc&page=2").body);
   REQUIRE(body.size() == 1);
   CHECK(body[0]["id"] == 1);
