@@ -130,7 +130,24 @@ class node::keys_in_flight {
     return left ? std::move(left.mapped().also) : std::vector<response_handler>();
   }
 
+  /// The first caller and its duplicates, as one. A client that has retried on a new connection is still waiting.
+  std::shared_ptr<const caller> callers_of(const idempotency_key& key, std::shared_ptr<const caller> first) {
+    return std::make_shared<all_callers>(*this, key, std::move(first));
+  }
+
  private:
+  struct all_callers final : caller {
+    all_callers(keys_in_flight& k, const idempotency_key& of, std::shared_ptr<const caller> c) : keys(k), key(of), first(std::move(c)) {}
+    bool has_gone() const override {
+      if (!first->has_gone()) return false;
+      const std::lock_guard lock(keys.mutex_);
+      const auto at = keys.under_way_.find(key.key);
+      return at == keys.under_way_.end() || at->second.also.empty();
+    }
+    keys_in_flight& keys;
+    const idempotency_key key;
+    const std::shared_ptr<const caller> first;
+  };
   struct waiting {
     std::uint64_t fingerprint = 0;
     std::vector<response_handler> also;
@@ -186,7 +203,10 @@ void node::start() {
   shared_->references =
       std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, shared_->directory.reference_copier);
   shared_->dispatcher.count_stored();
-  journal_->add_listener([&s = *shared_](const committed_batch_ptr& b) { s.dispatcher.count_consumed(*b); });
+  journal_->add_listener([&s = *shared_](const committed_batch_ptr& b) {
+    s.dispatcher.count_consumed(*b);
+    if (s.requests.queued > 0) send_to(s.directory.admission.get(), requests_answered{});
+  });
   if (!given_.manual_scheduler) journal_->start();
   root_ = spawn_root_supervisor(*actors_, *shared_, give_up);
   metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_));
@@ -266,6 +286,7 @@ void node::ask(command_request r, response_handler on_answer) {
   d->read_only = std::move(r.read_only);
   d->idempotency = r.idempotency;
   d->trace = r.trace;
+  d->client = r.client && r.idempotency ? keys_->callers_of(*r.idempotency, std::move(r.client)) : std::move(r.client);
   d->correlation = d->to;
   submit(std::move(d), r.time_limit, std::move(on_answer));
 }
@@ -358,7 +379,7 @@ std::optional<command_response> node::stored_response(const idempotency_key& key
 
 std::optional<rejection> node::overload() const {
   if (!runs()) return rejection::stopped("The node is stopping.");
-  if (shared_->in_flight.load() >= static_cast<std::int64_t>(settings_.in_flight_max))
+  if (shared_->requests.in_flight.load() >= static_cast<std::int64_t>(settings_.in_flight_max))
     return rejection::overloaded("Too many requests are being handled (runtime.inFlightMax).");
   if (journal_->depth() >= settings_.journal_queue_max)
     return rejection::overloaded("The disk cannot keep up with writes (journal.queueMax).");
@@ -371,12 +392,16 @@ std::optional<rejection> node::overload() const {
 }
 
 void node::submit(delivery_ptr d, milliseconds time_limit, response_handler on_answer) {
-  ++shared_->in_flight;
-  d->deadline_ms = given_.time->steady_ms() + time_limit.count();
-  d->on_answer = [count = &shared_->in_flight, tell = std::move(on_answer)](command_response a) {
+  auto& requests = shared_->requests;
+  const bool must_wait = ++requests.in_flight > settings_.queue_above || requests.queued > 0;
+  const auto now_us = given_.time->steady_us();
+  d->deadline_ms = now_us / 1000 + time_limit.count();
+  d->on_answer = [count = &requests.in_flight, tell = std::move(on_answer)](command_response a) {
     --*count;
     tell(std::move(a));
   };
+  if (const auto queue = must_wait ? shared_->directory.admission.get() : caf::actor())
+    return send_to(queue, queued_request(std::move(d), now_us, requests));
   shared_->dispatcher.deliver(std::move(d));
 }
 

@@ -40,6 +40,7 @@ struct service_settings {
   milliseconds retry_min{200}, retry_max{60000};
   milliseconds unknown_after{24 * 3600 * 1000};  ///< a call without a result this long after its last possible attempt ends as unknown
   milliseconds repeatable_for_max{0};            ///< caps the calls' repeatable_for(); 0: no limit
+  milliseconds queue_wait_max{5000};             ///< the longest expected wait for a slot at which a fails_fast() call is still accepted
   std::uint32_t lookup_requests_max = 100;       ///< per lookup attempt
 };
 /// The defaults of an external service's bulkhead. The limits hold in each shard.
@@ -65,6 +66,7 @@ struct runtime_settings {
   std::uint64_t cached_max = 16384;     ///< of one context: states of passivated aggregates, and as many keys
   std::uint32_t mailbox_max = 10000;    ///< waiting messages of one aggregate
   std::uint64_t in_flight_max = 20000;  ///< requests through the system facade
+  std::uint32_t queue_above = 512;      ///< further requests wait in the admission queue, unless the node is idle
   std::uint64_t outbox_max = 1000000;   ///< undelivered messages of one context
   milliseconds ask_time_limit{2000};
   std::uint32_t poison_attempts = 5;

@@ -79,6 +79,9 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind(s.in_flight_max, "runtime.inFlightMax", integer(1, 1000000),
        "Maximum number of concurrent requests. Further requests are rejected (503).");
   bind.also(http.in_flight_max, "runtime.inFlightMax");
+  bind(s.queue_above, "runtime.queueAbove", integer(1, 1000000),
+       "Number of running requests above which new ones wait in a queue. More are started only while the node is otherwise idle. A request "
+       "that would spend more than half of its time in the queue is rejected (503).");
   bind(s.outbox_max, "runtime.outboxMax", integer(100, 1000000000),
        "Maximum number of durable messages and notifications waiting for one context, for example while it is stopped. Requests that would "
        "add more are rejected (503).");
@@ -385,7 +388,8 @@ void bind_bulkhead(const binder& bind, const std::string& name, actors::bulkhead
   const auto at = name + ".bulkhead.";
   bind(s.concurrent_max, at + "maxConcurrent", integer(1, 1000000), "Maximum number of concurrent calls to " + name + ".");
   bind(s.queued_max, at + "maxQueued", integer(0, 1000000),
-       "Maximum number of calls waiting for a concurrency slot. Further calls are rejected immediately.");
+       "Maximum number of calls waiting for a concurrency slot. Further calls are rejected immediately, as are calls that could not finish "
+       "in time.");
   bind(s.call_timeout, at + "callTimeoutMs", integer(1, minute_ms, "ms"), "Time after which a call without a response fails.");
   bind(s.window, at + "windowMs", integer(100, hour_ms, "ms"),
        "Sliding window over which the failure rate and the slow call rate are measured.");
@@ -438,6 +442,8 @@ void bind_calls(const binder& bind, const std::string& name, actors::service_set
        "that the system declares.");
   bind(s.unknown_after, at + "unknownAfterMs", integer(1, 30 * (24 * hour_ms), "ms"),
        "Time after the last possible attempt at which an unresolved call ends as unknown.");
+  bind(s.queue_wait_max, at + "queueWaitMaxMs", integer(1, hour_ms, "ms"),
+       "Longest expected wait for a concurrency slot. Beyond it, a request that would make a fail-fast call is rejected (503).");
   bind(s.lookup_requests_max, at + "lookupRequestsMax", integer(1, 100000),
        "Maximum number of requests per lookup, for example to page through a list.");
   bind.require_ordered(at + "retryMinMs", at + "retryMaxMs");

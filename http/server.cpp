@@ -166,7 +166,7 @@ void engine::start(std::optional<int> inherited_socket) {
   accept_pause_.emplace(acceptor_->get_executor());
   drain_timer_.emplace(acceptor_->get_executor());
   net::post(acceptor_->get_executor(), [self = shared_from_this()] { self->accept(); });
-  systems.handle_other_nodes([this](std::function<void()> work) { net::post(*slow, std::move(work)); });
+  systems.handle_other_nodes([this](std::function<void()> work) { slow->post(std::move(work)); });
   for (auto& l : loops_) l.start();
 }
 
@@ -304,9 +304,10 @@ void engine::drain(std::function<void()> done) {
   });
 }
 
-net::thread_pool& engine::pool_for(const query_port& facade) {
+query_pool& engine::pool_for(const query_port& facade) {
   if (!facade.queries_wait({})) return *slow;
-  std::call_once(began_to_wait_, [this] { waiting_.emplace(settings.remote_query_threads); });
+  std::call_once(began_to_wait_,
+                 [this] { waiting_.emplace(settings.remote_query_threads, std::chrono::milliseconds(settings.request_time_limit_ms)); });
   return waiting_ ? *waiting_ : *slow;
 }
 

@@ -14,12 +14,12 @@
 #include "actors/calls/failing_receivers.hpp"
 #include "actors/calls/message_groups.hpp"
 #include "actors/calls/rate_limiter.hpp"
-#include "actors/messaging/bulkhead.hpp"
 #include "actors/messaging/circuit_breaker.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
+#include "core/admission_control.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/history.hpp"
@@ -128,6 +128,7 @@ class call_dispatcher : public base_actor {
                   [this](const exchanged& m) {
                     on_exchanged(land(m.number), m.report);
                     go_on();
+                    if (!is_saturated()) admission_.on_idle();
                   },
                   [this](read_further) { go_on(); },
                   [this](try_again m) {
@@ -493,6 +494,7 @@ class call_dispatcher : public base_actor {
       return false;
     }
     rate_.take(now_us);
+    admission_.on_started(now_us);
     ++status_.bulkhead.passed;
     return true;
   }
@@ -513,6 +515,7 @@ class call_dispatcher : public base_actor {
     if (health == call_result::failure) last_error_ = v.reason;
     const auto now_us = shared_.time.steady_us();
     breaker_.report(now_us / 1000, health, now_us / 1000 - c.began_us / 1000);
+    if (!failed) admission_.on_finished(now_us, now_us - c.began_us);
     const bool refused = v.is == verdict_kind::unauthorized;
     if (!report.response || (!refused && !is_unauthorized_)) return;
     status_.service.unauthorized.set(refused ? v.reason : std::string());
@@ -665,7 +668,7 @@ class call_dispatcher : public base_actor {
     status_.failing_receivers.store(failing_.count(), std::memory_order_relaxed);
     status_.waiting_for_receivers.store(failing_.waiting() + groups_.behind_failed(), std::memory_order_relaxed);
     if (!context_.service) return;
-    publish_circuit(breaker_, status_.bulkhead, context_, shared_.time, last_error_);
+    publish_circuit(breaker_, status_.bulkhead, context_.name, shared_.time, last_error_);
     status_.bulkhead.in_flight.store(static_cast<std::uint32_t>(in_flight_.size()), std::memory_order_relaxed);
     status_.bulkhead.queued.store(static_cast<std::uint32_t>(ready_.size() + released_.size() + waiting_.size()),
                                   std::memory_order_relaxed);
@@ -674,6 +677,20 @@ class call_dispatcher : public base_actor {
         breaker_.state() == circuit_state::half_open && !ready_.empty() && !(ready_.front().again && waiting_.empty());
     const auto open_for = breaker_.open_for_ms(now_ms);
     status_.service.rejects_until_ms = all_probes_taken ? std::numeric_limits<std::int64_t>::max() : open_for > 0 ? now_ms + open_for : 0;
+    limit_queue();
+  }
+
+  // Whether a new call would wait, for a slot or for the rate limit.
+  bool is_saturated() const { return in_flight_.size() >= places_ || !ready_.empty(); }
+
+  // A recorded call is never dropped. So the limit applies earlier, to the request that would record a fails_fast() call.
+  void limit_queue() {
+    const auto now_us = shared_.time.steady_us();
+    if (const auto refused = status_.bulkhead.refused.load(); std::exchange(refused_before_, refused) != refused && is_saturated())
+      admission_.on_refused(now_us, status_.bulkhead.queued);
+    const auto room =
+        std::min(admission_.room_for_new_work(now_us, queue_wait_max_us_, places_), rate_.requests_within(queue_wait_max_us_));
+    status_.service.calls_max = static_cast<std::int64_t>((is_saturated() ? in_flight_.size() : places_) + room);
   }
 
   const call_dispatcher_dependencies shared_;
@@ -690,6 +707,9 @@ class call_dispatcher : public base_actor {
   const std::uint64_t untried_from_ = std::max(shared_.first_sequence, status_.service.untried_from.load());  // a sequence
   circuit_breaker breaker_{limits_};
   rate_limiter rate_{settings_.rate_per_second, shared_.settings.place.shards};
+  const std::int64_t queue_wait_max_us_ = settings_.queue_wait_max.count() * 1000;
+  admission_control admission_{queue_wait_max_us_, limits_.queued_max};
+  std::uint64_t refused_before_ = status_.bulkhead.refused;
   std::string last_error_;  // of an attempt that counted against the service
   bool is_unauthorized_ = !status_.service.unauthorized.get().empty();
   std::shared_ptr<return_address> home_;  // receives the results of attempts

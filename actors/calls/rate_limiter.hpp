@@ -2,7 +2,9 @@
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <limits>
 
 namespace crema::actors {
 
@@ -14,6 +16,10 @@ class rate_limiter {
 
   /// How long the next request has to wait; 0: it may be sent now.
   std::int64_t wait_us(std::int64_t now_us) const noexcept { return std::max<std::int64_t>(0, next_us_ - burst_us - now_us); }
+  /// How many requests may be sent within this time.
+  std::size_t requests_within(std::int64_t time_us) const noexcept {
+    return interval_us_ == 0 ? std::numeric_limits<std::size_t>::max() : static_cast<std::size_t>(time_us / interval_us_);
+  }
   void take(std::int64_t now_us) noexcept { next_us_ = std::max(next_us_, now_us) + interval_us_; }
 
  private:

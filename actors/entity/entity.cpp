@@ -81,7 +81,10 @@ void entity::handle_backlog() {
     auto next = std::move(blocked_state_->backlog.front());
     blocked_state_->backlog.pop_front();
     if (backlog() == 0) blocked_state_.reset();
-    begin(std::move(next));
+    if (next->is_abandoned())
+      shared_.dispatcher.refuse(*next, caller_has_gone());
+    else
+      begin(std::move(next));
   }
 }
 
@@ -272,6 +275,7 @@ void entity::report_failure(delivery_ptr d, const std::string& error, bool count
 void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under_way) {
   auto& c = *under_way;
   const auto now_us = shared_.time.steady_us();
+  const bool continues_work = d->kind != delivery_kind::request || !c.replies.empty();
   c.replies.resize(c.replies.size() + o.asks.size());
   c.questions.clear();
   c.open = o.asks.size();
@@ -300,6 +304,8 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     a->compensating = d->compensating;
     a->deadline_ms = now_us / 1000 + shared_.settings.ask_time_limit.count();
     if (d->deadline_ms != 0) a->deadline_ms = std::min(a->deadline_ms, d->deadline_ms);
+    a->continues_work = continues_work;
+    if (!continues_work) a->client = d->client;
     a->reply_to = this;
     a->ask = ++asks_;
     a->chain = std::bit_cast<std::uint64_t>(own_span_.span_id);

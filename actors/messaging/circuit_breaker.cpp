@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/telemetry/log.hpp"
+
 namespace crema::actors {
 
 namespace {
@@ -39,12 +41,13 @@ void circuit_breaker::report(std::int64_t now_ms, call_result result, std::int64
     return;
   }
   errors_in_a_row_ = failed ? errors_in_a_row_ + 1 : 0;
+  if (!failed) last_success_ms_ = now_ms;
   calls_.push_back({now_ms, failed, slow});
   ++counts_.calls;
   counts_.failed += failed ? 1U : 0U;
   counts_.slow += slow ? 1U : 0U;
   drop_older_than(now_ms - settings_.window.count());
-  if (too_many()) open(now_ms);
+  if (too_many(now_ms)) open(now_ms);
 }
 
 std::int64_t circuit_breaker::open_for_ms(std::int64_t now_ms) const noexcept {
@@ -60,8 +63,10 @@ void circuit_breaker::drop_older_than(std::int64_t ms) {
   }
 }
 
-bool circuit_breaker::too_many() const noexcept {
+bool circuit_breaker::too_many(std::int64_t now_ms) const noexcept {
   if (settings_.consecutive_errors > 0 && errors_in_a_row_ >= settings_.consecutive_errors) return true;
+  // A partner that hangs fails only as many calls per timeout as it has slots. Its earlier successes would outweigh them for long.
+  if (errors_in_a_row_ >= settings_.window_calls_min && now_ms - last_success_ms_ >= settings_.call_timeout.count()) return true;
   if (counts_.calls < settings_.window_calls_min) return false;
   return counts_.failed * 100 >= settings_.failure_rate_percent * counts_.calls ||
          (counts_.slow > 0 && counts_.slow * 100 >= settings_.slow_rate_percent * counts_.calls);
@@ -79,6 +84,20 @@ void circuit_breaker::close() {
   calls_.clear();
   counts_ = {};
   errors_in_a_row_ = 0;
+}
+
+void publish_circuit(const circuit_breaker& breaker, bulkhead_status& status, const std::string& context, const clock& time,
+                     const std::string& last_error) {
+  const auto window = breaker.window();
+  status.calls.store(window.calls, std::memory_order_relaxed);
+  status.window_failed.store(window.failed, std::memory_order_relaxed);
+  status.window_slow.store(window.slow, std::memory_order_relaxed);
+  const auto state = breaker.state();
+  if (status.state.load(std::memory_order_relaxed) == state) return;
+  status.state.store(state, std::memory_order_relaxed);
+  if (const auto at_opening = breaker.at_opening(); state == circuit_state::open)
+    status.opening.set(circuit_opening{time.wall(), at_opening, at_opening.failed > 0 ? last_error : std::string()});
+  telemetry::log(telemetry::level::warn, "a circuit changed its state", {{"context", context}, {"state", std::string(name_of(state))}});
 }
 
 }  // namespace crema::actors

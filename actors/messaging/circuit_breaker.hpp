@@ -3,7 +3,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <string>
 
+#include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/settings.hpp"
 
@@ -39,7 +41,7 @@ class circuit_breaker {
     bool slow;
   };
   void drop_older_than(std::int64_t ms);
-  bool too_many() const noexcept;
+  bool too_many(std::int64_t now_ms) const noexcept;
   void open(std::int64_t now_ms);
   void close();
 
@@ -48,8 +50,13 @@ class circuit_breaker {
   std::deque<call> calls_;
   circuit_counts counts_, at_opening_;
   std::uint32_t errors_in_a_row_ = 0;
+  std::int64_t last_success_ms_ = 0;
   std::int64_t opened_ms_ = 0, half_opened_ms_ = 0;
   std::uint32_t probes_out_ = 0, probes_good_ = 0;
 };
+
+/// Shows a circuit in health, metrics and /actuator/circuitbreakers, and logs a change of its state.
+void publish_circuit(const circuit_breaker& breaker, bulkhead_status& status, const std::string& context, const clock& time,
+                     const std::string& last_error);
 
 }  // namespace crema::actors

@@ -54,7 +54,8 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
   gauge("crema_active_aggregates", "Aggregates in memory", value_of(shared.active));
   gauge("crema_journal_queue", "Steps waiting for the journal", [&shared] { return shared.journal.depth(); });
   gauge("crema_undos_failing", "Undos that failed repeatedly and are being retried", [&shared] { return shared.undos.stuck(); });
-  gauge("crema_requests_in_flight", "Requests being handled", value_of(shared.in_flight));
+  gauge("crema_requests_in_flight", "Requests being handled", value_of(shared.requests.in_flight));
+  gauge("crema_requests_queued", "Requests in the admission queue", value_of(shared.requests.queued));
   const auto usage = std::make_shared<storage::store_usage>();  // read once for all samplers: it asks the file system
   gauge("crema_store_memory_bytes", "Memory used by changes that are in the log but not yet in the data file",
         [usage] { return usage->memory_bytes; });

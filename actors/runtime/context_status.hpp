@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <limits>
 #include <numeric>
 #include <optional>
 #include <string>
@@ -37,6 +38,7 @@ struct bulkhead_status {
   std::atomic<circuit_state> state{circuit_state::closed};
   std::atomic<std::uint32_t> calls{0}, window_failed{0}, window_slow{0}, in_flight{0}, queued{0};
   std::atomic<std::uint64_t> passed{0}, refused{0}, timed_out{0}, failed{0};
+  std::atomic<bool> has_owner{false};                    ///< a bulkhead publishes here, and supervises the partitions
   synchronized<std::optional<circuit_opening>> opening;  ///< the last opening; nullopt if the circuit never opened
 };
 
@@ -46,6 +48,8 @@ struct service_status {
   timestamp restored_at;            ///< of the last restore; set before any actor runs
   /// Until this time on the steady clock, requests that would make a fails_fast() call are rejected.
   std::atomic<std::int64_t> rejects_until_ms{0};
+  /// Likewise while this many calls are in flight or queued.
+  std::atomic<std::int64_t> calls_max{std::numeric_limits<std::int64_t>::max()};
   std::atomic<std::uint64_t> untried_from{0};  ///< no call with this sequence or a later one was sent in this run
   synchronized<std::string> unauthorized;      ///< why the service refused the credentials in its last answer; empty: it did not
 };
@@ -64,7 +68,7 @@ struct context_status {
   std::atomic<std::uint64_t> dead_letters{0};
   std::atomic<std::uint64_t> failing_receivers{0};      ///< call receivers whose last attempt failed
   std::atomic<std::uint64_t> waiting_for_receivers{0};  ///< calls queued for those receivers
-  std::atomic<int> lanes_closed{0};                     ///< partitions that do not take requests yet
+  std::atomic<int> lanes_closed{0};                     ///< partitions that do not take requests yet, or their bulkhead
   std::atomic<std::uint64_t> last_id{0};                ///< highest number allocated
   storage::used_numbers recorded;                       ///< aggregates that have recorded something
   bulkhead_status bulkhead;

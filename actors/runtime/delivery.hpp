@@ -29,6 +29,9 @@ struct delivery {
   delivery& operator=(delivery&&) = default;
   ~delivery();  ///< unless acknowledged, goes back to the receiver's supervisor
 
+  /// Whether nobody waits for it any more. Ask only after it has waited in a queue: see caller::has_gone().
+  bool is_abandoned() const { return client && client->has_gone(); }
+
   message_dispatcher* dispatcher;
   delivery_kind kind;
   completion progress = completion::not_done;  ///< unknown once its step is appended: only the journal can tell more
@@ -42,10 +45,11 @@ struct delivery {
   storage::address correlation;
   trace_context trace;
   bool compensating = false;
-  std::int64_t deadline_ms = 0;   ///< steady clock; 0: none
-  std::int64_t sent_us = 0;       ///< steady clock
-  std::uint64_t depends_on = 0;   ///< the response waits until this record is durable
-  bool may_be_duplicate = false;  ///< a fault may have duplicated it, so the receiver deduplicates
+  std::int64_t deadline_ms = 0;          ///< steady clock; 0: none
+  std::int64_t sent_us = 0;              ///< steady clock
+  std::uint64_t depends_on = 0;          ///< the response waits until this record is durable
+  bool may_be_duplicate = false;         ///< a fault may have duplicated it, so the receiver deduplicates
+  std::shared_ptr<const caller> client;  ///< of a request and its first asks, if known
 
   // request
   bool creates = false;
@@ -56,7 +60,8 @@ struct delivery {
   std::uint64_t replays = 0;  ///< the dead letter that its record removes; 0: none
   // ask
   std::uint64_t ask = 0;
-  std::uint64_t chain = 0;  ///< shared by all asks of one step; 0 if it is not an ask
+  std::uint64_t chain = 0;      ///< shared by all asks of one step; 0 if it is not an ask
+  bool continues_work = false;  ///< an earlier step has already been done for it, so it is served before new work
   caf::actor reply_to;
   value undo_command;
   // message, undo

@@ -71,9 +71,10 @@ rejection unknown_context(std::string_view name, const system_declaration& syste
   const auto near = nearest(name, known);
   std::string all;
   for (const auto k : known) all.append(all.empty() ? "" : ", ").append(k);
-  return bad("target", "names '" + std::string(name.substr(0, 64)) + "', which is not a context of this system; " +
-                           (near.empty() ? "there are: " + all + ", and journal, node, timers, housekeeper, bookkeeper, builder, root."
-                                         : "did you mean '" + std::string(near) + "'?"));
+  return bad("target",
+             "names '" + std::string(name.substr(0, 64)) + "', which is not a context of this system; " +
+                 (near.empty() ? "there are: " + all + ", and journal, node, admission, timers, housekeeper, bookkeeper, builder, root."
+                               : "did you mean '" + std::string(near) + "'?"));
 }
 
 result<fault_target> parse_child(std::string_view text, const context_declaration& c, std::string_view name,
@@ -129,8 +130,8 @@ bool covers(const fault_target& t, std::uint16_t context, std::uint64_t id) {
 result<fault_target> parse_target(std::string_view text, const system_declaration& system, std::uint16_t partitions) {
   if (text == "journal") return fault_target{target_kind::journal};
   if (text == "node") return fault_target{target_kind::node};
-  if (text == "root" || text == "timers" || text == "housekeeper" || text == "builder" || (text == "bookkeeper" && !system.books.empty()) ||
-      (text == "schedules" && !system.schedules.empty()))
+  if (text == "root" || text == "admission" || text == "timers" || text == "housekeeper" || text == "builder" ||
+      (text == "bookkeeper" && !system.books.empty()) || (text == "schedules" && !system.schedules.empty()))
     return fault_target{target_kind::child, 0, 0, 0, std::string(text)};
   if (const auto arrow = text.find("->"); arrow != std::string_view::npos) {
     const auto from = text.substr(0, arrow), to = text.substr(arrow + 2);

@@ -38,12 +38,12 @@ std::vector<std::uint16_t> receivers_behind(const system_declaration& system, st
 
 rejection node_is_stopping() { return rejection::stopped("The node is stopping."); }
 
+}  // namespace
+
 rejection not_running(const context_declaration& context, const context_status& status) {
   return rejection::stopped("The context '" + context.name +
                             (status.stopped ? "' is stopped; try again when it runs." : "' is starting; try again soon."));
 }
-
-}  // namespace
 
 delivery::~delivery() {
   if (!acknowledged) dispatcher->redeliver(std::move(*this));
@@ -123,7 +123,8 @@ std::optional<rejection> message_dispatcher::rejection_of_call(const storage::st
   if (const auto until_ms = status.service.rejects_until_ms.load(), now_ms = shared_.time.steady_ms(); until_ms > now_ms)
     return unavailable("is failing or slow, so its circuit is open", std::min(until_ms - now_ms, limits.open_time.count()));
   const auto queued = status.outbox - static_cast<std::int64_t>(status.waiting_for_receivers);
-  if (queued >= std::int64_t{limits.concurrent_max} + limits.queued_max) return unavailable("has too many calls waiting", 1000);
+  if (queued >= std::min(status.service.calls_max.load(), std::int64_t{limits.concurrent_max} + limits.queued_max))
+    return unavailable("has too many calls waiting", 1000);
   return std::nullopt;
 }
 

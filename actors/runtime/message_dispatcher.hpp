@@ -42,6 +42,9 @@ struct ask_reply {
 using ask_reply_ptr = std::shared_ptr<ask_reply>;
 inline void send_reply(const caf::actor& to, ask_reply&& reply) { send_to(to, std::make_shared<ask_reply>(std::move(reply))); }
 
+/// The rejection by a context that is stopped or starting.
+rejection not_running(const context_declaration& context, const context_status& status);
+
 /// To the relay of a lane that leaves for another shard: a message was recorded.
 struct relay_wakeup {};
 /// To the sweeper of a context: a sweep was recorded.

@@ -129,6 +129,14 @@ class scheduler_policy : public caf::policy::unprofiled {
 
 using scheduler = caf::scheduler::coordinator<scheduler_policy>;
 
+/// Whether the calling actor is the only one that runs or waits to run. Always true in virtual time, which passes only then.
+inline bool is_only_runnable_actor(caf::actor_system& actors) {
+  auto* const own = dynamic_cast<scheduler*>(&actors.scheduler());
+  if (own == nullptr) return true;
+  const std::lock_guard lock(own->data().mutex);
+  return own->data().queue.empty() && own->data().sleepers.size() + 1 >= own->num_workers();
+}
+
 class batch_threads final : public caf::thread_hook {
  public:
   void init(caf::actor_system&) override {}

@@ -30,6 +30,13 @@ void span_recorder::keep(const ended_span& ended, std::int64_t took_us) {
   traces_.record(std::move(s));
 }
 
+void span_recorder::record_queue(const delivery& d, std::int64_t began_us, std::int64_t ended_us, bool refused) {
+  auto own = d.trace;
+  own.span_id = {};
+  record({"queue", command_name(d.payload), d.to.context, d.to.id, own, d.trace.span_id, began_us, ended_us, refused,
+          refused ? name_of(rejection_kind::overloaded) : std::string_view()});
+}
+
 void span_recorder::mark_fault(std::string_view what, const storage::address& to, const trace_context& at, std::uint64_t fault) {
   auto own = at;
   own.span_id = {};

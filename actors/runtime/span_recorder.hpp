@@ -9,6 +9,7 @@
 #include <crema/declaration.hpp>
 #include <crema/placement.hpp>
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/delivery.hpp"
 #include "base/telemetry/trace.hpp"
 #include "storage/journal/record.hpp"
 
@@ -41,6 +42,8 @@ class span_recorder {
 
   /// Records the span if the ring retains such spans.
   void record(const ended_span& ended);
+  /// Records the time that a request or an ask has waited for a slot.
+  void record_queue(const delivery& d, std::int64_t began_us, std::int64_t ended_us, bool refused);
   /// Records in span `at` that a fault fired on the delivery of `what` to `to`. Always retained.
   void mark_fault(std::string_view what, const storage::address& to, const trace_context& at, std::uint64_t fault);
 

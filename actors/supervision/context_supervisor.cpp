@@ -12,9 +12,8 @@
 #include "actors/background/projector.hpp"
 #include "actors/background/sweeper.hpp"
 #include "actors/calls/call_dispatcher.hpp"
-#include "actors/entity/partition_supervisor.hpp"
-#include "actors/messaging/bulkhead.hpp"
 #include "actors/messaging/relay.hpp"
+#include "actors/supervision/bulkhead.hpp"
 #include "actors/supervision/supervisor.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
@@ -27,24 +26,23 @@ namespace {
 struct look_whether_open {};
 constexpr milliseconds look_whether_open_every{2};
 
-// One context's part of the supervision tree: its bulkhead, its partitions, its projector, its call dispatcher, its sweeper and its relays.
-// Starts and stops the context.
+// One context's part of the supervision tree: its bulkhead with the partitions, its projector, its call dispatcher, its sweeper and its
+// relays. Starts and stops the context.
 class context_supervisor : public supervisor {
  public:
   context_supervisor(caf::actor_config& cfg, services& shared, const context_declaration& context, bool running)
-      : supervisor(cfg, shared, context.name + "/"), context_(context), running_(running) {}
+      : supervisor(cfg, shared, context.name + "/", context.name + "/"), context_(context), running_(running) {}
 
-  // one_for_one, because the children share no state. Each partition has its own fence and reloads from disk, the bulkhead answers its
-  // callers when it terminates, and the projector and call dispatcher resume from their stored positions.
+  // one_for_one, because the children share no state. The bulkhead answers its callers when it terminates, and the projector and call
+  // dispatcher resume from their stored positions.
   caf::behavior make_behavior() override {
     supervise(children_of_context());
-    if (parts_.front().is == role::bulkhead) start(0);
     if (running_)
       start_context();
     else
       telemetry::log(telemetry::level::warn, with_program_name("a context stays stopped; see: crema context start"),
                      {{"context", context_.name}});
-    return supervising([this](const context_switch& r) { switch_to(r); },
+    return supervising([this](const context_switch& r) { switch_to(r); }, [this](faults_changed) { notify_of_faults(); },
                        [this](look_whether_open) {
                          if (!running_ || is_stopping()) return;
                          if (shared_.contexts[context_.index].lanes_closed.load() > 0)
@@ -64,9 +62,9 @@ class context_supervisor : public supervisor {
   const char* name() const override { return "crema.context"; }
 
  private:
-  enum class role : std::uint8_t { bulkhead, partition, projector, calls, sweeper, relay };
+  enum class role : std::uint8_t { bulkhead, projector, calls, sweeper, relay };
   struct part {
-    role is = role::partition;
+    role is = role::bulkhead;
     std::uint16_t partition = 0;
   };
 
@@ -80,9 +78,6 @@ class context_supervisor : public supervisor {
     const auto owned = [&](const auto& d) { return d.context == own; };
     auto& slots = shared_.directory;
     if (!context_.service) add(role::bulkhead, 0, "bulkhead", &slots.bulkhead(own));
-    if (context_.state != nullptr)
-      for (std::uint16_t p = 0; p < shared_.settings.partitions; ++p)
-        add(role::partition, p, "partition-" + std::to_string(p), &slots.partition({own, p}));
     if (std::ranges::any_of(shared_.system.views, owned)) add(role::projector, storage::view_partition, "projector", nullptr);
     if (context_.service || std::ranges::any_of(shared_.system.notifications, owned))
       add(role::calls, storage::call_partition, "calls", &slots.calls(own));
@@ -106,12 +101,7 @@ class context_supervisor : public supervisor {
     if (parts_[i].is != role::bulkhead) shared_.journal.set_epoch(guard.where, guard.epoch);
     auto& s = shared_;
     switch (parts_[i].is) {
-      case role::bulkhead: return spawn_bulkhead(*this, {s.time, s.metrics, s.contexts, s.dispatcher}, context_);
-      case role::partition:
-        return spawn_partition_supervisor(*this,
-                                          {s.types, s.settings, s.time, s.store, s.journal, s.random, s.records, s.first_sequence,
-                                           s.contexts, s.undos, s.failed, s.active, s.dispatcher, s.directory, s.for_entities},
-                                          context_, guard);
+      case role::bulkhead: return spawn_bulkhead(*this, s, context_);
       case role::projector:
         return spawn_projector(*this, {s.system, s.types, s.settings, s.time, s.store, s.journal, s.faults, s.spans}, context_, guard,
                                projection_failures_);
@@ -130,8 +120,15 @@ class context_supervisor : public supervisor {
     return {};
   }
 
-  bool may_start(std::size_t i) const override { return parts_[i].is == role::bulkhead || (running_ && !is_stopping()); }
-  void count_failure(std::size_t) override { ++shared_.contexts[context_.index].restarts; }
+  void notify_of_faults() {
+    for (std::size_t i = 0; i < children().size(); ++i) {
+      fire_fault(i);
+      if (parts_[i].is == role::bulkhead) send_to(children()[i].handle, faults_changed{});
+    }
+  }
+
+  bool may_start(std::size_t) const override { return running_ && !is_stopping(); }
+  void on_child_failed(std::size_t, milliseconds) override { ++shared_.contexts[context_.index].restarts; }
 
   // An exception in a view never terminates its context. Each event is attempted poison_attempts times.
   bool is_isolated(std::size_t i, const caf::error& reason) const override {
@@ -157,11 +154,10 @@ class context_supervisor : public supervisor {
     send_after(this, look_whether_open_every, look_whether_open{});
   }
 
-  // In reverse order of their start; the bulkhead stays and refuses at once.
+  // In reverse order of their start.
   void stop_context() {
     shared_.contexts[context_.index].running = false;
     for (auto i = children().size(); i-- > 0;) {
-      if (parts_[i].is == role::bulkhead) continue;
       fence_off(i);
       stop(i);
     }

@@ -12,6 +12,7 @@
 #include "actors/background/housekeeper.hpp"
 #include "actors/background/scheduler.hpp"
 #include "actors/background/timers.hpp"
+#include "actors/messaging/admission.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/reference_copier.hpp"
 #include "actors/supervision/supervisor.hpp"
@@ -22,19 +23,20 @@ namespace crema::actors {
 
 namespace {
 
-// The root of the tree: one supervisor per context, the timers, the housekeeper and, where they are needed, the bookkeeper, the builder,
-// the schedules, the fault keeper, the arrivals from other shards and the reference copier. Exceeding its restart intensity stops the node,
-// which then recovers from disk.
+// The root of the tree: one supervisor per context, the admission queue, the timers, the housekeeper and, where they are needed, the
+// bookkeeper, the builder, the schedules, the fault keeper, the arrivals from other shards and the reference copier. Exceeding its restart
+// intensity stops the node, which then recovers from disk.
 class root_supervisor : public supervisor {
  public:
   root_supervisor(caf::actor_config& cfg, services& shared, std::function<void(const std::string&)> give_up)
-      : supervisor(cfg, shared, ""), give_up_(std::move(give_up)) {}
+      : supervisor(cfg, shared, "", ""), give_up_(std::move(give_up)) {}
 
   // one_for_one: contexts share no memory, and their messages wait in the outbox, so one context's failure need not restart another. All
   // children are permanent.
   caf::behavior make_behavior() override {
     std::vector<child> all;
     for (const auto& c : shared_.system.contexts) all.push_back({c.name});
+    all.push_back({"admission", &shared_.directory.admission});
     all.push_back({"timers", &shared_.directory.timers});
     all.push_back({"housekeeper"});
     if (!shared_.system.books.empty()) all.push_back({"bookkeeper"});
@@ -60,6 +62,7 @@ class root_supervisor : public supervisor {
     if (is_context(i)) return spawn_context_supervisor(*this, shared_, shared_.system.contexts[i], !shared_.contexts[i].stopped);
     auto& s = shared_;
     const auto& which = children()[i].name;
+    if (which == "admission") return spawn_admission(*this, {s.settings, s.time, s.journal, s.spans, s.requests, s.dispatcher});
     if (which == "timers")
       return spawn_timers(*this, {s.types, s.settings, s.time, s.store, s.journal, s.records, s.contexts, s.dispatcher, s.directory});
     if (which == "schedules")

@@ -14,6 +14,7 @@
 #include <crema/record.hpp>
 #include "actors/background/housekeeper.hpp"
 #include "actors/entity/entity.hpp"
+#include "actors/messaging/admission.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/counted_books.hpp"
@@ -76,7 +77,7 @@ struct services {
   std::atomic<bool> closing{false};
   // Counters that every order writes have their own cache lines.
   alignas(64) std::atomic<std::int64_t> active{0};
-  alignas(64) std::atomic<std::int64_t> in_flight{0};  ///< requests through the system facade
+  alignas(64) request_counts requests;
   alignas(64) telemetry::counter rejected_messages;
 
   // Declared last: deliveries destroyed with these members still update the counters above.

@@ -27,7 +27,7 @@ class supervision_registry {
     const std::lock_guard lock(mutex_);
     return entries_;
   }
-  /// Publishes the recent failure times of a supervisor's children. `path` is their prefix: "" for the root, "payment/" for a context.
+  /// Publishes the recent failure times of a supervisor's children. `path`: "" for the root, "payment/", "payment/bulkhead/".
   void show_failures(const std::string& path, std::vector<std::int64_t> at_ms) {
     const std::lock_guard lock(mutex_);
     failures_[path] = std::move(at_ms);

@@ -9,9 +9,10 @@
 
 namespace crema::actors {
 
-supervisor::supervisor(caf::actor_config& cfg, services& shared, std::string path)
+supervisor::supervisor(caf::actor_config& cfg, services& shared, std::string own_path, std::string path)
     : base_actor(cfg),
       shared_(shared),
+      own_path_(std::move(own_path)),
       path_(std::move(path)),
       failures_(shared.settings),
       isolated_failures_(std::numeric_limits<std::uint32_t>::max(), shared.settings.restart_period, shared.settings.backoff_min,
@@ -19,7 +20,7 @@ supervisor::supervisor(caf::actor_config& cfg, services& shared, std::string pat
 
 void supervisor::supervise(std::vector<child> children) {
   children_ = std::move(children);
-  shared_.board.show_failures(path_, {});
+  shared_.board.show_failures(own_path_, {});
   set_down_handler([this](caf::down_msg& m) { on_down(m); });
 }
 
@@ -81,10 +82,10 @@ void supervisor::on_failed(std::size_t i, const caf::error& reason) {
   const auto now = shared_.time.steady_ms();
   auto& counted = is_isolated(i, reason) ? isolated_failures_ : failures_;
   const auto wait = counted.on_failure(now, shared_.random.next());
-  shared_.board.show_failures(path_, {failures_.times_ms().begin(), failures_.times_ms().end()});
+  shared_.board.show_failures(own_path_, {failures_.times_ms().begin(), failures_.times_ms().end()});
   c.last_failure = to_string(reason);
   ++c.restarts;
-  count_failure(i);
+  on_child_failed(i, wait.value_or(milliseconds(0)));
   show(c, "restarting", wait.value_or(milliseconds(0)));
   if (!wait) {
     telemetry::log(telemetry::level::error, "too many restarts; escalating to the parent supervisor",

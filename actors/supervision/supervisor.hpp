@@ -1,4 +1,4 @@
-// The base of root_supervisor and context_supervisor. Supervisors own no business data, so restarts lose none.
+// The base of root_supervisor, context_supervisor and bulkhead. Supervisors own no business data, so restarts lose none.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +15,9 @@ namespace crema::actors {
 /// escalates after too many failures. In OTP terms: one_for_one, with permanent children.
 class supervisor : public base_actor {
  public:
-  /// `path` is the children's prefix in the registry: "" for the root, "payment/" for a context.
-  supervisor(caf::actor_config& cfg, services& shared, std::string path);
+  /// `own_path` and `path` are prefixes in the registry: of this supervisor's failure counts, and of its children. They differ only for a
+  /// bulkhead ("payment/bulkhead/"), whose partitions are named after their context ("payment/").
+  supervisor(caf::actor_config& cfg, services& shared, std::string own_path, std::string path);
 
   void on_exit() override;
 
@@ -38,7 +39,9 @@ class supervisor : public base_actor {
     return handle(
         own...,
         [this](const restart_child& m) {
-          if (!children_[m.which].handle && may_start(m.which)) start(m.which);
+          if (children_[m.which].handle || !may_start(m.which)) return;
+          start(m.which);
+          on_child_restarted(m.which);
         },
         [this](faults_changed) {
           for (std::size_t i = 0; i < children_.size(); ++i) fire_fault(i);
@@ -60,7 +63,9 @@ class supervisor : public base_actor {
   virtual bool may_start(std::size_t) const { return true; }
   /// An isolated failure always restarts the child, and does not count toward any restart intensity.
   virtual bool is_isolated(std::size_t, const caf::error&) const { return false; }
-  virtual void count_failure(std::size_t) {}
+  /// Called with the time until the restart.
+  virtual void on_child_failed(std::size_t, milliseconds) {}
+  virtual void on_child_restarted(std::size_t) {}
   virtual void all_stopped() {}
   /// Called when this child's failure exceeds the restart intensity.
   virtual void escalate(std::size_t) { quit(caf::exit_reason::unhandled_exception); }
@@ -78,7 +83,7 @@ class supervisor : public base_actor {
   void on_down(const caf::down_msg& m);
   void on_failed(std::size_t i, const caf::error& reason);
 
-  const std::string path_;
+  const std::string own_path_, path_;
   std::vector<child> children_;  // in the order of their start
   restart_policy failures_, isolated_failures_;
   std::size_t stopping_ = 0;

@@ -64,6 +64,14 @@ def draw_in_flight(row, file):
     save(figure, file)
 
 
+def draw_overload(row, file):
+    figure, panels = matplotlib.pyplot.subplots(1, 2, figsize=SIZE, sharey=True)
+    for axes, (kind, title) in zip(panels, (("ask", "An ask to a slow context"), ("call", "A call to a slow external service"))):
+        panel(axes, title, "offered load / capacity", "accepted / capacity", row["detail"][kind])
+    panels[0].set_ylim(0, 1.15)
+    save(figure, file)
+
+
 def draw_scale(row, file):
     figure, panels = matplotlib.pyplot.subplots(1, 2, figsize=SIZE)
     for axes, what in zip(panels, ("orders", "reads")):
@@ -78,7 +86,8 @@ def draw_profile(row, file):
     file.write_text(flame.to_svg(row["detail"]["folded"], title), encoding="utf-8")
 
 
-CHARTS = {"curve": draw_curve, "growth": draw_growth, "inflight": draw_in_flight, "profile": draw_profile, "scale": draw_scale}
+CHARTS = {"curve": draw_curve, "growth": draw_growth, "inflight": draw_in_flight, "overload": draw_overload, "profile": draw_profile,
+          "scale": draw_scale}
 
 
 def main(arguments):

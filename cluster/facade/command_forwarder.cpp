@@ -65,8 +65,11 @@ void command_forwarder::set_leader(leadership now) {
   std::unique_lock lock(mutex_);
   if (now.node.empty() && !leader_.node.empty()) lost_leader_ms_ = time_.steady_ms();
   leader_ = std::move(now);
+  const auto abandoned = waiting_.take_if([](const waiting& w) { return w.term == 0 && w.request.client && w.request.client->has_gone(); });
   auto numbers = waiting_.numbers_if([](const waiting& w) { return !w.is_here; });
   lock.unlock();
+  for (const auto& w : abandoned)
+    w.on_answer({without_leader("The client closed its connection before a leader was known", w.progress), {}, false});
   std::sort(numbers.begin(), numbers.end());  // as they came
   for (const auto number : numbers) pass_on(number);
 }
@@ -85,6 +88,7 @@ void command_forwarder::pass_on(std::uint64_t number) {
   std::unique_lock lock(mutex_);
   auto* const w = waiting_.find(number);
   if (w == nullptr || w->is_here || leader_.node.empty() || leader_.term < w->term) return;
+  if (w->term == 0 && time_.steady_ms() > w->deadline_ms) return;  // it has not begun and cannot finish, so tick() refuses it
   const auto to = leader_;
   w->term = to.term;
   w->is_here = to.here != nullptr;
@@ -129,6 +133,8 @@ void command_forwarder::receive_response(forwarded_response a) {
   std::unique_lock lock(mutex_);
   auto* const w = waiting_.find(a.number);
   if (w == nullptr) return;  // it was sent twice
+  last_response_ms_ = time_.steady_ms();
+  answered_up_to_ms_ = std::max(answered_up_to_ms_, w->sent_ms);
   const bool is_done = !a.not_leading && !a.answer.refused;
   if (!is_done && a.term != w->term) return;  // a later attempt may still be carried out
   if (!a.not_leading) return respond_to_caller(lock, a.number, std::move(a.answer));
@@ -185,11 +191,17 @@ void command_forwarder::serve(const std::string& node, forwarded_command command
   });
 }
 
+// A leader that is still answering earlier commands has a queue, and sending this one again would only add to its load. So a command counts
+// as lost only if a later one was answered or the leader is silent, as in RACK (RFC 8985).
+bool command_forwarder::may_be_lost(const waiting& w, std::int64_t now_ms) const {
+  return now_ms - w.sent_ms >= send_again_after_ms &&
+         (w.sent_ms < answered_up_to_ms_ || w.sent_ms == 0 || now_ms - last_response_ms_ >= send_again_after_ms);
+}
+
 void command_forwarder::tick() {
   const auto now_ms = time_.steady_ms();
   std::unique_lock lock(mutex_);
-  auto again = waiting_.numbers_if(
-      [&](const waiting& w) { return !w.is_here && (now_ms >= w.deadline_ms || now_ms - w.sent_ms >= send_again_after_ms); });
+  auto again = waiting_.numbers_if([&](const waiting& w) { return !w.is_here && (now_ms >= w.deadline_ms || may_be_lost(w, now_ms)); });
   if (again.empty()) return;
   const auto late = waiting_.take_if([&](const waiting& w) { return !w.is_here && now_ms >= w.deadline_ms; });
   lock.unlock();

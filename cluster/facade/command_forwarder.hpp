@@ -74,6 +74,7 @@ class command_forwarder : public std::enable_shared_from_this<command_forwarder>
     bool is_here = false;      // the node in this process has it, and will answer
   };
 
+  bool may_be_lost(const waiting& w, std::int64_t now_ms) const;
   void pass_on(std::uint64_t number);
   void receive_response(std::uint64_t number, std::uint64_t term, command_response answer);
   void receive_response(forwarded_response answer);
@@ -89,6 +90,8 @@ class command_forwarder : public std::enable_shared_from_this<command_forwarder>
   mutable std::mutex mutex_;
   leadership leader_;
   std::optional<std::int64_t> lost_leader_ms_;  // the last time
+  std::int64_t last_response_ms_ = 0;           // from another node
+  std::int64_t answered_up_to_ms_ = 0;          // the latest sent_ms of a command that was answered
   open_requests<waiting> waiting_;
   client_sessions served_;
 };

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include <crema/record.hpp>
 #include <crema/result.hpp>
 #include "base/telemetry/trace_context.hpp"
+#include "core/ports/caller.hpp"
 #include "core/stored.hpp"
 
 namespace crema {
@@ -27,6 +29,7 @@ struct command_request {
   /// Set for a webhook. The command becomes a durable message, and the response has no row: it only confirms storage. The message is
   /// dead-lettered if `id` names no aggregate. It has no preconditions, and is not deduplicated.
   bool is_external_fact = false;
+  std::shared_ptr<const caller> client = {};  ///< set: if it has gone while the request is queued, the request is dropped
 };
 
 struct command_response {

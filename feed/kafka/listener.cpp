@@ -89,7 +89,7 @@ class connection : public std::enable_shared_from_this<connection> {
     deadline_.expires_after(std::chrono::seconds(1));
     deadline_.async_wait([weak = weak_from_this()](const error_code& ec) {
       if (const auto self = weak.lock(); self && !ec && self->is_waiting_)
-        self->socket_.may_have_executed() ? self->close() : self->watch_peer();
+        self->socket_.peer()->has_gone() ? self->close() : self->watch_peer();
     });
   }
 

@@ -11,7 +11,6 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl/context.hpp>
-#include <boost/asio/thread_pool.hpp>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -29,6 +28,7 @@
 #include "http/access/authenticator.hpp"
 #include "http/access/issuer.hpp"
 #include "http/access/limits.hpp"
+#include "http/connection/query_pool.hpp"
 #include "http/connection/request_telemetry.hpp"
 #include "http/handlers/pending_rows.hpp"
 #include "http/handlers/router.hpp"
@@ -103,9 +103,9 @@ class engine : public std::enable_shared_from_this<engine> {
   pending_rows pending;
   const std::unique_ptr<identity::audit_log> audit;  ///< null: there is none
   request_telemetry recorder;
-  std::optional<net::thread_pool> slow{std::in_place, 1};
+  std::optional<query_pool> slow{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
   /// The pool for queries that must not run on an I/O thread. Queries that wait for other nodes have a separate pool.
-  net::thread_pool& pool_for(const query_port& facade);
+  query_pool& pool_for(const query_port& facade);
 
   std::atomic<std::size_t> in_flight{0}, streams{0}, connections{0};
 
@@ -134,7 +134,7 @@ class engine : public std::enable_shared_from_this<engine> {
   std::atomic<std::size_t> refusing_{0};
 
   std::once_flag began_to_wait_;
-  std::optional<net::thread_pool> waiting_;  // for queries that wait for other nodes; created on first use
+  std::optional<query_pool> waiting_;  // for queries that wait for other nodes; created on first use
 
   mutable std::mutex tls_mutex_;
   std::shared_ptr<net::ssl::context> tls_;

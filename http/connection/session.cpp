@@ -362,7 +362,7 @@ void session::route_reader() {
   begin_waiting();
   no_deadline();  // the request stays as it is meanwhile
   const auto work = [this] { return find_route(); };
-  off_loop(engine_->pool_for(at_->facade), work, [this](action todo) { execute_action(std::move(todo)); });
+  start_off_loop(engine_->pool_for(at_->facade), work, [this](action todo) { execute_action(std::move(todo)); });
 }
 
 action session::find_route() const {
@@ -405,6 +405,7 @@ void session::execute_action(action a) {
 void session::ask(ask_plan plan) {
   set_deadline_ms(engine_->settings.request_time_limit_ms + 1000);
   auto command = std::move(plan.command);
+  command.client = socket_.peer();
   plan_.emplace(std::move(plan));
   try {
     at_->facade.ask(std::move(command), back_on_loop([this](const command_response& answer) { on_answer(answer); }));
@@ -414,7 +415,8 @@ void session::ask(ask_plan plan) {
 void session::on_answer(const command_response& answer) {
   if (answer.refused && plan_->command.id && at_->facade.queries_wait(plan_->command.id)) {  // to say why, its row may be read
     no_deadline();
-    return run_in_background({[this, answer] { return answered(*at_, request_, *plan_, answer); }});
+    const auto work = [this, answer] { return guarded([&] { return answered(*at_, request_, *plan_, answer); }); };
+    return off_loop(engine_->pool_for(at_->facade), work, [this](response r) { answer_waiting(std::move(r)); });
   }
   if (plan_->wait_s > 0)
     if (auto wait = wait_after(*at_, request_, *plan_, answer)) return await_result(std::move(*wait));
@@ -425,7 +427,7 @@ void session::await_result(wait_plan plan) {
   const auto respond_now = [&] { answer_waiting(guarded([&] { return plan.respond(plan.row); })); };
   if (engine_->draining()) return respond_now();
   const auto run = [weak = std::weak_ptr(engine_), &loop = loop_, &facade = at_->facade](std::function<void()> work, bool may_block) {
-    if (const auto e = weak.lock()) may_block ? net::post(e->pool_for(facade), std::move(work)) : loop.hand_over(e, std::move(work));
+    if (const auto e = weak.lock()) may_block ? e->pool_for(facade).post(std::move(work)) : loop.hand_over(e, std::move(work));
   };
   const auto done =
       back_on_loop([this](const std::optional<stored_row>& row) { answer_waiting(guarded([&] { return wait_->respond(row); })); });
@@ -443,16 +445,24 @@ void session::end_wait_early() {
 void session::run_in_background(background_plan plan) {
   auto& pool = at_ != nullptr ? engine_->pool_for(at_->facade) : *engine_->slow;
   auto work = [this, run = std::move(plan.run)] { return guarded(run); };
-  off_loop(pool, std::move(work), [this](response r) { answer_waiting(std::move(r)); });
+  start_off_loop(pool, std::move(work), [this](response r) { answer_waiting(std::move(r)); });
 }
 
 void session::operate(operation_plan plan) {
   try {
     plan.start(back_on_loop([this](const make_response& make) {
-      request_.may_have_executed = socket_.may_have_executed();
+      request_.client_has_gone = socket_.peer()->has_gone();
       answer_waiting(guarded([&] { return make(request_); }));
     }));
   } catch (const std::exception& e) { answer_waiting(failed(e)); }
+}
+
+std::function<void(std::function<void()>)> session::on_loop_afterwards() {
+  return [self = shared_from_this(), turn = turn_, during = phase_](std::function<void()> then) {
+    net::post(self->socket_.get_executor(), [self, turn, during, then = std::move(then)] {
+      if (self->turn_ == turn && self->phase_ == during) then();
+    });
+  };
 }
 
 void session::begin_waiting() {

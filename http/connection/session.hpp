@@ -105,13 +105,23 @@ class session : public std::enable_shared_from_this<session> {
   /// Runs `work` in the pool, and `then` with its result on the loop, unless the session has gone on meanwhile. Holds the session, so both
   /// may capture `this`. `work` may read the request: the caller has set no_deadline(), so that the watchdog does not go on to the next.
   template <class Work, class Then>
-  void off_loop(net::thread_pool& pool, Work work, Then then) {
-    net::post(pool, [self = shared_from_this(), turn = turn_, during = phase_, work = std::move(work), then]() mutable {
-      net::post(self->socket_.get_executor(), [self, turn, during, then, made = work()]() mutable {
-        if (self->turn_ == turn && self->phase_ == during) then(std::move(made));
-      });
+  void off_loop(query_pool& pool, Work work, Then then) {
+    pool.post([finish = on_loop_afterwards(), work = std::move(work), then]() mutable {
+      finish([then, made = work()]() mutable { then(std::move(made)); });
     });
   }
+  /// Like off_loop(), for the first work of a request. The request is refused if the pool is overloaded, or its client leaves while it
+  /// waits.
+  template <class Work, class Then>
+  void start_off_loop(query_pool& pool, Work work, Then then) {
+    const bool queued = pool.try_post([this, finish = on_loop_afterwards(), work = std::move(work), then](bool has_waited) mutable {
+      if (has_waited && socket_.peer()->has_gone()) return finish([this] { answer_waiting(render(caller_has_gone(), request_)); });
+      finish([then, made = work()]() mutable { then(std::move(made)); });
+    });
+    if (!queued) answer_waiting(render(rejection::overloaded("Too many slow queries are waiting."), request_));
+  }
+  /// Returns a function for any thread that holds the session, and runs its argument on the loop unless the session has gone on.
+  std::function<void(std::function<void()>)> on_loop_afterwards();
 
   // Writing.
   void write(response r, framing f = framing::length);

@@ -93,7 +93,7 @@ std::pair<response, bool> session::take_chunk(response into, const chunk_produce
 void session::respond_chunked(chunked_plan plan) {
   const auto pieces = std::make_shared<chunk_producer>(std::move(plan.next));
   auto work = [this, pieces, head = std::move(plan.head)]() mutable { return take_chunk(std::move(head), *pieces); };
-  off_loop(engine_->pool_for(at_->facade), std::move(work), [this, pieces](std::pair<response, bool> taken) {
+  start_off_loop(engine_->pool_for(at_->facade), std::move(work), [this, pieces](std::pair<response, bool> taken) {
     auto& [first, more] = taken;
     if (!more) return answer_waiting(std::move(first));
     stop_waiting();

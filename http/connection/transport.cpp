@@ -50,9 +50,15 @@ std::shared_ptr<boost::asio::ssl::context> make_tls(const server_settings& s) {
   return {whole, made};
 }
 
-bool transport::may_have_executed() {
-  pollfd asked{socket_.native_handle(), POLLRDHUP, 0};
-  return ::poll(&asked, 1, 0) > 0;
+bool transport::remote_end::has_gone() const {
+  const std::lock_guard lock(mutex_);
+  pollfd asked{descriptor_, POLLRDHUP, 0};
+  return descriptor_ < 0 || ::poll(&asked, 1, 0) > 0;
+}
+
+void transport::remote_end::forget() {
+  const std::lock_guard lock(mutex_);
+  descriptor_ = -1;
 }
 
 }  // namespace crema::http

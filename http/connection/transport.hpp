@@ -8,11 +8,13 @@
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/write.hpp>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "base/tls/certificates.hpp"
+#include "core/ports/caller.hpp"
 #include "http/connection/engine.hpp"
 #include "http/settings.hpp"
 
@@ -21,6 +23,7 @@ namespace crema::http {
 class transport {
  public:
   explicit transport(tcp_socket socket) : socket_(std::move(socket)) {}
+  ~transport() { peer_->forget(); }
 
   executor get_executor() { return socket_.get_executor(); }
   /// The underlying socket.
@@ -59,15 +62,29 @@ class transport {
     if (socket_.available(ec) > 0) return true;
     return tls_ && (SSL_has_pending(tls_->native_handle()) == 1 || BIO_ctrl_pending(SSL_get_rbio(tls_->native_handle())) > 0);
   }
-  /// Whether the peer has closed or half-closed the connection, even if input is still unread.
-  bool may_have_executed();
+  /// The other side. It has gone once it has closed or half-closed the connection, even if input is still unread. It may outlive this.
+  std::shared_ptr<const caller> peer() const { return peer_; }
   void close() {
+    peer_->forget();
     boost::system::error_code ec;
     socket_.close(ec);
   }
 
  private:
+  class remote_end final : public caller {
+   public:
+    explicit remote_end(int descriptor) : descriptor_(descriptor) {}
+    bool has_gone() const override;
+    /// Call it before the descriptor is closed, since its number may then be reused.
+    void forget();
+
+   private:
+    mutable std::mutex mutex_;
+    int descriptor_;
+  };
+
   tcp_socket socket_;
+  const std::shared_ptr<remote_end> peer_ = std::make_shared<remote_end>(socket_.native_handle());
   std::shared_ptr<net::ssl::context> context_;  // outlives what was made of it
   std::optional<net::ssl::stream<tcp_socket&>> tls_;
 };

@@ -183,7 +183,7 @@ operation_plan unless_reader_leaves(const site& s, const std::string& name, oper
     taking.start([&s, name, done](const make_response& make) {
       done([&s, name, make](const request& now) {
         auto batch = make(now);
-        if (now.may_have_executed) hand_back(s, name, now, batch);
+        if (now.client_has_gone) hand_back(s, name, now, batch);
         return batch;
       });
     });

@@ -22,7 +22,7 @@ void request::clear() {
             x_forwarded_prefix, forwarded, transfer_encoding, accept_encoding, origin, access_control_request_method, sec_fetch_site,
             crema_read, cookie, crema_page, prefer, guest_key, all_headers);
   host_count = 0;
-  may_have_executed = has_guest_key = has_idempotency_key = idempotency_key_repeats = has_transfer_encoding = false;
+  client_has_gone = has_guest_key = has_idempotency_key = idempotency_key_repeats = has_transfer_encoding = false;
 }
 
 std::string_view take(std::string_view& rest, char separator) noexcept {

@@ -49,12 +49,12 @@ struct request {
   bool has_transfer_encoding = false;
 
   // Set by the session.
-  std::string remote_address;      ///< of the peer, numeric
-  std::string certificate_name;    ///< from the verified client certificate; empty: none
-  std::string local_authority;     ///< "127.0.0.1:8080": stands in where no usable Host was sent
-  bool trusted_peer = false;       ///< X-Forwarded-* and Forwarded are trusted
-  bool over_tls = false;           ///< or is sent there
-  bool may_have_executed = false;  ///< the peer had disconnected when an operation_plan ended
+  std::string remote_address;    ///< of the peer, numeric
+  std::string certificate_name;  ///< from the verified client certificate; empty: none
+  std::string local_authority;   ///< "127.0.0.1:8080": stands in where no usable Host was sent
+  bool trusted_peer = false;     ///< X-Forwarded-* and Forwarded are trusted
+  bool over_tls = false;         ///< or is sent there
+  bool client_has_gone = false;  ///< the peer had disconnected when an operation_plan ended
   trace_context trace;
   timestamp now;
   std::int64_t ticks_ms = 0;                          ///< monotonic, for time-based limits

@@ -65,7 +65,8 @@ inline void check_at_rest(stepped_node& n) {
     CHECK(s.contexts[i].bulkhead.queued == 0);
   }
   CHECK(s.dispatcher.compensations() == 0);
-  CHECK(s.in_flight == 0);
+  CHECK(s.requests.in_flight == 0);
+  CHECK(s.requests.queued == 0);
   CHECK(n.node().ready());
   check_disk(n);
 }

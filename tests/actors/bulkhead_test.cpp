@@ -2,6 +2,7 @@
 #include <caf/send.hpp>
 
 #include "tests/actors/scenarios.hpp"
+#include "tests/support/leaving_caller.hpp"
 
 namespace crema::bulkhead_test {
 
@@ -38,6 +39,11 @@ std::shared_ptr<stepped_node::pending> transfer_of_a_new_account(stepped_node& n
   return p;
 }
 
+bool is_refused(const stepped_node::pending& p) {
+  return p.answers == 1 && p.answer->refused && p.answer->refused->kind == rejection_kind::overloaded &&
+         p.answer->refused->retry_after_ms > 0;
+}
+
 }  // namespace
 
 TEST_CASE("bulkhead: given one slot and one queued ask, when a third arrives, then it is rejected immediately and the others run in turn") {
@@ -61,25 +67,119 @@ TEST_CASE("bulkhead: given one slot and one queued ask, when a third arrives, th
   check_at_rest(n);
 }
 
-TEST_CASE("bulkhead: given a full bulkhead, when a queued ask's deadline passes, then it times out without being handled") {
+TEST_CASE("bulkhead: given queued asks that can no longer finish, then they are refused without being handled") {
   bulkhead_node n(gated(milliseconds(450), 1, 10));
   const auto a = transfer_of_a_new_account(n, "a"), b = transfer_of_a_new_account(n, "b"), c = transfer_of_a_new_account(n, "c");
   const auto hasty = transfer_of_a_new_account(n, "d", milliseconds(100));
   n.advance(milliseconds(110));
-  REQUIRE(hasty->answers == 1);  // although it is queued behind asks with later deadlines
-  CHECK(hasty->answer->refused->kind == rejection_kind::timed_out);
+  CHECK(is_refused(*hasty));  // although it is queued behind asks with later deadlines
   n.advance(milliseconds(345));
   CHECK(a->ok());
-  n.advance(milliseconds(100));
-  REQUIRE(c->answers == 1);
-  CHECK(c->answer->refused->kind == rejection_kind::timed_out);
-  REQUIRE(b->answers == 1);
-  CHECK(b->answer->refused->kind == rejection_kind::timed_out);  // admitted with its remaining time
-  n.advance(milliseconds(2000));
-  CHECK(n.row<ledger>("ledger", 1)->entries == 1);
+  CHECK(is_refused(*b));  // 50 ms are left, and the partner has just needed 450
+  CHECK(is_refused(*c));
+  CHECK(n.bulkhead().passed == 1);
+  CHECK(n.bulkhead().window_failed == 0);
   CHECK(all_rows<ledger>(n, "ledger").size() == 1);
   check_accounts(n);
   check_at_rest(n);
+}
+
+TEST_CASE("bulkhead: given an ask with less time than the partner recently needed, then it is refused at once, but not for ever") {
+  bulkhead_node n(gated(milliseconds(200)));
+  transfer_of_a_new_account(n, "a");
+  n.advance(milliseconds(200));
+  CHECK(is_refused(*transfer_of_a_new_account(n, "b", milliseconds(199))));
+  n.advance(milliseconds(500));
+  CHECK_FALSE(transfer_of_a_new_account(n, "c", milliseconds(199))->done());
+  CHECK(n.bulkhead().passed == 2);
+}
+
+TEST_CASE("bulkhead: given an ask that times out because it was queued, then it keeps its slot and does not count against the partner") {
+  auto s = gated(milliseconds(10));
+  s.faults_enabled = true;
+  s.contexts["ledger"].bulkhead.consecutive_errors = 1;
+  bulkhead_node n(s);
+  for (int i = 0; i < 20; ++i) {
+    transfer_of_a_new_account(n, "quick");
+    n.advance(milliseconds(10));
+  }
+  REQUIRE(n.node().add_fault({{"target", "ledger"}, {"kind", "slow"}, {"delayMinMs", 300}, {"delayMaxMs", 300}}));
+  const auto a = transfer_of_a_new_account(n, "a"), b = transfer_of_a_new_account(n, "b");
+  n.advance(milliseconds(510));
+  CHECK(a->ok());
+  REQUIRE(b->done());
+  CHECK(b->answer->refused->kind == rejection_kind::timed_out);
+  CHECK(n.bulkhead().in_flight == 1);
+  n.advance(milliseconds(100));
+  CHECK(n.bulkhead().state == actors::circuit_state::closed);
+  check_accounts(n);
+  check_at_rest(n);
+}
+
+TEST_CASE("bulkhead: given queued work whose client has gone, then it is dropped, in the bulkhead and behind a busy aggregate") {
+  bulkhead_node n(gated(milliseconds(100)));
+  const auto client = std::make_shared<leaving_caller>();
+  const auto send = [&](std::optional<std::uint64_t> id) {
+    command_request r;
+    r.id = id;
+    r.command = value::of(transfer{1, "t", "l"});
+    r.client = client;
+    const auto p = n.send(std::move(r));
+    n.run_until_idle();
+    return p;
+  };
+  const auto begun = send({}), in_bulkhead = send({}), behind_aggregate = send(1);
+  client->gone = true;
+  n.advance(milliseconds(101));
+  CHECK(begun->ok());
+  CHECK(is_refused(*in_bulkhead));
+  CHECK(is_refused(*behind_aggregate));
+  CHECK(n.bulkhead().passed == 1);
+  CHECK(n.bulkhead().refused == 1);
+  check_at_rest(n);
+}
+
+TEST_CASE("bulkhead: given a queue of new requests, then the ask of a request that has begun is served first") {
+  bulkhead_node n(gated(milliseconds(100), 1, 10));
+  const auto running = transfer_of_a_new_account(n, "a"), queued = transfer_of_a_new_account(n, "b");
+  auto message = std::make_shared<actors::delivery>(n.shared().dispatcher, actors::delivery_kind::ask);
+  message->to = {0, 100, {}};
+  message->payload = value::of(transfer{1, "t", "c"});
+  n.shared().dispatcher.deliver(std::move(message));  // an account that was itself asked now asks a ledger
+  n.run_until_idle();
+  REQUIRE(n.bulkhead().queued == 2);
+  n.advance(milliseconds(210));
+  CHECK(running->ok());
+  CHECK_FALSE(queued->done());
+  n.advance(milliseconds(100));
+  CHECK(queued->ok());
+}
+
+TEST_CASE("bulkhead: given a crashed partition, then an ask waits for its restart if that leaves enough time, and is refused otherwise") {
+  auto s = gated(milliseconds(10));
+  s.partitions = 1;
+  s.backoff_min = s.backoff_max = milliseconds(200);  // with jitter, at least 100
+  bulkhead_node n(s);
+  caf::anon_send_exit(n.shared().directory.partition({ledgers, 0}).get(), caf::exit_reason::kill);
+  n.run_until_idle();
+  const auto hasty = transfer_of_a_new_account(n, "a", milliseconds(90)), patient = transfer_of_a_new_account(n, "b");
+  REQUIRE(is_refused(*hasty));
+  CHECK(hasty->answer->refused->retry_after_ms >= 100);
+  CHECK(n.bulkhead().queued == 1);
+  n.advance(milliseconds(220));
+  CHECK(patient->ok());
+  check_accounts(n);
+  check_at_rest(n);
+}
+
+TEST_CASE("bulkhead: given partitions that keep crashing, then the circuit opens without any ask") {
+  auto s = gated(milliseconds(10));
+  s.faults_enabled = true;
+  bulkhead_node n(s);
+  REQUIRE(n.node().add_fault({{"target", "ledger/partition-0"}, {"kind", "crash"}, {"count", 4}}));
+  n.advance(milliseconds(200));
+  REQUIRE(n.bulkhead().state == actors::circuit_state::open);
+  CHECK(n.bulkhead().opening.get()->last_error == "'ledger/partition-0' has crashed.");
 }
 
 TEST_CASE(
@@ -146,12 +246,13 @@ TEST_CASE(
 }
 
 TEST_CASE("bulkhead: given an open circuit and no free slot, then an ask is rejected immediately instead of being queued") {
-  auto s = gated(milliseconds(400), 5, 100);
+  auto s = gated(milliseconds(600), 5, 100);
   s.contexts["ledger"].bulkhead.window_calls_min = 2;
   bulkhead_node n(s);
-  // Two asks have short deadlines. They time out first, and open the circuit while the other slots are in use.
+  // Two asks time out first, and open the circuit while the other slots are in use.
   std::vector<std::shared_ptr<stepped_node::pending>> slow;
-  for (int i = 0; i < 2; ++i) slow.push_back(transfer_of_a_new_account(n, "l", milliseconds(50)));
+  for (int i = 0; i < 2; ++i) slow.push_back(transfer_of_a_new_account(n, "l"));
+  n.advance(milliseconds(450));
   for (int i = 0; i < 8; ++i) slow.push_back(transfer_of_a_new_account(n, "l" + std::to_string(i)));
   CHECK(n.bulkhead().in_flight == 5);
   CHECK(n.bulkhead().queued == 5);

@@ -34,6 +34,18 @@ circuit_breaker opened(const bulkhead_settings& s, std::int64_t now = 0) {
 
 }  // namespace
 
+TEST_CASE("circuit breaker: given only failures for a whole call timeout, then earlier successes do not keep it closed") {
+  auto s = figures();
+  s.call_timeout = milliseconds(200);
+  circuit_breaker b(s);
+  report(b, 0, 100, call_result::success);
+  const auto [at_ms, failures] = GENERATE(std::pair(199, 20), std::pair(200, 9));
+  report(b, at_ms, failures, call_result::failure);
+  CHECK(b.state() == circuit_state::closed);
+  report(b, 200, 1, call_result::failure);
+  CHECK(b.state() == circuit_state::open);
+}
+
 TEST_CASE("circuit breaker: given fewer calls than the rates need, when all of them fail, then it stays closed, the next one opens it") {
   circuit_breaker b(figures());
   report(b, 0, 9, call_result::failure);

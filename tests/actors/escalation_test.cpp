@@ -31,18 +31,23 @@ actors::runtime_settings impatient() {
 
 }  // namespace
 
-TEST_CASE("escalation: a child is restarted alone up to the intensity, and one more failure restarts its whole context") {
+TEST_CASE("escalation: a child is restarted alone up to the intensity, and one more failure restarts its supervisor") {
   stepped_node n(test_system(), impatient());
   n.run_until_idle();
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
   kill_again_and_again(n, 0, 3);
   n.advance(milliseconds(50));
   CHECK(n.shared().board.all().at("account/partition-0").restarts == 3);
-  CHECK(n.shared().board.all().at("account").restarts == 0);
+  CHECK(n.shared().board.all().at("account/bulkhead").restarts == 0);
   kill_again_and_again(n, 0, 1);
   n.advance(milliseconds(50));
-  CHECK(n.shared().board.all().at("account").restarts == 1);
+  CHECK(n.shared().board.all().at("account/bulkhead").restarts == 1);
   CHECK(n.shared().board.all().at("account/partition-0").restarts == 0);
+  CHECK(n.shared().board.all().at("account").restarts == 0);
+  kill_again_and_again(n, 0, 12);
+  n.advance(milliseconds(50));
+  CHECK(n.shared().board.all().at("account").restarts == 1);
+  CHECK(n.shared().board.all().at("account/bulkhead").restarts == 0);
   CHECK(n.failed_with.empty());
   CHECK_FALSE(n.ask("account", 1, deposit{1, "b"}).refused);
   check_accounts(n);
@@ -58,7 +63,7 @@ TEST_CASE("escalation: failures that are further apart than the period do not es
     kill_again_and_again(n, 0, 1);
     n.advance(milliseconds(400));
   }
-  CHECK(n.shared().board.all().at("account").restarts == 0);
+  CHECK(n.shared().board.all().at("account/bulkhead").restarts == 0);
   CHECK(n.shared().board.all().at("account/partition-0").restarts == 10);
 }
 
@@ -66,10 +71,10 @@ TEST_CASE("escalation: given a context that exceeds the restart intensity, then 
   stepped_node n(test_system(), impatient());
   n.run_until_idle();
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
-  kill_again_and_again(n, 0, 12);
+  kill_again_and_again(n, 0, 4 * 4 * 4 - 1);  // each of three supervisors tolerates three failures
   n.advance(milliseconds(50));
   CHECK(n.failed_with.empty());
-  kill_again_and_again(n, 0, 4);
+  kill_again_and_again(n, 0, 1);
   CHECK(n.failed_with.find("account") != std::string::npos);
   CHECK(n.failed_with.find("restartIntensity") != std::string::npos);
   n.crash();

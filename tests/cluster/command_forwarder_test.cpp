@@ -8,6 +8,7 @@
 #include "core/codec.hpp"
 #include "tests/http/fake_facade.hpp"
 #include "tests/support/hand_clock.hpp"
+#include "tests/support/leaving_caller.hpp"
 
 namespace crema::cluster::command_forwarder_test {
 
@@ -43,6 +44,7 @@ struct two_nodes {
     command_request r;
     r.command = value::of(fake::place_cup{"010", 2});
     r.idempotency = key;
+    r.client = client;
     r.trace = parse_traceparent("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01").value();
     at.ask(std::move(r), [answer](command_response a) {
       CHECK_FALSE(answer->has_value());  // once
@@ -58,6 +60,7 @@ struct two_nodes {
 
   const system_declaration system = fake::make_system();
   hand_clock time;
+  const std::shared_ptr<leaving_caller> client = std::make_shared<leaving_caller>();
   std::deque<sent> under_way;
   std::shared_ptr<command_forwarder> n1 = make("n1", 1), n2 = make("n2", 2);
 };
@@ -104,6 +107,40 @@ TEST_CASE("command forwarder: given no leader, when one is elected in time, then
   all.deliver();
   REQUIRE(answer->has_value());
   CHECK_FALSE((*answer)->refused);
+}
+
+TEST_CASE("command forwarder: given a command whose client or time has gone before a leader is known, then it is never sent") {
+  two_nodes all;
+  const auto answer = all.order(*all.n1);
+  if (GENERATE(false, true))
+    all.client->gone = true;
+  else
+    all.time.ms += 5001;
+  all.lead(2, "n2", std::make_shared<fake::facade>());
+  all.pass(0);
+  CHECK(all.under_way.empty());
+  REQUIRE(answer->has_value());
+  CHECK((*answer)->refused->kind == stopped);
+}
+
+TEST_CASE("command forwarder: given a leader that is still answering earlier commands, then a later one is not sent again") {
+  two_nodes all;
+  const auto node = std::make_shared<fake::facade>();
+  node->how = fake::facade::mode::hold;
+  all.lead(1, "n2", node);
+  all.pass(1);
+  all.order(*all.n1);
+  all.deliver();
+  all.pass(10);
+  all.order(*all.n1);
+  const auto second = std::exchange(all.under_way, {});
+  all.pass(400);
+  node->release();
+  all.deliver();
+  all.pass(499);
+  CHECK(all.under_way.empty());
+  all.pass(1);  // now the leader has been silent
+  CHECK(all.under_way.size() == second.size());
 }
 
 TEST_CASE("command forwarder: given no leader, when a command times out, then its outcome is not done") {

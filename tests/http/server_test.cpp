@@ -481,6 +481,45 @@ TEST_CASE("server: near the connection limit, the idle timeout is shorter, and i
   CHECK(first.until("200 OK", 2));
 }
 
+TEST_CASE("server: a command's queue can tell that its client has gone") {
+  running s;
+  s.facade.how = fake::facade::mode::hold;
+  std::optional<client> c(s.start());
+  c->send(post(order));
+  REQUIRE(s.facade.wait_held(1));
+  const auto waiting = s.facade.held.front().first.client;
+  CHECK_FALSE(waiting->has_gone());
+  c.reset();
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  while (!waiting->has_gone() && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
+  CHECK(waiting->has_gone());
+  s.facade.release();
+}
+
+TEST_CASE("server: a slow query is dropped if its client has gone while it waited for the thread") {
+  std::promise<void> began, released;
+  std::atomic<int> queries{0};
+  running s;
+  s.settings.threads = 1;
+  s.settings.deep_offset = 0;
+  s.facade.on_list = [&, until = released.get_future().share()] {
+    if (++queries == 1) began.set_value();
+    until.wait_for(std::chrono::seconds(5));
+  };
+  const auto port = s.start();
+  client first(port), leaving(port), probe(port);
+  first.send(get("/cups?page=2"));
+  began.get_future().wait();
+  leaving.send(get("/cups?page=2"));
+  leaving.half_close();
+  probe.send(get("/actuator/health") + get("/actuator/health"));  // the only I/O thread has then seen the request before it
+  REQUIRE(probe.until("200 OK", 2));
+  released.set_value();
+  CHECK(first.until("200 OK"));
+  CHECK(leaving.until("closed its connection"));
+  CHECK(queries == 1);
+}
+
 TEST_CASE("server: in-flight and rate limits refuse at once") {
   running s;
   s.settings.in_flight_max = 1;

@@ -150,7 +150,8 @@ class shard_site {
     for (shard_id shard = 0; shard < shards_; ++shard) {
       auto* const n = actors_of(shard);
       if (n == nullptr) return "shard " + std::to_string(shard) + " has no leader";
-      if (has_work(*n) || n->disk()->read()->count(storage::table::outbox) > 0 || n->shared().in_flight > 0) return "messages still wait";
+      if (has_work(*n) || n->disk()->read()->count(storage::table::outbox) > 0 || n->shared().requests.in_flight > 0)
+        return "messages still wait";
     }
     return {};
   }

@@ -1,7 +1,7 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
 from suite.rows import (access, again, author, before, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances,
-                        kafka, messages, outage, pages, paid, post, profile, query, restore, rival, scale, single, stored, waiting)
+                        kafka, messages, outage, overload, pages, paid, post, profile, query, restore, rival, scale, single, stored, waiting)
 
 ROWS = {
     "post": post.measure,
@@ -24,6 +24,7 @@ ROWS = {
     "restore": restore.measure,
     "connections": connections.measure,
     "inflight": inflight.measure,
+    "overload": overload.measure,
     "access": access.measure,
     "cluster": cluster.measure,
     "failover": cluster.measure_failover,

@@ -57,7 +57,7 @@ def measure(bench):
     if allow_open_files(calls + OTHER_FILES) < calls + OTHER_FILES:
         raise MeasuredWrongly(f"{calls + OTHER_FILES} open files are needed: raise `ulimit -Hn`")
     answered_meanwhile = DEFAULT_PLACES * 1000 // DELAY_MS * (bench.seconds + SPARE_S) + DEFAULT_PLACES
-    long_queue = {"stripe.bulkhead.maxQueued": calls + answered_meanwhile}
+    long_queue = {"stripe.bulkhead.maxQueued": calls + answered_meanwhile, "stripe.queueWaitMaxMs": 3_600_000}
     all_places = {"stripe.bulkhead.maxConcurrent": calls, "stripe.bulkhead.callTimeoutMs": HELD_MS}
     rounds = measure_in_turn(
         bench, "waiting",

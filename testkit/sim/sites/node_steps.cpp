@@ -25,7 +25,7 @@ std::string why_not_converged(testing::virtual_node& n) {
   if (const auto left = now->count(storage::table::outbox); left > 0) return std::to_string(left) + " messages in the outbox";
   if (const auto left = now->count(storage::table::timers); left > 0) return std::to_string(left).append(timers_wait);
   if (s.dispatcher.compensations() != 0) return std::to_string(s.dispatcher.compensations()) + " compensations under way";
-  if (s.in_flight != 0) return std::to_string(s.in_flight) + " requests in flight";
+  if (s.requests.in_flight != 0) return std::to_string(s.requests.in_flight) + " requests in flight";
   for (const auto& c : n.system().contexts) {
     const auto& at = s.contexts[c.index];
     const auto in = [&](auto what) { return c.name + ": " + what; };

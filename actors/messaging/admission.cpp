@@ -1,0 +1,100 @@
+#include "actors/messaging/admission.hpp"
+
+#include <algorithm>
+#include <deque>
+
+#include "actors/runtime/scheduler_policy.hpp"
+#include "core/admission_control.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+struct check_again {};
+constexpr milliseconds check_again_after{1};
+constexpr std::int64_t rate_sample_us = 100'000;  // spans several commits, since each starts many requests at once
+
+class admission : public base_actor {
+ public:
+  admission(caf::actor_config& cfg, const admission_dependencies& shared) : base_actor(cfg), shared_(shared) {}
+
+  caf::behavior make_behavior() override {
+    return handle([this](queued_request& r) { receive(std::move(r)); }, [this](requests_answered) { start_requests(0); },
+                  [this](check_again) {
+                    will_check_ = false;
+                    const bool is_idle = is_only_runnable_actor(home_system()) && shared_.journal.depth() < shared_.settings.queue_above;
+                    start_requests(is_idle ? running_max_ / 2 + 1 : 0);
+                  });
+  }
+
+  void on_exit() override { queue_.clear(); }
+
+  const char* name() const override { return "crema.admission"; }
+
+ private:
+  // A request may spend half of its time in the queue.
+  static std::int64_t latest_start_us(const queued_request& r) { return (r.since_us + r.request->deadline_ms * 1000) / 2; }
+
+  void receive(queued_request r) {
+    const auto now_us = shared_.time.steady_us();
+    if (queue_.empty()) begin_sample(now_us);
+    if (queue_.size() < control_.room_for_new_work(now_us, latest_start_us(r) - now_us, 1)) {
+      queue_.push_back(std::move(r));
+    } else {
+      control_.on_refused(now_us, queue_.size());
+      shared_.dispatcher.refuse(*r.request, too_many_waiting());
+    }
+    start_requests(0);
+  }
+
+  // Fills the free slots, but starts at least `count_min` requests.
+  void start_requests(std::int64_t count_min) {
+    if (queue_.empty()) return;
+    const auto now_us = shared_.time.steady_us();
+    auto count = std::max(count_min, running_max_ - (shared_.requests.in_flight - shared_.requests.queued));
+    for (; !queue_.empty() && (count > 0 || latest_start_us(queue_.front()) < now_us); queue_.pop_front())
+      if (start_or_refuse(queue_.front(), now_us)) --count;
+    if (started_in_sample_ > 0 && now_us - sample_began_us_ >= rate_sample_us) {
+      control_.on_finished(now_us, (now_us - sample_began_us_) / started_in_sample_);
+      begin_sample(now_us);
+    }
+    if (count > 0) control_.on_idle();
+    if (!queue_.empty() && !std::exchange(will_check_, true)) send_after(this, check_again_after, check_again{});
+  }
+
+  bool start_or_refuse(queued_request& r, std::int64_t now_us) {
+    const bool is_late = latest_start_us(r) < now_us;
+    const bool is_refused = is_late || r.request->is_abandoned();
+    shared_.spans.record_queue(*r.request, r.since_us, now_us, is_refused);
+    if (is_refused) {
+      shared_.dispatcher.refuse(*r.request, is_late ? too_many_waiting() : caller_has_gone());
+      return false;
+    }
+    ++started_in_sample_;
+    shared_.dispatcher.deliver(std::move(r.request));
+    return true;
+  }
+
+  void begin_sample(std::int64_t now_us) {
+    sample_began_us_ = now_us;
+    started_in_sample_ = 0;
+  }
+
+  static rejection too_many_waiting() { return rejection::overloaded("Too many requests wait for this node."); }
+
+  const admission_dependencies shared_;
+  const std::int64_t running_max_ = shared_.settings.queue_above;
+  // The node counts as one slot. Its service time is the time between two starts.
+  admission_control control_{shared_.settings.ask_time_limit.count() * 1000};
+  std::int64_t sample_began_us_ = 0, started_in_sample_ = 0;
+  std::deque<queued_request> queue_;
+  bool will_check_ = false;
+};
+
+}  // namespace
+
+caf::actor spawn_admission(base_actor& parent, const admission_dependencies& shared) {
+  return parent.spawn<admission, caf::monitored>(shared);
+}
+
+}  // namespace crema::actors

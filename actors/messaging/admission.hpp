@@ -1,0 +1,60 @@
+// The node's queue of new requests. Finishing a request that has begun comes before starting another one (docs/adr/0115).
+//
+// Up to runtime.queueAbove requests run at once. More would only compete for the processor and its cache, so further ones wait here, in
+// order. If the running requests wait for something else, such as a slow partner, the node is idle, and more are started.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <utility>
+
+#include "actors/runtime/base_actor.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/journal.hpp"
+#include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/span_recorder.hpp"
+#include "actors/settings.hpp"
+
+namespace crema::actors {
+
+/// The requests through the system facade that have no response yet. Thread-safe.
+struct request_counts {
+  std::atomic<std::int64_t> in_flight{0};
+  std::atomic<std::int64_t> queued{0};  ///< of these, the ones that have not begun
+};
+
+/// To the admission actor. It counts as queued for its lifetime. If it is destroyed with its request, the request starts.
+class queued_request {
+ public:
+  queued_request(delivery_ptr d, std::int64_t now_us, request_counts& counts) : request(std::move(d)), since_us(now_us), counts_(&counts) {
+    ++counts_->queued;
+  }
+  queued_request(queued_request&& other) noexcept
+      : request(std::move(other.request)), since_us(other.since_us), counts_(std::exchange(other.counts_, nullptr)) {}
+  queued_request& operator=(queued_request&&) = delete;
+  ~queued_request() {
+    if (counts_ != nullptr) --counts_->queued;
+  }
+
+  delivery_ptr request;
+  std::int64_t since_us;
+
+ private:
+  request_counts* counts_;
+};
+/// To the admission actor: a commit has answered requests.
+struct requests_answered {};
+
+struct admission_dependencies {
+  const runtime_settings& settings;
+  const clock& time;
+  actors::journal& journal;
+  span_recorder& spans;
+  request_counts& requests;
+  message_dispatcher& dispatcher;
+};
+
+/// `parent` monitors it.
+caf::actor spawn_admission(base_actor& parent, const admission_dependencies& shared);
+
+}  // namespace crema::actors

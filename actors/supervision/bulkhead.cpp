@@ -1,0 +1,369 @@
+#include "actors/supervision/bulkhead.hpp"
+
+#include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <deque>
+#include <limits>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/entity/partition_supervisor.hpp"
+#include "actors/messaging/circuit_breaker.hpp"
+#include "actors/supervision/supervisor.hpp"
+#include "core/admission_control.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+struct check_deadlines {
+  std::int64_t due_ms = 0;
+};
+struct take_over {};
+constexpr milliseconds take_over_every{1};
+constexpr std::int64_t never_ms = std::numeric_limits<std::int64_t>::max();
+
+class bulkhead : public supervisor {
+ public:
+  bulkhead(caf::actor_config& cfg, services& shared, const context_declaration& context)
+      : supervisor(cfg, shared, context.name + "/bulkhead/", context.name + "/"), context_(context) {
+    ++shared_.contexts[context_.index].lanes_closed;
+  }
+
+  // one_for_one, because each partition has its own fence and reloads from disk.
+  caf::behavior make_behavior() override {
+    start_partitions();
+    return supervising([this](delivery_ptr& d) { receive(std::move(d)); }, [this](ask_reply_ptr& r) { on_reply(std::move(r)); },
+                       [this](check_deadlines m) { on_deadline(m.due_ms); }, [this](take_over) { start_partitions(); });
+  }
+
+  void on_exit() override {
+    auto& context = shared_.contexts[context_.index];
+    const auto restarted = "The bulkhead of '" + context_.name + "' was restarted.";
+    const auto stopped = not_running(context_, context);
+    for (auto& [number, c] : calls_) send_reply(c.asker, {c.ask, context.stopped ? stopped : rejection::failed(restarted)});
+    calls_.clear();
+    refuse_all(context.stopped ? stopped : rejection::overloaded(restarted));
+    if (!owns_partitions_) {
+      --context.lanes_closed;
+      return;
+    }
+    for (std::size_t p = 0; p < children().size(); ++p) {
+      stop(p);
+      shared_.journal.set_epoch(lane_of(p), shared_.random.next());  // its leftover actors can no longer write
+    }
+    supervisor::on_exit();
+    publish();
+    status_.has_owner = false;
+  }
+
+  const char* name() const override { return "crema.bulkhead"; }
+
+ private:
+  struct call {
+    caf::actor asker;       // empty once it was told of the timeout
+    std::uint64_t ask = 0;  // the asker's own number
+    std::int64_t began_us = 0;
+    std::int64_t deadline_ms = 0;  // the asker's, and after that the partner's
+  };
+  struct queued_ask {
+    delivery_ptr ask;
+    std::int64_t since_us = 0;
+    bool has_waited = false;
+  };
+  using ask_queue = std::deque<queued_ask>;
+  struct pending_restart {
+    std::int64_t at_ms = 0;
+    ask_queue waiting = {};
+  };
+
+  // Supervision
+
+  // A predecessor outlives its own supervisor for a moment, and then fences off the partitions. Only after that may new ones start.
+  void start_partitions() {
+    if (status_.has_owner.exchange(true)) return send_after(this, take_over_every, take_over{});
+    owns_partitions_ = true;
+    std::vector<child> all;
+    for (std::size_t p = 0; context_.state != nullptr && p < shared_.settings.partitions; ++p)
+      all.push_back({"partition-" + std::to_string(p), &shared_.directory.partition(lane_of(p))});
+    supervise(std::move(all));
+    for (std::size_t p = 0; p < children().size(); ++p) start(p);
+    publish();
+    --shared_.contexts[context_.index].lanes_closed;
+  }
+
+  storage::lane lane_of(std::size_t partition) const { return {context_.index, static_cast<std::uint16_t>(partition)}; }
+
+  caf::actor spawn_child(std::size_t p) override {
+    auto& s = shared_;
+    const fence guard{lane_of(p), s.random.next()};
+    s.journal.set_epoch(guard.where, guard.epoch);
+    return spawn_partition_supervisor(*this,
+                                      {s.types, s.settings, s.time, s.store, s.journal, s.random, s.records, s.first_sequence, s.contexts,
+                                       s.undos, s.failed, s.active, s.dispatcher, s.directory, s.for_entities},
+                                      context_, guard);
+  }
+
+  void on_child_failed(std::size_t p, milliseconds backoff) override {
+    ++shared_.contexts[context_.index].restarts;
+    const auto now_us = shared_.time.steady_us();
+    restarts_[p].at_ms = now_us / 1000 + backoff.count();
+    last_error_ = "'" + context_.name + "/" + children()[p].name + "' has crashed.";
+    breaker_.report(now_us / 1000, call_result::failure, 0);
+    start_queued(now_us);
+  }
+
+  void on_child_restarted(std::size_t p) override {
+    auto waiting = std::move(restarts_[p].waiting);
+    restarts_.erase(p);
+    for (auto& q : waiting) admit(std::move(q), shared_.time.steady_us());
+  }
+
+  // Admission
+
+  void receive(delivery_ptr d) {
+    if (d->kind != delivery_kind::ask) return shared_.dispatcher.deliver(std::move(d));
+    const auto now_us = shared_.time.steady_us();
+    d->deadline_ms = std::min(d->deadline_ms, now_us / 1000 + settings_.call_timeout.count());
+    admit({std::move(d), now_us}, now_us);
+  }
+
+  void admit(queued_ask q, std::int64_t now_us) {
+    if (breaker_.open_for_ms(now_us / 1000) > 0) return refuse(q, circuit_is_open(now_us));
+    if (calls_.size() < settings_.concurrent_max) {
+      // The mean, because an idle slot costs nothing. A partner that is not called for a while gets a new chance.
+      if (q.ask->deadline_ms * 1000 - now_us < admission_.recent_mean_us(now_us)) return refuse(q, too_little_time());
+      return start_call(std::move(q), now_us);
+    }
+    const auto wait_us = latest_start_us(q) - now_us;
+    const bool has_room = q.ask->continues_work
+                              ? continued_.size() < admission_.room_within(wait_us, calls_.size())
+                              : continued_.size() + new_.size() < admission_.room_for_new_work(now_us, wait_us, calls_.size());
+    if (!has_room || queued() >= settings_.queued_max) {
+      admission_.on_refused(now_us, queued());
+      return refuse(q, too_many_waiting());
+    }
+    auto& queue = q.ask->continues_work ? continued_ : new_;
+    enqueue(queue, std::move(q));
+  }
+
+  void enqueue(ask_queue& queue, queued_ask q) {
+    queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q) / 1000 + 1);
+    q.has_waited = true;
+    queue.push_back(std::move(q));
+    publish();
+    arm();
+  }
+
+  // Holds the ask if the partition will be back in time.
+  void await_restart(queued_ask q, std::size_t p, std::int64_t now_us) {
+    auto& restart = restarts_[p];
+    if (restart.at_ms * 1000 < latest_start_us(q) && queued() < settings_.queued_max) return enqueue(restart.waiting, std::move(q));
+    refuse(q, rejection::overloaded("'" + context_.name + "/" + children()[p].name + "' has crashed, and waits to be restarted.",
+                                    std::max<std::int64_t>(1, restart.at_ms - now_us / 1000)));
+  }
+
+  void start_queued(std::int64_t now_us) {
+    if (breaker_.open_for_ms(now_us / 1000) > 0) refuse_all(circuit_is_open(now_us));
+    while (calls_.size() < settings_.concurrent_max && !(continued_.empty() && new_.empty())) {
+      auto& queue = continued_.empty() ? new_ : continued_;
+      auto q = std::move(queue.front());
+      queue.pop_front();
+      if (latest_start_us(q) < now_us)
+        refuse(q, too_many_waiting());
+      else if (q.ask->is_abandoned())
+        refuse(q, caller_has_gone());
+      else
+        start_call(std::move(q), now_us);
+    }
+    publish();
+  }
+
+  std::int64_t latest_start_us(const queued_ask& q) const { return q.ask->deadline_ms * 1000 - admission_.needed_us(); }
+
+  template <class Visit>
+  void for_each_queue(Visit visit) {
+    visit(continued_);
+    visit(new_);
+    for (auto& [p, restart] : restarts_) visit(restart.waiting);
+  }
+
+  std::size_t queued() {
+    std::size_t count = 0;
+    for_each_queue([&](const ask_queue& queue) { count += queue.size(); });
+    return count;
+  }
+
+  // Calls
+
+  void start_call(queued_ask q, std::int64_t now_us) {
+    auto& d = *q.ask;
+    if (!restarts_.empty())
+      if (const auto p = shared_.locations.lane_of(d.to).partition; restarts_.contains(p)) return await_restart(std::move(q), p, now_us);
+    if (!breaker_.admit(now_us / 1000)) return refuse(q, circuit_is_open(now_us));
+    if (q.has_waited) shared_.spans.record_queue(d, q.since_us, now_us, false);
+    admission_.on_started(now_us);
+    const auto number = ++numbers_;
+    calls_.emplace(number, call{std::exchange(d.reply_to, this), std::exchange(d.ask, number), now_us, d.deadline_ms});
+    deadlines_.emplace(d.deadline_ms, number);
+    ++status_.passed;
+    publish();
+    arm();
+    shared_.dispatcher.deliver(std::move(q.ask));
+  }
+
+  void on_reply(ask_reply_ptr reply) {
+    const auto number = reply->ask;
+    const auto at = calls_.find(number);
+    if (at == calls_.end()) return;  // it has timed out; a success is undone by its ticket
+    const auto& c = at->second;
+    const auto now_us = shared_.time.steady_us();
+    const auto result = result_of(*reply, c, now_us / 1000);
+    const bool was_turned_away = result == call_result::neutral && reply->refused->kind != rejection_kind::timed_out;
+    if (result != call_result::failure && !was_turned_away) admission_.on_finished(now_us, now_us - c.began_us);
+    if (result == call_result::failure) last_error_ = reply->refused->detail;
+    if (c.asker) {
+      if (result == call_result::failure) ++status_.failed;
+      (result == call_result::failure ? failed_counter_ : answered_counter_).add();
+      reply->ask = c.ask;
+      send_to(c.asker, std::move(reply));
+    }
+    reply.reset();  // the undo of a late success precedes the next call
+    finish(number, result, now_us);
+  }
+
+  // A partner does not handle an ask whose deadline has passed. That is no failure of its own unless it has had its whole time.
+  call_result result_of(const ask_reply& r, const call& c, std::int64_t now_ms) const {
+    if (!r.refused || !is_operational_error(r.refused->kind)) return call_result::success;
+    if (r.refused->kind != rejection_kind::timed_out)
+      return r.refused->kind == rejection_kind::failed ? call_result::failure : call_result::neutral;
+    const bool asker_gave_up = !c.asker || now_ms >= c.deadline_ms;
+    return asker_gave_up && now_ms < partner_deadline_ms(c) ? call_result::neutral : call_result::failure;
+  }
+
+  std::int64_t partner_deadline_ms(const call& c) const { return c.began_us / 1000 + partner_time_.count(); }
+
+  void finish(std::uint64_t number, call_result result, std::int64_t now_us) {
+    const auto at = calls_.find(number);
+    breaker_.report(now_us / 1000, result, now_us / 1000 - at->second.began_us / 1000);
+    deadlines_.erase({at->second.deadline_ms, number});
+    calls_.erase(at);
+    if (continued_.empty() && new_.empty()) admission_.on_idle();
+    start_queued(now_us);
+  }
+
+  void on_deadline(std::int64_t due_ms) {
+    const auto now_us = shared_.time.steady_us(), now_ms = now_us / 1000;
+    if (armed_for_ms_ == due_ms) armed_for_ms_ = never_ms;
+    while (!deadlines_.empty() && deadlines_.begin()->first <= now_ms) time_out(deadlines_.begin()->second, now_us);
+    if (queue_deadline_ms_ <= now_ms) expire_queued(now_us);
+    arm();
+  }
+
+  void time_out(std::uint64_t number, std::int64_t now_us) {
+    auto& c = calls_.at(number);
+    const auto late = "'" + context_.name + "' did not answer in time.";
+    if (const auto asker = std::exchange(c.asker, nullptr)) {
+      ++status_.timed_out;
+      timed_out_counter_.add();
+      send_reply(asker, {c.ask, rejection::timed_out(late)});
+    }
+    if (now_us / 1000 >= partner_deadline_ms(c)) {
+      last_error_ = late;
+      return finish(number, call_result::failure, now_us);
+    }
+    deadlines_.erase({c.deadline_ms, number});
+    c.deadline_ms = partner_deadline_ms(c);
+    deadlines_.emplace(c.deadline_ms, number);
+  }
+
+  void expire_queued(std::int64_t now_us) {
+    queue_deadline_ms_ = never_ms;
+    for_each_queue([&](ask_queue& queue) {
+      for (auto& q : std::exchange(queue, {})) {
+        if (latest_start_us(q) < now_us) {
+          refuse(q, too_many_waiting());
+        } else {
+          queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q) / 1000 + 1);
+          queue.push_back(std::move(q));
+        }
+      }
+    });
+    publish();
+  }
+
+  // Keeps one timer, for the earliest deadline. Obsolete timers are not cancelled, since firing them is harmless.
+  void arm() {
+    const auto next = std::min(queue_deadline_ms_, deadlines_.empty() ? never_ms : deadlines_.begin()->first);
+    if (armed_for_ms_ <= next) return;
+    armed_for_ms_ = next;
+    send_after(this, milliseconds(std::max<std::int64_t>(next - shared_.time.steady_ms(), 1)), check_deadlines{next});
+  }
+
+  // Refusals and status
+
+  rejection too_many_waiting() const { return rejection::overloaded("Too many requests wait for '" + context_.name + "'."); }
+  rejection too_little_time() const {
+    return rejection::overloaded("The request has less time left than '" + context_.name + "' recently needed.");
+  }
+  rejection circuit_is_open(std::int64_t now_us) const {
+    return rejection::overloaded("The circuit of '" + context_.name + "' is open: too many recent calls failed.",
+                                 std::max<std::int64_t>(breaker_.open_for_ms(now_us / 1000), 1));
+  }
+
+  void refuse(const queued_ask& q, rejection why) {
+    if (q.has_waited) shared_.spans.record_queue(*q.ask, q.since_us, shared_.time.steady_us(), true);
+    ++status_.refused;
+    refused_counter_.add();
+    shared_.dispatcher.refuse(*q.ask, std::move(why));
+  }
+
+  void refuse_all(const rejection& why) {
+    for_each_queue([&](ask_queue& queue) {
+      for (const auto& q : std::exchange(queue, {})) refuse(q, why);
+    });
+  }
+
+  telemetry::counter counter_of(const char* result) const {
+    return shared_.metrics.make_counter("crema_bulkhead_calls_total", "Asks, by result", {{"context", context_.name}, {"result", result}});
+  }
+
+  void publish() {
+    if (!owns_partitions_) return;
+    publish_circuit(breaker_, status_, context_.name, shared_.time, last_error_);
+    status_.in_flight.store(static_cast<std::uint32_t>(calls_.size()), std::memory_order_relaxed);
+    status_.queued.store(static_cast<std::uint32_t>(queued()), std::memory_order_relaxed);
+  }
+
+  const context_declaration& context_;
+  const bulkhead_settings settings_ = shared_.contexts[context_.index].settings.bulkhead;
+  const milliseconds partner_time_ = std::min(settings_.call_timeout, shared_.settings.ask_time_limit);  // the most that an ask can have
+  bulkhead_status& status_ = shared_.contexts[context_.index].bulkhead;
+  bool owns_partitions_ = false;
+  std::map<std::size_t, pending_restart> restarts_;  // by partition
+
+  circuit_breaker breaker_{settings_};
+  std::string last_error_;  // of a call that failed
+  admission_control admission_{partner_time_.count() * 1000, settings_.queued_max};
+  ask_queue continued_, new_;  // asks that continue work are served first
+
+  boost::unordered_flat_map<std::uint64_t, call> calls_;
+  std::uint64_t numbers_ = 0;
+  std::set<std::pair<std::int64_t, std::uint64_t>> deadlines_;  // of the calls
+  std::int64_t queue_deadline_ms_ = never_ms;                   // when the first queued ask can no longer finish
+  std::int64_t armed_for_ms_ = never_ms;
+  const telemetry::counter answered_counter_ = counter_of("answered"), refused_counter_ = counter_of("refused"),
+                           timed_out_counter_ = counter_of("timed_out"), failed_counter_ = counter_of("failed");
+};
+
+}  // namespace
+
+caf::actor spawn_bulkhead(base_actor& parent, services& shared, const context_declaration& context) {
+  return parent.spawn<bulkhead, caf::monitored>(shared, context);
+}
+
+}  // namespace crema::actors

@@ -1,0 +1,19 @@
+// The bulkhead of a context: it supervises the context's partitions, and guards them against asks from other contexts.
+//
+// It has a limited number of slots, a queue, a timeout and a circuit breaker. Every ask has exactly one outcome: a reply, a rejection or a
+// timeout. An ask that could not finish in time is refused at once (core/admission_control.hpp).
+//
+// The circuit judges only the partner's own time. A caller whose time ends gets its timeout, but the call keeps its slot until the partner
+// replies or has had the whole call timeout. A crash of a partition counts as a failed call.
+#pragma once
+
+#include <crema/declaration.hpp>
+#include "actors/runtime/base_actor.hpp"
+#include "actors/supervision/services.hpp"
+
+namespace crema::actors {
+
+/// `parent` monitors it. It takes deliveries, their replies, and faults_changed.
+caf::actor spawn_bulkhead(base_actor& parent, services& shared, const context_declaration& context);
+
+}  // namespace crema::actors

@@ -1,0 +1,55 @@
+#include "http/connection/query_pool.hpp"
+
+#include <boost/asio/post.hpp>
+#include <utility>
+
+namespace crema::http {
+
+namespace {
+
+std::int64_t steady_now_us() { return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::microseconds(1); }
+
+}  // namespace
+
+query_pool::query_pool(std::size_t threads, std::chrono::milliseconds wait_max)
+    : thread_count_(threads), wait_max_(wait_max), admission_(wait_max_.count()), threads_(threads) {}
+
+void query_pool::post(std::function<void()> work) {
+  const std::lock_guard lock(mutex_);
+  enqueue(continued_, std::move(work));
+}
+
+bool query_pool::try_post(std::function<void(bool)> query) {
+  const auto now_us = steady_now_us();
+  const std::lock_guard lock(mutex_);
+  const bool must_wait = unfinished_ >= thread_count_;
+  if (must_wait && unfinished_ - thread_count_ >= admission_.room_for_new_work(now_us, wait_max_.count(), thread_count_)) {
+    admission_.on_refused(now_us, unfinished_ - thread_count_);
+    return false;
+  }
+  enqueue(new_, [run = std::move(query), must_wait] { run(must_wait); });
+  return true;
+}
+
+void query_pool::enqueue(std::deque<task>& queue, task work) {
+  queue.push_back(std::move(work));
+  ++unfinished_;
+  boost::asio::post(threads_, [this] { run_next(); });
+}
+
+void query_pool::run_next() {
+  std::unique_lock lock(mutex_);
+  auto& queue = continued_.empty() || (continued_last_ && !new_.empty()) ? new_ : continued_;
+  continued_last_ = &queue == &continued_;
+  auto work = std::move(queue.front());
+  queue.pop_front();
+  lock.unlock();
+  const auto began_us = steady_now_us();
+  std::exchange(work, nullptr)();
+  const auto now_us = steady_now_us();
+  lock.lock();
+  admission_.on_finished(now_us, now_us - began_us);
+  if (--unfinished_ < thread_count_) admission_.on_idle();
+}
+
+}  // namespace crema::http

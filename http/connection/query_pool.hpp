@@ -1,0 +1,44 @@
+// Threads for work that must not run on an I/O thread, and their queue. A new query that would wait too long is refused at once
+// (core/admission_control.hpp). Work that continues a request does not wait behind new queries: the two kinds take turns, so that long
+// exports cannot starve queries either. Thread-safe.
+#pragma once
+
+#include <boost/asio/thread_pool.hpp>
+#include <chrono>
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <mutex>
+
+#include "core/admission_control.hpp"
+
+namespace crema::http {
+
+class query_pool {
+ public:
+  /// `wait_max`: how long a new query may expect to wait for a thread.
+  query_pool(std::size_t threads, std::chrono::milliseconds wait_max);
+
+  /// Queues work that continues a request. It is never refused.
+  void post(std::function<void()> work);
+  /// Queues a new query, or returns false and drops it. The query's argument says whether it had to wait for a thread.
+  bool try_post(std::function<void(bool has_waited)> query);
+  /// Returns when all queued work is done. Later work never runs.
+  void join() { threads_.join(); }
+
+ private:
+  using task = std::function<void()>;
+  void enqueue(std::deque<task>& queue, task work);
+  void run_next();
+
+  const std::size_t thread_count_;
+  const std::chrono::microseconds wait_max_;
+  std::mutex mutex_;  // all but the threads
+  admission_control admission_;
+  std::deque<task> continued_, new_;
+  bool continued_last_ = false;
+  std::size_t unfinished_ = 0;        // queued or running
+  boost::asio::thread_pool threads_;  // last: its threads end first
+};
+
+}  // namespace crema::http
