@@ -32,7 +32,7 @@ class toy_child : public actors::base_actor {
 class toy_supervisor : public actors::supervisor {
  public:
   toy_supervisor(caf::actor_config& cfg, actors::services& node, diary& seen, std::vector<caf::actor>& handles)
-      : supervisor(cfg, node, "toy/"), seen_(seen), handles_(handles) {}
+      : supervisor(cfg, node, "toy/", "toy/"), seen_(seen), handles_(handles) {}
 
   caf::behavior make_behavior() override {
     supervise({{"a"}, {"b"}, {"isolated"}});
