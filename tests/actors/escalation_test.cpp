@@ -84,6 +84,23 @@ TEST_CASE("escalation: given a context that exceeds the restart intensity, then 
   check_at_rest(n);
 }
 
+TEST_CASE("escalation: given a bulkhead that outlives its supervisor, then its end does not fence off the partitions of its successor") {
+  auto s = impatient();
+  s.faults_enabled = true;
+  stepped_node n(test_system(), s);
+  n.run_until_idle();
+  REQUIRE(n.node().add_fault({{"target", "account/supervisor"}, {"kind", "crash"}}));
+  auto* const late = dynamic_cast<caf::resumable*>(caf::actor_cast<caf::abstract_actor*>(n.shared().directory.bulkhead(0).get()));
+  auto& jobs = n.coordinator().jobs;
+  while (std::erase(jobs, late) == 0) REQUIRE(n.step());
+  n.advance(milliseconds(50));
+  REQUIRE(n.shared().board.all().at("account").restarts == 1);
+  jobs.push_back(late);
+  n.advance(milliseconds(50));
+  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  check_at_rest(n);
+}
+
 TEST_CASE("escalation: given a root supervisor that terminates, then the node exits and reports it") {
   stepped_node n(test_system(), impatient());
   n.run_until_idle();
@@ -93,13 +110,14 @@ TEST_CASE("escalation: given a root supervisor that terminates, then the node ex
 }
 
 TEST_CASE(
-    "escalation: given a context that is restarted as a whole at any step of a chain, then each caller gets one response and the books "
+    "escalation: given a bulkhead that is restarted with its partitions at any step of a chain, then each caller gets one response and the "
+    "books "
     "balance") {
   for (std::uint16_t context = 0; context < 3; ++context) {
     for (int step = 0, left = 1; left > 0; ++step) {
       CAPTURE(context, step);
       auto s = few_partitions();
-      s.restart_intensity = 1;  // two simultaneous child failures exceed this: the context fails, which is the root's first failure
+      s.restart_intensity = 1;  // two simultaneous child failures exceed this: the bulkhead fails, which is its context's first failure
       stepped_node n(test_system(), s);
       const auto story = account_mix();
       story.prepare(n);
@@ -109,7 +127,7 @@ TEST_CASE(
       for (std::uint16_t p = 0; p < 2; ++p) caf::anon_send_exit(n.shared().directory.partition({context, p}).get(), caf::exit_reason::kill);
       n.run_until_idle();
       n.advance(milliseconds(1300));
-      CHECK(n.shared().board.all().at(n.system().contexts[context].name).restarts == 1);
+      CHECK(n.shared().board.all().at(n.system().contexts[context].name + "/bulkhead").restarts == 1);
       for (const auto& p : all) CHECK(p->answers == 1);
       story.check(n, all);
       check_at_rest(n);

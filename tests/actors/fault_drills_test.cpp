@@ -320,7 +320,7 @@ TEST_CASE("faults: given a partition that is crashed more often than it may, the
   n.run_until_idle();
   (void)add(n, {{"target", "account/partition-0"}, {"kind", "crash"}, {"count", 3}});
   n.advance(milliseconds(1300));
-  CHECK(n.shared().board.all().at("account").restarts == 1);
+  CHECK(n.shared().board.all().at("account/bulkhead").restarts == 1);
   CHECK(n.failed_with.empty());
   check_at_rest(n);
   (void)add(n, {{"target", "root"}, {"kind", "crash"}});
