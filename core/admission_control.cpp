@@ -32,11 +32,12 @@ std::int64_t admission_control::recent_mean_us(std::int64_t now_us) const noexce
   return last_finished_us_ && now_us - *last_finished_us_ < interval_us_ ? mean_us_ : 0;
 }
 
-// A slot becomes free every needed_us() / slots. On average, half of the current gap has already passed.
+// A slot becomes free every needed_us() / slots. On average, half of the current gap has already passed. The first in the
+// queue may always try, because a slot may be about to become free.
 std::size_t admission_control::room_within(std::int64_t wait_us, std::size_t slots) const noexcept {
   if (wait_us <= 0) return 0;
   const auto gaps = static_cast<double>(wait_us) * static_cast<double>(slots) / static_cast<double>(std::max<std::int64_t>(1, needed_us()));
-  return static_cast<std::size_t>(std::min(gaps + 0.5, static_cast<double>(queued_max_)));
+  return static_cast<std::size_t>(std::min(std::max(1.0, gaps + 0.5), static_cast<double>(queued_max_)));
 }
 
 // Before the first service time, no wait can be predicted. Once that first work has proved slow, only one more round is queued.

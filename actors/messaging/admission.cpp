@@ -12,7 +12,7 @@ namespace {
 
 struct check_again {};
 constexpr milliseconds check_again_after{1};
-constexpr std::int64_t rate_sample_us = 100'000;  // spans several commits, since each starts many requests at once
+constexpr std::int64_t rate_sample_us = 500'000;  // spans many commits, so that one slow commit does not refuse a queue
 
 class admission : public base_actor {
  public:

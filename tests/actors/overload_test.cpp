@@ -257,8 +257,8 @@ TEST_CASE("admission: given a disk that does not keep up, then queued requests a
 
 TEST_CASE("admission: given a node that starts 20 requests a second, then one that would wait too long is refused at once") {
   queueing_node n;
-  const auto first = n.deposits(12);
-  while (count_ok(first) < 12) {
+  const auto first = n.deposits(24);
+  while (count_ok(first) < 24) {
     n.run_actors();
     n.advance_without_disk(100ms);
     n.commit();

@@ -19,8 +19,9 @@ admission_control after_one_second_of_work(std::size_t queued_max = admission_co
 
 TEST_CASE("admission control: the queue holds what the slots can start in time, and at most its limit") {
   CHECK(after_one_second_of_work().room_within(second / 2, 20) == 10);
-  CHECK(after_one_second_of_work().room_within(second / 2, 1) == 1);
-  CHECK(after_one_second_of_work().room_within(second / 2 - 1, 1) == 0);
+  CHECK(after_one_second_of_work().room_within(second * 3 / 2, 1) == 2);
+  CHECK(after_one_second_of_work().room_within(second * 3 / 2 - 1, 1) == 1);
+  CHECK(after_one_second_of_work().room_within(1, 1) == 1);
   CHECK(after_one_second_of_work().room_within(-second, 20) == 0);
   CHECK(after_one_second_of_work(7).room_within(second, 20) == 7);
   CHECK(after_one_second_of_work(0).room_for_new_work(0, second, 20) == 0);

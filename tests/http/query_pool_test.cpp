@@ -50,6 +50,7 @@ TEST_CASE("query pool: a query that would wait longer than the limit is refused,
   });
   {
     const occupied busy(pool);
+    CHECK(pool.try_post([](bool) {}));
     CHECK_FALSE(pool.try_post([](bool) {}));
     pool.post([&] { has_continued = true; });
   }

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import functools
+import re
 import statistics
 import time
 
@@ -26,6 +27,8 @@ CALL_TIMEOUT_S = {"ask": 2, "call": 30}
 STRETCH = 4  # a run takes this many times --seconds, because it serves only 20 orders per second
 HEALTHY_S = 12  # longer than the circuit's window
 FEW, MANY = 1000, 9000
+CONNECT_S = 3  # not measured: wrk opens its connections
+ACCEPTED = re.compile(r'^crema_http_requests_total\{method="POST",route="/orders",status="201"\} (\d+)', re.M)
 
 
 def started(bench, binary, name, settings):
@@ -85,9 +88,16 @@ def crowd(bench, binary, seed, seconds):
     """Returns (accepted orders per second of the node's processor time, p99 in s) with few connections, and with many."""
     def at(connections):
         with started(bench, binary, "crowd", {}) as own:
-            before_s = processor_s(own.process)
-            done = load.Wrk(own.port, "post", seed=seed, connections=connections, seconds=seconds).result()
-            return (done.requests - done.errors) / (processor_s(own.process) - before_s), done.p99_ms / 1000
+            def totals_after(pause_s):
+                time.sleep(pause_s)
+                return int(ACCEPTED.search(own.get("/actuator/prometheus", timeout=60).text)[1]), processor_s(own.process)
+
+            customers = load.Wrk(own.port, "post", seed=seed, connections=connections)
+            try:
+                (orders_then, then_s), (orders_now, now_s) = totals_after(CONNECT_S), totals_after(seconds)
+                return (orders_now - orders_then) / (now_s - then_s), customers.stop().p99_ms / 1000
+            finally:
+                customers.kill()
 
     return at(FEW), at(MANY)
 
