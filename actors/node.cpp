@@ -460,7 +460,7 @@ json node::traces(std::string_view trace_id) const { return recent_spans(*given_
 
 json node::causal_tree(std::uint16_t context, std::uint64_t id) const {
   const auto forest = queries_.query([&](const auto& now) { return read_causes(*shared_, now, context, id); });
-  return forest ? causal_tree_report(*shared_, *forest, context, id) : json();
+  return causal_tree_report(*shared_, forest.value_or(storage::causal_forest{}), context, id);
 }
 
 json node::holds(std::optional<std::uint16_t> context) const {

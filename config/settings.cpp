@@ -150,7 +150,8 @@ void bind_notifications(const binder& bind, node_settings& s) {
 }
 
 void bind_traces(const binder& bind, node_settings& s) {
-  bind(s.traces.spans_max, "trace.bufferSpans", integer(0, 10000000), "Number of recent spans kept in memory for /actuator/traces.");
+  bind(s.traces.spans_max, "trace.bufferSpans", integer(0, 10000000),
+       "Number of recent spans kept in memory for /actuator/traces. As many spans about failures are kept in addition.");
   bind(s.http.trace_sample_percent, "trace.samplePercent", integer(0, 100, "%"),
        "Percentage of requests to sample. The sampling decision in a traceparent header takes precedence.");
   bind(s.http.trace_samples_per_s, "trace.samplesPerSecond", integer(0, 10000000),

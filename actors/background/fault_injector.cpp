@@ -109,7 +109,7 @@ class fault_injector : public base_actor {
       pass(std::move(d));
       return false;
     }
-    shared_.spans.mark_fault(command_name(d.what->payload), d.what->to, d.what->trace, hit->fault);
+    shared_.spans.mark(mark_kind::fault, *d.what, note_of(*hit));
     at.fault = hit->fault;
     at.dropped = false;
     at.due_ms = now + hit->delay_ms;
@@ -133,6 +133,7 @@ class fault_injector : public base_actor {
   // Releases the head of a queue, and the following deliveries until one is delayed.
   void go_on(lines::iterator at) {
     auto& l = at->second;
+    if (l.dropped) shared_.spans.mark(mark_kind::redelivery, *l.first.what);
     bool judged = !l.dropped;
     for (;;) {
       auto d = std::move(l.first);

@@ -45,7 +45,7 @@ class faulty_transport final : public service_transport {
     const exchange_ptr e(new open_exchange{service, request, is_repeatable, trace, now_ms + time_limit.count(), std::move(done)});
     const auto hit = shared_.faults.at_request(service.index, is_repeatable, now_ms);
     if (!hit) return pass(e);
-    shared_.spans.mark_fault("request", {service.index, 0, {}}, trace, hit->fault);
+    shared_.spans.mark(mark_kind::fault, "request", {service.index, 0, {}}, trace, note_of(*hit));
     if (hit->kind == fault_kind::repeat) return pass(e, 2);
     hold(e, *hit, [this, e] { pass(e); });
   }
@@ -67,7 +67,7 @@ class faulty_transport final : public service_transport {
   void on_response(const exchange_ptr& e, exchange_report r) {
     const auto hit = r.response ? shared_.faults.at_response(e->service.index, shared_.time.steady_ms()) : std::nullopt;
     if (!hit) return e->report(std::move(r));
-    shared_.spans.mark_fault("response", {e->service.index, 0, {}}, e->trace, hit->fault);
+    shared_.spans.mark(mark_kind::fault, "response", {e->service.index, 0, {}}, e->trace, note_of(*hit));
     hold(e, *hit, [e, response = std::move(r)] { e->report(response); });
   }
 

@@ -50,6 +50,8 @@ caf::behavior entity::make_behavior() {
 }
 
 void entity::on_exit() {
+  for (auto* const d : {chain_ ? chain_->cause.get() : nullptr, blocked_state_ ? blocked_state_->slowed.get() : nullptr})
+    if (d != nullptr) shared_.spans.mark(mark_kind::crash, *d, "its actor was terminated");
   // An interrupted chain fails its caller. The partners' steps are undone automatically, and a retry could overtake those undos.
   if (const auto cause = chain_ ? chain_->cause.get() : nullptr) {
     const auto why =
@@ -171,7 +173,7 @@ void entity::on_synced(const reference_data::sync_result& synced) {
 bool entity::intercept_by_fault(delivery_ptr& d) {
   const auto hit = shared_.faults.at_handler(declaration().index, who_.id, shared_.time.steady_ms());
   if (!hit) return false;
-  shared_.spans.mark_fault(command_name(d->payload), d->to, own_span_, hit->fault);
+  shared_.spans.mark(hit->kind == fault_kind::crash ? mark_kind::crash : mark_kind::fault, *d, note_of(*hit));
   switch (hit->kind) {
     case fault_kind::throws: {
       const auto error = "the injected fault " + std::to_string(hit->fault) + " threw";
@@ -267,6 +269,7 @@ given entity::decision_inputs(std::uint64_t id, bool is_there, std::span<const v
 }
 
 void entity::report_failure(delivery_ptr d, const std::string& error, bool counts) {
+  shared_.spans.mark(mark_kind::crash, *d, counts ? "its handler failed" : "a partner was unavailable");
   ending_ = true;
   send_to(supervisor_, handler_failed{who_.id, who_.incarnation, std::move(d), error, counts});
   quit(caf::sec::runtime_error);
@@ -371,8 +374,7 @@ void entity::on_reply(ask_reply& r) {
   if (!chain_) return;  // a late success: its ticket undoes it
   const auto at = std::find_if(chain_->questions.begin(), chain_->questions.end(), [&](const question& q) { return q.ask == r.ask; });
   if (at == chain_->questions.end()) return;
-  record_answered(*chain_->cause, *at, r.refused && is_operational_error(r.refused->kind),
-                  r.refused ? name_of(r.refused->kind) : std::string_view{});
+  record_answered(*chain_->cause, *at, r);
   at->ask = 0;
   chain_->cause->depends_on = std::max(chain_->cause->depends_on, r.depends_on);
   if (!chain_->refused) chain_->refused = std::move(r.refused);
@@ -722,14 +724,27 @@ void entity::record_wait(const delivery& d) {
 }
 
 void entity::record_handled(const delivery& d, bool failed, std::string_view note) {
-  shared_.spans.record(
-      {"handle", command_name(d.payload), declaration().index, who_.id, own_span_, d.trace.span_id, began_us_, 0, failed, note});
+  shared_.spans.record({"handle",
+                        command_name(d.payload),
+                        declaration().index,
+                        who_.id,
+                        own_span_,
+                        d.trace.span_id,
+                        began_us_,
+                        0,
+                        failed,
+                        note,
+                        {},
+                        d.marked});
 }
 
-void entity::record_answered(const delivery& asker, const question& q, bool failed, std::string_view note) {
+void entity::record_answered(const delivery& asker, const question& q, const ask_reply& r) {
   auto own = asker.trace;
   own.span_id = q.span_id;
-  shared_.spans.record({"ask", q.what, q.context, q.id, own, own_span_.span_id, q.began_us, 0, failed, note});
+  const bool failed = r.refused && is_operational_error(r.refused->kind);
+  if (failed) shared_.spans.mark(mark_kind::refusal, q.what, {q.context, q.id, {}}, own, r.refused->detail);
+  const auto note = r.refused ? name_of(r.refused->kind) : std::string_view();
+  shared_.spans.record({"ask", q.what, q.context, q.id, own, own_span_.span_id, q.began_us, 0, failed, note, {}, r.marked});
 }
 
 }  // namespace crema::actors

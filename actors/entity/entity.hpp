@@ -166,7 +166,7 @@ class entity : public base_actor {
   void report_failure(delivery_ptr d, const std::string& error, bool counts = true);
   void record_wait(const delivery& d);
   void record_handled(const delivery& d, bool failed, std::string_view note = {});
-  void record_answered(const delivery& asker, const question& q, bool failed, std::string_view note = {});
+  void record_answered(const delivery& asker, const question& q, const ask_reply& r);
 
   // Asking partners
   void send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under_way);

@@ -233,7 +233,10 @@ class active_entities {
       cached_.erase(cached);
     }
     if (const auto waiting = std::exchange(s.waiting, nullptr))
-      for (auto& d : *waiting) hand_over(s, std::move(d));
+      for (auto& d : *waiting) {
+        shared_.entities.spans.mark(mark_kind::restart, *d);
+        hand_over(s, std::move(d));
+      }
   }
 
   void hand_over(slot& s, delivery_ptr d) {
@@ -375,6 +378,7 @@ class partition_supervisor : public base_actor {
   }
 
   void forward_from_disk(delivery_ptr d) {
+    shared_.entities.spans.mark(mark_kind::restart, *d, "its partition started, and read it from the outbox");
     d->sent_us = shared_.time.steady_us();
     ++shared_.contexts[context_.index].mailbox;
     forward(std::move(d));
@@ -458,6 +462,7 @@ class partition_supervisor : public base_actor {
   }
 
   void forward(delivery_ptr d) {
+    if (d->returns > 0 || d->attempts > 0) shared_.entities.spans.mark(mark_kind::redelivery, *d);
     std::uint64_t id = 0;
     try {
       id = entities_.id_of(d->to);
@@ -490,6 +495,7 @@ class partition_supervisor : public base_actor {
         shared_.undos.failed(d.ref, m.error);
       else if (is_guaranteed(d))
         shared_.failed.add(d.ref, m.error);
+      shared_.entities.spans.mark(mark_kind::redelivery, d);
       entities_.deliver_first_after_restart(m.id, std::move(m.with));
     } else {
       give_up(std::move(m.with), m.error);

@@ -74,15 +74,32 @@ json undo_of(const pending_undos::entry& e, const services& shared) {
   return j;
 }
 
-json children_of(const std::string& path, const std::map<std::string, supervision_registry::entry>& board, const context_status& s) {
+// The registry's paths are those of the fault targets, which do not show that the bulkhead is the parent of the partitions.
+json children_of(const context_declaration& c, const std::map<std::string, supervision_registry::entry>& board, const services& shared) {
   constexpr std::string_view partition = "partition-";
+  const auto& s = shared.contexts[c.index];
+  const auto prefix = c.name + "/";
+  json partitions = json::array();
+  for (std::size_t p = 0; p < s.active_in.size(); ++p) {
+    const auto name = std::string(partition) + std::to_string(p);
+    if (const auto at = board.find(prefix + name); at != board.end())
+      partitions.emplace_back(json_of(name, at->second))["active"] = s.active_in[p].load();
+  }
   json children = json::array();
-  for (const auto& [below, child] : board) {
-    if (!below.starts_with(path + "/")) continue;
-    const auto name = below.substr(path.size() + 1);
-    auto j = json_of(name, child);
-    if (name.starts_with(partition)) j["active"] = s.active_in[std::stoul(name.substr(partition.size()))].load();
-    children.push_back(std::move(j));
+  for (const auto& [path, child] : board) {
+    if (!path.starts_with(prefix)) continue;
+    const auto name = path.substr(prefix.size());
+    if (name.starts_with(partition)) continue;
+    auto& j = children.emplace_back(json_of(name, child));
+    // A service has no bulkhead actor: its call dispatcher has the circuit and the slots.
+    if (name != (c.service ? "calls" : "bulkhead")) continue;
+    j["circuit"] = name_of(s.bulkhead.state.load());
+    j["slots"] = {{"inFlight", s.bulkhead.in_flight.load()},
+                  {"maxConcurrent", s.settings.bulkhead.concurrent_max},
+                  {"queued", s.bulkhead.queued.load()}};
+    if (partitions.empty()) continue;
+    add_strategy(j, shared.board.failures_of(path + "/"), shared.settings, shared.time.steady_ms());
+    j["children"] = partitions;
   }
   return children;
 }
@@ -198,7 +215,7 @@ json supervisors_report(const services& shared) {
       child["active"] = s.active.load();
       child["mailbox"] = s.mailbox.load();
       child["entityAndChildRestarts"] = s.restarts.load();
-      child["children"] = children_of(path, board, s);
+      child["children"] = children_of(*c, board, shared);
       json undos = json::array();
       for (const auto& undo : failing)
         if (undo.subject.context == c->index) undos.push_back(undo_of(undo, shared));

@@ -69,6 +69,7 @@ nlohmann::json recent_spans(const telemetry::trace_ring& ring, std::string_view 
 /// Separate from its report, so that no snapshot stays open while spans are looked up.
 std::optional<storage::causal_forest> read_causes(const services& shared, const storage::snapshot& now, std::uint16_t context,
                                                   std::uint64_t id);
+/// Adds the marks, and the refused requests, from the spans. Returns null if there is no step at all.
 nlohmann::json causal_tree_report(const services& shared, const storage::causal_forest& forest, std::uint16_t context, std::uint64_t id);
 
 }  // namespace crema::actors

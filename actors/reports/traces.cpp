@@ -1,9 +1,11 @@
-// Trace reports: recent spans, and an aggregate's causal tree from the journal.
+// Trace reports: recent spans, and an aggregate's causal tree from the journal, with the marks of its spans.
 #include <algorithm>
 #include <array>
 #include <limits>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
+#include <span>
 
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
@@ -17,148 +19,237 @@ using nlohmann::json;
 namespace {
 
 using storage::causal_step;
+using telemetry::span;
+using span_id = std::array<std::uint8_t, 8>;
 
-// Adds details from the span ring, if still there: sub-millisecond times, the commit and failed attempts.
-class span_lookup {
- public:
-  explicit span_lookup(const telemetry::trace_ring& ring) : ring_(ring) {}
+// The journal's times are whole milliseconds.
+constexpr std::int64_t same_moment_us = 2000;
+// Of a call's attempts, a step's refused asks and an aggregate's refused requests, only the last ones are listed.
+constexpr std::size_t recent_max = 20;
 
-  const std::vector<telemetry::span>& of(const trace_context& t) {
-    const auto id = trace_id_text(t);
-    const auto known = by_trace_.find(id);
-    return known != by_trace_.end() ? known->second : by_trace_.emplace(id, ring_.recent(spans_max, id)).first->second;
-  }
+std::int64_t end_of(const span& s) { return s.start_us + s.duration_us; }
 
- private:
-  static constexpr std::size_t spans_max = 1000;
-  const telemetry::trace_ring& ring_;
-  std::map<std::string, std::vector<telemetry::span>> by_trace_;
-};
-
-// Wall clock, in µs; absent: not known.
-struct hop {
-  std::optional<std::int64_t> queued, handled, committed;
-  std::size_t failed_attempts = 0;
-  std::vector<std::string> notes;
-};
-
-std::int64_t end_of(const telemetry::span& s) { return s.start_us + s.duration_us; }
-
-// Attempts of one message have the same parent and receiver, and spans of their own.
-void add_spans(hop& h, const telemetry::span& handled, const std::vector<telemetry::span>& all) {
-  // The wait span restarts when a message is read from disk. The journal's time is then more accurate.
-  constexpr std::int64_t same_moment_us = 2000;
-  const auto sent = h.queued;
-  h.handled = end_of(handled);
-  h.queued = handled.start_us;
-  if (!handled.note.empty()) h.notes.push_back(handled.note);
-  for (const auto& s : all) {
-    if (s.kind == "commit" && s.parent == handled.context.span_id) h.committed = end_of(s);
-    if (s.kind == "mark" && s.parent == handled.context.span_id) h.notes.push_back(s.note);
-    if (s.parent != handled.parent || s.where != handled.where || s.what != handled.what) continue;
-    if (s.kind == "wait" && s.start_us < *h.queued) h.queued = s.start_us;
-    if (s.kind == "handle" && s.failed && s.context.span_id != handled.context.span_id) ++h.failed_attempts;
-  }
-  if (sent && *h.queued - *sent > same_moment_us) h.queued = sent;
+void keep_last(json& list) {
+  if (list.size() > recent_max) list.erase(list.begin(), list.end() - recent_max);
 }
 
-hop hop_of(const causal_step& step, span_lookup& spans) {
-  hop h;
-  if (step.queued) h.queued = step.queued->ms * 1000;
-  if (!step.record) return h;
-  h.handled = step.record->at.ms * 1000;
-  if (step.cause == storage::step_cause::notification || step.call || step.record->dead_lettered) return h;
-  const auto& all = spans.of(step.record->trace);
-  const auto handled = std::find_if(all.begin(), all.end(), [&](const telemetry::span& s) {
-    return s.kind == "handle" && s.context.span_id == step.record->trace.span_id;
-  });
-  if (handled != all.end()) add_spans(h, *handled, all);
-  return h;
-}
+// Identifies the spans of one delivery: its wait, its attempts and its marks.
+struct delivery_key {
+  trace_context sender;
+  std::string_view where, what;  // `what` may be unknown
+  std::uint64_t id = 0;          // 0: addressed by a key that was not resolved yet
 
-// First and last moment of all steps.
-struct period {
-  std::int64_t first_us = std::numeric_limits<std::int64_t>::max(), last_us = 0;
-
-  void receive_batch(const std::vector<causal_step>& steps, span_lookup& spans) {
-    for (const auto& s : steps) {
-      const auto h = hop_of(s, spans);
-      for (const auto& at : {h.queued, h.handled, h.committed}) {
-        if (!at) continue;
-        first_us = std::min(first_us, *at);
-        last_us = std::max(last_us, *at);
-      }
-      receive_batch(s.steps, spans);
-    }
+  static delivery_key of(const span& s) {
+    delivery_key key{s.context, s.where, s.what, s.id};
+    key.sender.span_id = s.parent;
+    return key;
+  }
+  bool has(const span& s) const {
+    return s.parent == sender.span_id && s.where == where && (what.empty() || s.what == what) && (id == 0 || s.id == 0 || s.id == id);
   }
 };
 
+// Visits each point in time of the steps and their descendants.
+template <class Visit>
+void for_each_time(json& steps, const Visit& visit) {
+  for (auto& step : steps) {
+    for (const auto* const name : {"queuedMs", "handledMs", "committedMs", "startMs"})
+      if (step.contains(name)) visit(step[name]);
+    for (const auto* const name : {"tries", "marks", "steps"})
+      if (step.contains(name)) for_each_time(step[name], visit);
+  }
+}
+
+// Writes the journal's steps, and adds what the ring still has: sub-millisecond times, marks, and the steps that left no record. Points in
+// time are µs of the wall clock, until make_times_relative() converts them.
 class tree_writer {
  public:
-  tree_writer(const services& shared, span_lookup& spans, std::int64_t first_us) : shared_(shared), spans_(spans), first_us_(first_us) {}
+  explicit tree_writer(const services& shared) : shared_(shared) {}
 
-  json write(const std::vector<causal_step>& steps) {
+  json conversation(const causal_step& root) {
+    has_all_marks_ = true;
+    auto j = write(root);
+    j["marksComplete"] = has_all_marks_;
+    return j;
+  }
+
+  /// The refused requests and asks to this aggregate that are in none of the conversations written so far.
+  json refusals(std::string_view context, std::uint64_t id, bool& complete) {
+    const auto found = shared_.traces.find([&](const span& s) {
+      return s.id == id && s.kind == name_of(mark_kind::refusal) && s.where == context && !shown_.contains(s.context.span_id);
+    });
+    complete = complete && found.size() <= recent_max;
     json all = json::array();
-    for (const auto& s : steps) all.push_back(write(s));
+    for (const auto& refusal : std::span(found).last(std::min(found.size(), recent_max))) {
+      const auto* const ask = find_span(refusal.context, "ask", refusal.parent);
+      auto j = write_unrecorded(delivery_key::of(refusal), ask != nullptr ? *ask : refusal);
+      j["marksComplete"] = ring_has_all_marks(refusal.context, refusal.start_us);
+      all.push_back(std::move(j));
+    }
     return all;
   }
 
  private:
+  const std::vector<span>& spans_of(const trace_context& t) {
+    const auto [at, is_new] = by_trace_.try_emplace(t.trace_id);
+    if (is_new) at->second = shared_.traces.find([&](const span& s) { return s.context.trace_id == t.trace_id; });
+    return at->second;
+  }
+
+  const span* find_span(const trace_context& t, std::string_view kind, const span_id& id) {
+    const auto& all = spans_of(t);
+    const auto at = std::ranges::find_if(all, [&](const span& s) { return s.context.span_id == id && s.kind == kind; });
+    return at == all.end() ? nullptr : &*at;
+  }
+
+  // The marks of a request or an ask precede its end by no more than its time limit.
+  bool ring_has_all_marks(const trace_context& t, std::int64_t at_us) const {
+    return shared_.traces.has_all_failures(t, at_us - shared_.settings.ask_time_limit.count() * 1000);
+  }
+
+  // This node has no marks from before its start, and may have none from another shard.
+  bool has_all_marks(const causal_step& s) const {
+    if (s.shard != shared_.settings.place.shard || (s.record && s.record->sequence < shared_.first_sequence)) return false;
+    if (s.sender) return ring_has_all_marks(*s.sender, s.queued->ms * 1000);
+    return !s.record || ring_has_all_marks(s.record->trace, s.record->at.ms * 1000);
+  }
+
   json write(const causal_step& s) {
-    json j{{"aggregate", name_of(s.subject)}, {"cause", storage::name_of(s.cause)}, {"state", storage::name_of(s.state)}};
+    json j{{"aggregate", subject_of(s)}, {"cause", storage::name_of(s.cause)}, {"state", storage::name_of(s.state)}};
     if (!s.message.empty()) j["message"] = s.message;
     if (s.due_ms > 0) j["dueAt"] = to_iso_text({s.due_ms});
     if (s.undone) j["undone"] = true;
+    if (s.queued) j["queuedMs"] = s.queued->ms * 1000;
     if (s.record) {
       j["sequence"] = offset_of(s.record->sequence, s.shard);
+      j["handledMs"] = s.record->at.ms * 1000;
       if (s.cause != storage::step_cause::notification) add_record(j, s);
     }
-    add_hop(j, hop_of(s, spans_));
-    if (s.call) add_call(j, *s.call, s);
+    has_all_marks_ = has_all_marks_ && has_all_marks(s);
+    std::optional<delivery_key> key;
+    if (s.call)
+      add_call(j, *s.call, s);
+    else if (s.cause == storage::step_cause::notification)
+      add_failed_notifications(j, s);
+    else
+      key = add_delivery(j, s);
     if (s.record && s.record->held && s.shard == shared_.settings.place.shard) add_failing_undo(j, s.record->hold_ref());
-    j["steps"] = write(s.steps);
+    json recorded = json::array();
+    for (const auto& next : s.steps) recorded.push_back(write(next));
+    // After the recorded steps have taken their marks.
+    auto& steps = j["steps"] = key ? unrecorded_asks(*key, s.record ? s.record->trace.span_id : span_id{}) : json::array();
+    for (auto& next : recorded) steps.push_back(std::move(next));
     return j;
+  }
+
+  // Adds the times and marks of the delivery that caused the step.
+  std::optional<delivery_key> add_delivery(json& j, const causal_step& s) {
+    if (!s.record && !s.sender) return std::nullopt;
+    const bool is_dead = s.record && s.record->dead_lettered;
+    delivery_key key{s.sender ? *s.sender : s.record->trace, shared_.system.contexts[s.subject.context].name, s.message, s.subject.id};
+    if (const auto* const handled = s.record && !is_dead ? find_span(s.record->trace, "handle", s.record->trace.span_id) : nullptr) {
+      key = delivery_key::of(*handled);
+      add_times(j, s, *handled);
+    } else if (!s.sender && !is_dead) {  // a dead letter's record has its sender's span
+      key.sender.span_id = {};           // unknown: it matches no span
+    }
+    // A dead letter and its replay have the same sender.
+    const auto until_us = is_dead && !s.steps.empty() ? s.record->at.ms * 1000 + same_moment_us : std::numeric_limits<std::int64_t>::max();
+    add_marks(j, key.sender, [&](const span& mark) { return key.has(mark) && mark.start_us <= until_us; });
+    return key;
+  }
+
+  void add_times(json& j, const causal_step& step, const span& handled) {
+    const auto key = delivery_key::of(handled);
+    auto queued_us = handled.start_us;
+    for (const auto& s : spans_of(handled.context)) {
+      if (s.kind == "commit" && s.parent == handled.context.span_id) j["committedMs"] = end_of(s);
+      if (key.has(s)) queued_us = std::min(queued_us, s.start_us);
+    }
+    // The wait span restarts when a message is read from disk. The journal's time is then more accurate.
+    if (!step.queued || queued_us - step.queued->ms * 1000 <= same_moment_us) j["queuedMs"] = queued_us;
+    j["handledMs"] = end_of(handled);
+    if (!handled.note.empty()) j["notes"].push_back(handled.note);
+  }
+
+  // Equal marks become one, with a count. No mark is shown twice.
+  template <class Belongs>
+  void add_marks(json& j, const trace_context& t, const Belongs& belongs) {
+    json marks = json::array();
+    for (const auto kind : mark_names)
+      for (const auto& s : spans_of(t)) {
+        if (s.kind != kind || !belongs(s) || !shown_.insert(s.context.span_id).second) continue;
+        const auto is_same = [&](const json& m) { return m["kind"] == kind && m.value("note", "") == s.note; };
+        if (const auto same = std::find_if(marks.begin(), marks.end(), is_same); same != marks.end()) {
+          (*same)["count"] = (*same)["count"].template get<std::uint64_t>() + 1;
+          continue;
+        }
+        auto& mark = marks.emplace_back(json{{"kind", kind}, {"count", std::uint64_t{1}}, {"startMs", s.start_us}});
+        if (kind == name_of(mark_kind::queue)) mark["durationMs"] = static_cast<double>(s.duration_us) / 1000;
+        if (!s.note.empty()) mark["note"] = s.note;
+      }
+    if (!marks.empty()) j["marks"] = std::move(marks);
+  }
+
+  // The asks that have marks but no confirmed record, of any attempt of this delivery. `recorded` is the attempt that succeeded.
+  json unrecorded_asks(const delivery_key& of, const span_id& recorded = {}) {
+    const auto& all = spans_of(of.sender);
+    std::set<span_id> attempts{recorded};
+    for (const auto& s : all)
+      if (s.kind == "handle" && of.has(s)) attempts.insert(s.context.span_id);
+    json asks = json::array();
+    for (const auto& s : all) {
+      if (s.kind != "ask" || !attempts.contains(s.parent)) continue;
+      if (auto j = write_unrecorded({s.context, s.where, s.what, s.id}, s); j.contains("marks")) asks.push_back(std::move(j));
+    }
+    keep_last(asks);
+    return asks;
+  }
+
+  // `outcome` is the ask's span, or the refusal of a request.
+  json write_unrecorded(const delivery_key& key, const span& outcome) {
+    json j{{"aggregate", aggregate_name(key.where, key.id)},
+           {"cause", storage::name_of(outcome.kind == "ask" ? storage::step_cause::ask : storage::step_cause::request)},
+           {"state", outcome.note.empty() && !outcome.failed ? storage::name_of(storage::step_state::recorded) : "refused"},
+           {"message", key.what},
+           {"traceId", trace_id_text(key.sender)},
+           {"handledMs", end_of(outcome)}};
+    auto queued_us = outcome.start_us;
+    for (const auto& s : spans_of(key.sender))
+      if (key.has(s)) queued_us = std::min(queued_us, s.start_us);
+    j["queuedMs"] = queued_us;
+    add_marks(j, key.sender, [&](const span& mark) { return key.has(mark); });
+    if (j.contains("marks")) j["steps"] = unrecorded_asks(key);
+    return j;
+  }
+
+  void add_failed_notifications(json& j, const causal_step& s) {
+    const delivery_key key{*s.sender, shared_.system.contexts[s.subject.context].name, {}, s.subject.id};
+    const auto has_failed = [&](const span& one) { return one.kind == "notify" && one.failed && key.has(one); };
+    if (const auto failed = std::ranges::count_if(spans_of(key.sender), has_failed); failed > 0) j["failedTries"] = failed;
   }
 
   // Lists the call's last attempts, from the spans that this node still has for its time in the outbox.
   void add_call(json& j, const storage::stored_message& call, const causal_step& step) {
-    constexpr std::size_t tries_listed_max = 20;
-    constexpr std::int64_t same_moment_us = 2000;
     j["key"] = call.call->key;
     json tries = json::array();
     std::size_t failed = 0;
-    for (const auto& s : spans_.of(call.trace)) {
+    std::set<span_id> attempts;
+    for (const auto& s : spans_of(call.trace)) {
       if ((s.kind != "call" && s.kind != "lookup") || s.parent != call.trace.span_id || s.what != step.message) continue;
       if (s.start_us < step.queued->ms * 1000 - same_moment_us || (step.record && s.start_us > step.record->at.ms * 1000 + same_moment_us))
         continue;
-      json one{{"kind", s.kind},
-               {"startMs", static_cast<double>(s.start_us - first_us_) / 1000},
-               {"durationMs", static_cast<double>(s.duration_us) / 1000},
-               {"failed", s.failed}};
+      json one{{"kind", s.kind}, {"startMs", s.start_us}, {"durationMs", static_cast<double>(s.duration_us) / 1000}, {"failed", s.failed}};
       if (s.http && s.http->status != 0) one["status"] = s.http->status;
       if (!s.note.empty()) one["note"] = s.note;
       failed += s.failed ? 1 : 0;
-      if (tries.size() == tries_listed_max) tries.erase(0);
+      attempts.insert(s.context.span_id);
       tries.push_back(std::move(one));
     }
+    keep_last(tries);
+    add_marks(j, call.trace, [&](const span& mark) { return attempts.contains(mark.parent); });
     if (failed > 0) j["failedTries"] = failed;
     if (!tries.empty()) j["tries"] = std::move(tries);
-  }
-
-  void add_hop(json& j, const hop& h) const {
-    const auto put = [&](const char* name, std::optional<std::int64_t> at) {
-      if (!at) return;
-      const auto us = *at - first_us_;
-      if (us % 1000 == 0)
-        j[name] = us / 1000;
-      else
-        j[name] = static_cast<double>(us) / 1000;
-    };
-    put("queuedMs", h.queued);
-    put("handledMs", h.handled);
-    put("committedMs", h.committed);
-    if (h.failed_attempts > 0) j["failedTries"] = h.failed_attempts;
-    if (!h.notes.empty()) j["notes"] = h.notes;
   }
 
   // The offset in the merged event stream of all shards.
@@ -185,12 +276,30 @@ class tree_writer {
                          " times and is being retried: " + undo->last_error);
   }
 
-  std::string name_of(const storage::address& a) const { return aggregate_name(shared_.system.contexts[a.context].name, a.id); }
+  std::string subject_of(const causal_step& s) const {
+    return aggregate_name(shared_.system.contexts[s.subject.context].name, s.subject.id);
+  }
 
   const services& shared_;
-  span_lookup& spans_;
-  const std::int64_t first_us_;
+  std::map<decltype(trace_context::trace_id), std::vector<span>> by_trace_;
+  std::set<span_id> shown_;    // marks
+  bool has_all_marks_ = true;  // of the current conversation
 };
+
+// Converts the steps' times to ms since the earliest, and sets the tree's own.
+void make_times_relative(json& tree) {
+  std::int64_t first_us = std::numeric_limits<std::int64_t>::max(), last_us = 0;
+  for_each_time(tree["steps"], [&](const json& at) {
+    first_us = std::min(first_us, at.get<std::int64_t>());
+    last_us = std::max(last_us, at.get<std::int64_t>());
+  });
+  for_each_time(tree["steps"], [&](json& at) {
+    const auto us = at.get<std::int64_t>() - first_us;
+    at = us % 1000 == 0 ? json(us / 1000) : json(static_cast<double>(us) / 1000);
+  });
+  tree["startedAt"] = to_iso_text({first_us / 1000});
+  tree["durationMs"] = static_cast<double>(last_us - first_us) / 1000;
+}
 
 }  // namespace
 
@@ -205,14 +314,19 @@ std::optional<storage::causal_forest> read_causes(const services& shared, const 
 }
 
 json causal_tree_report(const services& shared, const storage::causal_forest& forest, std::uint16_t context, std::uint64_t id) {
-  span_lookup spans(shared.traces);
-  period all;
-  all.receive_batch(forest.roots, spans);
-  return {{"aggregate", shared.system.contexts[context].name + "/" + std::to_string(id)},
-          {"startedAt", to_iso_text({all.first_us / 1000})},
-          {"durationMs", static_cast<double>(all.last_us - all.first_us) / 1000},
-          {"complete", forest.complete},
-          {"steps", tree_writer(shared, spans, all.first_us).write(forest.roots)}};
+  const auto& name = shared.system.contexts[context].name;
+  tree_writer writer(shared);
+  json roots = json::array();
+  for (const auto& root : forest.roots) roots.push_back(writer.conversation(root));
+  bool complete = forest.complete;
+  for (auto& refused : writer.refusals(name, id, complete)) {
+    const auto is_later = [&](const json& root) { return root.value("handledMs", json()) > refused["handledMs"]; };
+    roots.insert(std::find_if(roots.begin(), roots.end(), is_later), std::move(refused));
+  }
+  if (roots.empty()) return {};
+  json tree{{"aggregate", name + "/" + std::to_string(id)}, {"complete", complete}, {"steps", std::move(roots)}};
+  make_times_relative(tree);
+  return tree;
 }
 
 json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, const std::string& node) {

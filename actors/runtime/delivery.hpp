@@ -50,6 +50,7 @@ struct delivery {
   std::uint64_t depends_on = 0;          ///< the response waits until this record is durable
   bool may_be_duplicate = false;         ///< a fault may have duplicated it, so the receiver deduplicates
   std::shared_ptr<const caller> client;  ///< of a request and its first asks, if known
+  bool marked = false;                   ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
 
   // request
   bool creates = false;

@@ -206,6 +206,10 @@ nlohmann::json to_json(const fault& f) {
   return j;
 }
 
+std::string note_of(const fired_fault& f) {
+  return "injected fault " + std::to_string(f.fault) + " (" + std::string(name_of(f.kind)) + ")";
+}
+
 void fault_registry::on_fired(observer tell) {
   const std::lock_guard lock(mutex_);
   tell_ = std::move(tell);

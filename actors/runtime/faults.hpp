@@ -95,6 +95,8 @@ struct fired_fault {
   fault_kind kind = fault_kind::slow;
   std::int64_t delay_ms = 0;
 };
+/// For a trace: "injected fault 7 (drop)".
+std::string note_of(const fired_fault& f);
 
 /// The registry of a node's faults, which the injection points query. Without faults, a query costs one atomic load. Time is passed in and
 /// each fault has its own seed, so runs in virtual time are reproducible. Thread-safe.

@@ -142,7 +142,7 @@ bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
   if (d->epoch != 0) return false;  // a redelivery: it had already arrived
   if (!is_guaranteed(*d)) {
     if (const auto hit = shared_.faults.at_mailbox(d->to.context, d->to.id, shared_.time.steady_ms())) {
-      shared_.spans.mark_fault(command_name(d->payload), d->to, d->trace, hit->fault);
+      shared_.spans.mark(mark_kind::fault, *d, note_of(*hit));
       refuse(*d,
              rejection::overloaded("Too many requests wait for " + shared_.system.contexts[d->to.context].name + " (runtime.mailboxMax)."));
       return true;
@@ -224,6 +224,9 @@ void message_dispatcher::acknowledge(delivery& d) noexcept {
 
 void message_dispatcher::refuse(delivery& d, rejection why) {
   if (d.acknowledged) return;
+  // An ask is marked by its asker, which also learns of the timeouts.
+  if (d.kind == delivery_kind::request && d.payload && d.progress == completion::not_done && is_operational_error(why.kind))
+    shared_.spans.mark(mark_kind::refusal, d, why.detail);
   acknowledge(d);
   if (d.kind == delivery_kind::request && d.on_answer)
     reject_when_durable(d, std::move(why));
@@ -253,7 +256,8 @@ void message_dispatcher::reject_when_durable(delivery& d, rejection why) {
 void message_dispatcher::reply(delivery& d, value answer, std::shared_ptr<hold_ticket> ticket) {
   if (d.acknowledged) return;
   acknowledge(d);
-  send_reply(d.reply_to, {.ask = d.ask, .answer = std::move(answer), .depends_on = d.depends_on, .ticket = std::move(ticket)});
+  send_reply(d.reply_to,
+             {.ask = d.ask, .answer = std::move(answer), .depends_on = d.depends_on, .ticket = std::move(ticket), .marked = d.marked});
 }
 
 void message_dispatcher::redeliver(delivery&& d) {

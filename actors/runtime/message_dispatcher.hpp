@@ -38,6 +38,7 @@ struct ask_reply {
   value answer = {};
   std::uint64_t depends_on = 0;              ///< see delivery::depends_on
   std::shared_ptr<hold_ticket> ticket = {};  ///< null where the partner recorded nothing
+  bool marked = false;                       ///< see delivery::marked
 };
 using ask_reply_ptr = std::shared_ptr<ask_reply>;
 inline void send_reply(const caf::actor& to, ask_reply&& reply) { send_to(to, std::make_shared<ask_reply>(std::move(reply))); }

@@ -9,7 +9,7 @@ namespace crema::actors {
 
 void span_recorder::record(const ended_span& ended) {
   const auto took = (ended.ended_us != 0 ? ended.ended_us : time_.steady_us()) - ended.began_us;
-  if (traces_.wants(ended.own.sampled, ended.failed, took)) keep(ended, took);
+  if (ended.marked || traces_.wants(ended.own.sampled, ended.failed, took)) keep(ended, took);
 }
 
 void span_recorder::keep(const ended_span& ended, std::int64_t took_us) {
@@ -27,20 +27,38 @@ void span_recorder::keep(const ended_span& ended, std::int64_t took_us) {
   s.failed = ended.failed;
   s.note = ended.note;
   s.http = ended.http;
-  traces_.record(std::move(s));
+  traces_.record(std::move(s), ended.marked);
 }
 
-void span_recorder::record_queue(const delivery& d, std::int64_t began_us, std::int64_t ended_us, bool refused) {
+void span_recorder::record_queue(delivery& d, std::int64_t began_us, std::int64_t ended_us, bool refused) {
+  d.marked = d.marked || traces_.wants(false, refused, ended_us - began_us);
   auto own = d.trace;
   own.span_id = {};
-  record({"queue", command_name(d.payload), d.to.context, d.to.id, own, d.trace.span_id, began_us, ended_us, refused,
-          refused ? name_of(rejection_kind::overloaded) : std::string_view()});
+  record({name_of(mark_kind::queue),
+          command_name(d.payload),
+          d.to.context,
+          d.to.id,
+          own,
+          d.trace.span_id,
+          began_us,
+          ended_us,
+          refused,
+          refused ? name_of(rejection_kind::overloaded) : std::string_view(),
+          {},
+          d.marked});
 }
 
-void span_recorder::mark_fault(std::string_view what, const storage::address& to, const trace_context& at, std::uint64_t fault) {
-  auto own = at;
+void span_recorder::mark(mark_kind kind, delivery& d, std::string_view note) {
+  d.marked = true;
+  mark(kind, command_name(d.payload), d.to, d.trace, note);
+}
+
+void span_recorder::mark(mark_kind kind, std::string_view what, const storage::address& to, const trace_context& sender,
+                         std::string_view note) {
+  auto own = sender;
   own.span_id = {};
-  keep({"mark", what, to.context, to.id, own, at.span_id, time_.steady_us(), 0, false, "fault=" + std::to_string(fault)}, 0);
+  const bool failed = kind == mark_kind::crash || kind == mark_kind::refusal;
+  keep({name_of(kind), what, to.context, to.id, own, sender.span_id, time_.steady_us(), 0, failed, note, {}, true}, 0);
 }
 
 }  // namespace crema::actors

@@ -27,7 +27,21 @@ struct ended_span {
   bool failed = false;
   std::string_view note = {};
   std::shared_ptr<const http_exchange> http = {};
+  bool marked = false;  ///< see delivery::marked
 };
+
+/// A mark is a span that says what held up a delivery. Its parent is the sender's span, which all attempts of the delivery share.
+enum class mark_kind : std::uint8_t {
+  queue,       ///< it waited for a slot of a bulkhead, or of the node
+  fault,       ///< an injected fault fired on it
+  crash,       ///< its entity terminated while handling it
+  restart,     ///< it waited for its entity or its partition to start again
+  redelivery,  ///< it was sent again
+  refusal,     ///< its caller got an operational error
+};
+/// The spans' kinds, in the order of mark_kind.
+inline constexpr std::array<std::string_view, 6> mark_names{"queue", "fault", "crash", "restart", "redelivery", "refusal"};
+constexpr std::string_view name_of(mark_kind k) noexcept { return mark_names[static_cast<std::size_t>(k)]; }
 
 inline std::array<std::uint8_t, 8> new_span_id(random_source& from) noexcept {
   return std::bit_cast<std::array<std::uint8_t, 8>>(from.next() | 1U);  // all zero is not a span id
@@ -42,10 +56,12 @@ class span_recorder {
 
   /// Records the span if the ring retains such spans.
   void record(const ended_span& ended);
-  /// Records the time that a request or an ask has waited for a slot.
-  void record_queue(const delivery& d, std::int64_t began_us, std::int64_t ended_us, bool refused);
-  /// Records in span `at` that a fault fired on the delivery of `what` to `to`. Always retained.
-  void mark_fault(std::string_view what, const storage::address& to, const trace_context& at, std::uint64_t fault);
+  /// Records the time that a request or an ask has waited for a slot, if the ring retains such spans.
+  void record_queue(delivery& d, std::int64_t began_us, std::int64_t ended_us, bool refused);
+  /// Records a mark, whatever the sampling. The note is public: it must not contain customer data.
+  void mark(mark_kind kind, delivery& d, std::string_view note = {});
+  /// The same for the command `what`, which the span `sender` has sent to `to`.
+  void mark(mark_kind kind, std::string_view what, const storage::address& to, const trace_context& sender, std::string_view note);
 
  private:
   void keep(const ended_span& ended, std::int64_t took_us);

@@ -25,7 +25,7 @@ constexpr auto examples = R"(Examples:
   crema serve --set payment.bulkhead.callTimeoutMs=610
   crema config explain                              every setting: meaning, default, bounds, value, origin
   crema events --follow                             print new events as they are recorded
-  crema supervisors                                 the supervision tree, with failures and restarts
+  crema supervisors                                 the supervision tree, with circuits, slots and restarts
   crema outbox                                      waiting messages, with reason and age; crema holds: pending steps
   crema calls list                                  external services, and their pending calls
   crema books                                       check that orders, payments and other totals balance
@@ -340,7 +340,7 @@ class command_line {
   }
 
   void add_supervisors() {
-    auto& c = add_remote(app_, "supervisors", "Show a running node's supervision tree, with failures and restarts",
+    auto& c = add_remote(app_, "supervisors", "Show a running node's supervision tree, with circuits, slots and restarts",
                          [this] { return show_supervisors(node(), args_.all); });
     c.add_flag("--all", args_.all, "Also list the children that have nothing to report");
     c.footer("Examples:\n  crema supervisors\n  crema supervisors --all --json");

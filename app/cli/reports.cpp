@@ -53,6 +53,10 @@ std::string words_of_child(const json& child) {
   if (member_at(child, "running") == false) words = "stopped";
   if (const auto wait = number_at(child, "backoffMs"); wait > 0) words += " in " + std::to_string(wait) + " ms";
   if (const auto kind = text_at(child, "lifetime"); !kind.empty() && kind != "permanent") words += ", " + kind;
+  if (child.contains("circuit")) words += ", circuit " + text_at(child, "circuit");
+  if (const auto& slots = member_at(child, "slots"); slots.is_object())
+    words += ", " + std::to_string(number_at(slots, "inFlight")) + "/" + std::to_string(number_at(slots, "maxConcurrent")) +
+             " slots in use, " + std::to_string(number_at(slots, "queued")) + " queued";
   if (child.contains("active")) words += ", " + std::to_string(number_at(child, "active")) + " active";
   if (const auto n = number_at(child, "mailbox"); n > 0) words += ", " + counted(n, "message waits", "messages wait");
   if (const auto n = std::max(number_at(child, "restarts"), number_at(child, "entityAndChildRestarts")); n > 0)

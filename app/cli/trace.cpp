@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <ostream>
 #include <set>
@@ -38,21 +39,21 @@ std::string joined(const json& j, const char* key) {
 
 std::string whole(double n) { return std::to_string(static_cast<std::int64_t>(n)); }
 
-// The step's cause: "make_drink", "asked", "undo unbook"; empty for a request.
+// The step's cause: "make_drink", "asked", "undo unbook"; empty for a recorded request.
 std::string cause_words(const json& step) {
   const auto cause = text_in(step, "cause"), message = text_in(step, "message");
-  if (cause == "request") return "";
+  if (cause == "request") return message;
   if (cause == "ask") return "asked";
   if (cause == "message") return message.empty() ? cause : message;
   return message.empty() ? cause : cause + " " + message;
 }
 
 // What stands out: "waits", "dead letter 12 after 5 tries", "undone".
-std::string mark_words(const json& step) {
+std::string state_words(const json& step) {
   std::string marks;
   const auto state = text_in(step, "state"), due = text_in(step, "dueAt");
   if (state == "waiting") marks = due.empty() ? "waits" : "due " + due;
-  if (state == "cancelled") marks = state;
+  if (state == "cancelled" || state == "refused") marks = state;
   if (state == "unknown") marks = "its record was not found";
   if (const auto& letter = member_at(step, "deadLetter"); letter.is_object()) {
     const auto count = [&](const char* key) { return whole(number_in(letter, key).value_or(0)); };
@@ -76,7 +77,7 @@ std::string result_words(const json& step) {
 std::string describe(const json& step, bool utf8) {
   auto words = cause_words(step);
   if (const auto result = result_words(step); !result.empty()) words += (words.empty() ? "" : utf8 ? " → " : " -> ") + result;
-  if (const auto marks = mark_words(step); !marks.empty()) words += (words.empty() ? "[" : " [") + marks + "]";
+  if (const auto marks = state_words(step); !marks.empty()) words += (words.empty() ? "[" : " [") + marks + "]";
   return words;
 }
 
@@ -111,9 +112,23 @@ std::string duration_text(double ms) {
   return text;
 }
 
+// "crashed 3 times: injected fault 1 (crash)"
+std::string mark_words(const json& mark) {
+  static const std::map<std::string, std::string> verbs{{"queue", "waited in a queue"}, {"fault", "hit"},
+                                                        {"crash", "crashed"},           {"restart", "restarted"},
+                                                        {"redelivery", "redelivered"},  {"refusal", "refused"}};
+  auto words = text_in(mark, "kind");
+  if (const auto verb = verbs.find(words); verb != verbs.end()) words = verb->second;
+  if (const auto ms = number_in(mark, "durationMs")) words += " for " + duration_text(*ms);
+  if (const auto count = number_in(mark, "count"); count > 1) words += " " + whole(*count) + " times";
+  const auto note = text_at(mark, "note");
+  return note.empty() ? words : words + (text_in(mark, "kind") == "fault" ? " by " : ": ") + note;
+}
+
 struct line {
   std::string text;
-  std::optional<double> queued, handled, committed;
+  std::optional<double> queued = {}, handled = {}, committed = {};
+  bool is_mark = false;  // it has no bar, and may take the whole width
 };
 
 // "try: 500 [the service is busy]"
@@ -130,7 +145,9 @@ void add_lines(std::vector<line>& lines, const json& step, const std::string& he
                    number_in(step, "handledMs"), number_in(step, "committedMs")});
   const auto& steps = steps_of(step);
   const std::string branch = utf8 ? "├─ " : "|- ", last_branch = utf8 ? "└─ " : "`- ", trunk = utf8 ? "│  " : "|  ";
-  for (const auto& one : array_at(step, "tries")) lines.push_back(line_of_try(one, below + (steps.empty() ? "   " : trunk)));
+  const auto indent = below + (steps.empty() ? "   " : trunk);
+  for (const auto& mark : array_at(step, "marks")) lines.push_back({.text = indent + "! " + mark_words(mark), .is_mark = true});
+  for (const auto& one : array_at(step, "tries")) lines.push_back(line_of_try(one, indent));
   for (const auto& s : steps) {
     const bool last = &s == &steps.back();
     add_lines(lines, s, below + (last ? last_branch : branch), below + (last ? "   " : trunk), utf8);
@@ -166,7 +183,8 @@ std::string drawn_conversation(const json& root, timestamp started, const termin
 
   constexpr std::size_t time_columns = 10;
   std::size_t widest = 0;
-  for (const auto& l : lines) widest = std::max(widest, character_count(l.text));
+  for (const auto& l : lines)
+    if (!l.is_mark) widest = std::max(widest, character_count(l.text));
   const auto text_columns = std::min(widest, t.columns - t.columns / 4 - time_columns);
   const auto bar_columns = t.columns - text_columns - time_columns - 3;
 
@@ -177,9 +195,11 @@ std::string drawn_conversation(const json& root, timestamp started, const termin
     const auto time = l.handled ? "+" + duration_text(*l.handled - all.first) : std::string();
     auto row = fitted(l.text, text_columns, t.utf8) + " " + std::string(time_columns - std::min(time_columns, time.size()), ' ') + time +
                "  " + bar_of(l, all, bar_columns, t.utf8);
+    if (l.is_mark) row = fitted(l.text, t.columns, t.utf8);
     row.erase(row.find_last_not_of(' ') + 1);
     out += row + "\n";
   }
+  if (member_at(root, "marksComplete") == false) out += "Failures may be missing: this node does not have all spans.\n";
   return out;
 }
 
@@ -217,7 +237,8 @@ class diagram {
     for (const auto& s : steps_of(step))
       if (text_in(s, "cause") == "ask") ask(s, who);
     auto words = plain(result_words(step));
-    if (const auto marks = plain(mark_words(step)); !marks.empty()) add_to_list(words, marks);
+    if (const auto marks = plain(state_words(step)); !marks.empty()) add_to_list(words, marks);
+    for (const auto& mark : array_at(step, "marks")) add_to_list(words, plain(mark_words(mark)));
     if (!words.empty()) body_ += "  Note over " + who + ": " + words + "\n";
     for (const auto& s : steps_of(step))
       if (text_in(s, "cause") != "ask") tell(s, who);

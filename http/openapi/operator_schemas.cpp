@@ -14,20 +14,25 @@ void add_trace_schemas(json& all) {
   all["causalStep"] =
       object({{"aggregate", text},
               {"cause", one_of({"request", "ask", "message", "timer", "undo", "notification", "replay", "call", "result", "webhook"})},
-              {"state", one_of({"recorded", "waiting", "dead", "dropped", "unknown", "cancelled"})},
+              {"state", one_of({"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "refused"})},
               {"steps", several("causalStep")}},
              {{{"message", "dueAt", "traceId", "spanId", "key"}, text},
               {"tries", several("callTry")},
+              {"marks", several("mark")},
               {{"events", "notes"}, list_of(text)},
               {{"queuedMs", "handledMs", "committedMs"}, decimal},
               {{"sequence", "version", "causation", "failedTries"}, number},
-              {{"compensating", "undone"}, boolean_schema},
+              {{"compensating", "undone", "marksComplete"}, boolean_schema},
               {"deadLetter", object({{"id", number}, {"attempts", number}})}});
   all["callTry"] = object({{"kind", one_of({"call", "lookup"})}, {{"startMs", "durationMs"}, decimal}, {"failed", boolean_schema}},
                           {{"status", number}, {"note", text}});
+  all["mark"] =
+      object({{"kind", one_of({"queue", "fault", "crash", "restart", "redelivery", "refusal"})}, {"count", number}, {"startMs", decimal}},
+             {{"durationMs", decimal}, {"note", text}});
   all["causalTree"] =
       object({{{"aggregate", "startedAt"}, text}, {"durationMs", decimal}, {"complete", boolean_schema}, {"steps", several("causalStep")}});
-  const auto kind = one_of({"request", "wait", "handle", "ask", "commit", "view", "notify", "call", "lookup", "mark"});
+  const auto kind = one_of({"request", "wait", "handle", "ask", "commit", "view", "notify", "call", "lookup", "queue", "fault", "crash",
+                            "restart", "redelivery", "refusal"});
   all["span"] =
       object({{{"traceId", "spanId", "name"}, text}, {"kind", kind}, {{"startUs", "durationUs"}, number}, {"failed", boolean_schema}},
              {{{"parentSpanId", "aggregate", "note", "node"}, text}, {"shard", number}});
@@ -57,6 +62,8 @@ json health_schema() {
   return object({status, {"groups", list_of(text)}, {"components", object({}, components)}});
 }
 
+json circuit_schema() { return one_of({"CLOSED", "OPEN", "HALF_OPEN"}); }
+
 void add_supervision_schemas(json& all) {
   const members strategy{"strategy", one_of({"one_for_one"})};
   const members intensity{{"intensity", "periodMs", "restartsInPeriod"}, number};
@@ -70,6 +77,8 @@ void add_supervision_schemas(json& all) {
                               {{"backoffMs", "active", "mailbox", "entityAndChildRestarts"}, number},
                               {"lastFailure", text},
                               {"undos", several("failingUndo")},
+                              {"circuit", circuit_schema()},
+                              {"slots", object({{{"inFlight", "maxConcurrent", "queued"}, number}})},
                               {"running", boolean_schema}});
   all["failingUndo"] = object({{{"aggregate", "undo", "lastError"}, text}, {"tries", number}}, {{"nextTryInMs", number}, {"since", text}});
 }
@@ -83,7 +92,7 @@ void add_context_schemas(json& all) {
   all["contextState"] = object({{"name", text}, {"state", one_of({"running", "stopped"})}});
   const members window{{"calls", "failed", "slow"}, number};
   all["circuitBreaker"] =
-      object({{"state", one_of({"CLOSED", "OPEN", "HALF_OPEN"})},
+      object({{"state", circuit_schema()},
               {{"inFlight", "queued"}, number},
               {"window", object({window})},
               {"total", object({{{"passed", "refused", "timedOut", "failed"}, number}})},

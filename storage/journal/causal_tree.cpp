@@ -177,6 +177,8 @@ class shard_reader {
     step.subject = m.to;
     if (step.cause != step_cause::notification) step.message = m.payload.type().name;
     step.queued = sent;
+    step.sender = m.trace;
+    step.shard = shard_;
     if (m.call) {
       follow_call(step, m);
       return step;
@@ -303,6 +305,8 @@ class shard_reader {
     undo.subject = held.subject;
     if (held.held->undo) undo.message = held.held->undo.type().name;
     undo.queued = held.at;
+    undo.sender = held.held->trace;
+    undo.shard = shard_;
     arrive(undo, held.hold_ref(), held.subject);
     step.undone = undo.state != step_state::unknown;
     step.steps.push_back(std::move(undo));

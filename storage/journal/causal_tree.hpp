@@ -54,10 +54,11 @@ struct causal_step {
   address subject;
   std::string_view message;                      ///< type name of the command; empty where the journal does not say
   std::optional<timestamp> queued;               ///< when it was sent: its cause's record, or the timer's end
+  std::optional<trace_context> sender;           ///< the span that sent it; the journal keeps it for durable messages and undos
   std::int64_t due_ms = 0;                       ///< wall clock; > 0: of a timer
   bool undone = false;                           ///< pending, then taken back
   std::shared_ptr<const journal_record> record;  ///< null where nothing is recorded or found
-  shard_id shard = 0;                            ///< where the record is, and its sequence counts
+  shard_id shard = 0;                            ///< where the record is, and its sequence counts; without one, where the message waits
   std::shared_ptr<const stored_message> call;    ///< set: the step is this call, or its replay
   std::vector<causal_step> steps;                ///< what it caused: asks first, then messages in their order
 };

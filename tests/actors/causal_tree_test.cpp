@@ -145,7 +145,7 @@ TEST_CASE("causal tree: given a chain that fails after its partner's step, then 
   CHECK(n.ask("account", 1, transfer{7, "x", "main"}).refused);
   n.advance(milliseconds(100));
   CHECK(outline(n, "ledger", 1) == "ledger/1 ask Booked (undone)\n  ledger/1 undo:unbook Unbooked\n");
-  CHECK(outline(n, "account", 1).find("ledger") == std::string::npos);
+  CHECK(outline(n, "account", 1).ends_with("\naccount/1 request:transfer (refused)\n"));
 }
 
 TEST_CASE("causal tree: a timer is pending until it is due, and its command is a child of the step that set it") {

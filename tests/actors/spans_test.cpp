@@ -1,5 +1,5 @@
 // The spans of one order and its cancellation through order → payment → sale → drink → views → notification: parent spans, the order of
-// timestamps, and the spans kept for unsampled traces.
+// timestamps, the spans kept for unsampled traces, and the marks in the causal tree.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -12,6 +12,7 @@
 namespace crema::spans_test {
 
 using namespace crema::testing;
+using nlohmann::json;
 using std::chrono::milliseconds;
 using telemetry::span;
 
@@ -95,6 +96,52 @@ void check_asked(const std::vector<span>& all, std::string_view command, std::st
 std::size_t count_failed(const std::vector<span>& all) {
   return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [](const span& s) { return s.failed; }));
 }
+
+// "payment/1 refused: 3 crash, 1 refusal", each step on a line, indented below its cause.
+std::string marks_in(const json& steps, const std::string& indent = "") {
+  std::string text;
+  for (const auto& s : steps) {
+    text += indent + s.at("aggregate").get<std::string>() + (s.at("state") == "recorded" ? "" : " " + s.at("state").get<std::string>());
+    const auto* separator = ": ";
+    for (const auto& m : s.value("marks", json::array()))
+      text += std::exchange(separator, ", ") + m.at("count").dump() + " " + m.at("kind").get<std::string>();
+    text += "\n" + marks_in(s.at("steps"), indent + "  ");
+  }
+  return text;
+}
+
+struct faulty_cafe : traced_node {
+  explicit faulty_cafe(actors::runtime_settings s = few_partitions()) : traced_node(cafeteria::cafeteria(), with_faults(std::move(s))) {
+    run_until_idle();
+  }
+  static actors::runtime_settings with_faults(actors::runtime_settings s) {
+    s.faults_enabled = true;
+    return s;
+  }
+
+  void inject(const std::string& target, const char* kind, int count) {
+    REQUIRE(node().add_fault({{"target", target}, {"kind", kind}, {"count", count}}));
+    run_until_idle();
+  }
+  /// Sends without stepping. All traces share a shard of the ring.
+  std::shared_ptr<pending> begin_order(bool sampled) {
+    command_request r;
+    r.command = value::of(cafeteria::place_order{"01012345679", "coffee", 2, 1000});
+    r.context = system().context_named("order").index;
+    r.trace = trace_of_request(1, sampled);
+    r.trace.trace_id[0] = ++orders;
+    return send(std::move(r));
+  }
+  bool order(bool sampled) {
+    const auto answer = begin_order(sampled);
+    advance(milliseconds(2500));
+    REQUIRE(answer->done());
+    return answer->ok();
+  }
+  json conversations(std::uint64_t order = 1) { return node().causal_tree(system().context_named("order").index, order).at("steps"); }
+
+  std::uint8_t orders = 0;
+};
 
 }  // namespace
 
@@ -188,7 +235,7 @@ TEST_CASE("spans: given an unsampled request, when a step is slow, then its span
   check_inside(one(all, "handle", "approve_payment", "payment"), one(all, "ask", "approve_payment", "payment"));
 }
 
-TEST_CASE("spans: given a message whose handler throws twice, then the attempts are marked failed, and the tree counts them") {
+TEST_CASE("spans: given a message whose handler throws twice, then the attempts are marked failed, and its step has the marks") {
   traced_node n(test_system(), few_partitions());
   n.run_until_idle();
   const auto request = trace_of_request(6);
@@ -196,11 +243,9 @@ TEST_CASE("spans: given a message whose handler throws twice, then the attempts 
   REQUIRE(n.ask_traced("account", {}, deposit{1, "b"}, request));
   n.advance(milliseconds(1000));
   const auto all = n.spans(request);
-  CHECK(count_failed(all) == 2);
+  CHECK(std::ranges::count_if(all, [](const span& s) { return s.kind == "handle" && s.failed; }) == 2);
   CHECK(std::count_if(all.begin(), all.end(), [](const span& s) { return s.kind == "wait" && s.where == "shadow"; }) == 1);
-  const auto shadow = n.node().causal_tree(0, 1)["steps"][0]["steps"][0];
-  CHECK(shadow["aggregate"] == "shadow/1");
-  CHECK(shadow["failedTries"] == 2);
+  CHECK(marks_in(n.node().causal_tree(0, 1)["steps"]) == "account/1\n  shadow/1: 2 crash, 2 restart, 2 redelivery\n  desk/1\n");
 }
 
 TEST_CASE("spans: given a notification that needs retries, then each attempt has a span") {
@@ -213,17 +258,129 @@ TEST_CASE("spans: given a notification that needs retries, then each attempt has
   const auto all = n.spans(request);
   CHECK(std::count_if(all.begin(), all.end(), [](const span& s) { return s.kind == "notify"; }) == 3);
   CHECK(count_failed(all) == 2);
+  CHECK(n.node().causal_tree(0, 1)["steps"][0]["steps"][1]["failedTries"] == 2);
 }
 
-TEST_CASE("spans: given a mark in a handling, then it is kept, sampled or not, and the traces show its text") {
+TEST_CASE("marks: given crashes and a dropped message, sampled or not, then each is marked at its own step") {
+  const bool sampled = GENERATE(true, false);
+  faulty_cafe n;
+  for (const auto* const target : {"order/1", "payment/1", "drink/1"}) n.inject(target, "crash", 3);
+  n.inject("payment->drink", "drop", 1);
+  REQUIRE(n.order(sampled));
+  CHECK(marks_in(n.conversations()) == R"(order/1: 3 crash, 3 restart, 3 redelivery
+  payment/1: 3 crash, 3 restart, 3 redelivery
+    sale/1
+    drink/1: 1 fault, 3 crash, 3 restart, 4 redelivery
+  customercenter/1
+)");
+  CHECK(n.conversations()[0]["steps"][0]["steps"][1]["marks"][0]["note"] == "injected fault 4 (drop)");
+  CHECK(n.conversations()[0]["marksComplete"] == true);
+  REQUIRE(n.order(sampled));
+  CHECK(marks_in(n.conversations(2)) == "order/2\n  payment/2\n    sale/1\n    drink/2\n  customercenter/2\n");
+}
+
+TEST_CASE("marks: given a message that still waits, then its step has the marks so far") {
+  faulty_cafe n;
+  n.inject("payment->drink", "drop", 0);
+  REQUIRE(n.order(false));
+  CHECK_THAT(marks_in(n.conversations()),
+             Catch::Matches(R"(order/1\n  payment/1\n    sale/1\n    drink/1 waiting: \d+ fault, \d+ redelivery\n.*\n)"));
+}
+
+TEST_CASE("marks: given a dead letter that is replayed, then each of the two steps has its own marks") {
   traced_node n(test_system(), few_partitions());
   n.run_until_idle();
-  auto handling = trace_of_request(8, false);
-  n.shared().spans.mark_fault("undo", {0, 1, {}}, handling, 7);
-  const auto shown = n.node().traces(trace_id_text(handling));
-  REQUIRE(shown["spans"].size() == 1);
-  CHECK(shown["spans"][0]["note"] == "fault=7");
-  CHECK(shown["spans"][0]["aggregate"] == "account/1");
+  const fault six_times("note:b", 6);
+  REQUIRE(n.ask_traced("account", {}, deposit{1, "b"}, trace_of_request(8, false)));
+  n.advance(milliseconds(3000));
+  n.node().resolve_dead_letter(n.node().inspect("deadletters").at(0).at("id").get<std::uint64_t>(), true, [](const auto&) {});
+  n.advance(milliseconds(3000));
+  CHECK(marks_in(n.node().causal_tree(0, 1)["steps"]) ==
+        "account/1\n  shadow/1: 5 crash, 4 restart, 4 redelivery\n    shadow/1: 1 crash, 1 restart, 1 redelivery\n  desk/1\n");
+}
+
+TEST_CASE("marks: given a partition that is killed while it handles a message, then the crash and the restart are at that step") {
+  faulty_cafe n;
+  n.inject("drink/1", "hang", 1);
+  REQUIRE(n.order(false));
+  n.inject("drink/partition-" + std::to_string(n.shared().locations.lane_of({n.system().context_named("drink").index, 1, {}}).partition),
+           "crash", 1);
+  n.advance(milliseconds(500));
+  CHECK(marks_in(n.conversations()) == "order/1\n  payment/1\n    sale/1\n    drink/1: 1 fault, 1 crash, 1 restart\n  customercenter/1\n");
+}
+
+TEST_CASE("marks: given an order that is refused and has no record, then its tree leads to the cause") {
+  faulty_cafe n;
+  SECTION("a stopped partner of its partner") {
+    n.switch_context("sale", false);
+    REQUIRE_FALSE(n.order(false));
+    CHECK(marks_in(n.conversations()) == "order/1 refused: 1 refusal\n  payment/1 refused: 1 refusal\n    sale refused: 1 refusal\n");
+    const auto of_payment = n.node().causal_tree(n.system().context_named("payment").index, 1)["steps"];
+    CHECK(marks_in(of_payment) == "payment/1 refused: 1 refusal\n  sale refused: 1 refusal\n");
+    CHECK(of_payment[0]["cause"] == "ask");
+    CHECK_THAT(of_payment[0]["marks"][0]["note"].get<std::string>(), Catch::Contains("'sale' is stopped"));
+  }
+  SECTION("a bulkhead that is killed during the ask") {
+    n.inject("payment/1", "hang", 1);
+    const auto answer = n.begin_order(false);
+    n.advance(milliseconds(10));
+    n.inject("payment/bulkhead", "crash", 1);
+    n.advance(milliseconds(500));
+    REQUIRE((answer->done() && !answer->ok()));
+    CHECK_THAT(marks_in(n.conversations()), Catch::Matches("order/1 refused: 1 refusal\n  payment/1 refused: 1 fault, .*1 refusal\n"));
+  }
+}
+
+TEST_CASE("marks: given a refused request between two recorded ones, then the conversations are in the order of time") {
+  faulty_cafe n;
+  REQUIRE(n.order(false));
+  n.inject("order/1", "full", 1);
+  REQUIRE_FALSE(n.ask_traced("order", 1, cafeteria::cancel_order{}, trace_of_request(2, false)));
+  REQUIRE(n.ask_traced("order", 1, cafeteria::cancel_order{}, trace_of_request(3, false)));
+  const auto all = n.conversations();
+  REQUIRE(all.size() == 3);
+  CHECK(marks_in(json::array({all[1]})) == "order/1 refused: 1 fault, 1 refusal\n");
+  CHECK(all[1]["message"] == "cancel_order");
+}
+
+TEST_CASE("marks: given an ask that waits for a slot of the bulkhead, then its step shows for how long") {
+  auto s = slow_payment();
+  s.contexts["payment"].bulkhead.concurrent_max = 1;
+  s.contexts["payment"].bulkhead.queued_max = 1;
+  faulty_cafe n(s);
+  const auto first = n.begin_order(true);
+  n.advance(milliseconds(10));
+  const auto second = n.begin_order(true);
+  n.advance(milliseconds(500));
+  REQUIRE((first->ok() && second->ok()));
+  CHECK_FALSE(n.conversations(1)[0]["steps"][0].contains("marks"));
+  CHECK(marks_in(n.conversations(2)) == "order/2\n  payment/2: 1 queue\n    sale/1\n    drink/2\n  customercenter/2\n");
+  CHECK(n.conversations(2)[0]["steps"][0]["marks"][0]["durationMs"] == 40);
+}
+
+TEST_CASE("marks: they outlast healthy traffic, and the tree says when they may be gone") {
+  faulty_cafe n;
+  n.trace_settings.spans_max = 16 * 8;  // eight for each shard
+  n.crash();
+  n.run_until_idle();
+  n.inject("payment/1", "crash", 1);
+  REQUIRE(n.order(true));
+  for (int i = 0; i < 3; ++i) REQUIRE(n.order(true));
+  CHECK_THAT(marks_in(n.conversations()), Catch::Contains("payment/1: 1 crash, 1 restart, 1 redelivery\n"));
+  CHECK(n.conversations()[0]["marksComplete"] == true);
+  SECTION("evicted by later failures") {
+    n.inject("payment/5", "crash", 3);
+    REQUIRE(n.order(true));
+  }
+  SECTION("lost in a restart") {
+    n.crash();
+    n.run_until_idle();
+  }
+  CHECK_THAT(marks_in(n.conversations()), !Catch::Contains("crash"));
+  CHECK(n.conversations()[0]["marksComplete"] == false);
+  n.advance(milliseconds(2500));
+  REQUIRE(n.order(false));
+  CHECK(n.conversations(n.orders)[0]["marksComplete"] == true);
 }
 
 }  // namespace crema::spans_test

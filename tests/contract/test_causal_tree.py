@@ -63,6 +63,29 @@ def test_it_is_as_the_openapi_document_says(node, order_id):
         jsonschema.Draft202012Validator(schema).validate(tree)
 
 
+def test_it_shows_what_went_wrong_without_sampling(make_node):
+    node = make_node({"faults.enabled": "true", "http.managementToken": "drill", "trace.samplePercent": 0})
+    for target, kind, count in (("drink/1", "throw", 2), ("payment->drink", "drop", 1), ("payment/2", "full", 1)):
+        assert node.post("/actuator/faults", json={"target": target, "kind": kind, "count": count}, headers=node.as_manager).status_code == 201
+    assert place(node) == 1
+    assert node.post("/orders", json=crema.order_body()).status_code == 503
+    schema = {"$ref": "#/components/schemas/causalTree", "components": node.get("/openapi.json").json()["components"]}
+    for number in (1, 2):
+        jsonschema.Draft202012Validator(schema).validate(settled_tree(node, f"/orders/{number}/trace"))
+
+    def marks(number):
+        lines = crema.run("trace", f"order/{number}", "--url", node.base).stdout.splitlines()[1:]
+        return [line.split("! ")[1] if "! " in line else line.lstrip("|`- ").split("/")[0] for line in lines]
+
+    assert marks(1) == ["order", "payment", "sale", "drink", "hit by injected fault 2 (drop)", "hit 2 times by injected fault 1 (throw)",
+                        "crashed 2 times: its handler failed", "restarted 2 times", "redelivered 3 times", "customercenter"]
+    refusal = "refused: Too many requests wait for payment (runtime.mailboxMax)."
+    assert marks(2) == ["order", refusal, "payment", "hit by injected fault 3 (full)", refusal]
+    node.kill9()
+    node.start()
+    assert marks(1)[-1].startswith("Failures may be missing")
+
+
 def test_it_holds_no_customers_data(node, order_id, phone):
     text = node.get(f"/orders/{order_id}/trace").text
     assert phone not in text and "coffee" not in text
@@ -82,11 +105,10 @@ def test_what_was_voided_still_has_its_tree(make_node):
     assert node.post("/orders", json=crema.order_body()).status_code == 504
     nothing_under_way(node)
     assert node.get("/payments/1").status_code == 404
-    answer = node.get("/payments/1/trace")
-    if answer.status_code == 200:  # the payment recorded its step before it learned that the caller had given up
-        assert any(step.get("undone") for step, _ in every_step(answer.json()["steps"]))
-    else:
-        assert answer.status_code == 404
+    # It is undone if the payment recorded its step before it learned that the caller had given up.
+    root, = node.get("/payments/1/trace").json()["steps"]
+    assert root.get("undone") or root["state"] == "refused"
+    assert [(mark["kind"], mark["note"]) for mark in root["marks"]] == [("refusal", "'payment' did not answer in time.")]
 
 
 def test_it_survives_a_restart(make_node):

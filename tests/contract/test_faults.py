@@ -131,7 +131,8 @@ def test_a_crashed_supervisor_is_seen_and_restarted(node, phone):
     def partition():
         root = node.get("/actuator/supervisors").json()
         payment = next(c for c in root["children"] if c["name"] == "payment")
-        return next(c for c in payment["children"] if c["name"] == "partition-3")
+        bulkhead = next(c for c in payment["children"] if c["name"] == "bulkhead")
+        return next(c for c in bulkhead["children"] if c["name"] == "partition-3")
 
     wait_until(lambda: partition()["restarts"] == 1 and partition()["state"] == "running", what="the restart")
     assert partition()["lastFailure"]

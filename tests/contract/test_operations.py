@@ -162,8 +162,13 @@ def test_supervisors_are_listed(node):
     payment = next(c for c in tree["children"] if c["name"] == "payment")
     assert payment["strategy"] == "one_for_one" and payment["lifetime"] == "permanent"
     assert {"active", "mailbox", "intensity", "periodMs", "restartsInPeriod"} <= payment.keys()
-    partitions = [c for c in payment["children"] if c["name"].startswith("partition-")]
-    assert len(partitions) == 16 and sum(c["active"] for c in partitions) <= payment["active"]
+    bulkhead, = payment["children"]
+    limit = node.get("/actuator/circuitbreakers").json()["circuitBreakers"]["payment"]["limits"]["maxConcurrent"]
+    assert bulkhead["circuit"] == "CLOSED" and bulkhead["strategy"] == "one_for_one"
+    assert bulkhead["slots"]["maxConcurrent"] >= limit  # the sum of all shards
+    partitions = bulkhead["children"]
+    assert [c["name"] for c in partitions] == [f"partition-{n}" for n in range(16)]
+    assert sum(c["active"] for c in partitions) <= payment["active"]
 
 
 def test_traces(node):

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from chromium import PHONE
-from crema import nothing_under_way, place, set_status
+from crema import nothing_under_way, order_body, place, set_status
 
 
 def test_from_a_phone_number_to_an_event(node, visit, phone):
@@ -48,6 +48,23 @@ def test_it_shows_what_waits_and_goes_on_by_itself(make_node, visit, phone):
     node.start()
     assert set_status(node, f"/orders/{order_id}", "OrderCanceled").status_code == 200
     expect(page.get_by_role("heading", name="OrderCanceled")).to_be_visible()
+
+
+def test_it_marks_what_went_wrong(make_node, visit, check_accessibility):
+    node = make_node({"faults.enabled": "true", "http.managementToken": "drill"})
+    for target, kind in (("drink/1", "crash"), ("payment/2", "full")):
+        assert node.post("/actuator/faults", json={"target": target, "kind": kind, "count": 2}, headers=node.as_manager).status_code == 201
+    place(node)
+    refused = node.post("/orders", json=order_body()).json()
+    nothing_under_way(node)
+    page = visit(node, "console/trace/order/1")
+    expect(page.get_by_role("row").filter(has=page.get_by_role("link", name="drink/1"))).to_contain_text("crashed 2 ×")
+    check_accessibility(page)
+    page = visit(node, f"console/trace/{refused['traceId']}")
+    expect(page.get_by_role("row").filter(has=page.get_by_role("link", name="payment/2"))).to_contain_text("refused Too many requests")
+    node.kill9()
+    node.start()
+    expect(visit(node, "console/trace/order/1").get_by_text("Failures may be missing")).to_be_visible()
 
 
 def test_what_is_not_there_is_said(node, visit):

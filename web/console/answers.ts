@@ -1,4 +1,4 @@
-// Type aliases for the responses of the management API.
+// The responses of the management API.
 
 import type { components } from "../core/schema";
 
@@ -30,6 +30,9 @@ export type Opened = NonNullable<Bulkhead["opened"]>;
 /** A node of the supervision tree. */
 export type Supervised = Pick<Schemas["supervised"], "name"> &
   Partial<Omit<Schemas["supervised"], "children">> & { readonly children?: readonly Supervised[] };
+/** The actors below a context, at any depth. A context's name and an actor's make its path: "payment/partition-3". */
+export const actorsIn = ({ children = [] }: Supervised): Supervised[] =>
+  children.flatMap(child => [child, ...actorsIn(child)]);
 export type FailingUndo = Schemas["failingUndo"];
 
 export type ClusterState = Schemas["cluster"];

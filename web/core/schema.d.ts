@@ -145,6 +145,8 @@ export type components = {
             /** Format: double */
             handledMs?: number;
             key?: string;
+            marks?: components["schemas"]["mark"][];
+            marksComplete?: boolean;
             message?: string;
             notes?: string[];
             /** Format: double */
@@ -153,7 +155,7 @@ export type components = {
             sequence?: number;
             spanId?: string;
             /** @enum {string} */
-            state: "recorded" | "waiting" | "dead" | "dropped" | "unknown" | "cancelled";
+            state: "recorded" | "waiting" | "dead" | "dropped" | "unknown" | "cancelled" | "refused";
             steps: components["schemas"]["causalStep"][];
             traceId?: string;
             tries?: components["schemas"]["callTry"][];
@@ -653,6 +655,17 @@ export type components = {
         linksOnly: {
             _links: components["schemas"]["links"];
         };
+        mark: {
+            /** Format: int64 */
+            count: number;
+            /** Format: double */
+            durationMs?: number;
+            /** @enum {string} */
+            kind: "queue" | "fault" | "crash" | "restart" | "redelivery" | "refusal";
+            note?: string;
+            /** Format: double */
+            startMs: number;
+        };
         outbox: {
             messages: components["schemas"]["waitingMessage"][];
             /** Format: int64 */
@@ -782,7 +795,7 @@ export type components = {
             durationUs: number;
             failed: boolean;
             /** @enum {string} */
-            kind: "request" | "wait" | "handle" | "ask" | "commit" | "view" | "notify" | "call" | "lookup" | "mark";
+            kind: "request" | "wait" | "handle" | "ask" | "commit" | "view" | "notify" | "call" | "lookup" | "queue" | "fault" | "crash" | "restart" | "redelivery" | "refusal";
             name: string;
             node?: string;
             note?: string;
@@ -807,6 +820,8 @@ export type components = {
             /** Format: int64 */
             backoffMs?: number;
             children?: components["schemas"]["supervised"][];
+            /** @enum {string} */
+            circuit?: "CLOSED" | "OPEN" | "HALF_OPEN";
             /** Format: int64 */
             entityAndChildRestarts?: number;
             /** Format: int64 */
@@ -824,6 +839,14 @@ export type components = {
             /** Format: int64 */
             restartsInPeriod?: number;
             running?: boolean;
+            slots?: {
+                /** Format: int64 */
+                inFlight: number;
+                /** Format: int64 */
+                maxConcurrent: number;
+                /** Format: int64 */
+                queued: number;
+            };
             /** @enum {string} */
             state: "running" | "restarting" | "stopped";
             /** @enum {string} */

@@ -12,7 +12,9 @@ const partition = (restarts: number, more: Partial<Supervised> = {}): Supervised
 });
 const tree = (child: Supervised, running = true): Supervised => ({
   name: "root",
-  children: [{ name: "payment", state: "running", restarts: 0, running, children: [child] }],
+  children: [
+    { name: "payment", state: "running", restarts: 0, running, children: [{ name: "bulkhead", children: [child] }] },
+  ],
 });
 const tell = (before: Supervised, after: Supervised) =>
   changesBetween(before, after, at).map(({ who, what, times, why }) => `${who} ${what} ${times} ${why}`.trim());

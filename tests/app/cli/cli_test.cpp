@@ -285,11 +285,11 @@ TEST_CASE("cli: supervisors as a tree, in which the healthy ones of a kind are o
   const std::string body = R"({"name":"root","strategy":"one_for_one","intensity":10,"periodMs":10000,"children":[
     {"name":"drink","state":"running","running":false,"active":0,"mailbox":0,"restarts":0,"entityAndChildRestarts":0,"children":[]},
     {"name":"payment","state":"running","running":true,"active":3,"mailbox":1,"restarts":0,"entityAndChildRestarts":2,"children":[
-      {"name":"bulkhead","state":"running","restarts":0},
+     {"name":"bulkhead","state":"running","restarts":0,"circuit":"OPEN","slots":{"inFlight":3,"maxConcurrent":20,"queued":1},"children":[
       {"name":"partition-0","state":"running","restarts":0},
       {"name":"partition-1","state":"running","restarts":0},
       {"name":"partition-2","state":"restarting","restarts":2,"lastFailure":"a bad\nday"},
-      {"name":"partition-3","state":"running","restarts":0}]},
+      {"name":"partition-3","state":"running","restarts":0}]}]},
     {"name":"timers","state":"running","restarts":0}]})";
   canned_node node("200 OK", body);
   const auto tree = crema({"supervisors", "--url", node.url()});
@@ -299,10 +299,10 @@ TEST_CASE("cli: supervisors as a tree, in which the healthy ones of a kind are o
         "root  one_for_one, escalates after more than 10 restarts in 10000 ms\n"
         "├─ drink  stopped, 0 active\n"
         "├─ payment  running, 3 active, 1 message waits, 2 restarts\n"
-        "│  ├─ bulkhead  running\n"
-        "│  ├─ partition-…  2 running\n"
-        "│  ├─ partition-2  restarting, 2 restarts, last failure: a bad day\n"
-        "│  └─ partition-3  running\n"
+        "│  └─ bulkhead  running, circuit OPEN, 3/20 slots in use, 1 queued\n"
+        "│     ├─ partition-…  2 running\n"
+        "│     ├─ partition-2  restarting, 2 restarts, last failure: a bad day\n"
+        "│     └─ partition-3  running\n"
         "└─ timers  running\n");
   const std::string troubled = R"({"name":"root","strategy":"one_for_one","intensity":10,"periodMs":10000,"restartsInPeriod":1,"children":[
     {"name":"payment","state":"running","lifetime":"permanent","running":true,"active":7,"mailbox":0,"restarts":0,"entityAndChildRestarts":2,

@@ -14,21 +14,24 @@ using Catch::Contains;
 using nlohmann::json;
 
 const json order =
-    json::parse(R"({"aggregate":"order/1","complete":true,"durationMs":40,"startedAt":"2021-02-25T04:28:24.716+0000","steps":[
+    json::parse(R"json({"aggregate":"order/1","complete":true,"durationMs":40,"startedAt":"2021-02-25T04:28:24.716+0000","steps":[
   {"aggregate":"order/1","cause":"request","state":"recorded","events":["Ordered"],"handledMs":10,"committedMs":20,"traceId":"4bf9","steps":[
     {"aggregate":"payment/1","cause":"ask","state":"recorded","events":["PaymentApproved"],"queuedMs":0,"handledMs":5,"steps":[]},
     {"aggregate":"drink/1","cause":"message","state":"recorded","message":"make_drink","events":["DrinkOrdered"],"queuedMs":10,"handledMs":40,
-     "failedTries":2,"notes":["fault=7"],"steps":[]},
+     "failedTries":2,"notes":["not found"],"steps":[],
+     "marks":[{"kind":"fault","count":1,"note":"injected fault 7 (drop)"},{"kind":"redelivery","count":2}]},
     {"aggregate":"shadow/1","cause":"message","state":"dead","message":"note","events":[],"queuedMs":10,"handledMs":30,
      "deadLetter":{"id":12,"attempts":5},"steps":[]},
-    {"aggregate":"sale","cause":"message","state":"waiting","message":"count_sale","queuedMs":10,"steps":[]}]}]})");
+    {"aggregate":"sale","cause":"message","state":"waiting","message":"count_sale","queuedMs":10,"steps":[]}]}]})json");
 
 TEST_CASE("cli: a causal tree is drawn with its times, in ASCII for a file and at the requested width") {
   CHECK(drawn_tree(order, {92, false}) ==
         "2021-02-25T04:28:24.716+0000, 40 ms, trace 4bf9\n"
         "order/1  Ordered                                                +10 ms      ######\n"
         "|- payment/1  asked -> PaymentApproved                           +5 ms  ..#\n"
-        "|- drink/1  make_drink -> DrinkOrdered [2 failed tries, f..     +40 ms      ...............#\n"
+        "|- drink/1  make_drink -> DrinkOrdered [2 failed tries, n..     +40 ms      ...............#\n"
+        "|     ! hit by injected fault 7 (drop)\n"
+        "|     ! redelivered 2 times\n"
         "|- shadow/1  note [dead letter 12 after 5 tries]                +30 ms      ..........#\n"
         "`- sale  count_sale [waits]\n");
 }
@@ -56,14 +59,25 @@ TEST_CASE("cli: causal trees with zero duration, with long waits, and with missi
   CHECK_THAT(drawn_tree(one, {60, false}), Contains("`- a/1  timer ring -> Rung    +90.0 s"));
 }
 
+TEST_CASE("cli: a refused request is drawn with its marks, and with a warning if some may be missing") {
+  const auto refused =
+      json::parse(R"({"steps":[{"aggregate":"a/1","cause":"request","state":"refused","message":"buy","marksComplete":false,
+    "marks":[{"kind":"queue","count":1,"durationMs":40},{"kind":"refusal","count":1,"note":"Too many requests wait for 'b'."}],"steps":[]}]})");
+  CHECK_THAT(drawn_tree(refused, {60, false}), Catch::EndsWith("\na/1  buy [refused]\n"
+                                                               "   ! waited in a queue for 40 ms\n"
+                                                               "   ! refused: Too many requests wait for 'b'.\n"
+                                                               "Failures may be missing: this node does not have all spans.\n"));
+}
+
 TEST_CASE("cli: in a causal tree's Mermaid diagram, partners reply before their caller records its event") {
-  CHECK(mermaid_diagram(order) ==
-        "sequenceDiagram\n  participant client\n  participant p0 as order/1\n  participant p1 as payment/1\n"
-        "  participant p2 as drink/1\n  participant p3 as shadow/1\n  participant p4 as sale\n"
-        "  client->>p0: request\n  p0->>+p1: ask\n  Note over p1: PaymentApproved\n  p1-->>-p0: reply\n  Note over p0: Ordered\n"
-        "  p0-)p2: make_drink\n  Note over p2: DrinkOrdered, 2 failed tries, fault=7\n"
-        "  p0-)p3: note\n  Note over p3: dead letter 12 after 5 tries\n"
-        "  p0-)p4: count_sale\n  Note over p4: waits\n");
+  CHECK(
+      mermaid_diagram(order) ==
+      "sequenceDiagram\n  participant client\n  participant p0 as order/1\n  participant p1 as payment/1\n"
+      "  participant p2 as drink/1\n  participant p3 as shadow/1\n  participant p4 as sale\n"
+      "  client->>p0: request\n  p0->>+p1: ask\n  Note over p1: PaymentApproved\n  p1-->>-p0: reply\n  Note over p0: Ordered\n"
+      "  p0-)p2: make_drink\n  Note over p2: DrinkOrdered, 2 failed tries, not found, hit by injected fault 7 (drop), redelivered 2 times\n"
+      "  p0-)p3: note\n  Note over p3: dead letter 12 after 5 tries\n"
+      "  p0-)p4: count_sale\n  Note over p4: waits\n");
   const auto hostile = json::parse(R"({"steps":[{"aggregate":"a;x/1","cause":"request","state":"recorded","events":["E;#"],"steps":[]}]})");
   CHECK_THAT(mermaid_diagram(hostile), Contains("as a,x/1") && Contains("E,,"));
 }

@@ -33,6 +33,21 @@ TEST_CASE("trace: given a full ring, when a span is recorded, then the oldest sp
   CHECK(ring.recent(10, "0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f").empty());
 }
 
+TEST_CASE("trace: failed and marked spans are evicted only by their like, and the ring knows since when it has them all") {
+  trace_ring ring({32, {}, 0});  // two per shard
+  auto failed = span_of(1, 1, 10);
+  failed.failed = true;
+  ring.record(failed);
+  ring.record(span_of(1, 2, 20), true);
+  for (std::uint64_t i = 3; i <= 6; ++i) ring.record(span_of(1, i, 30));
+  CHECK(ids_of(ring.find([](const span& s) { return s.id != 5; })) == ids{1, 2, 6});
+  CHECK(ring.has_all_failures(failed.context, 0));
+  ring.record(span_of(1, 7, 40), true);
+  CHECK_FALSE(ring.has_all_failures(failed.context, 10));
+  CHECK(ring.has_all_failures(failed.context, 11));
+  CHECK_FALSE(trace_ring({0, {}, 0}).has_all_failures(failed.context, 11));
+}
+
 TEST_CASE("trace: times are steady when recorded, and wall clock when read") {
   trace_ring ring({16, {}, 1000000});
   ring.record(span_of(1, 1, 5));

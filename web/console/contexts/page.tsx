@@ -8,11 +8,10 @@ import { Act, Sure } from "../../parts/act";
 import { Shown } from "../../parts/shown";
 import { Badge, Time } from "../../parts/values";
 import type { Bulkhead, Bulkheads, ContextState, Opened } from "../answers";
+import { CircuitBadge } from "../circuit";
 import { say as title } from "../texts";
 import { say } from "./texts";
 import "./contexts.css";
-
-const circuitTones = { CLOSED: "good", HALF_OPEN: "busy", OPEN: "bad" } as const;
 
 function Places({ text, taken, most }: { text: string; taken: number; most: number }) {
   return (
@@ -67,7 +66,7 @@ function BulkheadState({ name, of }: { name: string; of: Bulkhead }) {
     <section class="bulkhead" aria-label={say("bulkhead", { name })}>
       {wasAsked && (
         <p>
-          <Badge tone={circuitTones[state]}>{say(state)}</Badge>{" "}
+          <CircuitBadge state={state} />{" "}
           {say(`${state}_means`, { time: duration(limits.openMs), rate: number(limits.failureRatePercent) })}
         </p>
       )}

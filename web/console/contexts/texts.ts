@@ -23,9 +23,6 @@ export const say = texts({
   restarts: ["restarted {count} ×", "재시작 {count}회"],
   deadLetters: ["{count} dead letters", "데드 레터 {count}건"],
   bulkhead: ["Bulkhead of {name}", "{name}의 벌크헤드"],
-  CLOSED: ["circuit closed", "서킷 닫힘"],
-  HALF_OPEN: ["circuit half open", "서킷 반열림"],
-  OPEN: ["circuit open", "서킷 열림"],
   CLOSED_means: ["Calls pass. It opens when {rate} % fail.", "호출이 통과합니다. {rate}%가 실패하면 열립니다."],
   HALF_OPEN_means: ["A few calls show whether it works again.", "몇 번의 호출로 정상인지 확인하고 있습니다."],
   OPEN_means: [

@@ -11,7 +11,7 @@ import { notify } from "../../parts/notices";
 import { Shown } from "../../parts/shown";
 import { type Column, Table } from "../../parts/table";
 import { Badge } from "../../parts/values";
-import type { ClusterState, ContextState, Fault, Supervised } from "../answers";
+import { actorsIn, type ClusterState, type ContextState, type Fault, type Supervised } from "../answers";
 import { Drills } from "../drills/drills";
 import { keyOf, ofShard, shardsOf } from "../shards";
 import { say as title } from "../texts";
@@ -69,8 +69,8 @@ function ActiveFaults({ faults, onChange }: { faults: readonly Fault[]; onChange
 
 // "payment/partition-3": the root's own children have no context before them.
 function actorsOf(root: Supervised | undefined): string[] {
-  return (root?.children ?? []).flatMap(({ name, children = [] }) =>
-    children.length > 0 ? children.map(child => `${name}/${child.name}`) : [name],
+  return (root?.children ?? []).flatMap(top =>
+    top.children?.length ? actorsIn(top).map(({ name }) => `${top.name}/${name}`) : [top.name],
   );
 }
 

@@ -12,6 +12,7 @@ import { Empty, Shown } from "../../parts/shown";
 import { type Column, Table } from "../../parts/table";
 import { Badge, Time } from "../../parts/values";
 import type { Calls, ExternalService, WaitingCall } from "../answers";
+import { CircuitBadge } from "../circuit";
 import { TraceLink } from "../stuck/dead_letters";
 import { Why } from "../stuck/why";
 import { say as title } from "../texts";
@@ -21,7 +22,6 @@ import "./services.css";
 const post = (path: string, body: object = {}) => request("POST", `/actuator/calls/${path}`, { body });
 
 const stateTones = { running: "good", paused: "bad", stopped: "bad" } as const;
-const circuitTones = { HALF_OPEN: "busy", OPEN: "bad" } as const;
 
 function Service({ service, onChange }: { service: ExternalService; onChange: () => void }) {
   const { name, state, circuit, waiting, oldestAgeMs = 0, missingSetting, unauthorized } = service;
@@ -31,7 +31,7 @@ function Service({ service, onChange }: { service: ExternalService; onChange: ()
       <div class="row">
         <h2>{name}</h2>
         <Badge tone={stateTones[state]}>{say(state)}</Badge>
-        {circuit !== "CLOSED" && <Badge tone={circuitTones[circuit]}>{say(circuit)}</Badge>}
+        {circuit !== "CLOSED" && <CircuitBadge state={circuit} />}
       </div>
       {missingSetting && <p class="bad">{say("missingSetting", { why: missingSetting })}</p>}
       {unauthorized && <p class="bad">{say("unauthorized", { why: unauthorized })}</p>}

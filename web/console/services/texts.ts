@@ -9,8 +9,6 @@ export const say = texts({
   running: ["running", "실행 중"],
   paused: ["paused", "일시 중지"],
   stopped: ["stopped", "중지됨"],
-  OPEN: ["circuit open", "서킷 열림"],
-  HALF_OPEN: ["circuit half open", "서킷 반열림"],
   missingSetting: ["Calls wait for a setting: {why}", "설정이 없어 호출이 대기 중입니다: {why}"],
   unauthorized: ["Calls wait: {why}", "인증이 거부되어 호출이 대기 중입니다: {why}"],
   pausedMeans: [

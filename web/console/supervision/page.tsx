@@ -6,7 +6,8 @@ import { useLoaded } from "../../core/live";
 import { href } from "../../core/router";
 import { Shown } from "../../parts/shown";
 import { Badge, Time, type Tone } from "../../parts/values";
-import type { FailingUndo, Supervised } from "../answers";
+import { actorsIn, type FailingUndo, type Supervised } from "../answers";
+import { CircuitBadge } from "../circuit";
 import { say as title } from "../texts";
 import { say } from "./texts";
 import "./supervision.css";
@@ -22,8 +23,11 @@ interface Change {
 }
 
 /** All actors below the root, by their paths. */
-const descendants = ({ children = [] }: Supervised, path = ""): [string, Supervised][] =>
-  children.flatMap(child => [[path + child.name, child], ...descendants(child, `${path}${child.name}/`)]);
+const descendants = ({ children = [] }: Supervised): [string, Supervised][] =>
+  children.flatMap(top => [
+    [top.name, top],
+    ...actorsIn(top).map((one): [string, Supervised] => [`${top.name}/${one.name}`, one]),
+  ]);
 
 const isOn = ({ state, running }: Supervised) => running !== false && state !== "stopped";
 
@@ -60,6 +64,7 @@ const stateOf = ({ state = "running", running }: Supervised): State => (running 
 function factsOf(one: Supervised): string[] {
   const facts: string[] = [];
   if (one.backoffMs) facts.push(say("startsIn", { time: duration(one.backoffMs) }));
+  if (one.slots) facts.push(say("slots", one.slots));
   if (one.active !== undefined) facts.push(say("active", { count: number(one.active) }));
   if (one.mailbox) facts.push(say("waiting", { count: number(one.mailbox) }));
   const restarts = Math.max(one.restarts ?? 0, one.entityAndChildRestarts ?? 0);
@@ -113,26 +118,35 @@ function Undo({ undo }: { undo: FailingUndo }) {
   );
 }
 
-function Branch({ one, justRestarted }: { one: Supervised; justRestarted: ReadonlySet<string> }) {
+interface BranchProps {
+  readonly one: Supervised;
+  /** The context that it is in, or is. */
+  readonly context: string;
+  readonly justRestarted: ReadonlySet<string>;
+}
+
+function Branch({ one, context, justRestarted }: BranchProps) {
   const children = one.children ?? [];
   const partitions = children.filter(child => child.name.startsWith("partition-"));
-  const byNumber = partitions.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
-  const others = children.filter(child => !partitions.includes(child));
-  const failed = byNumber.filter(child => child.lastFailure);
+  const guards = children.filter(child => child.circuit);
+  const others = children.filter(child => !partitions.includes(child) && !child.circuit);
+  const failed = partitions.filter(child => child.lastFailure);
   const state = stateOf(one);
   return (
     <li class={`branch ${state}`}>
       <div class="row">
         <span class={`dot ${state}`} aria-hidden="true" />
         <strong>{one.name}</strong>
-        <Badge tone={tones[state]}>{say(state)}</Badge>
+        {(state !== "running" || !one.circuit) && <Badge tone={tones[state]}>{say(state)}</Badge>}
+        {one.circuit && <CircuitBadge state={one.circuit} />}
         <small>{factsOf(one).join(" · ")}</small>
+        {one.lastFailure && <small class="busy">{say("lastFailure", { why: one.lastFailure })}</small>}
         {one.strategy && <Intensity of={one} />}
       </div>
-      {byNumber.length > 0 && (
-        <ul class="cells" aria-label={say("partitions", { name: one.name })}>
-          {byNumber.map(child => (
-            <Cell key={child.name} one={child} justRestarted={justRestarted.has(`${one.name}/${child.name}`)} />
+      {partitions.length > 0 && (
+        <ul class="cells" aria-label={say("partitions", { name: context })}>
+          {partitions.map(child => (
+            <Cell key={child.name} one={child} justRestarted={justRestarted.has(`${context}/${child.name}`)} />
           ))}
         </ul>
       )}
@@ -143,6 +157,13 @@ function Branch({ one, justRestarted }: { one: Supervised; justRestarted: Readon
           ))}
           {one.undos?.map(undo => (
             <Undo key={undo.aggregate + undo.undo} undo={undo} />
+          ))}
+        </ul>
+      )}
+      {guards.length > 0 && (
+        <ul>
+          {guards.map(child => (
+            <Branch key={child.name} one={child} context={context} justRestarted={justRestarted} />
           ))}
         </ul>
       )}
@@ -205,7 +226,7 @@ export default function Supervision() {
                 </div>
                 <ul>
                   {root.children?.map(child => (
-                    <Branch key={child.name} one={child} justRestarted={justRestarted} />
+                    <Branch key={child.name} one={child} context={child.name} justRestarted={justRestarted} />
                   ))}
                 </ul>
               </li>

@@ -10,6 +10,10 @@ export const say = texts({
   stopped: ["stopped", "중지됨"],
   startsIn: ["starts in {time}", "{time} 후 시작"],
   active: ["{count} active", "활성 {count}"],
+  slots: [
+    "{inFlight}/{maxConcurrent} slots in use, {queued} queued",
+    "슬롯 {inFlight}/{maxConcurrent} 사용 중, 대기 {queued}",
+  ],
   waiting: ["{count} waiting", "대기 {count}"],
   restarts: ["restarted {count} ×", "재시작 {count}회"],
   lately: ["{count} of {most} restarts in {time}", "{time} 동안 재시작 {most}회 중 {count}회"],

@@ -13,6 +13,7 @@ import type { Spans } from "../answers";
 import {
   type Arrow,
   contextOf,
+  type Mark,
   messageOf,
   type Note,
   nestSpans,
@@ -296,18 +297,36 @@ function StepDetails({ step, since }: { step: Step; since: number }) {
   );
 }
 
-function Marks({ step }: { step: Step }) {
+function State({ step }: { step: Step }) {
   const { state, deadLetter, failedTries } = step;
   return (
     <>
       {state === "waiting" && <Badge tone="busy">{say(step.dueAt ? "due" : "waits")}</Badge>}
       {state === "unknown" && <Badge tone="bad">{say("unknown")}</Badge>}
+      {state === "refused" && <Badge tone="bad">{say("refusal")}</Badge>}
       {state === "cancelled" && <Badge>{say("cancelled")}</Badge>}
       {state === "dropped" && <Badge>{say("dropped")}</Badge>}
       {deadLetter && state === "dead" && <Badge tone="bad">{say("deadLetter", { id: deadLetter.id })}</Badge>}
       {failedTries !== undefined && <Badge tone="bad">{say("failedTries", { count: failedTries })}</Badge>}
       {step.undone && <Badge>{say("undone")}</Badge>}
     </>
+  );
+}
+
+/** What held up a step. */
+function Marks({ of }: { of: readonly Mark[] }) {
+  return (
+    <ul class="marks">
+      {of.map(({ kind, count, durationMs = 0, note }) => (
+        <li key={`${kind} ${note}`}>
+          <span class={kind === "crash" || kind === "refusal" ? "bad" : "busy"}>
+            {say(kind, { time: duration(durationMs) })}
+            {count > 1 && ` ${say("times", { count })}`}
+          </span>{" "}
+          <small>{note}</small>
+        </li>
+      ))}
+    </ul>
   );
 }
 
@@ -336,13 +355,20 @@ function StepRow({ placed, whole, isOpen }: { placed: Placed; whole: Period; isO
       </th>
       <td>
         <span class="outcome">
-          {outcomeOf(step)} <Marks step={step} />
+          {outcomeOf(step)} <State step={step} />
         </span>
+        {step.marks && <Marks of={step.marks} />}
       </td>
       <td class="number">{handledMs !== undefined && duration(handledMs - whole.from)}</td>
       <td class="bars">
         {handledMs !== undefined && (
-          <Bar whole={whole} from={queuedMs ?? handledMs} begins={handledMs} to={committedMs ?? handledMs} />
+          <Bar
+            whole={whole}
+            from={queuedMs ?? handledMs}
+            begins={handledMs}
+            to={committedMs ?? handledMs}
+            failed={step.state === "refused"}
+          />
         )}
       </td>
     </tr>
@@ -397,6 +423,7 @@ export function Conversation({ root, place, startedAt, isOpen }: Props) {
           ))}
         </table>
       </div>
+      {root.marksComplete === false && <p class="muted">{say("marksMissing")}</p>}
       <Details title={say("between")} startsOpen={isOpen}>
         <SequenceDiagram steps={steps} chosen={chosen} onChoose={choose} />
       </Details>

@@ -14,7 +14,7 @@ import { Badge, Time } from "../../parts/values";
 import type { Info, Spans } from "../answers";
 import { say as title } from "../texts";
 import { Conversation, SpanTable, useSpans } from "./conversation";
-import { contextOf, numberOf, type Step, type Tree, withAllThatFollowed } from "./steps";
+import { contextOf, numberOf, type Span, type Step, type Tree, withAllThatFollowed } from "./steps";
 import { say } from "./texts";
 import "./trace.css";
 
@@ -157,7 +157,13 @@ function Conversations({
           {steps.map((root, i) => {
             if (only && !has(root, step => step.traceId === only)) return null;
             const isOpen = i === 0 || only !== undefined;
-            return <Conversation key={root.sequence ?? i} place={String(i)} {...{ root, startedAt, isOpen }} />;
+            return (
+              <Conversation
+                key={root.sequence ?? `${root.traceId} ${i}`}
+                place={String(i)}
+                {...{ root, startedAt, isOpen }}
+              />
+            );
           })}
         </>
       )}
@@ -187,7 +193,10 @@ function OfTrace({ id }: { id: string }) {
   if (loading) return <Loading />;
   if (problem?.status === 404) return <Empty>{say("gone")}</Empty>;
   if (!data) return problem ? <Failure problem={problem} /> : null;
-  const first = data.spans.find(span => span.kind === "commit" && span.aggregate)?.aggregate;
+  const requests = new Set(data.spans.filter(span => span.kind === "request").map(span => span.spanId));
+  const ended = ({ kind, parentSpanId = "" }: Span) =>
+    kind === "commit" || (kind === "refusal" && requests.has(parentSpanId));
+  const first = data.spans.find(span => ended(span) && numberOf(span.aggregate ?? ""))?.aggregate;
   return first ? <OfAggregate name={first} only={id} /> : <SpanTable traceId={id} />;
 }
 

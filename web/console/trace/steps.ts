@@ -5,6 +5,7 @@ import type { components } from "../../core/schema";
 
 export type Tree = components["schemas"]["causalTree"];
 export type Step = components["schemas"]["causalStep"];
+export type Mark = components["schemas"]["mark"];
 
 /** A step with its position in the conversation. */
 export interface Placed {
@@ -37,8 +38,8 @@ export function periodOf(steps: readonly Placed[]): Period {
   return moments.length > 0 ? { from: Math.min(...moments), to: Math.max(...moments) } : { from: 0, to: 0 };
 }
 
-/** The message that the aggregate received: "make_drink"; empty for a request. */
-export const messageOf = ({ cause, message = "" }: Step): string => (cause === "request" ? "" : message);
+/** The message that the aggregate received: "make_drink"; empty for a recorded request. */
+export const messageOf = ({ message = "" }: Step): string => message;
 
 export interface Arrow {
   readonly kind: "ask" | "reply" | "message";
