@@ -1,4 +1,4 @@
-// What the drills know about one example system. The source is web/console/drills/definitions.json, which the console also reads.
+// What the drills know about one example system. The source is definitions.json.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
 # Writes drill_files.inc for definition.cpp: the name and the text of the drill definitions, and of the settings files that they name.
-set(definitions ${PROJECT_SOURCE_DIR}/web/console/drills/definitions.json)
+set(definitions ${PROJECT_SOURCE_DIR}/app/drill/definitions.json)
 file(READ ${definitions} text)
 string(REGEX MATCHALL "[a-z-]+\\.json" configs "${text}")
 list(REMOVE_DUPLICATES configs)

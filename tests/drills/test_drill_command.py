@@ -13,7 +13,7 @@ import pytest
 from crema import BINARY, REPOSITORY, run, wait_until
 
 SYSTEMS = sorted(path.parent.name for path in REPOSITORY.glob("behaviors/*/pages"))
-DEFINITIONS = json.loads((REPOSITORY / "web/console/drills/definitions.json").read_text())
+DEFINITIONS = json.loads((REPOSITORY / "app/drill/definitions.json").read_text())
 SECONDS = os.environ.get("CREMA_DRILL_SECONDS", "2")
 ROW = re.compile(r"^Crema: .*? +(\d+) +(\d+) +(\d+) +([\d.]+) %", re.MULTILINE)
 

@@ -6,7 +6,7 @@ export const say = texts({
   books: ["Books", "장부"],
   supervision: ["Supervision", "감독"],
   contexts: ["Contexts", "컨텍스트"],
-  faults: ["Faults and drills", "장애와 훈련"],
+  faults: ["Faults", "장애"],
   trace: ["Trace", "추적"],
   stuck: ["Stuck?", "막혔나요?"],
   services: ["External services", "외부 서비스"],

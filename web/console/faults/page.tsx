@@ -1,4 +1,4 @@
-// Breaks the node on purpose: the original experiments as drills, and every kind of fault by hand.
+// Lists, injects and clears faults.
 
 import { useState } from "preact/hooks";
 import { duration, number } from "../../core/format";
@@ -12,7 +12,6 @@ import { Shown } from "../../parts/shown";
 import { type Column, Table } from "../../parts/table";
 import { Badge } from "../../parts/values";
 import { actorsIn, type ClusterState, type ContextState, type Fault, type Supervised } from "../answers";
-import { Drills } from "../drills/drills";
 import { keyOf, ofShard, shardsOf } from "../shards";
 import { say as title } from "../texts";
 import { endsTheNode, fieldsOf, type Group, groups, kinds, type Parts } from "./kinds";
@@ -159,7 +158,6 @@ export default function Faults() {
         {all => (
           <>
             <ActiveFaults faults={all} onChange={again} />
-            <Drills />
             <BreakSomething onChange={again} />
           </>
         )}
