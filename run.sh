@@ -5,6 +5,7 @@
 #   ./run.sh --payments stripe            orders are paid, in a sandbox that runs beside the node; also toss, and with --cluster
 #   ./run.sh --payments stripe --payments-key FILE --data data/stripe      at the provider instead: docs/payments-guide.md
 # --all has its data in ./data/all, as a directory holds one system or several.
+# Fault injection is enabled unless other machines can reach the node, or you set faults.enabled: docs/faults.md
 # Ctrl-C stops it gracefully. This process becomes the node: `kill -9` of its pid is the crash to try.
 set -euo pipefail
 
@@ -71,6 +72,8 @@ done
 [[ -z $config && -z ${CREMA_CONFIG:-} && -f "$source_dir/config/$system.json" ]] && arguments+=(--config "$source_dir/config/$system.json")
 
 [[ $system == --all && -z $config && -z ${CREMA_CONFIG:-} ]] && export CREMA_DATA__DIRECTORY=${CREMA_DATA__DIRECTORY:-./data/all}
+
+"$source_dir/tools/may-enable-faults.sh" "$source_dir/build/release/crema" "${arguments[@]}" && arguments+=(--set faults.enabled=true)
 
 # A node that listens on every address is reached by the local one.
 url=http://${listen/#0.0.0.0:/127.0.0.1:}

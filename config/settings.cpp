@@ -187,7 +187,8 @@ void bind_log(const binder& bind, telemetry::log_settings& s) {
 void bind_faults(const binder& bind, node_settings& s) {
   bind(s.runtime.faults_enabled, "faults.enabled", boolean(),
        with_program_name(
-           "Enables fault injection (/actuator/faults, crema fault, /makeZombie). Use it only for drills. Requires http.managementToken."));
+           "Enables fault injection (/actuator/faults, crema fault, /makeZombie). Use it only for drills. Requires http.managementToken "
+           "unless http.listen is a loopback address."));
   bind.also(s.http.faults_enabled, "faults.enabled");
 }
 
@@ -568,8 +569,8 @@ std::optional<std::string> contradiction_in(const values& v) {
   for (const auto& [ca_file, url] : ca_files)
     if (has(ca_file) && !v.get_text(url).starts_with("https://"))
       return ca_file + " is set, but " + url + " is not an https:// URL; use https:// or remove the CA file setting";
-  if (v.get_bool("faults.enabled") && !has("http.managementToken"))
-    return "faults.enabled is true, but http.managementToken is not set: set a token to restrict fault injection";
+  if (v.get_bool("faults.enabled") && !has("http.managementToken") && !is_loopback(v.get_text("http.listen")))
+    return "faults.enabled is true, and http.listen is not a loopback address: set http.managementToken to restrict fault injection";
   return std::nullopt;
 }
 

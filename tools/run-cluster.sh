@@ -55,6 +55,8 @@ shards=$nodes
 # Three replicas per shard, regardless of the number of nodes.
 ((nodes <= 3 || shards == 1)) || [[ " ${arguments[*]} " =~ \ cluster\.(replicas=|shards=1\ ) ]] || arguments+=(--set cluster.replicas=3)
 
+"$source_dir/tools/may-enable-faults.sh" "$crema" "${arguments[@]}" --listen "${doors[0]}" && arguments+=(--set faults.enabled=true)
+
 if [[ -n $provider || -d $data/sandbox ]]; then
   source "$source_dir/tools/with-payments.sh"
   prepare_payments "$provider" "$data" "$(seq -s ' ' -f 'http://127.0.0.1:%g' 8080 $((8079 + nodes)))" "$crema" "${arguments[@]}"

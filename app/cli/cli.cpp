@@ -659,7 +659,7 @@ class command_line {
     c.add_option("ID", args_.fault_id, "Number of the fault; default: all faults");
     c.add_option("--shard", args_.shard, "Only in this shard; default: all shards");
     group.footer(
-        "The node must run with faults.enabled and http.managementToken; give the token with --token or CREMA_TOKEN.\n"
+        "The node must run with faults.enabled. If it has an http.managementToken, give that with --token or CREMA_TOKEN.\n"
         "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n  crema fault list\n  crema fault clear");
   }
 

@@ -235,9 +235,12 @@ action handle_fault(const site& s, const call_ptr& c) {
   return not_found(c->r, "There is no such fault; GET /actuator/faults lists them.");
 }
 
-// The drill of the original breakfast service: a fault like any other, whose request is a GET.
+// The drill of the original breakfast service: a fault like any other, whose request is a GET. It always needs the token, because a
+// web page can cause a GET that looks like the user's own, such as a redirect from an address that the user has typed.
 action make_zombie(const site& s, const call_ptr& c) {
   if (const auto why = s.auth.management.refuse(c->r)) return render(*why, c->r);
+  if (!s.auth.management.knows(c->r))
+    return render(not_allowed("/makeZombie needs http.managementToken. Set it, or add the fault 'zombie' to the target 'node'."), c->r);
   if (s.facade.live() && c->r.verb == method::get) {
     const json zombie{{"target", "node"}, {"kind", "zombie"}, {"note", "/makeZombie"}};
     auto* const of_nodes = s.facade.faults_of_nodes();

@@ -47,7 +47,7 @@ action handle_resource(const site& s, const call_ptr& c, const resource_entry& e
 action handle_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
   const auto& r = c->r;
   if (has(path.traits, path_trait::is_fault) && !s.settings.faults_enabled)
-    return not_found(r, "Faults are not enabled on this node; start it with faults.enabled=true and an http.managementToken.");
+    return not_found(r, "Faults are not enabled on this node; start it with --set faults.enabled=true.");
   // With authentication on, admit_request() has already verified that this is an operator.
   if (has(path.traits, path_trait::is_management) && !s.auth.asks())
     if (const auto refused = s.auth.management.refuse(r)) return render(*refused, r);

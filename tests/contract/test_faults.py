@@ -38,11 +38,25 @@ def test_they_exist_only_where_they_are_enabled(make_node):
         assert answer.status_code == 404 and "faults.enabled" in answer.json()["detail"]
 
 
-def test_without_a_token_the_node_does_not_start_and_says_why_in_one_line(make_node):
-    node = make_node({"faults.enabled": "true"}, started=False)
-    node.launch()
-    assert node.wait_for_exit(10) != 0
-    said = [line for line in node.tail().splitlines() if line]
+def test_without_a_token_they_are_for_this_machine_and_not_for_its_web_pages(make_node):
+    node = make_node({"faults.enabled": "true"})
+    zombie = {"target": "node", "kind": "zombie"}
+    for foreign in ({"Origin": "https://shop.example"}, {"Origin": "null"}, {"Sec-Fetch-Site": "same-site"}, {"Host": "rebound.example"},
+                    {"X-Forwarded-For": "203.0.113.9"}, {"Forwarded": "for=203.0.113.9"}):
+        assert node.post("/actuator/faults", json=zombie, headers=foreign).status_code == 403, foreign
+    assert node.post("/actuator/faults", data='{"target":"node","kind":"zombie"}', headers={"Content-Type": "text/plain"}).status_code == 415
+    for redirected in ({}, {"Sec-Fetch-Site": "none"}):
+        refused = node.get("/makeZombie", headers=redirected)
+        assert refused.status_code == 403 and "http.managementToken" in refused.json()["detail"]
+    assert node.get("/actuator/faults").json() == []
+    assert node.post("/actuator/faults", json=zombie).status_code == 201
+    assert node.get("/isHealthy").status_code == 500
+
+
+def test_on_another_address_they_need_a_token():
+    done = run("config", "explain", "--listen", "0.0.0.0:8080", "--set", "security.insecure=true", "--set", "faults.enabled=true")
+    assert done.returncode == 2
+    said = done.stderr.splitlines()
     assert len(said) == 1 and "faults.enabled" in said[0] and "http.managementToken" in said[0]
 
 

@@ -764,7 +764,7 @@ TEST_CASE("router: operations and their token") {
   CHECK(guarded.run(method::get, "/actuator/health").status == 200);
 }
 
-TEST_CASE("router: the zombie drill exists only with fault injection, and is for those who may manage") {
+TEST_CASE("router: the zombie drill exists only with fault injection, and needs the management token") {
   setup guarded;
   guarded.settings.faults_enabled = true;
   guarded.settings.management_token = "secret";
@@ -772,15 +772,17 @@ TEST_CASE("router: the zombie drill exists only with fault injection, and is for
   CHECK(guarded.run(method::get, "/isHealthy").status == 200);
   setup s;
   s.settings.faults_enabled = true;
-  auto by_a_page = s.make(method::get, "/makeZombie");
-  by_a_page.sec_fetch_site = "cross-site";
-  CHECK(s.run(by_a_page).status == 403);
+  CHECK(s.run(method::get, "/makeZombie").status == 403);  // a web page could have caused it
   CHECK(s.run(method::get, "/isHealthy").status == 200);
-  CHECK(s.run(method::get, "/makeZombie").status == 200);
+  s.get().auth.management.set_token("secret");
+  auto with_token = s.make(method::get, "/makeZombie");
+  with_token.authorization = "Bearer secret";
+  CHECK(s.run(with_token).status == 200);
   CHECK(s.run(method::get, "/isHealthy").status == 500);
   CHECK(s.run(method::get, "/actuator/health/liveness").status == 503);
-  CHECK(s.run(method::get, "/makeZombie").status == 200);
+  CHECK(s.run(with_token).status == 200);
   CHECK(s.facade.injected.size() == 1);  // one is enough
+  s.get().auth.management.set_token("");
   CHECK(s.run(method::remove, "/actuator/faults/1").status == 204);
   CHECK(s.run(method::get, "/isHealthy").status == 200);
 }

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 import requests
 
-from crema import BINARY, REPOSITORY, Node, free_port, wait_until
+from crema import BINARY, REPOSITORY, Node, free_port, run, wait_until
 from paying_shop import PayingShop
 from sandbox import Sandbox, program
 
@@ -25,7 +25,7 @@ def test_the_sandbox_passes_its_own_tests():
 def run_sh(tmp_path):
     """Starts run.sh in a checkout that installs and builds nothing, each time in a process group of its own, as a shell does."""
     scripts = {"tools/install-deps.sh": "", "tools/build.sh": "", "tools/build-sandbox.sh": f"echo {program()}"}
-    for name in ["run.sh", "tools/with-payments.sh", "tools/require-free.sh", "config", "build/release/crema", *scripts]:
+    for name in ["run.sh", "tools/with-payments.sh", "tools/require-free.sh", "tools/may-enable-faults.sh", "config", "build/release/crema", *scripts]:
         file = tmp_path / name
         file.parent.mkdir(parents=True, exist_ok=True)
         if name in scripts:
@@ -69,6 +69,7 @@ def press_ctrl_c(shop):
 def test_the_sandbox_outlives_a_kill_and_ends_with_ctrl_c(run_sh):
     shop = run_sh("--payments", "stripe")
     assert f"{shop.sandbox.base}/sandbox/ledger" in wait_until(lambda: "no money moves" in shop.node.tail() and shop.node.tail())
+    assert run("fault", "add", "drink", "--kind", "throw", "--url", shop.node.base).returncode == 0  # the kill removes it
     number, page = shop.order()
     shop.node.kill9()
     shop.sandbox.pay(page, returns=False)

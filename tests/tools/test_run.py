@@ -1,4 +1,4 @@
-"""run.sh: the choice of data directory, and error messages."""
+"""run.sh: the choice of data directory, fault injection, and error messages."""
 
 import json
 import os
@@ -11,7 +11,9 @@ import pytest
 from crema import BINARY, REPOSITORY
 
 # These stubs install, build and serve nothing. The program prints the settings that it would use.
-STANDS_IN = {"tools/require-free.sh": "", "tools/install-deps.sh": "", "tools/build.sh": "", "build/release/crema": f'shift; exec "{BINARY}" config explain --json "$@"'}
+STANDS_IN = {"tools/require-free.sh": "", "tools/install-deps.sh": "", "tools/build.sh": "",
+             "tools/may-enable-faults.sh": f'shift; exec "{REPOSITORY}/tools/may-enable-faults.sh" "{BINARY}" "$@"',
+             "build/release/crema": f'shift; exec "{BINARY}" config explain --json "$@"'}
 
 
 def write_scripts(directory, scripts):
@@ -23,25 +25,47 @@ def write_scripts(directory, scripts):
 
 
 @pytest.fixture
-def directory_of(tmp_path):
+def setting_of(tmp_path):
     write_scripts(tmp_path, STANDS_IN)
     (tmp_path / "run.sh").write_bytes((REPOSITORY / "run.sh").read_bytes())
     (tmp_path / "config").symlink_to(REPOSITORY / "config")
     environment = {name: value for name, value in os.environ.items() if not name.startswith("CREMA_")}
 
-    def of(*arguments):
+    def of(name, *arguments, **variables):
         said = tmp_path / "said"  # not a pipe: the process that waits for readiness would hold it open
         with open(said, "wb") as out:
-            subprocess.run(["bash", tmp_path / "run.sh", "--listen", "127.0.0.1:1", *arguments], env=environment, stdout=out, check=True, timeout=20)
-        return next(s["value"] for s in json.loads(said.read_text(encoding="utf-8")) if s["name"] == "data.directory")
+            subprocess.run(["bash", tmp_path / "run.sh", *arguments], cwd=tmp_path, env={**environment, "CREMA_HTTP__LISTEN": "127.0.0.1:1", **variables},
+                           stdout=out, check=True, timeout=20)
+        return next(s["value"] for s in json.loads(said.read_text(encoding="utf-8")) if s["name"] == name)
 
     return of
 
 
-def test_all_systems_have_a_directory_beside_the_cafeterias(directory_of):
-    assert directory_of() == "./data"
-    assert directory_of("--all") == "./data/all"
-    assert directory_of("--all", "--data", "elsewhere") == "elsewhere"
+def test_all_systems_have_a_directory_beside_the_cafeterias(setting_of):
+    assert setting_of("data.directory") == "./data"
+    assert setting_of("data.directory", "--all") == "./data/all"
+    assert setting_of("data.directory", "--all", "--data", "elsewhere") == "elsewhere"
+
+
+@pytest.mark.parametrize("arguments", [[], ["hotel"], ["--all"], ["--listen", "localhost:1"], ["--set", "kafka.listen=127.0.0.1:2"]], ids=str)
+def test_faults_are_enabled_on_a_local_node(setting_of, arguments):
+    assert setting_of("faults.enabled", *arguments) is True
+
+
+def test_faults_stay_off_if_other_machines_can_reach_the_node(setting_of):
+    exposed = ["--listen", "0.0.0.0:1", "--set", "security.insecure=true", "--set", "http.managementToken=t"]
+    assert setting_of("faults.enabled", *exposed) is False
+    assert setting_of("faults.enabled", *exposed, "--set", "faults.enabled=true") is True
+    for setting in ("cluster.listen=0.0.0.0:2", "http.trustedProxies=127.0.0.1/32", "security.devices=true"):
+        assert setting_of("faults.enabled", "--set", setting) is False, setting
+
+
+def test_faults_stay_off_if_the_user_says_so(setting_of, tmp_path):
+    (tmp_path / "own.json").write_text('{"faults": {"enabled": false}}')
+    assert setting_of("faults.enabled", "--config", "own.json") is False
+    assert setting_of("faults.enabled", CREMA_CONFIG="own.json") is False
+    assert setting_of("faults.enabled", CREMA_FAULTS__ENABLED="false") is False
+    assert setting_of("faults.enabled", "--set", "faults.enabled=false") is False
 
 
 def test_the_hint_starts_a_node_of_a_cluster_as_it_was_started(tmp_path):
@@ -59,7 +83,7 @@ timeout 20 sh -c 'until grep -q "restart the node" said; do sleep 0.05; done'"""
     type_in("./run.sh hotel --cluster 3 --data 'my data' --set cluster.shards=5 --set 'cluster.name=a $b' >said")
     type_in(next(line for line in (tmp_path / "said").read_text().splitlines() if "--only" in line))
     first, again = [line for line in (tmp_path / "started").read_text().splitlines() if "<--node><n1>" in line]
-    assert again == first and "<cluster.name=a $b>" in again
+    assert again == first and "<cluster.name=a $b>" in again and "<faults.enabled=true>" in again
 
 
 @pytest.mark.parametrize("port, arguments", [(8080, []), (8080, ["--cluster", "3"]), (8082, ["--cluster", "3"]), (7001, ["--cluster", "3"])])

@@ -20,6 +20,22 @@ def test_where_they_are_off_it_says_how_to_enable_them(node, visit):
     expect(page.get_by_text("--set faults.enabled=true")).to_be_visible()
 
 
+def test_without_a_token_the_console_injects_a_fault_and_another_site_cannot(make_node, visit):
+    node = make_node({"faults.enabled": "true"})
+    page = visit(node, "console/faults")
+    page.get_by_role("button", name="Start this fault").click()
+    expect(page.get_by_role("button", name="Clear all")).to_be_visible()
+    other = page.context.new_page()
+    other.goto(node.base.replace("127.0.0.1", "localhost") + "/actuator/health")
+    other.evaluate("""async base => {
+        const body = JSON.stringify({ target: "node", kind: "zombie" });
+        await fetch(`${base}/actuator/faults`, { method: "POST", mode: "no-cors", body });
+        await fetch(`${base}/actuator/faults`, { method: "POST", headers: { "Content-Type": "application/json" }, body }).catch(() => {});
+    }""", node.base)
+    assert other.goto(node.base + "/makeZombie").status == 403
+    assert [fault["kind"] for fault in node.get("/actuator/faults").json()] == ["slow"]
+
+
 def test_a_fault_is_injected_and_healed(make_node, visit):
     node = make_node(SETTINGS)
     page = open_as_manager(visit, node, "console/faults")

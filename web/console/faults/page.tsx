@@ -142,7 +142,7 @@ function Off() {
     <section class="card">
       <h2>{say("off")}</h2>
       <p>{say("offHow")}</p>
-      <pre>{programName} serve --set faults.enabled=true --set http.managementToken=drill</pre>
+      <pre>{programName} serve --set faults.enabled=true</pre>
       <p>{say("offThen")}</p>
     </section>
   );
