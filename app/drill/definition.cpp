@@ -35,7 +35,7 @@ definition::definition(const std::string& name) : system(name) {
   breaker.settings = embedded_json(breaker.config).front();
   b.at("customers").get_to(breaker.customers);
   breaker.pause_max = std::chrono::milliseconds(b.at("pauseMsMax").get<int>());
-  breaker.opens_circuit = b.at("opensCircuit");
+  breaker.times_out = b.value("timesOut", false);
   original = j.at("original");
 }
 

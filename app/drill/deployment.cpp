@@ -69,7 +69,7 @@ bool deployment::has_balanced_leaders() const {
   return std::ranges::all_of(nodes_, [&](const node& n) { return leaders.contains(n.name); });
 }
 
-deployment::response deployment::send_to(const node& n, const std::string& method, const std::string& path, const json& body) const {
+response deployment::send_to(const node& n, const std::string& method, const std::string& path, const json& body) const {
   outbound::request r{.method = method, .url = "http://" + n.address + path};
   if (path.starts_with("/actuator/") || path == "/makeZombie")
     r.headers.push_back("Authorization: Bearer " + token_);
@@ -85,7 +85,7 @@ deployment::response deployment::send_to(const node& n, const std::string& metho
   return {received.error.empty() ? received.status : 0, received.sent, parsed.is_structured() ? std::move(parsed) : json::object()};
 }
 
-deployment::response deployment::send(const std::string& method, const std::string& path, const json& body) const {
+response deployment::send(const std::string& method, const std::string& path, const json& body) const {
   auto at = turn_++;
   for (const auto end = at + nodes_.size(); at < end && !nodes_[at % nodes_.size()].is_ready;) ++at;
   return send_to(nodes_[at % nodes_.size()], method, path, body);
@@ -94,7 +94,7 @@ deployment::response deployment::send(const std::string& method, const std::stri
 json deployment::request(const std::string& method, const std::string& path, const json& body) const {
   for (const auto end = steady_clock::now() + wait_max;; std::this_thread::sleep_for(probe_period)) {
     auto r = send(method, path, body);
-    if (r.status / 100 == 2) return std::move(r.body);
+    if (r.is_success()) return std::move(r.body);
     if (r.status == 0) throw std::runtime_error(method + " " + path + " got no response");
     if (r.status != 503 || steady_clock::now() > end)
       throw std::runtime_error(method + " " + path + " returned " + std::to_string(r.status) + ": " + r.body.dump());
@@ -136,6 +136,14 @@ void deployment::restart(std::size_t index, int signal) {
   n.is_ready = false;
   n.pid = workspace_.spawn(n.arguments, n.name + ".log");
   await_ready(n);
+}
+
+std::vector<json> deployment::log_of(std::size_t index) const {
+  std::ifstream file(workspace_.directory() / (nodes_.at(index).name + ".log"));
+  std::vector<json> lines;
+  for (std::string text; std::getline(file, text);)
+    if (auto line = json::parse(text, nullptr, false); line.is_object()) lines.push_back(std::move(line));
+  return lines;
 }
 
 elapsed deployment::cpu_time() const {

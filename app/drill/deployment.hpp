@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "app/drill/definition.hpp"
+#include "app/drill/tally.hpp"
 #include "app/drill/workspace.hpp"
 
 namespace crema::drill {
@@ -20,12 +21,6 @@ using elapsed = std::chrono::duration<double>;
 
 class deployment {
  public:
-  struct response {
-    unsigned status = 0;  ///< 0: no response
-    bool sent = false;    ///< a node may have received the request
-    json body;            ///< an empty object if it is not JSON
-  };
-
   /// Returns when all nodes are ready, and each leads one shard. `settings` is the content of their settings file.
   deployment(const std::string& system, std::size_t count, const json& settings = json::object());
 
@@ -39,6 +34,8 @@ class deployment {
   void wait_until(steady_clock::time_point end);
   /// Sends the signal, waits for the exit, starts the node again, and waits until it is ready.
   void restart(std::size_t index, int signal);
+  /// The complete lines that a node has logged, oldest first.
+  std::vector<json> log_of(std::size_t index) const;
   /// Of all running nodes together, since they started.
   elapsed cpu_time() const;
 

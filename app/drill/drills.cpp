@@ -8,6 +8,7 @@
 #include "app/drill/definition.hpp"
 #include "app/drill/deployment.hpp"
 #include "app/drill/report.hpp"
+#include "app/drill/supervision.hpp"
 #include "app/drill/workload.hpp"
 #include "base/process/process.hpp"
 
@@ -22,6 +23,8 @@ constexpr int seconds_max = 600;
 // About 100 requests per second. The cafeteria's original handled 89 during its rolling update.
 constexpr int steady_customers = 100;
 constexpr milliseconds steady_pause_max{2000};
+// A share of accepted requests is compared only after this many requests, so that chance changes it by a few percent at most.
+constexpr std::size_t sample_requests_min = 200;
 
 // A phase lasts for its time, and then until it has shown its effect. So a slow machine makes a drill longer, but does not fail it.
 bool run_phase(deployment& nodes, milliseconds time, const std::function<bool()>& has_effect) {
@@ -40,32 +43,83 @@ void describe_overload(const std::string& partner, const definition::overload& o
              overload.settings.at("bulkhead").at("maxConcurrent").dump() + " at a time (as in config/" + overload.config + ")");
 }
 
-void breaker(const definition& system, milliseconds time, report& out) {
+json circuit_of(const deployment& nodes, const std::string& context) {
+  return nodes.request("GET", "/actuator/circuitbreakers").at("circuitBreakers").at(context);
+}
+
+bool has_opened(const deployment& nodes, const std::string& context) { return circuit_of(nodes, context).contains("opened"); }
+
+void overload_partner(deployment& nodes, workload& load, const definition& system, milliseconds time, report& out) {
   const auto& overload = system.breaker;
-  describe_overload(system.partner, overload);
-  deployment nodes(system.system, 1, {{system.partner, overload.settings}});
-  workload load(nodes, system, workload::kind::partner_calls);
-  const auto has_opened = [&] {
-    return nodes.request("GET", "/actuator/circuitbreakers").at("circuitBreakers").at(system.partner).contains("opened");
-  };
+  const auto original = system.original.value(json::json_pointer("/breaker/0/percent"), json());
   for (const int customers : overload.customers) {
-    const auto counted = load.run(customers, overload.pause_max, [&] {
-      run_phase(nodes, time / std::ssize(overload.customers), [&] {
-        return customers == 1 ? load.so_far().requests() > 0 : load.so_far().rejected > 0 && (!overload.opens_circuit || has_opened());
-      });
-    });
+    const auto has_effect = [&] {
+      const auto so_far = load.so_far();
+      if (customers == 1) return so_far.requests() > 0;
+      if (!original.is_null() && so_far.requests() < sample_requests_min) return false;
+      return so_far.rejected > 0 && (overload.times_out ? has_opened(nodes, system.partner) : so_far.accepted > 0);
+    };
+    const auto counted =
+        load.run(customers, overload.pause_max, [&] { run_phase(nodes, time / std::ssize(overload.customers), has_effect); });
     out.add_row(std::to_string(customers) + (customers == 1 ? " customer" : " customers"), counted);
-    if (customers == 1)
+    if (customers == 1) {
       out.check(counted.all_accepted(), "All requests of a single customer are accepted");
-    else
-      out.check(counted.rejected > 0, "Excess requests are rejected with 503");
+      continue;
+    }
+    out.check(counted.rejected > 0, "Excess requests are rejected with 503");
+    if (!original.is_null())
+      out.check(counted.accepted_percent() >= original.get<double>(),
+                "At least the original's " + decimal(original, 2) + " % are accepted (" + decimal(counted.accepted_percent(), 2) + " %)");
   }
-  if (overload.opens_circuit) out.check(has_opened(), "The circuit breaker of " + system.partner + " has opened");
+}
+
+void hang_partner(deployment& nodes, workload& load, const definition& system, milliseconds phase, report& out) {
+  const auto& partner = system.partner;
+  const auto measure = [&](const std::string& label, const std::function<bool()>& has_effect, const std::string& expectation) {
+    out.add_row(label, load.run(system.breaker.customers.back(), system.breaker.pause_max, [&] {
+      out.check(nodes.eventually(has_effect), expectation);
+      nodes.wait_until(steady_clock::now() + phase);
+    }));
+  };
+  print_line("Injecting a fault: " + partner + " hangs");
+  nodes.request("POST", "/actuator/faults", {{"target", partner}, {"kind", "hang"}});
+  measure(
+      partner + " hangs", [&] { return circuit_of(nodes, partner).at("state") == "OPEN"; },
+      "The circuit opens, because calls to " + partner + " time out");
+  print_line("Clearing the fault");
+  nodes.request("DELETE", "/actuator/faults");
+  measure(
+      partner + " works again", [&] { return circuit_of(nodes, partner).at("state") == "CLOSED" && load.so_far().accepted > 0; },
+      "The circuit closes, and requests are accepted again");
+}
+
+void breaker(const definition& system, milliseconds time, report& out) {
+  const auto& partner = system.partner;
+  describe_overload(partner, system.breaker);
+  deployment nodes(system.system, 1, {{partner, system.breaker.settings}});
+  workload load(nodes, system, workload::kind::partner_calls);
+  if (system.breaker.times_out) {
+    overload_partner(nodes, load, system, time, out);
+    out.check(has_opened(nodes, partner), "The circuit opens, because calls to " + partner + " time out");
+  } else {
+    overload_partner(nodes, load, system, time * 4 / 5, out);
+    out.check(!has_opened(nodes, partner), "The circuit stays closed, because " + partner + " is only busy");
+    hang_partner(nodes, load, system, time / 10, out);
+  }
   load.verify(out);
-  if (overload.opens_circuit)
-    out.add_note("Each time the circuit opens, it rejects all requests for " + overload.settings.at("bulkhead").at("openMs").dump() +
-                 " ms.");
+  out.add_note("Each time the circuit opens, it rejects all requests for " + circuit_of(nodes, partner).at("limits").at("openMs").dump() +
+               " ms.");
   out.add_note("The success rate follows from the configured limits and the customers' pauses. It is not a benchmark.");
+}
+
+// A gain over a node that wastes its slots would prove nothing. Requests arrive at random, so even a good node leaves some slots idle.
+void check_baseline(const deployment& node, const std::string& partner, const json& settings, const tally& counted, report& out) {
+  const auto mean_call_ms = (settings.at("slow").at("minMs").get<double>() + settings.at("slow").at("maxMs").get<double>()) / 2;
+  const auto capacity_per_s = 1000 * settings.at("bulkhead").at("maxConcurrent").get<double>() / mean_call_ms;
+  out.check(!has_opened(node, partner), "The circuit of the single node stays closed");
+  out.check(counted.accepted_per_second() >= capacity_per_s * 2 / 3, "The single node uses at least two thirds of its capacity (" +
+                                                                         decimal(counted.accepted_per_second(), 1) + " of " +
+                                                                         decimal(capacity_per_s, 1) + " requests per second)");
 }
 
 // Figures for scaling out are known only of the cafeteria's original, so all systems use its limits and its load.
@@ -73,19 +127,26 @@ void scale(const definition& system, milliseconds time, report& out) {
   const auto overload = definition("cafeteria").breaker;
   describe_overload(system.partner, overload);
   std::vector<std::string> cores;
+  tally single;
   for (const auto count : {std::size_t{1}, cluster_size}) {
     deployment nodes(system.system, count, {{system.partner, overload.settings}});
     workload load(nodes, system, workload::kind::partner_calls);
-    const auto uses_all_shards = [&] { return load.shards_used(count) == count; };
     const auto cpu_before = nodes.cpu_time();
-    const auto counted = load.run(overload.customers.back(), overload.pause_max, [&] { run_phase(nodes, time / 2, uses_all_shards); });
+    const auto counted = load.run(overload.customers.back(), overload.pause_max,
+                                  [&] { run_phase(nodes, time / 2, [&] { return load.so_far().requests() >= sample_requests_min; }); });
     cores.push_back(decimal((nodes.cpu_time() - cpu_before) / counted.duration, 2));
     out.add_row(count == 1 ? "1 node" : std::to_string(count) + " nodes and shards", counted);
-    out.check(uses_all_shards(), "Every shard accepts requests");
+    if (count == 1) {
+      single = counted;
+      check_baseline(nodes, system.partner, overload.settings, single, out);
+    } else {
+      out.check(load.shards_used(count) == count, "Every shard accepts requests");
+      out.check(counted.accepted_percent() > single.accepted_percent(), "The cluster accepts a larger share than the single node");
+    }
     load.verify(out);
   }
   out.add_note("The limit here is the bulkhead of " + system.partner + ". Each shard has its own, and each node leads one shard.");
-  out.add_note("An overloaded shard opens its circuit and rejects all requests, so the gain can exceed the number of shards.");
+  out.add_note("The cluster has more capacity than these customers need, so the gain is less than the number of shards.");
   out.add_note("A larger bulkhead on one node would also raise the limit. This drill does not measure CPU scaling:");
   out.add_note("the single node used " + cores.front() + " cores and the cluster " + cores.back() + ", of the " +
                std::to_string(process::available_cores()) + " that all nodes share.");
@@ -186,13 +247,88 @@ void zombie(const definition& system, milliseconds time, report& out) {
   load.verify(out);
 }
 
+// With the default intensity, the growing backoff would spread the crashes over seconds.
+constexpr std::size_t restart_intensity = 3;
+
+struct crash {
+  std::string label, target;
+  std::size_t count;
+  std::vector<std::string> expected;  ///< the supervisors' decisions, as summary_of() writes them
+  std::string expectation;
+};
+
+std::string summary_of(const supervisor_decision& d) { return (d.backoff_ms ? "restart " : "escalate ") + d.child; }
+
+void print_decision(const supervisor_decision& d, const supervision_tree& tree, const std::string& context) {
+  const auto reaction = d.backoff_ms ? " restarts it after " + *d.backoff_ms + " ms" : " has exceeded its restart intensity, and escalates";
+  print_line("          " + (d.child == context ? context + "/supervisor" : d.child) + " ended: " + tree.supervisor_of(d.child) + reaction);
+}
+
+// A partition does not log the restart of an entity, but its context counts it.
+void crash_and_observe(deployment& nodes, const std::string& context, const crash& c, report& out) {
+  const auto restarts = [&] { return context_status(nodes, context).at("restarts").get<std::size_t>(); };
+  const auto restarts_before = restarts(), logged_before = supervisor_decisions(nodes).size();
+  print_line((c.target == context ? "Crashing an entity of " : "Crashing ") + c.target +
+             (c.count > 1 ? " " + std::to_string(c.count) + " times" : ""));
+  nodes.request("POST", "/actuator/faults", {{"target", c.target}, {"kind", "crash"}, {"count", c.count}});
+  const bool recovered = nodes.eventually([&] {
+    const bool has_reacted =
+        c.expected.empty() ? restarts() > restarts_before : supervisor_decisions(nodes).size() >= logged_before + c.expected.size();
+    return has_reacted && supervision_tree(nodes).is_running(context);
+  });
+  if (c.expected.empty())
+    print_line("          Restarts in " + context + ": " + std::to_string(restarts_before) + " before, " + std::to_string(restarts()) +
+               " now");
+  const supervision_tree tree(nodes);
+  const auto decisions = supervisor_decisions(nodes);
+  std::vector<std::string> observed;
+  for (auto i = logged_before; i < decisions.size(); ++i) {
+    print_decision(decisions[i], tree, context);
+    observed.push_back(summary_of(decisions[i]));
+  }
+  out.check(recovered && observed == c.expected, c.expectation);
+}
+
+void supervisor(const definition& system, milliseconds time, report& out) {
+  const auto& context = system.partner;
+  const auto partition = context + "/partition-0", bulkhead = context + "/bulkhead";
+  std::vector<std::string> escalation(restart_intensity, "restart " + partition);
+  escalation.insert(escalation.end(), {"escalate " + partition, "restart " + bulkhead});
+  // The restart of the context's supervisor resets the counts of the supervisors below it, so the escalation starts from zero.
+  const crash crashes[] = {
+      {"entity", context, 1, {}, "The entity is restarted, and no supervisor is affected"},
+      {"partition", partition, 1, {"restart " + partition}, "Only this partition is restarted"},
+      {"bulkhead", bulkhead, 1, {"restart " + bulkhead}, "The bulkhead is restarted, with its partitions"},
+      {"context's supervisor", context + "/supervisor", 1, {"restart " + context}, "Only this context is restarted"},
+      {"escalation", partition, restart_intensity + 1, escalation, "The failure escalates by one level, and the bulkhead is restarted"}};
+  // Slow calls and few partitions, so that a crash interrupts calls.
+  deployment nodes(system.system, 1,
+                   {{context, {{"slow", {{"minMs", 50}, {"maxMs", 100}}}}},
+                    {"node", {{"partitions", 2}}},
+                    {"runtime", {{"restartIntensity", restart_intensity}}}});
+  workload load(nodes, system, workload::kind::partner_calls);
+  print_line("Each actor supervises those below it, and a partition supervises its entities:\n" + supervision_tree(nodes).text_of(context));
+  print_line("A supervisor allows " + std::to_string(restart_intensity) +
+             " restarts in a short time (runtime.restartIntensity). At the next failure it ends itself: it escalates.");
+  const auto phase = time / (2 * std::ssize(crashes));
+  for (const auto& c : crashes) {
+    out.add_row(c.label, load.run(steady_customers, steady_pause_max, [&] {
+      const bool was_accepting = keep_accepting(nodes, load, phase);
+      crash_and_observe(nodes, context, c, out);
+      out.check(was_accepting && keep_accepting(nodes, load, phase), "Requests are accepted before and after the crash");
+    }));
+  }
+  load.verify(out);
+  out.add_note("Each row covers the time before and after one crash. A request that the crash interrupts may fail, and is then undone.");
+}
+
 struct experiment {
   std::string_view name;
   int default_seconds;
   void (*run)(const definition&, milliseconds, report&);
 };
-constexpr experiment experiments[] = {
-    {"breaker", 20, breaker}, {"scale", 24, scale}, {"rolling", 8, rolling}, {"down", 9, down}, {"zombie", 8, zombie}};
+constexpr experiment experiments[] = {{"breaker", 20, breaker}, {"scale", 24, scale},  {"rolling", 8, rolling},
+                                      {"down", 9, down},        {"zombie", 8, zombie}, {"supervisor", 10, supervisor}};
 
 int run_drill(const std::string& name, const std::string& system_name, const std::string& seconds_text) {
   const auto& chosen = *std::ranges::find(experiments, std::string_view(name), &experiment::name);
@@ -211,11 +347,12 @@ int run_drill(const std::string& name, const std::string& system_name, const std
 }
 
 constexpr const char* help_footer = R"(Drills:
-  breaker   Overload a slow context. Its bulkhead or circuit breaker rejects requests.
-  scale     Overload a slow context on one node, then on three nodes with three shards.
-  rolling   Restart the three nodes of a cluster under load, one at a time.
-  down      Stop a context that is called synchronously, then one that works asynchronously.
-  zombie    Make the liveness probe fail, then kill and restart the node.
+  breaker     Overload a slow context, then make it fail. Its bulkhead rejects the excess, and its circuit opens.
+  scale       Overload a slow context on one node, then on three nodes with three shards.
+  rolling     Restart the three nodes of a cluster under load, one at a time.
+  down        Stop a context that is called synchronously, then one that works asynchronously.
+  zombie      Make the liveness probe fail, then kill and restart the node.
+  supervisor  Crash actors under load, and watch their supervisors restart them or escalate.
 
 The example systems reimplement projects that were built with Spring and Kafka: the originals.
 A drill starts its own nodes and customers, and prints its results next to the original's.

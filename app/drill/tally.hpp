@@ -3,18 +3,42 @@
 
 #include <chrono>
 #include <cstddef>
+#include <nlohmann/json.hpp>
 
 namespace crema::drill {
 
+struct response {
+  unsigned status = 0;  ///< 0: no response
+  bool sent = false;    ///< a node may have received the request
+  nlohmann::json body;  ///< an empty object if it is not JSON
+
+  bool is_success() const { return status / 100 == 2; }
+  /// The request may or may not have been executed (docs/http.md#request-outcomes). Its status can be 503.
+  bool has_unknown_outcome() const { return status == 0 ? sent : body.value("outcome", "") == "unknown"; }
+};
+
 struct tally {
-  std::size_t accepted = 0;  ///< 2xx
-  std::size_t rejected = 0;  ///< 503
-  std::size_t failed = 0;    ///< another status, or no response
+  std::size_t accepted = 0;
+  std::size_t rejected = 0;  ///< 503, and not executed
+  std::size_t failed = 0;    ///< another error, and not executed
+  std::size_t unknown = 0;
   std::chrono::duration<double> duration{};
   std::chrono::duration<double> accepted_latency{};  ///< the sum; rejections are fast, and would make the mean look better
 
-  std::size_t requests() const { return accepted + rejected + failed; }
+  void add(const response& r, std::chrono::duration<double> latency) {
+    if (r.is_success()) {
+      ++accepted;
+      accepted_latency += latency;
+    } else if (r.has_unknown_outcome()) {
+      ++unknown;
+    } else {
+      ++(r.status == 503 ? rejected : failed);
+    }
+  }
+
+  std::size_t requests() const { return accepted + rejected + failed + unknown; }
   bool all_accepted() const { return accepted > 0 && accepted == requests(); }
+  double accepted_percent() const { return accepted == 0 ? 0 : 100 * static_cast<double>(accepted) / static_cast<double>(requests()); }
   double accepted_per_second() const { return static_cast<double>(accepted) / duration.count(); }
 };
 

@@ -113,14 +113,9 @@ void workload::measure(const std::string& method, const std::string& path, const
   const auto response = nodes_.send(method, path, body);
   const auto latency = steady_clock::now() - start;
   const std::lock_guard lock(mutex_);
-  if (response.status / 100 == 2) {
-    ++tally_.accepted;
-    tally_.accepted_latency += latency;
-    accepted_ids_.push_back(id_of(response.body));
-    return;
-  }
-  ++(response.status == 503 ? tally_.rejected : tally_.failed);
-  if (response.status == 0 ? response.sent : response.body.value("outcome", "") == "unknown") ++unknown_outcomes_;
+  tally_.add(response, latency);
+  if (response.is_success()) accepted_ids_.push_back(id_of(response.body));
+  if (response.has_unknown_outcome()) ++unknown_outcomes_;
 }
 
 std::size_t workload::shards_used(std::size_t shards) const {
@@ -156,7 +151,7 @@ void workload::verify(report& to) {
   to.check(found.size() == accepted_ids_.size(),
            "Every accepted request is stored (" + std::to_string(found.size()) + " of " + std::to_string(accepted_ids_.size()) + ")");
   to.check(others <= unknown_outcomes_, unknown_outcomes_ == 0
-                                            ? "No other request is stored"
+                                            ? "No request is stored twice, and no other request is stored"
                                             : "Other requests are stored only if their outcome was unknown (" + std::to_string(others) +
                                                   " of " + std::to_string(unknown_outcomes_) + ")");
   to.check(balanced, "The contexts agree with each other (the books balance)");

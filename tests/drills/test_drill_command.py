@@ -9,13 +9,14 @@ import signal
 import subprocess
 
 import pytest
+import requests
 
 from crema import BINARY, REPOSITORY, run, wait_until
 
 SYSTEMS = sorted(path.parent.name for path in REPOSITORY.glob("behaviors/*/pages"))
 DEFINITIONS = json.loads((REPOSITORY / "app/drill/definitions.json").read_text())
 SECONDS = os.environ.get("CREMA_DRILL_SECONDS", "2")
-ROW = re.compile(r"^Crema: .*? +(\d+) +(\d+) +(\d+) +([\d.]+) %", re.MULTILINE)
+ROW = re.compile(r"^Crema: .*? +(\d+) +(\d+) +(\d+) +(\d+) +([\d.]+) %", re.MULTILINE)
 
 
 def processes_of(directory):
@@ -49,20 +50,27 @@ def under_load(directory, *arguments):
 
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("name, measurements", [pytest.param(name, count, id=name) for name, count in
-                                                {"breaker": None, "scale": 2, "rolling": 1, "down": 3, "zombie": 1}.items()])
+                                                {"breaker": None, "scale": 2, "rolling": 1, "down": 3, "zombie": 1, "supervisor": 5}.items()])
 def test_passes(tmp_path, name, measurements, system):
     ignored = {"CREMA_PAYMENT__PROVIDER": "invalid", "http_proxy": "http://127.0.0.1:1", "no_proxy": ""}
     done = run("drill", name, system, "--seconds", SECONDS, env={**os.environ, **ignored, "TMPDIR": str(tmp_path)}, timeout=300)
     assert done.returncode == 0, done.stdout + done.stderr
     assert leftovers(tmp_path) == []
     rows = [tuple(map(float, row)) for row in ROW.findall(done.stdout)]
-    assert len(rows) == (measurements or len(DEFINITIONS[system]["breaker"]["customers"]))
-    for accepted, rejected, failed, percent in rows:
-        assert percent == pytest.approx(100 * accepted / (accepted + rejected + failed), abs=0.01)
+    overload = DEFINITIONS[system]["breaker"]
+    assert len(rows) == (measurements or len(overload["customers"]) + (0 if overload.get("timesOut") else 2))
+    for accepted, rejected, failed, unknown, percent in rows:
+        assert percent == pytest.approx(100 * accepted / (accepted + rejected + failed + unknown), abs=0.01)
     assert sum(row[0] for row in rows) == sum(map(int, re.findall(r"is stored \((\d+) of", done.stdout)))
     for result in DEFINITIONS[system]["original"].get(name, [{"label": "no result is known"}]):
         figure = f".* {result['percent']:.2f} %" if "percent" in result else ""
         assert re.search("original: " + re.escape(result["label"]) + figure, done.stdout)
+    if name == "supervisor":
+        partner = DEFINITIONS[system].get("followUp", DEFINITIONS[system])["partner"]
+        restart, escalation = "restarts it after", "has exceeded"
+        assert re.findall(f"(\\S+) ended: (\\S+) ({restart}|{escalation})", done.stdout.replace(f"{partner}/", "")) == [
+            ("partition-0", "bulkhead", restart), ("bulkhead", "supervisor", restart), ("supervisor", "root", restart),
+            *[("partition-0", "bulkhead", restart)] * 3, ("partition-0", "bulkhead", escalation), ("bulkhead", "supervisor", restart)]
 
 
 @pytest.mark.parametrize("send, number", [(os.killpg, signal.SIGINT), (os.kill, signal.SIGKILL), (os.killpg, signal.SIGKILL)],
@@ -90,6 +98,34 @@ def test_lost_orders_fail_the_drill(tmp_path):
         data.rename(data.with_name("lost"))
         assert "FAILED  Every accepted request is stored" in drill.stdout.read()
         assert drill.wait(60) == 1
+
+
+def inject(directory, **fault):
+    """Into the only node of the drill."""
+    workspace = next(directory.iterdir())
+    token = json.loads((workspace / "settings.json").read_text())["http"]["managementToken"]
+    arguments = pathlib.Path(f"/proc/{int((workspace / 'n1/lock').read_text())}/cmdline").read_text()
+    address = re.search("--listen=([^\0]+)", arguments)[1]
+    requests.post(f"http://{address}/actuator/faults", json=fault, headers={"Authorization": f"Bearer {token}"}, timeout=30).raise_for_status()
+
+
+def first_failure(drill):
+    return next((line for line in drill.stdout if "FAILED" in line), "")
+
+
+@pytest.mark.parametrize("name, expectation", [("breaker", "At least the original's 39.58 % are accepted"), ("scale", "two thirds of its capacity")])
+def test_a_node_that_rejects_what_it_could_serve_fails_the_drill(tmp_path, name, expectation):
+    with under_load(tmp_path, name, "--seconds", "16") as drill:
+        inject(tmp_path, target="order", kind="full")
+        assert expectation in first_failure(drill)
+
+
+def test_a_supervisor_that_escalates_too_early_fails_the_drill(tmp_path):
+    """Crashes of the other partition use up the restarts that the bulkhead allows."""
+    with under_load(tmp_path, "supervisor", "--seconds", "30") as drill:
+        assert any("The entity is restarted" in line for line in drill.stdout)
+        inject(tmp_path, target="payment/partition-1", kind="crash", count=3)
+        assert "Only this partition is restarted" in first_failure(drill)
 
 
 @pytest.mark.parametrize("arguments, hint", [([], "DRILL is required"), (["braker"], "breaker"), (["down", "motel"], "hotel"),
