@@ -163,15 +163,16 @@ def refusals_are_quick(node, probe, figures_mean_s):
 
 def test_payment_slowed_with_a_breaker(make_node, tmp_path):
     """The shipped settings: 100 customers and a concurrency limit of 10. Uses wrk, because siege 4.0.7 often hangs after many
-    rejections."""
+    rejections. The excess is refused, and payment keeps working."""
     node = make_node(config=REPOSITORY / "config" / "cafeteria-breaker.json")
     probe = Probe(node)
     probe.start()
     figures = wrk(tmp_path, node.base + "/orders", order_body(), SECONDS)
     assert figures["broken"] == 0
-    assert "opened" in node.get("/actuator/circuitbreakers").json()["circuitBreakers"]["payment"], "the circuit never opened"
+    assert "opened" not in node.get("/actuator/circuitbreakers").json()["circuitBreakers"]["payment"], "overload opened the circuit"
     assert probe.waited.get(503)
     refusals_are_quick(node, probe, figures["mean_s"])
+    assert total(node, "orders") > 10, "no slot was used twice"
 
 
 @pytest.mark.parametrize("connection", ["keep-alive", "close"])

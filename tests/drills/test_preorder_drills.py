@@ -113,7 +113,7 @@ def test_myreservation_stopped(make_node):
 
 
 def test_payment_slowed(make_node):
-    """The shipped settings: two customers open the circuit. Requests that get 201 are paid; the others leave no data."""
+    """The shipped settings: two customers share one slot, and the circuit stays closed. Requests that get 201 are paid; the others leave no data."""
     node = make_node(config=REPOSITORY / "config" / "preorder-slow.json")
     over, statuses = threading.Event(), []
 
@@ -125,14 +125,14 @@ def test_payment_slowed(make_node):
     for thread in customers:
         thread.start()
     try:
-        wait_until(lambda: "opened" in node.get("/actuator/circuitbreakers").json()["circuitBreakers"]["payment"], 60, "the circuit opens")
-        wait_until(lambda: 503 in statuses, what="a refusal")
+        wait_until(lambda: statuses.count(201) >= 10 and 503 in statuses, 60, "reservations and refusals")
     finally:
         over.set()
         for thread in customers:
             thread.join(30)
     print(collections.Counter(statuses))
-    assert set(statuses) == {201, 503, 504}
+    assert set(statuses) <= {201, 503, 504}
+    assert "opened" not in node.get("/actuator/circuitbreakers").json()["circuitBreakers"]["payment"]
     node.stop()
     node.config = None
     node.start()

@@ -73,7 +73,7 @@ def test_the_hint_starts_a_node_of_a_cluster_as_it_was_started(tmp_path):
     crema = """[ "$1" = certs ] && exec mkdir -p "$2"
 echo "$(printf '<%s>' "$@")" >>started
 timeout 20 sh -c 'until grep -q "restart the node" said; do sleep 0.05; done'"""
-    write_scripts(tmp_path, {**STANDS_IN, "build/release/crema": crema, "bin/curl": ""})
+    write_scripts(tmp_path, {**STANDS_IN, "build/release/crema": crema, "bin/curl": "", "tools/may-enable-faults.sh": ""})
     for script in ("run.sh", "tools/run-cluster.sh"):
         shutil.copy(REPOSITORY / script, tmp_path / script)
 
