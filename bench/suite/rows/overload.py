@@ -62,7 +62,7 @@ def curve(bench, kind, binary, seed, seconds):
 
 def time_to_open_s(bench, binary, seed, _):
     """Payment is busy and healthy, and then hangs."""
-    with started(bench, binary, "hang", {**SLOW_PAYMENT, "faults.enabled": True, "http.managementToken": "bench"}) as own:
+    with started(bench, binary, "hang", {**SLOW_PAYMENT, "faults.enabled": "true", "http.managementToken": "bench"}) as own:
         def is_open():
             return "opened" in own.get("/actuator/circuitbreakers", headers=own.as_manager).json()["circuitBreakers"]["payment"]
 
