@@ -1,7 +1,6 @@
 #include "base/telemetry/trace.hpp"
 
 #include <algorithm>
-#include <ranges>
 
 namespace crema::telemetry {
 
@@ -41,10 +40,10 @@ std::vector<span> trace_ring::recent(std::size_t limit, std::string_view trace_i
 
 std::vector<span> trace_ring::find(const std::function<bool(const span&)>& matches) const {
   std::vector<span> found;
-  for (const auto& s : shards_ | std::views::reverse) {  // within one moment, a failure precedes the success that follows it
-    const std::lock_guard lock(s.mutex);
-    for (std::size_t i = 0; i < s.spans.size(); ++i)
-      if (const auto& one = s.spans[(s.next + i) % s.spans.size()]; matches(one)) found.push_back(one);
+  for (auto s = shards_.rbegin(); s != shards_.rend(); ++s) {  // within one moment, a failure precedes the success that follows it
+    const std::lock_guard lock(s->mutex);
+    for (std::size_t i = 0; i < s->spans.size(); ++i)
+      if (const auto& one = s->spans[(s->next + i) % s->spans.size()]; matches(one)) found.push_back(one);
   }
   std::ranges::stable_sort(found, {}, [](const span& s) { return s.start_us + s.duration_us; });
   return found;
