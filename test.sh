@@ -4,7 +4,7 @@
 #   ./test.sh -R storage                  in any mode, ctest's arguments select among that mode's tests
 #   ./test.sh --all                       what CI runs: also the other unit tests and suites, the browser, third-party tools and sanitizers
 #   ./test.sh --soak                      every test, as each night: also thousands of seeds, many crashes, a million events for each of Kafka's
-#                                         clients, 10,000 paid orders, fuzzers, every page, containers, the installed package and Kubernetes
+#                                         clients, 10,000 paid orders, fuzzers, mutants, every page, containers, the installed package and Kubernetes
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -85,13 +85,13 @@ echo "subdirs(\"$build/release\")" >"$tests"
 fixed_layout=()
 setarch -R true 2>/dev/null && fixed_layout=(setarch -R)
 
-# add_run NAME COMMAND...: adds a test.
+# [limit_s=SECONDS] add_run NAME COMMAND...: adds a test.
 add_run() {
   local name=$1
   shift
   printf 'add_test("%s"' "$name" >>"$tests"
   printf ' [==[%s]==]' "$@" >>"$tests"
-  printf ')\nset_tests_properties("%s" PROPERTIES TIMEOUT 2700 RUN_SERIAL TRUE)\n' "$name" >>"$tests"
+  printf ')\nset_tests_properties("%s" PROPERTIES TIMEOUT %s RUN_SERIAL TRUE)\n' "$name" "${limit_s:-2700}" >>"$tests"
 }
 
 for sanitizer in "${sanitizers[@]}"; do
@@ -104,6 +104,7 @@ for sanitizer in "${sanitizers[@]}"; do
     -R "^($(IFS='|'; echo "${selected[*]}")):"
 done
 [[ -z $soak ]] || add_run fuzz ctest --test-dir "$build/asan" --output-on-failure --no-tests=error -R '^fuzz: ' -j 2
+[[ -z $soak ]] || limit_s=7200 add_run mutants "$source_dir/tests/mutants/run.py"
 
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-halt_on_error=1:print_stacktrace=1}

@@ -1,4 +1,4 @@
-// Safeguards that matter only after a failure. Each test here fails without its safeguard (tests/mutants/ removes them).
+// Safeguards that matter only after a failure. Each test here fails without its safeguard.
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 
