@@ -1,18 +1,16 @@
 #include "actors/calls/call_dispatcher.hpp"
 
 #include <algorithm>
-#include <boost/unordered/unordered_flat_set.hpp>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <deque>
 #include <limits>
 #include <mutex>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
-#include "actors/calls/failing_receivers.hpp"
-#include "actors/calls/message_groups.hpp"
+#include "actors/calls/call_queue.hpp"
 #include "actors/calls/rate_limiter.hpp"
 #include "actors/messaging/circuit_breaker.hpp"
 #include "actors/runtime/inbox.hpp"
@@ -34,15 +32,15 @@ using verdict_kind = call_verdict::kind;
 constexpr std::size_t calls_chunk = 1000;
 constexpr std::size_t waiting_max = 10000;         // beyond it, calls are dropped from memory and read from disk later
 constexpr std::uint32_t tries_before_unknown = 5;  // so that one failed attempt does not end a call that was only queued for long
-constexpr milliseconds look_for_setting_every{1000};
+constexpr milliseconds setting_check_interval{1000};
 
 struct lane_open {};
 struct notified {
-  std::uint64_t number = 0;
+  storage::outbox_ref ref;
   delivery_report report;
 };
 struct exchanged {
-  std::uint64_t number = 0;
+  storage::outbox_ref ref;
   exchange_report report;
 };
 struct read_further {};
@@ -53,7 +51,7 @@ struct notifications_consumed {
   std::vector<storage::outbox_ref> refs;
 };
 struct result_on_disk {
-  waiting_call call;
+  storage::outbox_ref ref;
   std::optional<std::string> receiver = {};  // nullopt: the calls queued after it were already released
 };
 struct on_disk_now {};
@@ -77,11 +75,11 @@ class return_address {
   caf::actor to_;
 };
 
-// A call that is being tried, or is about to be.
-struct active_call {
-  waiting_call what;
+// One attempt of a call that is ready or in flight.
+struct call_attempt {
+  pending_call* state;
   stored_message_ptr message;
-  bool again = false;                       // its receiver has failed before
+  bool is_retry = false;                    // its receiver has failed before
   std::optional<http_request> lookup = {};  // set: the next request is this one, and belongs to the call's lookup
   std::uint32_t lookup_requests = 0;        // in this attempt
   bool is_repeatable = true;                // at the start of this attempt
@@ -93,7 +91,7 @@ struct active_call {
   // The unit of backoff: the notifications to one person, or else one group. An empty `to` is shared by all guests.
   std::string receiver() const {
     const auto* n = message->payload.as<notification>();
-    return n != nullptr && !n->to.empty() ? n->to : std::to_string(what.group);
+    return n != nullptr && !n->to.empty() ? n->to : std::to_string(state->group);
   }
 };
 
@@ -113,27 +111,27 @@ class call_dispatcher : public base_actor {
   caf::behavior make_behavior() override {
     // Register before the barrier, so that later messages have a receiver.
     shared_.directory.calls(context_.index).set(caf::actor_cast<caf::actor>(this));
-    home_ = std::make_shared<return_address>(caf::actor_cast<caf::actor>(this));
+    reply_to_ = std::make_shared<return_address>(caf::actor_cast<caf::actor>(this));
     inbox_.open();
     pass_barrier();
     return handle([this](const stored_message_ptr& m) { receive(m); },
                   [this](lane_open) {
                     inbox_.barrier_passed(shared_.journal.durable() - 1);
-                    go_on();
+                    dispatch();
                   },
                   [this](const notified& m) {
-                    on_notified(land(m.number), m.report);
-                    go_on();
+                    on_notified(finish_request(m.ref), m.report);
+                    dispatch();
                   },
                   [this](const exchanged& m) {
-                    on_exchanged(land(m.number), m.report);
-                    go_on();
+                    on_exchanged(finish_request(m.ref), m.report);
+                    dispatch();
                     if (!is_saturated()) admission_.on_idle();
                   },
-                  [this](read_further) { go_on(); },
+                  [this](read_further) { dispatch(); },
                   [this](try_again m) {
                     if (wakes_at_ms_ == m.due_ms) wakes_at_ms_.reset();
-                    go_on();
+                    dispatch();
                   },
                   [this](const notifications_consumed& m) {
                     for (const auto& ref : m.refs) forget(ref);
@@ -141,39 +139,37 @@ class call_dispatcher : public base_actor {
                     consume_delivered();
                   },
                   [this](const result_on_disk& m) {
-                    forget(m.call.ref);
-                    if (m.receiver) pass_on(m.call, *m.receiver);
-                    go_on();
+                    if (m.receiver) calls_.release_successors(calls_[m.ref], m.receiver);
+                    forget(m.ref);
+                    dispatch();
                   },
                   [this](on_disk_now) {
                     waits_for_disk_ = false;
-                    go_on();
+                    dispatch();
                   },
                   [this](calls_resumed) {
-                    release_paused();
-                    go_on();
+                    calls_.release_paused();
+                    dispatch();
                   },
                   [this](const retry_calls& m) {
-                    const bool waits = failing_.wake(m.id, shared_.time.steady_ms());
+                    const bool waits = calls_.end_backoff(m.id, shared_.time.steady_ms());
                     m.done(waits || !m.id ? std::nullopt : std::optional(rejection::conflict("This call is not waiting for a retry.")));
-                    go_on();
+                    dispatch();
                   },
                   [this](const resolve_call& m) {
                     if (auto why = resolve(m)) m.done(std::move(why));
-                    go_on();
+                    dispatch();
                   });
   }
 
   void on_exit() override {
-    if (home_) home_->close();
+    if (reply_to_) reply_to_->close();
     stash_.clear();
     waiting_.clear();
     in_flight_.clear();
     ready_.clear();
-    released_.clear();
-    failing_ = {};
-    groups_ = {};
-    show_status();
+    calls_ = {};
+    publish_status();
   }
 
   const char* name() const override { return "crema.calls"; }
@@ -202,7 +198,7 @@ class call_dispatcher : public base_actor {
   }
 
   // Each call that is sent or backs off makes room to read another.
-  void go_on() {
+  void dispatch() {
     resume_reading();
     send_ready();
     if (inbox_.state() == inbox::phase::reading && waiting_.empty()) send_to(this, read_further{});
@@ -212,7 +208,7 @@ class call_dispatcher : public base_actor {
     while (inbox_.state() == inbox::phase::reading && waiting_.size() < calls_chunk) {
       auto messages = inbox_.read(*shared_.store.read(), shared_.types, calls_chunk);
       for (auto& m : messages)
-        if (!in_hand_.contains(m.ref)) waiting_.push_back(std::make_shared<storage::stored_message>(std::move(m)));
+        if (!calls_.has_entered(m.ref)) waiting_.push_back(std::make_shared<storage::stored_message>(std::move(m)));
       if (!messages.empty()) return;
       if (inbox_.state() == inbox::phase::needs_barrier) {
         pass_barrier();
@@ -225,49 +221,48 @@ class call_dispatcher : public base_actor {
   }
 
   void send_ready() {
-    while (in_flight_.size() < places_ && (!ready_.empty() || take_one())) {
+    while (in_flight_.size() < slots_ && (!ready_.empty() || take_one())) {
       if (ready_.empty()) continue;
       auto& next = ready_.front();
-      if (resolved_.contains(next.what.ref))
-        pass_on(next.what, next.receiver());
+      if (next.state->is_resolved)
+        end_resolved(next);
       else if (!next.message->call)
         notify(std::move(next));
       else if (!try_call(next))
         break;
       ready_.pop_front();
     }
-    const auto due = failing_.next_due_ms();
+    const auto due = calls_.next_retry_ms();
     if (due && *due > shared_.time.steady_ms()) wake_at(*due);  // otherwise it waits for a slot, and freeing one triggers another check
-    show_status();
+    publish_status();
   }
 
   // Oldest first, except that only a first attempt can probe a circuit that is not closed.
   bool take_one() {
     if (breaker_.state() != circuit_state::closed && (take_released() || take_next())) return true;
-    return take_again() || take_released() || take_next();
+    return take_retry() || take_released() || take_next();
   }
 
   // Retries a receiver whose backoff has ended. Concurrent retries are limited, so that they do not block other receivers.
-  bool take_again() {
-    if (again_in_flight_ >= std::max(1U, places_ / 2) || !failing_.next_due_ms()) return false;
-    auto due = failing_.take_due(shared_.time.steady_ms());
+  bool take_retry() {
+    if (retries_in_flight_ >= std::max(1U, slots_ / 2) || !calls_.next_retry_ms()) return false;
+    const auto due = calls_.take_retry(shared_.time.steady_ms());
     if (!due) return false;
-    if (auto message = read_again(due->second.ref))
-      ready_.push_back({due->second, std::move(message), true});
+    if (auto message = read_again(due->second->ref))
+      make_ready({due->second, std::move(message), true});
     else
-      pass_on(due->second, due->first);
+      drop_consumed(*due->second, due->first);
     return true;
   }
 
   // Starts a call that waited for its receiver or its group.
   bool take_released() {
-    if (released_.empty()) return false;
-    const auto next = released_.front();
-    released_.pop_front();
-    if (auto message = read_again(next.ref))
+    auto* const next = calls_.take_released();
+    if (next == nullptr) return false;
+    if (auto message = read_again(next->ref))
       take_unless_backing_off({next, std::move(message)});
     else
-      release_next(next);
+      drop_consumed(*next, std::nullopt);
     return true;
   }
 
@@ -279,40 +274,30 @@ class call_dispatcher : public base_actor {
       wait_for_disk();
       return false;
     }
-    const waiting_call next{m->ref, message_groups::name_of(*m)};
-    if (in_hand_.insert(next.ref).second && groups_.enter(next.group, next.ref)) take_unless_backing_off({next, m});
+    if (auto& next = calls_[m->ref]; next.phase() == call_phase::received && calls_.enter(next, message_groups::name_of(*m)))
+      take_unless_backing_off({&next, m});
     waiting_.pop_front();
     return true;
   }
 
-  void take_unless_backing_off(active_call c) {
-    if (const auto to = c.receiver(); failing_.is_backing_off(to))
-      failing_.add(to, c.what);
-    else
-      ready_.push_back(std::move(c));
+  void take_unless_backing_off(call_attempt c) {
+    if (!calls_.join_backoff(*c.state, c.receiver())) make_ready(std::move(c));
   }
 
-  void release_next(const waiting_call& ended) {
-    if (const auto next = groups_.advance(ended.group)) released_.push_back({*next, ended.group});
+  void make_ready(call_attempt c) {
+    c.state->move_to(call_phase::ready);
+    ready_.push_back(std::move(c));
   }
 
-  // Releases the calls that waited for this call or its receiver.
-  void pass_on(const waiting_call& ended, const std::string& receiver) {
-    release_next(ended);
-    const auto waited = failing_.recovered(receiver);
-    released_.insert(released_.end(), waited.begin(), waited.end());
+  // The call has left the outbox while it waited, because an operator has resolved it.
+  void drop_consumed(pending_call& c, const std::optional<std::string>& receiver) {
+    c.move_to(call_phase::ending);
+    calls_.release_successors(c, receiver);
+    forget(c.ref);
   }
 
-  void release_paused() {
-    for (auto& [c, receiver] : std::exchange(paused_, {})) {
-      released_.push_back(c);
-      for (const auto& behind : failing_.recovered(receiver)) released_.push_back(behind);
-    }
-  }
-
-  void forget(const storage::outbox_ref& ref) {
-    in_hand_.erase(ref);
-    ending_.erase(ref);
+  void forget(storage::outbox_ref ref) {
+    calls_.erase(ref);
     shared_.failed.forget(ref);
   }
 
@@ -337,88 +322,99 @@ class call_dispatcher : public base_actor {
     return std::make_shared<storage::stored_message>(std::move(m));
   }
 
-  std::pair<std::uint64_t, const active_call*> take_off(active_call c) {
+  // The reference is valid until the next request starts or finishes.
+  const call_attempt& start_request(call_attempt c) {
+    const auto ref = c.state->ref;
+    assert_that(ref.id.sequence < shared_.journal.durable(), "only a durable call is sent");
+    assert_that(!c.state->is_resolved, "a resolved call is not sent");
+    assert_that(in_flight_.size() < slots_, "each open request has a slot");
+    c.state->move_to(call_phase::in_flight);
     c.span = c.message->trace;
     c.span.span_id = new_span_id(shared_.random);
     c.began_us = shared_.time.steady_us();
-    if (c.again) ++again_in_flight_;
-    ++numbers_;
-    return {numbers_, &in_flight_.emplace(numbers_, std::move(c)).first->second};
+    if (c.is_retry) ++retries_in_flight_;
+    return in_flight_.emplace(ref, std::move(c)).first->second;
   }
 
-  active_call land(std::uint64_t number) {
-    auto c = std::move(in_flight_.extract(number).mapped());
-    if (c.again) --again_in_flight_;
+  call_attempt finish_request(const storage::outbox_ref& ref) {
+    const auto at = in_flight_.find(ref);
+    assert_that(at != in_flight_.end(), "a request finishes once");
+    auto c = std::move(at->second);
+    in_flight_.erase(at);
+    if (c.is_retry) --retries_in_flight_;
     return c;
   }
 
-  void record_span(const active_call& c, std::string_view kind, bool failed, std::string_view note,
+  void record_span(const call_attempt& c, std::string_view kind, bool failed, std::string_view note,
                    const std::shared_ptr<const http_exchange>& http) {
     const auto& m = *c.message;
     shared_.spans.record({kind, m.payload.type().name, m.to.context, m.to.id, c.span, m.trace.span_id, c.began_us, 0, failed, note, http});
   }
 
   // The age of the call's record, regardless of restarts. It does not decrease when the wall clock is set back.
-  milliseconds age_of(active_call& c) const {
+  milliseconds age_of(call_attempt& c) const {
     const auto now_ms = shared_.time.steady_ms(), wall_ms = shared_.time.wall().ms;
     const auto& call = c.message->call;
-    if (!c.what.recorded_ms) {
-      const auto record = call ? nullptr : storage::read_record(*shared_.store.read(), c.what.ref.id.sequence, shared_.types);
+    if (!c.state->recorded_ms) {
+      const auto record = call ? nullptr : storage::read_record(*shared_.store.read(), c.state->ref.id.sequence, shared_.types);
       auto age = call ? wall_ms - call->recorded_at.ms : record ? wall_ms - record->at.ms : 0;
       // Recorded in the future: one of the two clocks is wrong, so the service may have forgotten the key already.
       if (call && -age > shared_.settings.clock_jump_min.count() && !is_untried(c)) age = declared(c).repeatable_for.count();
-      c.what.recorded_ms = now_ms - std::max<std::int64_t>(0, age);
+      c.state->recorded_ms = now_ms - std::max<std::int64_t>(0, age);
     }
-    return milliseconds(std::max(now_ms - *c.what.recorded_ms, call ? wall_ms - call->recorded_at.ms : 0));
+    return milliseconds(std::max(now_ms - *c.state->recorded_ms, call ? wall_ms - call->recorded_at.ms : 0));
   }
 
-  void notify(active_call c) {
-    const auto [number, sent] = take_off(std::move(c));
-    const auto& m = *sent->message;
+  void notify(call_attempt c) {
+    const auto& sent = start_request(std::move(c));
+    const auto& m = *sent.message;
     const auto& id = m.external_id();
-    outgoing_notification out{*m.payload.as<notification>(), {}, sent->span};
+    outgoing_notification out{*m.payload.as<notification>(), {}, sent.span};
     text_appender name(out.id);
     name.append(shared_.system.name).append("-");
     name.append(m.first_history != 0 ? to_hex(storage::number_key(m.first_history)) : histories_.of(id.sequence)).append("-");
     name.append_number(id.sequence).append("-").append_number(id.index).flush();
-    shared_.sink->deliver(std::move(out), [to = home_, n = number](delivery_report r) { to->tell(notified{n, std::move(r)}); });
+    shared_.sink->deliver(std::move(out), [to = reply_to_, ref = sent.state->ref](delivery_report r) {
+      to->tell(notified{ref, std::move(r)});
+    });
   }
 
-  void on_notified(active_call c, const delivery_report& report) {
+  void on_notified(call_attempt c, const delivery_report& report) {
     const bool delivered = report.is == delivery_report::verdict::delivered;
     record_span(c, "notify", !delivered, report.reason, report.http);
     (delivered ? succeeded_counter_ : retried_counter_).add();
     if (delivered) {
-      delivered_.push_back(c.what.ref);
-      pass_on(c.what, c.receiver());
+      delivered_.push_back(c.state->ref);
+      c.state->move_to(call_phase::ending);
+      calls_.release_successors(*c.state, c.receiver());
       return consume_delivered();
     }
-    ++c.what.tries;
+    ++c.state->tries;
     const auto& s = shared_.settings;
     const auto time_left = s.notify_age_max - age_of(c);
     if (report.is == delivery_report::verdict::refused) return end(c, call_verdict::unknown(report.reason));
-    if (c.what.tries < s.notify_tries_max && time_left.count() > 0) return retry(c, report.reason, report.retry_after, time_left);
-    const auto why = c.what.tries >= s.notify_tries_max ? "tried " + std::to_string(c.what.tries) + " times (notify.attemptsMax)"
-                                                        : std::string("older than notify.ageMaxMs");
+    if (c.state->tries < s.notify_tries_max && time_left.count() > 0) return retry(c, report.reason, report.retry_after, time_left);
+    const auto why = c.state->tries >= s.notify_tries_max ? "tried " + std::to_string(c.state->tries) + " times (notify.attemptsMax)"
+                                                          : std::string("older than notify.ageMaxMs");
     give_up(c, why + "; last error: " + report.reason, report.retry_after);
   }
 
-  const call_declaration& declared(const active_call& c) const { return *context_.service->call_of(c.message->payload.type()); }
+  const call_declaration& declared(const call_attempt& c) const { return *context_.service->call_of(c.message->payload.type()); }
 
-  call_context context_of(const active_call& c) const {
+  call_context context_of(const call_attempt& c) const {
     return {c.message->call->key, c.message->call->recorded_at, shared_.time.wall(), &shared_.settings.system, c.is_repeatable};
   }
 
   // Whether the call was never attempted: not by an earlier run, leader or actor, nor under an earlier record.
-  bool is_untried(const active_call& c) const { return c.what.ref.id.sequence >= untried_from_ && c.message->first_id.sequence == 0; }
+  bool is_untried(const call_attempt& c) const { return c.state->ref.id.sequence >= untried_from_ && c.message->first_id.sequence == 0; }
 
-  milliseconds repeatable_for(const active_call& c) const {
+  milliseconds repeatable_for(const call_attempt& c) const {
     const auto limit = settings_.repeatable_for_max;
     return limit.count() > 0 ? std::min(limit, declared(c).repeatable_for) : declared(c).repeatable_for;
   }
 
   // The remaining time in which the request may be in flight. If not positive, it is never sent again.
-  milliseconds time_to_send(active_call& c) const {
+  milliseconds time_to_send(call_attempt& c) const {
     const auto& call = declared(c);
     if (call.only_reads) return milliseconds::max();
     const auto left = repeatable_for(c) - age_of(c);
@@ -426,12 +422,12 @@ class call_dispatcher : public base_actor {
     // A call that was never sent can still be sent once, unless a decider relies on a lookup, which assumes that the last attempt is long
     // past.
     const bool is_current_notification = c.is_notification() && age_of(c) < shared_.settings.notify_age_max;
-    const bool may_leave_once = call.repeatable_for.count() == 0 || !call.make_lookup || is_current_notification;
-    return may_leave_once && is_untried(c) && !c.what.may_have_executed ? milliseconds::max() : left;
+    const bool may_send_once = call.repeatable_for.count() == 0 || !call.make_lookup || is_current_notification;
+    return may_send_once && is_untried(c) && !c.state->may_have_executed ? milliseconds::max() : left;
   }
 
   // Returns false, leaving `c` unchanged, if the circuit or the rate limit blocks the call.
-  bool try_call(active_call& c) {
+  bool try_call(call_attempt& c) {
     if (context_.service->call_of(c.message->payload.type()) == nullptr) {
       end(c, call_verdict::unknown("'" + context_.name + "' no longer declares this call"));
       return true;
@@ -442,12 +438,12 @@ class call_dispatcher : public base_actor {
     }
     const bool is_new_notification = c.is_notification() && c.message->call->recorded_at > status_.service.restored_at;
     if (status_.service.paused && !declared(c).only_reads && !is_new_notification) {
-      paused_.emplace_back(c.what, c.receiver());
+      calls_.pause(*c.state, c.receiver());
       return true;
     }
     const auto missing = shared_.transport ? shared_.transport->missing_setting(context_) : "this node cannot call external services";
     if (!missing.empty()) {
-      postpone(c, missing, look_for_setting_every);
+      postpone(c, missing, setting_check_interval);
       return true;
     }
     const auto time_left = time_to_send(c);
@@ -456,17 +452,17 @@ class call_dispatcher : public base_actor {
     if (!admit()) return false;
     const auto limit = c.lookup ? limits_.call_timeout : std::min(limits_.call_timeout, time_left);
     const bool may_repeat = c.lookup || declared(c).only_reads || age_of(c) < repeatable_for(c);
-    if (c.what.ref.id.sequence >= status_.service.untried_from) status_.service.untried_from = c.what.ref.id.sequence + 1;
-    const auto [number, sent] = take_off(std::move(c));
-    shared_.transport->send(context_, sent->lookup ? *sent->lookup : sent->message->call->request, may_repeat, sent->span, limit,
-                            [to = home_, n = number](exchange_report r) {
-                              to->tell(exchanged{n, std::move(r)});
+    if (c.state->ref.id.sequence >= status_.service.untried_from) status_.service.untried_from = c.state->ref.id.sequence + 1;
+    const auto& sent = start_request(std::move(c));
+    shared_.transport->send(context_, sent.lookup ? *sent.lookup : sent.message->call->request, may_repeat, sent.span, limit,
+                            [to = reply_to_, ref = sent.state->ref](exchange_report r) {
+                              to->tell(exchanged{ref, std::move(r)});
                             });
     return true;
   }
 
   // Looks up a call that may no longer be sent. Returns false if the call has ended or must wait.
-  bool begin_lookup(active_call& c) {
+  bool begin_lookup(call_attempt& c) {
     const auto earlier_try_ends = milliseconds(started_ms_ - shared_.time.steady_ms()) + limits_.call_timeout;
     if (!declared(c).make_lookup)
       end(c, call_verdict::unknown("its request may not be sent again, and it has no lookup"));
@@ -479,7 +475,7 @@ class call_dispatcher : public base_actor {
     return c.lookup.has_value();
   }
 
-  call_verdict first_lookup(const active_call& c) const {
+  call_verdict first_lookup(const call_attempt& c) const {
     return verdict_or_retry([&] { return call_verdict::follow(declared(c).make_lookup(c.message->payload.data(), context_of(c))); });
   }
 
@@ -499,7 +495,7 @@ class call_dispatcher : public base_actor {
     return true;
   }
 
-  call_verdict verdict_of(const active_call& c, const exchange_report& report) const {
+  call_verdict verdict_of(const call_attempt& c, const exchange_report& report) const {
     if (!report.response)
       return report.is_misconfigured ? call_verdict::unauthorized(report.failure_reason) : call_verdict::retry(report.failure_reason);
     const auto& read = c.lookup ? declared(c).read_lookup : declared(c).read_response;
@@ -507,10 +503,10 @@ class call_dispatcher : public base_actor {
   }
 
   // A call that has failed before may fail for its own reasons, so it never counts against the service.
-  void report_health(const active_call& c, const exchange_report& report, const call_verdict& v) {
+  void report_health(const call_attempt& c, const exchange_report& report, const call_verdict& v) {
     const bool failed = !report.response || report.response->status >= 500 || (v.is == verdict_kind::retry && !c.lookup);
     auto health = failed ? call_result::failure : call_result::success;
-    if (v.is == verdict_kind::unauthorized || (failed && (c.what.tries > 0 || c.lookup))) health = call_result::neutral;
+    if (v.is == verdict_kind::unauthorized || (failed && (c.state->tries > 0 || c.lookup))) health = call_result::neutral;
     if (failed) ++(report.http && report.http->error == "timeout" ? status_.bulkhead.timed_out : status_.bulkhead.failed);
     if (health == call_result::failure) last_error_ = v.reason;
     const auto now_us = shared_.time.steady_us();
@@ -524,62 +520,68 @@ class call_dispatcher : public base_actor {
                      {{"service", context_.name}, {"reason", v.reason}});
   }
 
-  void on_exchanged(active_call c, const exchange_report& report) {
+  void on_exchanged(call_attempt c, const exchange_report& report) {
     auto v = verdict_of(c, report);
     const auto& call = declared(c);
     const bool has_answered = v.is == verdict_kind::succeeded || v.is == verdict_kind::failed || v.is == verdict_kind::follow;
     record_span(c, c.lookup ? "lookup" : "call", !has_answered, v.reason, report.http);
     report_health(c, report, v);
-    if (!c.lookup && report.may_have_been_sent && v.is != verdict_kind::unauthorized) c.what.may_have_executed = true;
+    if (!c.lookup && report.may_have_been_sent && v.is != verdict_kind::unauthorized) c.state->may_have_executed = true;
     if (v.is == verdict_kind::look_up && !c.lookup && call.make_lookup) v = first_lookup(c);
     if (v.is == verdict_kind::follow && call.read_lookup && ++c.lookup_requests <= settings_.lookup_requests_max) {
       c.lookup = std::move(v.next);
+      c.state->move_to(call_phase::ready);
       return ready_.push_front(std::move(c));
     }
-    ++c.what.tries;
+    ++c.state->tries;
     if (v.is == verdict_kind::follow)
       v = call_verdict::unknown("its lookup needs more requests than " + context_.name + ".lookupRequestsMax");
     if (v.is == verdict_kind::succeeded || v.is == verdict_kind::failed || v.is == verdict_kind::unknown) return end(c, std::move(v));
     retried_counter_.add();
-    if (v.is != verdict_kind::unauthorized && c.what.tries >= tries_before_unknown &&
+    if (v.is != verdict_kind::unauthorized && c.state->tries >= tries_before_unknown &&
         age_of(c) >= repeatable_for(c) + settings_.unknown_after)
       return end(c, call_verdict::unknown("not settled within " + context_.name + ".unknownAfterMs; last error: " + v.reason));
     retry(c, v.reason, report.retry_after, settings_.unknown_after);
   }
 
   milliseconds pause_after_failure(const std::string& receiver, std::optional<milliseconds> requested_delay) {
-    const auto pause = backoff(failing_.count_failure(receiver), settings_.retry_min, settings_.retry_max, shared_.random.next());
+    const auto pause = backoff(calls_.count_failure(receiver), settings_.retry_min, settings_.retry_max, shared_.random.next());
     return std::max(pause, requested_delay.value_or(pause));
   }
 
   // `at_most` caps the delay that the receiver requested.
-  void retry(const active_call& c, const std::string& reason, std::optional<milliseconds> requested_delay, milliseconds at_most) {
+  void retry(const call_attempt& c, const std::string& reason, std::optional<milliseconds> requested_delay, milliseconds at_most) {
     postpone(c, reason, std::min(pause_after_failure(c.receiver(), requested_delay), at_most));
   }
 
-  void postpone(const active_call& c, const std::string& reason, milliseconds pause) {
+  void postpone(const call_attempt& c, const std::string& reason, milliseconds pause) {
     const auto until_ms = shared_.time.steady_ms() + pause.count();
-    shared_.failed.add(c.what.ref, reason, until_ms);
-    groups_.mark_failed(c.what.group);
-    failing_.rest(c.receiver(), c.what, until_ms);
+    shared_.failed.add(c.state->ref, reason, until_ms);
+    calls_.back_off(*c.state, c.receiver(), until_ms);
   }
 
-  // The receiver stays in backoff, so that its queued notifications are not all attempted at once.
-  void give_up(const active_call& c, const std::string& reason, std::optional<milliseconds> requested_delay) {
-    const auto to = c.receiver();
-    const auto pause = pause_after_failure(to, requested_delay);
-    record_result(c, call_verdict::unknown(reason), [home = home_, ref = c.what.ref] { home->tell(result_on_disk{{ref}}); });
-    if (const auto next = groups_.advance(c.what.group)) failing_.add(to, {*next, c.what.group});
-    failing_.rest(to, std::nullopt, shared_.time.steady_ms() + pause.count());
+  void give_up(const call_attempt& c, const std::string& reason, std::optional<milliseconds> requested_delay) {
+    const auto receiver = c.receiver();
+    const auto pause = pause_after_failure(receiver, requested_delay);
+    c.state->move_to(call_phase::ending);
+    record_result(c, call_verdict::unknown(reason), [to = reply_to_, ref = c.state->ref] { to->tell(result_on_disk{ref}); });
+    calls_.delay_successors(*c.state, receiver, shared_.time.steady_ms() + pause.count());
   }
 
   // The group's next call is sent only once this result is durable. Otherwise a crash could resend this call after the next one.
-  void end(const active_call& c, call_verdict v) {
-    record_result(c, std::move(v), [home = home_, m = result_on_disk{c.what, c.receiver()}] { home->tell(m); });
+  void end(const call_attempt& c, call_verdict v) {
+    c.state->move_to(call_phase::ending);
+    record_result(c, std::move(v), [to = reply_to_, m = result_on_disk{c.state->ref, c.receiver()}] { to->tell(m); });
+  }
+
+  // As end(), for a result that resolve() has already appended.
+  void end_resolved(const call_attempt& c) {
+    c.state->move_to(call_phase::ending);
+    shared_.journal.after_durable(this, result_on_disk{c.state->ref, c.receiver()}, guard_);
   }
 
   // One record removes the call from the outbox, and carries its result: a command to its sender, or else a dead letter.
-  void record_result(const active_call& c, call_verdict v, std::function<void()> when_durable) {
+  void record_result(const call_attempt& c, call_verdict v, std::function<void()> when_durable) {
     const auto& m = *c.message;
     const auto* call = m.call ? context_.service->call_of(m.payload.type()) : nullptr;
     (v.is == verdict_kind::succeeded ? succeeded_counter_ : v.is == verdict_kind::failed ? failed_counter_ : unknown_counter_).add();
@@ -594,7 +596,7 @@ class call_dispatcher : public base_actor {
       v = call_verdict::unknown("its result is '" + std::string(v.result.type().name) + "', which '" + sender.name + "' does not handle");
     const auto r = shared_.records.new_record({context_.index, 0, {}});
     copy_origin(*r, m);
-    r->consumed = {c.what.ref};
+    r->consumed = {c.state->ref};
     if (v.result) {
       auto& result = r->messages.emplace_back();
       result.ref.where = shared_.locations.lane_of(m.from);
@@ -605,12 +607,11 @@ class call_dispatcher : public base_actor {
       result.is_external_fact = true;
       result.payload = std::move(v.result);
     } else if (v.is != verdict_kind::succeeded) {
-      r->dead_lettered = storage::dead_letter{m, v.reason, std::max(1U, c.what.tries), r->at};
+      r->dead_lettered = storage::dead_letter{m, v.reason, std::max(1U, c.state->tries), r->at};
     }
     const auto written =
         shared_.journal.append({.guard = guard_, .record = r, .on_durable = {std::move(when_durable)}, .deferrable = true});
     if (!written) return quit();
-    ending_.insert(c.what.ref);
     for (const auto& result : written->messages) shared_.dispatcher.dispatch(result);
     if (!written->dead_lettered) return;
     ++status_.dead_letters;
@@ -623,11 +624,11 @@ class call_dispatcher : public base_actor {
   // The call stays in its queue, and is skipped when it reaches the front.
   std::optional<rejection> resolve(const resolve_call& wanted) {
     const storage::outbox_ref ref{guard_.where, wanted.id};
-    active_call c{{ref}, read_again(ref)};
-    if (!c.message || !c.message->call || ending_.contains(ref) || resolved_.contains(ref))
+    auto message = read_again(ref);
+    if (!message || !message->call || calls_[ref].phase() == call_phase::ending || calls_[ref].is_resolved)
       return rejection::not_found("There is no such call; it may have ended.");
-    if (inbox_.state() == inbox::phase::needs_barrier ||
-        std::ranges::any_of(in_flight_, [&](const auto& sent) { return sent.second.what.ref == ref; }))
+    const call_attempt c{&calls_[ref], std::move(message)};
+    if (inbox_.state() == inbox::phase::needs_barrier || c.state->phase() == call_phase::in_flight)
       return rejection::conflict("An attempt of this call is in progress; resolve the call after the attempt ends.");
     auto v = call_verdict::unknown("an operator has resolved it");
     if (wanted.response && context_.service->call_of(c.message->payload.type()) != nullptr) {
@@ -635,13 +636,13 @@ class call_dispatcher : public base_actor {
       if (v.is != verdict_kind::succeeded && v.is != verdict_kind::failed)
         return rejection::invalid("response", "Field 'response' does not settle the call: " + v.reason);
     }
-    resolved_.insert(ref);
+    c.state->is_resolved = true;
     record_result(c, std::move(v), [done = wanted.done, &failed = shared_.failed, ref] {
       failed.forget(ref);
       done(std::nullopt);
     });
-    failing_.wake(wanted.id, shared_.time.steady_ms());
-    release_paused();
+    calls_.end_backoff(wanted.id, shared_.time.steady_ms());
+    calls_.release_paused();
     return std::nullopt;
   }
 
@@ -664,33 +665,32 @@ class call_dispatcher : public base_actor {
                                         {{"context", context_.name}, {"result", of_notifications}});
   }
 
-  void show_status() {
-    status_.failing_receivers.store(failing_.count(), std::memory_order_relaxed);
-    status_.waiting_for_receivers.store(failing_.waiting() + groups_.behind_failed(), std::memory_order_relaxed);
+  void publish_status() {
+    status_.failing_receivers.store(calls_.receivers_in_backoff(), std::memory_order_relaxed);
+    status_.waiting_for_receivers.store(calls_.waiting_for_receivers(), std::memory_order_relaxed);
     if (!context_.service) return;
     publish_circuit(breaker_, status_.bulkhead, context_.name, shared_.time, last_error_);
     status_.bulkhead.in_flight.store(static_cast<std::uint32_t>(in_flight_.size()), std::memory_order_relaxed);
-    status_.bulkhead.queued.store(static_cast<std::uint32_t>(ready_.size() + released_.size() + waiting_.size()),
+    status_.bulkhead.queued.store(static_cast<std::uint32_t>(ready_.size() + calls_.released() + waiting_.size()),
                                   std::memory_order_relaxed);
     const auto now_ms = shared_.time.steady_ms();
     const bool all_probes_taken =
-        breaker_.state() == circuit_state::half_open && !ready_.empty() && !(ready_.front().again && waiting_.empty());
+        breaker_.state() == circuit_state::half_open && !ready_.empty() && !(ready_.front().is_retry && waiting_.empty());
     const auto open_for = breaker_.open_for_ms(now_ms);
     status_.service.rejects_until_ms = all_probes_taken ? std::numeric_limits<std::int64_t>::max() : open_for > 0 ? now_ms + open_for : 0;
     limit_queue();
   }
 
   // Whether a new call would wait, for a slot or for the rate limit.
-  bool is_saturated() const { return in_flight_.size() >= places_ || !ready_.empty(); }
+  bool is_saturated() const { return in_flight_.size() >= slots_ || !ready_.empty(); }
 
   // A recorded call is never dropped. So the limit applies earlier, to the request that would record a fails_fast() call.
   void limit_queue() {
     const auto now_us = shared_.time.steady_us();
     if (const auto refused = status_.bulkhead.refused.load(); std::exchange(refused_before_, refused) != refused && is_saturated())
       admission_.on_refused(now_us, status_.bulkhead.queued);
-    const auto room =
-        std::min(admission_.room_for_new_work(now_us, queue_wait_max_us_, places_), rate_.requests_within(queue_wait_max_us_));
-    status_.service.calls_max = static_cast<std::int64_t>((is_saturated() ? in_flight_.size() : places_) + room);
+    const auto room = std::min(admission_.room_for_new_work(now_us, queue_wait_max_us_, slots_), rate_.requests_within(queue_wait_max_us_));
+    status_.service.calls_max = static_cast<std::int64_t>((is_saturated() ? in_flight_.size() : slots_) + room);
   }
 
   const call_dispatcher_dependencies shared_;
@@ -702,7 +702,7 @@ class call_dispatcher : public base_actor {
   const service_settings settings_ = context_.service
                                          ? status_.settings.service
                                          : service_settings{0, shared_.settings.notify_retry_min, shared_.settings.notify_retry_max};
-  const std::uint32_t places_ = context_.service ? limits_.concurrent_max : shared_.settings.notify_concurrent_max;
+  const std::uint32_t slots_ = context_.service ? limits_.concurrent_max : shared_.settings.notify_concurrent_max;
   const std::int64_t started_ms_ = shared_.time.steady_ms();
   const std::uint64_t untried_from_ = std::max(shared_.first_sequence, status_.service.untried_from.load());  // a sequence
   circuit_breaker breaker_{limits_};
@@ -712,25 +712,18 @@ class call_dispatcher : public base_actor {
   std::uint64_t refused_before_ = status_.bulkhead.refused;
   std::string last_error_;  // of an attempt that counted against the service
   bool is_unauthorized_ = !status_.service.unauthorized.get().empty();
-  std::shared_ptr<return_address> home_;  // receives the results of attempts
+  std::shared_ptr<return_address> reply_to_;  // receives the results of attempts
   inbox inbox_;
 
-  // A call passes through these queues in order. After a failed attempt it waits in failing_.
-  std::deque<stored_message_ptr> stash_;  // until the reading from disk is done
-  std::deque<stored_message_ptr> waiting_;
-  message_groups groups_;
-  failing_receivers failing_;
-  std::vector<std::pair<waiting_call, std::string>> paused_;  // with their receivers
-  std::deque<waiting_call> released_;                         // each is the first of its group
-  std::deque<active_call> ready_;
-  std::unordered_map<std::uint64_t, active_call> in_flight_;
-  std::vector<storage::outbox_ref> delivered_;  // notifications that are not yet consumed in the journal
+  call_queue calls_;
+  // The messages and attempts that calls need in some of their phases.
+  std::deque<stored_message_ptr> stash_;    // received, until the reading from disk is done
+  std::deque<stored_message_ptr> waiting_;  // received
+  std::deque<call_attempt> ready_;
+  boost::unordered_flat_map<storage::outbox_ref, call_attempt> in_flight_;
+  std::vector<storage::outbox_ref> delivered_;  // ending: notifications that no record has consumed yet
 
-  boost::unordered_flat_set<storage::outbox_ref> in_hand_;   // taken from waiting_, and not consumed on disk yet
-  boost::unordered_flat_set<storage::outbox_ref> ending_;    // its result is appended, and not on disk yet
-  boost::unordered_flat_set<storage::outbox_ref> resolved_;  // by an operator
-  std::size_t again_in_flight_ = 0;
-  std::uint64_t numbers_ = 0;
+  std::size_t retries_in_flight_ = 0;
   std::optional<std::int64_t> wakes_at_ms_;
   bool waits_for_disk_ = false, consuming_ = false;
   const telemetry::counter succeeded_counter_ = counter_of("succeeded", "delivered"), retried_counter_ = counter_of("retried", "failed"),

@@ -1,7 +1,7 @@
 // Tracks receivers that failed recently, and the calls queued for them. Pure: time is passed in.
 //
 // A failing receiver must not block others, however many calls it has. It backs off for longer after each failure. Then one of its calls is
-// retried while the rest wait. Queued calls are held only as outbox references, so a full outbox fits in memory.
+// retried while the rest wait.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 #include <string>
 #include <utility>
 
-#include "actors/calls/waiting_call.hpp"
+#include "actors/calls/pending_call.hpp"
 
 namespace crema::actors {
 
@@ -21,8 +21,8 @@ class failing_receivers {
  public:
   bool is_backing_off(const std::string& to) const { return all_.contains(to); }
   /// Queues a call for `to`, which must be in backoff.
-  void add(const std::string& to, waiting_call l) {
-    all_.at(to).waiting.push_back(l);
+  void add(const std::string& to, pending_call& c) {
+    all_.at(to).waiting.push_back(&c);
     ++waiting_;
   }
   /// Counts a failure of `to`, and returns the number of consecutive backoffs. Concurrent attempts that fail count once.
@@ -31,12 +31,12 @@ class failing_receivers {
     if (!r.due_ms) ++r.failures;
     return r.failures;
   }
-  /// Starts a backoff. `failed` is the call to retry, or nullopt if it was abandoned.
-  void rest(const std::string& to, std::optional<waiting_call> failed, std::int64_t until_ms) {
+  /// Starts a backoff. `failed` is the call to retry, or null if it was abandoned.
+  void back_off(const std::string& to, pending_call* failed, std::int64_t until_ms) {
     auto& r = all_[to];
-    if (failed) {
-      const auto later = [&](const waiting_call& l) { return failed->ref < l.ref; };
-      r.waiting.insert(std::find_if(r.waiting.begin(), r.waiting.end(), later), *failed);
+    if (failed != nullptr) {
+      const auto later = [&](const pending_call* c) { return failed->ref < c->ref; };
+      r.waiting.insert(std::find_if(r.waiting.begin(), r.waiting.end(), later), failed);
       ++waiting_;
     }
     if (r.waiting.empty()) return forget(to);
@@ -48,19 +48,19 @@ class failing_receivers {
     due_.emplace(until_ms, to);
   }
   /// Returns the next receiver whose backoff has ended, and the call to retry. The receiver stays blocked until the outcome is known.
-  std::optional<std::pair<std::string, waiting_call>> take_due(std::int64_t now_ms) {
+  std::optional<std::pair<std::string, pending_call*>> take_due(std::int64_t now_ms) {
     if (due_.empty() || due_.begin()->first > now_ms) return std::nullopt;
     const auto to = due_.begin()->second;
     due_.erase(due_.begin());
     auto& r = all_.at(to);
     r.due_ms.reset();
-    const auto next = r.waiting.front();
+    auto* const next = r.waiting.front();
     r.waiting.pop_front();
     --waiting_;
     return std::pair(to, next);
   }
   /// Ends the backoff after a success or a final rejection. Returns the queued calls, in order.
-  std::deque<waiting_call> recovered(const std::string& to) {
+  std::deque<pending_call*> recovered(const std::string& to) {
     const auto at = all_.find(to);
     if (at == all_.end()) return {};
     auto waiting = std::move(at->second.waiting);
@@ -72,7 +72,7 @@ class failing_receivers {
   bool wake(const std::optional<storage::message_id>& id, std::int64_t now_ms) {
     bool found = false;
     for (auto& [to, r] : all_) {
-      if (id && std::ranges::none_of(r.waiting, [&](const waiting_call& c) { return c.ref.id == *id; })) continue;
+      if (id && std::ranges::none_of(r.waiting, [&](const pending_call* c) { return c->ref.id == *id; })) continue;
       found = true;
       if (!r.due_ms) continue;
       due_.erase({*r.due_ms, to});
@@ -89,7 +89,7 @@ class failing_receivers {
   struct receiver {
     std::uint32_t failures = 0;
     std::optional<std::int64_t> due_ms;  // nullopt while one of its calls is in flight
-    std::deque<waiting_call> waiting;
+    std::deque<pending_call*> waiting;
   };
   void forget(const std::string& to) {
     const auto at = all_.find(to);

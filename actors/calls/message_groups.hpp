@@ -12,6 +12,7 @@
 #include <utility>
 
 #include <crema/declaration.hpp>
+#include "base/process/assertion.hpp"
 #include "storage/journal/record.hpp"
 
 namespace crema::actors {
@@ -49,6 +50,7 @@ class message_groups {
   /// Removes the group's first call after its delivery or abandonment, and returns the next.
   std::optional<storage::outbox_ref> advance(name of) {
     const auto at = all_.find(of);
+    assert_that(at != all_.end(), "a group advances once for each of its calls");
     auto& s = at->second;
     if (std::exchange(s.has_failed, false)) behind_failed_ -= s.later.size();
     if (s.later.empty()) {
@@ -59,6 +61,7 @@ class message_groups {
     s.later.pop_front();
     return next;
   }
+  bool empty() const noexcept { return all_.empty(); }
   std::size_t behind_failed() const noexcept { return behind_failed_; }
 
  private:

@@ -8,11 +8,10 @@
 #include <string>
 #include <string_view>
 
+#include "base/process/assertion.hpp"
 #include "cluster/consensus.hpp"
 
 namespace crema::cluster {
-
-inline constexpr std::string_view invariant_violated = "an invariant is violated; report this as a defect: ";
 
 class invariants {
  public:

@@ -378,6 +378,21 @@ TEST_CASE("calls: an operator resolves a pending call, and the next call proceed
   CHECK(n.carrier->count("POST", "a") == 1);
 }
 
+TEST_CASE("calls: given a resolved call, then the next call is sent only when that result is durable") {
+  shipping_node n;
+  n.carrier->answers = hang;
+  n.book("a");
+  n.book("b", 1);
+  n.carrier->requests.at(0).done(script::no_answer());
+  n.run_until_idle();
+  actors::send_to(n.shared().directory.calls(n.system().context_named("carrier").index).get(),
+                  actors::resolve_call{{1, 1}, {}, [](const std::optional<rejection>&) {}});
+  n.run_actors();
+  CHECK(n.carrier->count("POST", "b") == 0);  // a crash now would send "a" again, after "b"
+  n.run_until_idle();
+  CHECK(n.carrier->count("POST", "b") == 1);
+}
+
 TEST_CASE("calls: a result waits for a stopped context, and a call for a stopped service") {
   const auto stopped = GENERATE(as<std::string>(), "parcel", "carrier");
   shipping_node n;

@@ -157,7 +157,7 @@ void simulated_cluster::reap_process() {
   for (auto& m : machines_) {
     if (m.stopping.valid() && has_ended(m.stopping)) end(m);
     if (!m.is_up() || m.failure.empty()) continue;
-    found_.expect(!m.failure.starts_with(cluster::invariant_violated), name_of_node(m.index), " stops: ", m.failure);
+    found_.expect(!m.failure.starts_with(invariant_violated), name_of_node(m.index), " stops: ", m.failure);
     kill(m);
   }
 }
