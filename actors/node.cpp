@@ -273,18 +273,16 @@ void node::ask(command_request r, response_handler on_answer) {
     if (auto before = stored_response(key)) return on_answer(std::move(*before));
   }
   if (auto why = overload()) return on_answer({std::move(*why), {}, false});
-  auto d = std::make_shared<delivery>(shared_->dispatcher, delivery_kind::request);
-  d->creates = !r.id;
+  const bool creates = !r.id;
+  auto d = std::make_shared<delivery>(shared_->dispatcher,
+                                      delivery::request{creates, r.expected_version, std::move(r.read_only), r.idempotency});
   d->to = {r.context, r.id.value_or(0), {}};
   const auto& context = given_.system->contexts[r.context];
-  if (context.key_of && d->creates)
+  if (context.key_of && creates)
     d->to.key = context.key_of(r.command);
-  else if (d->creates)
+  else if (creates)
     d->to.id = shared_->contexts[r.context].allocate_id(shared_->settings.place);
   d->payload = std::move(r.command);
-  d->expected_version = r.expected_version;
-  d->read_only = std::move(r.read_only);
-  d->idempotency = r.idempotency;
   d->trace = r.trace;
   d->client = r.client && r.idempotency ? keys_->callers_of(*r.idempotency, std::move(r.client)) : std::move(r.client);
   d->correlation = d->to;
@@ -396,7 +394,7 @@ void node::submit(delivery_ptr d, milliseconds time_limit, response_handler on_a
   const bool must_wait = ++requests.in_flight > settings_.queue_above || requests.queued > 0;
   const auto now_us = given_.time->steady_us();
   d->deadline_ms = now_us / 1000 + time_limit.count();
-  d->on_answer = [count = &requests.in_flight, tell = std::move(on_answer)](command_response a) {
+  d->as<delivery::request>().on_answer = [count = &requests.in_flight, tell = std::move(on_answer)](command_response a) {
     --*count;
     tell(std::move(a));
   };
@@ -597,13 +595,9 @@ void node::replay_request(std::uint64_t id, const storage::dead_letter& letter, 
     done(std::move(a.refused));
   };
   if (auto why = overload()) return answer_all({std::move(*why), {}, false});
-  auto d = std::make_shared<delivery>(shared_->dispatcher, delivery_kind::request);
+  auto d = std::make_shared<delivery>(shared_->dispatcher, delivery::request{letter.creates, letter.expected_version, {}, key, id});
   d->to = letter.message.to;
   d->payload = letter.message.payload;
-  d->creates = letter.creates;
-  d->expected_version = letter.expected_version;
-  d->idempotency = key;
-  d->replays = id;
   copy_origin(*d, letter.message);
   submit(std::move(d), command_request().time_limit, std::move(answer_all));
 }

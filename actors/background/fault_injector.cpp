@@ -24,11 +24,6 @@ delivery_ptr copy_of(const delivery& d) {
   copy_message(*c, d);
   c->deadline_ms = d.deadline_ms;
   c->sent_us = d.sent_us;
-  c->ask = d.ask;
-  c->chain = d.chain;
-  c->reply_to = d.reply_to;
-  c->undo_command = d.undo_command;
-  c->ref = d.ref;
   return c;
 }
 
@@ -116,7 +111,7 @@ class fault_injector : public base_actor {
     switch (hit->kind) {
       case fault_kind::repeat: pass_twice(std::move(d)); return false;
       case fault_kind::drop:
-        if (d.what->kind == delivery_kind::ask) {
+        if (d.what->is<delivery::ask>()) {
           const auto deadline = d.what->deadline_ms;
           lost_.emplace(deadline, std::move(d));
           tick();

@@ -56,7 +56,7 @@ void entity::on_exit() {
   if (const auto cause = chain_ ? chain_->cause.get() : nullptr) {
     const auto why =
         "The '" + declaration().name + "' that handled the request was restarted; the request's steps in other contexts are being undone.";
-    if (!is_guaranteed(*cause)) shared_.dispatcher.refuse(*cause, rejection::failed(why));
+    if (!cause->is_durable()) shared_.dispatcher.refuse(*cause, rejection::failed(why));
     record_handled(*cause, true, "restarted");
   }
   chain_.reset();
@@ -70,7 +70,7 @@ void entity::receive(delivery_ptr d) {
   if (!busy_) {
     begin(std::move(d));
     handle_backlog();
-  } else if (backlog() < shared_.settings.mailbox_max || is_guaranteed(*d)) {
+  } else if (backlog() < shared_.settings.mailbox_max || d->is_durable()) {
     make_blocked_state().backlog.push_back(std::move(d));
   } else {
     shared_.dispatcher.refuse(*d, rejection::overloaded("Too many requests wait for " + declaration().name + " " + std::to_string(who_.id) +
@@ -114,7 +114,9 @@ void entity::load() {
 }
 
 void entity::begin(delivery_ptr d) {
-  if (d->is_named_timer) switch (shared_.dispatcher.timer_names().classify(d->ref)) {
+  assert_that(!busy_ && !chain_, "an aggregate handles one delivery at a time");
+  assert_that(d->to.id == who_.id && d->epoch == who_.guard.epoch, "a delivery reaches its own aggregate, through its partition");
+  if (d->is_named_timer()) switch (shared_.dispatcher.timer_names().classify(d->ref())) {
       case named_timers::verdict::handle: break;
       case named_timers::verdict::wait: return shared_.dispatcher.park(std::move(d));
       case named_timers::verdict::drop: return shared_.dispatcher.acknowledge(*d);
@@ -133,7 +135,7 @@ void entity::begin(delivery_ptr d) {
   }
   if (shared_.faults.watching() && intercept_by_fault(d)) return;
   const auto& s = shared_.contexts[declaration().index].settings;
-  if (is_guaranteed(*d) || s.slow_max.count() <= 0) return decide_and_act(std::move(d), nullptr);
+  if (d->is_durable() || s.slow_max.count() <= 0) return decide_and_act(std::move(d), nullptr);
   stash_delivery(std::move(d));
   send_after(this, milliseconds(shared_.random.between(s.slow_min.count(), s.slow_max.count())), go_on{});
 }
@@ -199,15 +201,16 @@ bool entity::intercept_by_fault(delivery_ptr& d) {
 std::optional<rejection> entity::precondition(const delivery& d) const {
   if (d.deadline_ms != 0 && shared_.time.steady_ms() >= d.deadline_ms)
     return rejection::timed_out("The deadline passed before '" + declaration().name + "' could handle the request.");
-  if (d.kind != delivery_kind::request) return std::nullopt;
-  if (!d.creates && !exists())
+  if (!d.is<delivery::request>()) return std::nullopt;
+  const auto& request = d.as<delivery::request>();
+  if (!request.creates && !exists())
     return rejection::not_found("There is no " + declaration().resource->singular + " " + std::to_string(who_.id) + ".");
-  if (d.expected_version && *d.expected_version != state_.version)
+  if (request.expected_version && *request.expected_version != state_.version)
     return rejection{rejection_kind::stale,
                      "The " + declaration().resource->singular + " has changed: its version is \"" + std::to_string(state_.version) +
                          "\". Read it again, then decide.",
                      {}};
-  if (const auto* f = changed_since(d.read_only, state_.fields.data()))
+  if (const auto* f = changed_since(request.read_only, state_.fields.data()))
     return rejection::invalid(std::string(f->name), "Field '" + std::string(f->name) +
                                                         "' cannot be changed by this request, and differs from its current value: leave " +
                                                         "it out, or read the " + declaration().resource->singular + " again.");
@@ -221,7 +224,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
       record_handled(*d, is_operational_error(why->kind), name_of(why->kind));
       return refuse(d, std::move(*why));
     }
-    if (d->kind == delivery_kind::undo && !d->payload) {  // there is only its hold to consume
+    if (d->is<delivery::undo>() && !d->payload) {  // there is only its hold to consume
       answer_unchanged(d, {});
       return;
     }
@@ -232,7 +235,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
     reference_data::reading references(*shared_.references, synced);
     const auto g = decision_inputs(who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
     auto decided = handler->decide(state_.fields.data(), d->payload.data(), g);
-    if (decided && !so_far && d->kind == delivery_kind::request && !d->creates)
+    if (decided && !so_far && d->is<delivery::request>() && !d->as<delivery::request>().creates)
       if (const auto* action = declaration().impossible_action(d->payload.type(), state_.fields.data()))
         decided = rejection::conflict("In its current state, " + declaration().resource->singular + " " + std::to_string(who_.id) +
                                       " does not offer '" + action->action + "'. Its _links name the actions that it offers.");
@@ -240,14 +243,14 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
       await_sync(*goal, d, std::move(so_far));
     } else if (const auto& failure = references.failure()) {
       record_handled(*d, true, name_of(failure->kind));
-      is_guaranteed(*d) ? report_failure(std::move(d), failure->detail, false) : refuse(d, *failure);
+      d->is_durable() ? report_failure(std::move(d), failure->detail, false) : refuse(d, *failure);
     } else if (!decided) {
       record_handled(*d, false, name_of(decided.why().kind));
       refuse(d, std::move(decided.why()));
     } else if (!decided->asks.empty()) {
       send_asks(d, std::move(*decided), so_far ? std::move(so_far) : std::make_unique<chain>());
     } else if (auto why = d->compensating ? std::nullopt : check_list_limits(*decided)) {  // an undo must never fail
-      if (is_guaranteed(*d)) throw std::length_error(why->detail);  // it has no caller to refuse, so it becomes a dead letter
+      if (d->is_durable()) throw std::length_error(why->detail);  // it has no caller to refuse, so it becomes a dead letter
       record_handled(*d, false, name_of(why->kind));
       refuse(d, std::move(*why));
     } else {
@@ -257,7 +260,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
   } catch (const std::exception& e) {
     record_handled(*d, true, "the handler threw an exception");
     // A caller's chain is not retried. The partners' steps are undone automatically, and a retry could overtake those undos.
-    if (so_far && !is_guaranteed(*d)) d->attempts = shared_.settings.poison_attempts;
+    if (so_far && !d->is_durable()) d->attempts = shared_.settings.poison_attempts;
     report_failure(std::move(d), e.what());
   }
 }
@@ -278,7 +281,7 @@ void entity::report_failure(delivery_ptr d, const std::string& error, bool count
 void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under_way) {
   auto& c = *under_way;
   const auto now_us = shared_.time.steady_us();
-  const bool continues_work = d->kind != delivery_kind::request || !c.replies.empty();
+  const bool continues_work = !d->is<delivery::request>() || !c.replies.empty();
   c.replies.resize(c.replies.size() + o.asks.size());
   c.questions.clear();
   c.open = o.asks.size();
@@ -294,12 +297,13 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     if (request.to && receiver->key_of)
       throw std::logic_error("'" + receiver->name + "' is found by a key, not by a number: ask for " + std::string(command) +
                              " without .at()");
-    auto a = std::make_shared<delivery>(shared_.dispatcher, delivery_kind::ask);
+    const auto number = ++asks_;
+    auto a = std::make_shared<delivery>(shared_.dispatcher, delivery::ask{this, number, std::bit_cast<std::uint64_t>(own_span_.span_id),
+                                                                          std::move(request.undo), continues_work});
     a->to = {receiver->index, request.to.value_or(who_.id), receiver->key_of ? receiver->key_of(request.command) : std::string()};
     if (receiver->key_of) a->to.id = 0;
     a->from = self();
     a->payload = std::move(request.command);
-    a->undo_command = std::move(request.undo);
     a->causation = d->causation;
     a->correlation = d->correlation;
     a->trace = own_span_;
@@ -307,12 +311,8 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     a->compensating = d->compensating;
     a->deadline_ms = now_us / 1000 + shared_.settings.ask_time_limit.count();
     if (d->deadline_ms != 0) a->deadline_ms = std::min(a->deadline_ms, d->deadline_ms);
-    a->continues_work = continues_work;
     if (!continues_work) a->client = d->client;
-    a->reply_to = this;
-    a->ask = ++asks_;
-    a->chain = std::bit_cast<std::uint64_t>(own_span_.span_id);
-    c.questions.push_back({a->ask, a->trace.span_id, command, receiver->index, a->to.id, now_us});
+    c.questions.push_back({number, a->trace.span_id, command, receiver->index, a->to.id, now_us});
     const bool may_be_elsewhere = shared_.settings.place.shards > 1 && (request.to || receiver->key_of);
     if (may_be_elsewhere && ask_remote_shard(*a, *declared))
       a->acknowledged = true;  // it is not delivered
@@ -335,10 +335,11 @@ bool entity::ask_remote_shard(const delivery& asked, const ask_declaration& decl
     throw std::logic_error("'" + declaration().name + "' asks '" + receiver.name + "' for " + std::string(declared.command->name) +
                            ", which lives in another shard; place both by the same value (placed_by, lives_with)");
   const auto self = caf::actor_cast<caf::actor_addr>(this);  // a weak handle: the pending read must not keep this actor alive
-  shared_.read({false, receiver.index}, asked.to.id,
-               [self, ask = asked.ask, to = asked.to, command = asked.payload](result<std::optional<stored_row>> row) {
-                 send_to(caf::actor_cast<caf::actor>(self), remote_state{ask, to, command, std::move(row)});
-               });
+  shared_.read(
+      {false, receiver.index}, asked.to.id,
+      [self, ask = asked.as<delivery::ask>().number, to = asked.to, command = asked.payload](result<std::optional<stored_row>> row) {
+        send_to(caf::actor_cast<caf::actor>(self), remote_state{ask, to, command, std::move(row)});
+      });
   return true;
 }
 
@@ -399,12 +400,12 @@ void entity::fail_chain(chain& c, const rejection& why) {
   // A partner's failure does not consume a durable message. It is redelivered, and eventually dead-lettered. A stopped or overloaded
   // partner does not count as a failed attempt.
   const bool out_of_reach = why.kind == rejection_kind::stopped || why.kind == rejection_kind::overloaded;
-  if (is_guaranteed(*c.cause) && is_operational_error(why.kind)) return report_failure(std::move(c.cause), why.detail, !out_of_reach);
+  if (c.cause->is_durable() && is_operational_error(why.kind)) return report_failure(std::move(c.cause), why.detail, !out_of_reach);
   if (c.if_rejected.empty()) return refuse(c.cause, why);
   try {
     record_rejected_chain(c.cause, std::move(c.if_rejected), why);
   } catch (const std::exception& e) {
-    if (!is_guaranteed(*c.cause)) c.cause->attempts = shared_.settings.poison_attempts;
+    if (!c.cause->is_durable()) c.cause->attempts = shared_.settings.poison_attempts;
     report_failure(std::move(c.cause), e.what());
   }
 }
@@ -420,8 +421,8 @@ std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, 
   r.correlation = d.correlation;
   r.trace = own_span_;
   r.compensating = d.compensating;
-  if (is_guaranteed(d)) r.consumed.push_back(d.ref);
-  if (d.replays != 0) r.dead_letters_removed.push_back(d.replays);
+  if (d.is_durable()) r.consumed.push_back(d.ref());
+  if (d.is_replay()) r.dead_letters_removed.push_back(d.as<delivery::request>().replays);
   return record;
 }
 
@@ -502,14 +503,14 @@ std::shared_ptr<const storage::stored_call> entity::stored_call_of(const service
 
 // Captures the delivery, so that it is redelivered to a successor if the append is refused.
 void entity::release_answer(append_request& request, const delivery_ptr& d) {
-  if (d->kind != delivery_kind::request) return;
+  if (!d->is<delivery::request>()) return;
   request.on_durable.push_back([this_node = &shared_, d, handling = own_span_, appended_us = shared_.time.steady_us(),
                                 resource = stored_row{who_.id, state_.version, state_.fields}] {
     auto own = handling;
     own.span_id = {};
     this_node->spans.record({"commit", command_name(d->payload), d->to.context, d->to.id, own, handling.span_id, appended_us});
     this_node->dispatcher.acknowledge(*d);
-    if (d->on_answer) d->on_answer({std::nullopt, resource, false});
+    if (const auto& on_answer = d->as<delivery::request>().on_answer) on_answer({std::nullopt, resource, false});
   });
 }
 
@@ -525,22 +526,21 @@ bool entity::passes_wait_on(const storage::journal_record& r) const {
 std::shared_ptr<const storage::journal_record> entity::append(append_request&& request, delivery& d, bool was_pending) {
   request.guard = who_.guard;
   // An ask's step waits for its asker's record. A client may be waiting for a call's result, or for a pending aggregate.
-  const bool may_be_awaited = d.is_external_fact || was_pending;
-  request.deferrable = d.kind != delivery_kind::request && (!may_be_awaited || passes_wait_on(*request.record));
+  const bool may_be_awaited = d.is_external_fact() || was_pending;
+  request.deferrable = !d.is<delivery::request>() && (!may_be_awaited || passes_wait_on(*request.record));
   const bool consumes = request.record && !request.record->consumed.empty();
   shared_.contexts[declaration().index].recorded.add(who_.id);  // first: its next activation looks for its row
-  const bool has_names =
-      request.record && (d.is_named_timer || d.kind == delivery_kind::undo || named_timers::affected_by(*request.record));
+  const bool has_names = request.record && (d.is_named_timer() || d.is<delivery::undo>() || named_timers::affected_by(*request.record));
   auto written = has_names ? shared_.dispatcher.timer_names().append(std::move(request)) : shared_.journal.append(std::move(request));
   if (!written) {
     ending_ = true;
     quit();
     return nullptr;
   }
-  d.progress = completion::unknown;
+  if (d.is<delivery::request>()) d.as<delivery::request>().progress = completion::unknown;
   who_.gauge->last_appended.store(std::max(last_appended(), written->sequence), std::memory_order_relaxed);
-  if (d.kind == delivery_kind::undo) shared_.holds.leave(self(), d.ref);
-  if (d.compensating && consumes) shared_.dispatcher.compensated(d.ref);
+  if (d.is<delivery::undo>()) shared_.holds.leave(self(), d.ref());
+  if (d.compensating && consumes) shared_.dispatcher.compensated(d.ref());
   return written;
 }
 
@@ -556,7 +556,7 @@ std::optional<rejection> entity::check_list_limits(const outcome& o) const {
 
 // Backpressure applies only to requests and asks. Durable messages are always accepted.
 std::optional<rejection> entity::no_capacity(const delivery& d, const std::vector<storage::stored_message>& messages) const {
-  if (d.acknowledged || is_guaranteed(d) || d.compensating) return std::nullopt;
+  if (d.acknowledged || d.is_durable() || d.compensating) return std::nullopt;
   for (const auto& m : messages) {
     if (const auto* full = m.payload ? shared_.dispatcher.without_capacity(m) : nullptr)
       return rejection::overloaded("Too many messages wait for '" + full->name + "' (runtime.outboxMax).");
@@ -584,16 +584,16 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
     refuse(d, std::move(*why));
     return false;
   }
-  if (d->kind == delivery_kind::ask) {
+  if (d->is<delivery::ask>()) {
     // This step and its messages are held until the asker records its own step.
-    r.held = storage::hold{self(), d->correlation, own_span_, d->undo_command, std::move(r.messages)};
+    r.held = storage::hold{self(), d->correlation, own_span_, d->as<delivery::ask>().undo_command, std::move(r.messages)};
     r.messages.clear();
   }
-  r.idempotency = d->idempotency;
+  r.idempotency = d->idempotency();
   if (state_.version == 0 && shared_.keeps_creation_times) state_.created = r.at;
   storage::derive_rows(request.derived, current_aggregate(), next, r.version);
 
-  const bool was_pending = is_guaranteed(*d) && declaration().is_pending && declaration().is_pending(state_.fields.data());
+  const bool was_pending = d->is_durable() && declaration().is_pending && declaration().is_pending(state_.fields.data());
   state_.fields = std::move(next);
   state_.version = r.version;
   if (declaration().is_reference_data) request.on_durable.push_back([all = shared_.references] { all->note_change(); });
@@ -609,11 +609,11 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
 
 // Runs immediately after an append. A request is answered later, by release_answer.
 void entity::conclude(delivery& d, const std::shared_ptr<const storage::journal_record>& written, const value& answer) {
-  if (d.kind == delivery_kind::ask) {
-    shared_.holds.enter(written->subject, written->hold_ref(), d.from, d.chain);
+  if (d.is<delivery::ask>()) {
+    shared_.holds.enter(written->subject, written->hold_ref(), d.from, d.as<delivery::ask>().chain);
     depend_on_own_records(d);
     shared_.dispatcher.reply(d, answer, std::make_shared<hold_ticket>(shared_.dispatcher, written));
-  } else if (d.kind != delivery_kind::request) {
+  } else if (!d.is<delivery::request>()) {
     shared_.dispatcher.acknowledge(d);
   }
   // Notifications go first. The other messages may cause notifications to the same person, which must reach the call dispatcher later.
@@ -626,12 +626,11 @@ void entity::conclude(delivery& d, const std::shared_ptr<const storage::journal_
 void entity::record_rejected_chain(const delivery_ptr& d, std::vector<value> events, rejection why) {
   outcome o;
   o.events = std::move(events);
-  if (is_guaranteed(*d)) {
+  if (d->is_durable()) {
     record(d, o, {}, shared_.records.now());
     return;
   }
-  auto history =
-      std::make_shared<delivery>(shared_.dispatcher, delivery_kind::request);  // a placeholder; the real caller gets the rejection
+  auto history = std::make_shared<delivery>(shared_.dispatcher, delivery::request{});  // a placeholder; the real caller gets the rejection
   history->acknowledged = true;
   history->to = d->to;
   copy_origin(*history, *d);
@@ -642,20 +641,20 @@ void entity::record_rejected_chain(const delivery_ptr& d, std::vector<value> eve
 // Succeeds without events: a duplicate command, or one that only sets timers or makes calls. A message is still consumed, and an
 // idempotency key is stored with the response.
 bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
-  if (!is_guaranteed(*d) && shared_.holds.any(self(), d->chain)) {
+  const bool is_asked = d->is<delivery::ask>();
+  if (!d->is_durable() && shared_.holds.any(self(), is_asked ? d->as<delivery::ask>().chain : 0)) {
     refuse(d, rejection::overloaded("The last step of " + declaration().name + " " + std::to_string(who_.id) +
                                     " may still be undone; try again."));
     return false;
   }
-  const bool is_asked = d->kind == delivery_kind::ask;
   if (is_asked && !o.has_effects()) {
     depend_on_own_records(*d);
     shared_.dispatcher.reply(*d, o.answer);
     return true;
   }
   append_request request;
-  const bool keep_answer = d->idempotency && exists();
-  if (d->kind != delivery_kind::request || keep_answer || d->replays != 0 || o.has_effects()) {
+  const bool keep_answer = d->idempotency() && exists();
+  if (!d->is<delivery::request>() || keep_answer || d->is_replay() || o.has_effects()) {
     request.record = make_record(*d, shared_.records.now());
     auto& r = *request.record;
     add_messages(r.messages, *d, o, r.at);
@@ -667,7 +666,7 @@ bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
     if (is_asked) r.held = storage::hold{self(), d->correlation, own_span_, {}, std::exchange(r.messages, {})};
   }
   if (keep_answer) {
-    request.record->idempotency = d->idempotency;
+    request.record->idempotency = d->idempotency();
     request.record->previous = state_.last_sequence;
     storage::derive_same_row(request.derived, current_aggregate());
   }
@@ -682,10 +681,7 @@ bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
 // An external fact must not be lost just because the decider rejects it.
 void entity::store_dead_letter(delivery& d, const rejection& why) {
   const auto r = make_record(d, shared_.records.now());
-  storage::dead_letter letter{{}, why.detail, 1, r->at};
-  copy_message(letter.message, d);
-  letter.message.ref.where = who_.guard.where;
-  r->dead_lettered = std::move(letter);
+  r->dead_lettered = dead_letter_of(d, why.detail, 1, who_.guard.where, r->at);
   const auto written = append({.record = r}, d);
   if (!written) return;
   ++shared_.contexts[declaration().index].dead_letters;
@@ -698,8 +694,8 @@ void entity::store_dead_letter(delivery& d, const rejection& why) {
 }
 
 void entity::refuse(const delivery_ptr& d, rejection why) {
-  if (d->is_external_fact) return store_dead_letter(*d, why);
-  if (is_guaranteed(*d)) {
+  if (d->is_external_fact()) return store_dead_letter(*d, why);
+  if (d->is_durable()) {
     shared_.rejected_messages.add();
     telemetry::log(telemetry::level::warn, "a message was refused by its receiver's rules and is consumed",
                    {{"receiver", declaration().name + "/" + std::to_string(who_.id)},

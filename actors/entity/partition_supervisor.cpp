@@ -5,7 +5,6 @@
 #include <caf/send.hpp>
 #include <cstdint>
 #include <deque>
-#include <initializer_list>
 #include <list>
 #include <map>
 #include <memory>
@@ -39,20 +38,6 @@ struct restart_now {
 struct undo_again {
   storage::outbox_ref ref;
 };
-
-storage::dead_letter dead_letter_of(const delivery& d, const std::string& error, storage::lane where, timestamp at) {
-  storage::dead_letter letter{{}, error, d.attempts, at};
-  copy_message(letter.message, d);
-  letter.message.ref.where = where;
-  if (d.kind == delivery_kind::ask) letter.was = storage::dead_letter_kind::ask;
-  if (d.kind == delivery_kind::request) {
-    letter.was = storage::dead_letter_kind::request;
-    letter.creates = d.creates;
-    letter.expected_version = d.expected_version;
-    letter.idempotency = d.idempotency;
-  }
-  return letter;
-}
 
 // A bounded set of recent deliveries, to detect the duplicates that an injected fault causes.
 class recently_heard {
@@ -105,7 +90,7 @@ class active_entities {
     if (s.state == slot_state::active) return hand_over(s, std::move(d));
     // Merge redelivered and new messages by log position, which preserves each sender's order.
     const auto comes_after_it = [&](const delivery_ptr& other) {
-      return d->kind == delivery_kind::message && other->kind == delivery_kind::message && d->ref.id < other->ref.id;
+      return d->is<delivery::message>() && other->is<delivery::message>() && d->ref().id < other->ref().id;
     };
     auto& waiting = s.waiting_list();
     waiting.insert(std::find_if(waiting.begin(), waiting.end(), comes_after_it), std::move(d));
@@ -218,6 +203,7 @@ class active_entities {
   }
 
   void start(slot& s) {
+    assert_that(!s.by.handle, "an aggregate has at most one actor");
     s.state = slot_state::active;
     if (pooled_.empty()) {
       s.by = {nullptr, ++incarnations_, std::make_shared<entity_gauge>(), 0, true};
@@ -386,7 +372,7 @@ class partition_supervisor : public base_actor {
 
   void go_live() {
     for (auto& d : std::exchange(stash_, {})) {
-      if (d->kind == delivery_kind::message && inbox_.was_read(d->ref))
+      if (d->is<delivery::message>() && inbox_.was_read(d->ref()))
         shared_.dispatcher.acknowledge(*d);
       else
         forward(std::move(d));
@@ -408,16 +394,17 @@ class partition_supervisor : public base_actor {
     for (const auto& step : left) forward_from_disk(shared_.dispatcher.delivery_of(step.ref, step.held));
     admits_requests_ = true;
     receive_parked();
-    unstash({delivery_kind::undo});
-    unstash({delivery_kind::request, delivery_kind::ask});
+    unstash<delivery::undo>();
+    unstash<delivery::request, delivery::ask>();
     --shared_.contexts[context_.index].lanes_closed;
     return true;
   }
 
   // Delivers the stashed deliveries of these kinds, in order.
-  void unstash(std::initializer_list<delivery_kind> kinds) {
+  template <class... Kind>
+  void unstash() {
     for (auto& d : std::exchange(stash_, {})) {
-      if (std::find(kinds.begin(), kinds.end(), d->kind) != kinds.end())
+      if ((d->template is<Kind>() || ...))
         forward(std::move(d));
       else
         stash_.push_back(std::move(d));
@@ -430,22 +417,22 @@ class partition_supervisor : public base_actor {
 
   // An ask is identified by its asker and ask number, a durable message by its permanent id.
   bool came_before(const delivery& d) {
-    if (d.kind == delivery_kind::ask) return !heard_asks_.first_time({d.reply_to.id(), d.ask});
-    return !heard_messages_.first_time({d.ref.id.sequence, d.ref.id.index});
+    if (d.is<delivery::ask>()) return !heard_asks_.first_time({d.as<delivery::ask>().reply_to.id(), d.as<delivery::ask>().number});
+    return !heard_messages_.first_time({d.ref().id.sequence, d.ref().id.index});
   }
 
   void receive(delivery_ptr d) {
     if (d->may_be_duplicate && d->epoch == 0 && came_before(*d)) return shared_.dispatcher.acknowledge(*d);
     const bool returned_from_here = d->epoch == guard_.epoch;
     // Holds of an earlier run exist only on disk. A predecessor read this one from there, and so does this supervisor.
-    if (d->kind == delivery_kind::undo && !returned_from_here && d->ref.id.sequence < shared_.first_sequence)
+    if (d->is<delivery::undo>() && !returned_from_here && d->ref().id.sequence < shared_.first_sequence)
       return shared_.dispatcher.acknowledge(*d);
-    if (d->kind != delivery_kind::message && !admits_requests_) {
+    if (!d->is<delivery::message>() && !admits_requests_) {
       stash_.push_back(std::move(d));
-    } else if (d->kind != delivery_kind::message || returned_from_here) {
+    } else if (!d->is<delivery::message>() || returned_from_here) {
       forward(std::move(d));
     } else {
-      switch (inbox_.classify(d->ref)) {
+      switch (inbox_.classify(d->ref())) {
         case inbox::verdict::now: forward(std::move(d)); break;
         case inbox::verdict::never: shared_.dispatcher.acknowledge(*d); break;
         case inbox::verdict::later:
@@ -453,7 +440,7 @@ class partition_supervisor : public base_actor {
           if (stash_.size() <= stash_max) break;
           inbox_.overflow();
           std::erase_if(stash_, [&](const delivery_ptr& k) {
-            if (k->kind != delivery_kind::message) return false;
+            if (!k->is<delivery::message>()) return false;
             shared_.dispatcher.acknowledge(*k);
             return true;
           });
@@ -472,12 +459,12 @@ class partition_supervisor : public base_actor {
       return give_up(std::move(d), std::string("cannot look up the aggregate by its key: ") + e.what());
     }
     const auto limit = static_cast<std::int64_t>(shared_.settings.active_max);
-    if (d->kind == delivery_kind::request && shared_.active.load() > limit + limit / 2 && !entities_.contains(id))
+    if (d->is<delivery::request>() && shared_.active.load() > limit + limit / 2 && !entities_.contains(id))
       return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are active (runtime.activeMax)."));
     d->to.id = id;
     d->epoch = guard_.epoch;
     // It has reached its lane. If it were parked because its receiver keeps dying, later messages would overtake it.
-    if (is_guaranteed(*d)) d->returns = std::min<std::uint8_t>(d->returns, 1);
+    if (d->is_durable()) d->returns = std::min<std::uint8_t>(d->returns, 1);
     entities_.deliver(std::move(d));
   }
 
@@ -491,10 +478,10 @@ class partition_supervisor : public base_actor {
                     {"attempt", std::to_string(d.attempts + 1)}});
     if (m.counts) ++d.attempts;
     if (d.attempts < shared_.settings.poison_attempts) {
-      if (d.compensating)
-        shared_.undos.failed(d.ref, m.error);
-      else if (is_guaranteed(d))
-        shared_.failed.add(d.ref, m.error);
+      if (d.compensating && d.is_durable())
+        shared_.undos.failed(d.ref(), m.error);
+      else if (d.is_durable())
+        shared_.failed.add(d.ref(), m.error);
       shared_.entities.spans.mark(mark_kind::redelivery, d);
       entities_.deliver_first_after_restart(m.id, std::move(m.with));
     } else {
@@ -504,7 +491,7 @@ class partition_supervisor : public base_actor {
   }
 
   void give_up(delivery_ptr d, const std::string& error) {
-    if (d->compensating && is_guaranteed(*d))
+    if (d->compensating && d->is_durable())
       undo_later(std::move(d), error);
     else
       dead_letter(*d, error);
@@ -513,17 +500,17 @@ class partition_supervisor : public base_actor {
   // An undo is retried forever, since part of a rejected request stays in effect until then. Its aggregate keeps handling other messages.
   void undo_later(delivery_ptr d, const std::string& error) {
     const auto& s = shared_.settings;
-    shared_.undos.failed(d->ref, error);
+    shared_.undos.failed(d->ref(), error);
     const auto tries_later = 1 + (d->attempts > s.poison_attempts ? d->attempts - s.poison_attempts : 0);
     const auto wait = backoff(tries_later, s.undo_retry_min, s.undo_retry_max, shared_.random.next());
-    shared_.undos.waits_until(d->ref, shared_.time.steady_ms() + wait.count());
+    shared_.undos.waits_until(d->ref(), shared_.time.steady_ms() + wait.count());
     telemetry::log(telemetry::level::error, with_program_name("an undo failed and will be retried; see: crema supervisors"),
                    {{"aggregate", context_.name + "/" + std::to_string(d->to.id)},
                     {"undo", std::string(command_name(d->payload))},
                     {"attempts", std::to_string(d->attempts)},
                     {"wait_ms", std::to_string(wait.count())}});
-    send_after(this, wait, undo_again{d->ref});
-    failing_undos_.emplace(d->ref, std::move(d));
+    send_after(this, wait, undo_again{d->ref()});
+    failing_undos_.emplace(d->ref(), std::move(d));
   }
 
   // Restarts after a barrier: the aggregate reloads its durable state, and its last record may not be durable yet.
@@ -538,26 +525,26 @@ class partition_supervisor : public base_actor {
   // Stores the message for operators, and answers any waiting caller.
   void dead_letter(delivery& d, const std::string& error) {
     auto& names = shared_.dispatcher.timer_names();
-    if (d.is_named_timer && names.classify(d.ref) == named_timers::verdict::drop) return shared_.dispatcher.acknowledge(d);
+    if (d.is_named_timer() && names.classify(d.ref()) == named_timers::verdict::drop) return shared_.dispatcher.acknowledge(d);
     ++shared_.contexts[context_.index].dead_letters;
     const auto r = shared_.records.new_record(d.to);
     r->partition = guard_.where.partition;
     copy_origin(*r, d);
-    r->dead_lettered = dead_letter_of(d, error, guard_.where, r->at);
-    if (d.replays != 0) r->dead_letters_removed.push_back(d.replays);
-    if (d.kind == delivery_kind::message) r->consumed.push_back(d.ref);
+    r->dead_lettered = dead_letter_of(d, error, d.attempts, guard_.where, r->at);
+    if (d.is_replay()) r->dead_letters_removed.push_back(d.as<delivery::request>().replays);
+    if (d.is<delivery::message>()) r->consumed.push_back(d.ref());
     const auto written =
-        d.is_named_timer ? names.append({.guard = guard_, .record = r}) : shared_.journal.append({.guard = guard_, .record = r});
+        d.is_named_timer() ? names.append({.guard = guard_, .record = r}) : shared_.journal.append({.guard = guard_, .record = r});
     telemetry::log(telemetry::level::error,
                    with_program_name("a message failed too often and went to the dead letters; see: crema deadletters list"),
                    {{"aggregate", context_.name + "/" + std::to_string(d.to.id)},
                     {"error", error},
                     {"id", std::to_string(written ? written->sequence : 0)}});
     if (!written) return;
-    if (d.kind == delivery_kind::message) return shared_.dispatcher.acknowledge(d);
+    if (d.is<delivery::message>()) return shared_.dispatcher.acknowledge(d);
     d.depends_on = std::max(d.depends_on, written->sequence);
     const auto failure = "The '" + context_.name + "' failed to handle the request.";
-    if (!d.idempotency) return shared_.dispatcher.refuse(d, rejection::failed(failure));
+    if (!d.idempotency()) return shared_.dispatcher.refuse(d, rejection::failed(failure));
     shared_.dispatcher.refuse(d, rejection::internal(failure + " It is kept as a dead letter, which an operator may still replay."));
   }
 

@@ -6,8 +6,12 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
+#include <variant>
 
+#include "base/process/assertion.hpp"
 #include "core/completion.hpp"
 #include "core/ports/command_port.hpp"
 #include "storage/journal/record.hpp"
@@ -16,29 +20,74 @@ namespace crema::actors {
 
 class message_dispatcher;
 
-enum class delivery_kind : std::uint8_t {
-  request,  ///< from the system facade: answered through on_answer
-  ask,      ///< from another aggregate's chain: answered to reply_to
-  message,  ///< durable: consumed by the receiver's record
-  undo,     ///< durable: reverts a step that an asker did not confirm
-};
-
 struct delivery {
-  delivery(message_dispatcher& by, delivery_kind is) : dispatcher(&by), kind(is) {}
+  /// From the system facade.
+  struct request {
+    bool creates = false;
+    std::optional<std::uint64_t> expected_version = {};
+    as_read read_only = {};
+    std::optional<idempotency_key> idempotency = {};
+    std::uint64_t replays = 0;  ///< the dead letter that its record removes; 0: none
+    response_handler on_answer = {};
+    completion progress = completion::not_done;  ///< unknown once its step is appended: only the journal can tell more
+  };
+  /// From another aggregate's chain.
+  struct ask {
+    caf::actor reply_to = {};
+    std::uint64_t number = 0;  ///< identifies the reply at reply_to
+    std::uint64_t chain = 0;   ///< shared by all asks of one step
+    value undo_command = {};
+    bool continues_work = false;  ///< an earlier step has already been done for it, so it is served before new work
+  };
+  /// Durable: consumed by the receiver's record.
+  struct message {
+    storage::outbox_ref ref;
+    bool is_external_fact = false;
+    bool is_named_timer = false;
+  };
+  /// Durable: reverts a step that an asker did not confirm.
+  struct undo {
+    storage::outbox_ref ref;
+  };
+  using any_kind = std::variant<request, ask, message, undo>;
+
+  delivery(message_dispatcher& by, any_kind of) : dispatcher(&by), kind(std::move(of)) {}
   delivery(delivery&&) = default;
   delivery& operator=(delivery&&) = default;
   ~delivery();  ///< unless acknowledged, goes back to the receiver's supervisor
 
+  template <class Kind>
+  bool is() const noexcept {
+    return std::holds_alternative<Kind>(kind);
+  }
+  /// Requires is<Kind>().
+  template <class Kind>
+  const Kind& as() const noexcept {
+    assert_that(is<Kind>(), "a delivery is used only as its own kind");
+    return *std::get_if<Kind>(&kind);
+  }
+  template <class Kind>
+  Kind& as() noexcept {
+    return const_cast<Kind&>(std::as_const(*this).as<Kind>());
+  }
+
+  /// Whether it is redelivered until it is consumed. Any other delivery has a waiting caller.
+  bool is_durable() const noexcept { return is<message>() || is<undo>(); }
+  /// Its position in the outbox. Requires is_durable().
+  const storage::outbox_ref& ref() const noexcept { return is<undo>() ? as<undo>().ref : as<message>().ref; }
+  bool is_external_fact() const noexcept { return is<message>() && as<message>().is_external_fact; }
+  bool is_named_timer() const noexcept { return is<message>() && as<message>().is_named_timer; }
+  bool is_replay() const noexcept { return is<request>() && as<request>().replays != 0; }
+  std::optional<idempotency_key> idempotency() const { return is<request>() ? as<request>().idempotency : std::nullopt; }
   /// Whether nobody waits for it any more. Ask only after it has waited in a queue: see caller::has_gone().
   bool is_abandoned() const { return client && client->has_gone(); }
 
   message_dispatcher* dispatcher;
-  delivery_kind kind;
-  completion progress = completion::not_done;  ///< unknown once its step is appended: only the journal can tell more
-  bool acknowledged = false;                   ///< handled, refused or consumed
-  std::uint8_t returns = 0;                    ///< how often it came back unhandled
-  std::uint32_t attempts = 0;                  ///< how often its handler failed
-  std::uint64_t epoch = 0;                     ///< the epoch in which its partition accepted it; 0: not yet
+  any_kind kind;
+  bool acknowledged = false;   ///< handled, refused or consumed
+  std::uint8_t returns = 0;    ///< how often it came back unhandled
+  std::uint32_t attempts = 0;  ///< how often its handler failed
+  std::uint64_t epoch = 0;     ///< the epoch in which its partition accepted it; 0: not yet
   storage::address to, from;
   value payload;  ///< empty for an undo that only consumes the hold
   std::uint64_t causation = 0;
@@ -51,24 +100,6 @@ struct delivery {
   bool may_be_duplicate = false;         ///< a fault may have duplicated it, so the receiver deduplicates
   std::shared_ptr<const caller> client;  ///< of a request and its first asks, if known
   bool marked = false;                   ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
-
-  // request
-  bool creates = false;
-  std::optional<std::uint64_t> expected_version;
-  as_read read_only;
-  std::optional<idempotency_key> idempotency;
-  response_handler on_answer;
-  std::uint64_t replays = 0;  ///< the dead letter that its record removes; 0: none
-  // ask
-  std::uint64_t ask = 0;
-  std::uint64_t chain = 0;      ///< shared by all asks of one step; 0 if it is not an ask
-  bool continues_work = false;  ///< an earlier step has already been done for it, so it is served before new work
-  caf::actor reply_to;
-  value undo_command;
-  // message, undo
-  storage::outbox_ref ref;
-  bool is_external_fact = false;
-  bool is_named_timer = false;
 };
 using delivery_ptr = std::shared_ptr<delivery>;
 /// The command's name, for spans and logs. An undo may have none.
@@ -80,18 +111,17 @@ void copy_origin(To& to, const From& from) {
   to.correlation = from.correlation;
   to.trace = from.trace;
 }
-/// Copies the members that a delivery and a stored message share, except the outbox position.
+/// Copies the members that every delivery shares with a stored message.
 template <class To, class From>
 void copy_message(To& copy, const From& original) {
   copy.to = original.to;
   copy.from = original.from;
   copy.payload = original.payload;
   copy.compensating = original.compensating;
-  copy.is_external_fact = original.is_external_fact;
   copy_origin(copy, original);
 }
-/// Whether the delivery is durable, and so is redelivered until consumed. Any other delivery has a waiting caller.
-inline bool is_guaranteed(const delivery& d) noexcept { return d.kind == delivery_kind::message || d.kind == delivery_kind::undo; }
+/// `where`: the receiver's lane.
+storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::uint32_t attempts, storage::lane where, timestamp at);
 /// Distinguishes operational failures from business rejections.
 constexpr bool is_operational_error(rejection_kind k) noexcept {
   return k == rejection_kind::failed || k == rejection_kind::timed_out || k == rejection_kind::stopped || k == rejection_kind::overloaded;

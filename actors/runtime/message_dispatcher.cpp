@@ -45,10 +45,6 @@ rejection not_running(const context_declaration& context, const context_status& 
                             (status.stopped ? "' is stopped; try again when it runs." : "' is starting; try again soon."));
 }
 
-delivery::~delivery() {
-  if (!acknowledged) dispatcher->redeliver(std::move(*this));
-}
-
 hold_ticket::~hold_ticket() {
   if (!confirmed_) dispatcher_.undo(ref(), *step_->held);
 }
@@ -140,7 +136,7 @@ void message_dispatcher::deliver(delivery_ptr d) {
 // Returns true if a fault rejected or detoured the delivery. Requests and undos travel on no route between contexts.
 bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
   if (d->epoch != 0) return false;  // a redelivery: it had already arrived
-  if (!is_guaranteed(*d)) {
+  if (!d->is_durable()) {
     if (const auto hit = shared_.faults.at_mailbox(d->to.context, d->to.id, shared_.time.steady_ms())) {
       shared_.spans.mark(mark_kind::fault, *d, note_of(*hit));
       refuse(*d,
@@ -148,7 +144,7 @@ bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
       return true;
     }
   }
-  if (d->kind == delivery_kind::request || d->kind == delivery_kind::undo || !shared_.faults.watching_routes()) return false;
+  if (d->is<delivery::request>() || d->is<delivery::undo>() || !shared_.faults.watching_routes()) return false;
   const auto keeper = shared_.directory.fault_injector.get();
   if (!keeper) return false;
   send_to(keeper, intercepted_delivery{std::move(d), shared_.faults.keep_watching_routes()});
@@ -157,19 +153,14 @@ bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
 
 void message_dispatcher::hand_over(delivery_ptr d) {
   if (const auto handle = shared_.directory.partition(shared_.locations.lane_of(d->to)).get()) return send_to(handle, std::move(d));
-  switch (d->kind) {
-    case delivery_kind::request:
-    case delivery_kind::ask: refuse(*d, not_running(shared_.system.contexts[d->to.context], shared_.contexts[d->to.context])); break;
-    case delivery_kind::message: acknowledge(*d); break;  // on disk: the lane reads it when it starts
-    case delivery_kind::undo: park(std::move(d)); break;
-  }
+  if (d->is<delivery::message>()) return acknowledge(*d);  // on disk: the lane reads it when it starts
+  if (d->is<delivery::undo>()) return park(std::move(d));
+  refuse(*d, not_running(shared_.system.contexts[d->to.context], shared_.contexts[d->to.context]));
 }
 
 delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
-  auto d = std::make_shared<delivery>(*this, delivery_kind::message);
+  auto d = std::make_shared<delivery>(*this, delivery::message{m.ref, m.is_external_fact, !m.timer_name.empty()});
   copy_message(*d, m);
-  d->ref = m.ref;
-  d->is_named_timer = !m.timer_name.empty();
   return d;
 }
 
@@ -194,14 +185,13 @@ void message_dispatcher::count_consumed(const committed_batch& done) noexcept {
 }
 
 delivery_ptr message_dispatcher::delivery_of(const storage::outbox_ref& ref, const storage::hold& step) {
-  auto d = std::make_shared<delivery>(*this, delivery_kind::undo);
+  auto d = std::make_shared<delivery>(*this, delivery::undo{ref});
   d->to = d->from = step.subject;
   d->payload = step.undo;
   d->causation = ref.id.sequence;
   d->correlation = step.correlation;
   d->trace = step.trace;
   d->compensating = true;
-  d->ref = ref;
   return d;
 }
 
@@ -218,37 +208,39 @@ void message_dispatcher::undo(const storage::outbox_ref& ref, const storage::hol
 void message_dispatcher::acknowledge(delivery& d) noexcept {
   if (d.acknowledged) return;
   d.acknowledged = true;
-  if (is_guaranteed(d)) shared_.failed.forget(d.ref);
+  if (d.is_durable()) shared_.failed.forget(d.ref());
   if (d.sent_us != 0) --shared_.contexts[d.to.context].mailbox;
 }
 
 void message_dispatcher::refuse(delivery& d, rejection why) {
+  assert_that(!d.is_durable(), "a durable delivery is never refused");
   if (d.acknowledged) return;
-  // An ask is marked by its asker, which also learns of the timeouts.
-  if (d.kind == delivery_kind::request && d.payload && d.progress == completion::not_done && is_operational_error(why.kind))
-    shared_.spans.mark(mark_kind::refusal, d, why.detail);
   acknowledge(d);
-  if (d.kind == delivery_kind::request && d.on_answer)
-    reject_when_durable(d, std::move(why));
-  else if (d.kind == delivery_kind::ask)
-    send_reply(d.reply_to, {.ask = d.ask, .refused = std::move(why), .depends_on = d.depends_on});
+  if (d.is<delivery::ask>()) {  // its asker marks the refusal, because it also learns of the timeouts
+    const auto& ask = d.as<delivery::ask>();
+    return send_reply(ask.reply_to, {.ask = ask.number, .refused = std::move(why), .depends_on = d.depends_on});
+  }
+  const auto& request = d.as<delivery::request>();
+  if (d.payload && request.progress == completion::not_done && is_operational_error(why.kind))
+    shared_.spans.mark(mark_kind::refusal, d, why.detail);
+  if (request.on_answer) reject_when_durable(d, std::move(why));
 }
 
 void message_dispatcher::reject_when_durable(delivery& d, rejection why) {
   const bool ends = stopping(), confirms = shared_.journal.confirms();
-  if (d.progress != completion::not_done)
+  auto& request = d.as<delivery::request>();
+  if (request.progress != completion::not_done)
     why = rejection::outcome_unknown("The node could not confirm its commit");
   else if (ends && confirms)
     why = node_is_stopping();  // the rejection may be stale: another node may have newer state
-  if (d.depends_on < shared_.journal.durable() && (ends || !confirms)) return d.on_answer({std::move(why), {}, false});
+  if (d.depends_on < shared_.journal.durable() && (ends || !confirms)) return request.on_answer({std::move(why), {}, false});
   // A placeholder for the delivery. If the journal drops it, its destructor reports to the caller that the node is stopping.
-  auto waiting = std::make_shared<delivery>(*this, delivery_kind::request);
+  auto waiting = std::make_shared<delivery>(*this, delivery::request{.on_answer = std::move(request.on_answer)});
   waiting->to = d.to;
-  waiting->on_answer = std::move(d.on_answer);
   append_request barrier;
   barrier.on_durable.push_back([waiting = std::move(waiting), no = std::move(why)] {
     waiting->acknowledged = true;
-    waiting->on_answer({no, {}, false});
+    waiting->as<delivery::request>().on_answer({no, {}, false});
   });
   shared_.journal.append(std::move(barrier));
 }
@@ -256,8 +248,9 @@ void message_dispatcher::reject_when_durable(delivery& d, rejection why) {
 void message_dispatcher::reply(delivery& d, value answer, std::shared_ptr<hold_ticket> ticket) {
   if (d.acknowledged) return;
   acknowledge(d);
-  send_reply(d.reply_to,
-             {.ask = d.ask, .answer = std::move(answer), .depends_on = d.depends_on, .ticket = std::move(ticket), .marked = d.marked});
+  const auto& ask = d.as<delivery::ask>();
+  send_reply(ask.reply_to,
+             {.ask = ask.number, .answer = std::move(answer), .depends_on = d.depends_on, .ticket = std::move(ticket), .marked = d.marked});
 }
 
 void message_dispatcher::redeliver(delivery&& d) {
@@ -266,17 +259,18 @@ void message_dispatcher::redeliver(delivery&& d) {
   again->acknowledged = false;
   if (stopping()) {
     again->depends_on = 0;  // the shutdown error depends on no record
-    if (shared_.closing) refuse(*again, node_is_stopping());
+    if (shared_.closing) again->is_durable() ? acknowledge(*again) : refuse(*again, node_is_stopping());
     again->acknowledged = true;
     return;
   }
   if (++again->returns <= returns_max) return deliver(std::move(again));
-  if (!is_guaranteed(*again)) return refuse(*again, rejection::failed("The request could not be handled."));
+  if (!again->is_durable()) return refuse(*again, rejection::failed("The request could not be handled."));
   again->returns = 0;
   park(std::move(again));  // its lane retries it shortly
 }
 
 void message_dispatcher::park(delivery_ptr d) {
+  assert_that(d->is_durable(), "no caller waits for a parked delivery");
   const std::lock_guard lock(parked_mutex_);
   parked_[shared_.locations.lane_of(d->to)].push_back(std::move(d));
 }

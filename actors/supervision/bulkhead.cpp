@@ -126,7 +126,7 @@ class bulkhead : public supervisor {
   // Admission
 
   void receive(delivery_ptr d) {
-    if (d->kind != delivery_kind::ask) return shared_.dispatcher.deliver(std::move(d));
+    if (!d->is<delivery::ask>()) return shared_.dispatcher.deliver(std::move(d));
     const auto now_us = shared_.time.steady_us();
     d->deadline_ms = std::min(d->deadline_ms, now_us / 1000 + settings_.call_timeout.count());
     admit({std::move(d), now_us}, now_us);
@@ -140,14 +140,14 @@ class bulkhead : public supervisor {
       return start_call(std::move(q), now_us);
     }
     const auto wait_us = latest_start_us(q) - now_us;
-    const bool has_room = q.ask->continues_work
-                              ? continued_.size() < admission_.room_within(wait_us, calls_.size())
-                              : continued_.size() + new_.size() < admission_.room_for_new_work(now_us, wait_us, calls_.size());
+    const bool continues_work = q.ask->as<delivery::ask>().continues_work;
+    const bool has_room = continues_work ? continued_.size() < admission_.room_within(wait_us, calls_.size())
+                                         : continued_.size() + new_.size() < admission_.room_for_new_work(now_us, wait_us, calls_.size());
     if (!has_room || queued() >= settings_.queued_max) {
       admission_.on_refused(now_us, queued());
       return refuse(q, too_many_waiting());
     }
-    auto& queue = q.ask->continues_work ? continued_ : new_;
+    auto& queue = continues_work ? continued_ : new_;
     enqueue(queue, std::move(q));
   }
 
@@ -208,8 +208,10 @@ class bulkhead : public supervisor {
     if (q.has_waited) shared_.spans.record_queue(d, q.since_us, now_us, false);
     admission_.on_started(now_us);
     const auto number = ++numbers_;
-    calls_.emplace(number, call{std::exchange(d.reply_to, this), std::exchange(d.ask, number), now_us, d.deadline_ms});
+    auto& ask = d.as<delivery::ask>();
+    calls_.emplace(number, call{std::exchange(ask.reply_to, this), std::exchange(ask.number, number), now_us, d.deadline_ms});
     deadlines_.emplace(d.deadline_ms, number);
+    assert_that(calls_.size() <= settings_.concurrent_max && deadlines_.size() == calls_.size(), "each open ask has a slot and a deadline");
     ++status_.passed;
     publish();
     arm();

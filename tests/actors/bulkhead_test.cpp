@@ -142,7 +142,7 @@ TEST_CASE("bulkhead: given queued work whose client has gone, then it is dropped
 TEST_CASE("bulkhead: given a queue of new requests, then the ask of a request that has begun is served first") {
   bulkhead_node n(gated(milliseconds(100), 1, 10));
   const auto running = transfer_of_a_new_account(n, "a"), queued = transfer_of_a_new_account(n, "b");
-  auto message = std::make_shared<actors::delivery>(n.shared().dispatcher, actors::delivery_kind::ask);
+  auto message = std::make_shared<actors::delivery>(n.shared().dispatcher, actors::delivery::ask{});
   message->to = {0, 100, {}};
   message->payload = value::of(transfer{1, "t", "c"});
   n.shared().dispatcher.deliver(std::move(message));  // an account that was itself asked now asks a ledger

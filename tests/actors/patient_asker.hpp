@@ -15,14 +15,12 @@ class patient_asker {
  public:
   patient_asker(stepped_node& n, const std::string& name) : replies_(std::make_shared<std::vector<actors::ask_reply_ptr>>()) {
     const auto self = n.node().actor_system().spawn<keeper>(replies_);
-    auto d = std::make_shared<actors::delivery>(n.shared().dispatcher, actors::delivery_kind::ask);
+    auto d =
+        std::make_shared<actors::delivery>(n.shared().dispatcher, actors::delivery::ask{self, 1, 0, value::of(unbook{name, "patient", 1})});
     d->to = {n.system().context_named("ledger").index, 0, name};
     d->from = {0, 1, {}};
     d->payload = value::of(book{name, "patient", 1});
-    d->undo_command = value::of(unbook{name, "patient", 1});
     d->correlation = d->from;
-    d->reply_to = self;
-    d->ask = 1;
     n.shared().dispatcher.deliver(std::move(d));
     n.run_until_idle();
     REQUIRE(replies_->size() == 1);
