@@ -181,7 +181,7 @@ void node::start() {
       country && given_.system->formats.parse && *country != given_.system->formats.country)
     telemetry::log(telemetry::level::info, "shop.country has changed; all stored phone numbers are checked before the node becomes ready");
   if (const auto old = storage::record_spellings(*given_.store, *given_.system); old > 0)
-    telemetry::log(telemetry::level::info, with_program_name("phone numbers in other spellings were found; 'crema restore' rewrites them"),
+    telemetry::log(telemetry::level::info, "phone numbers in other spellings were found; searches include them",
                    {{"spellings", std::to_string(old)}});
   journal_ = std::make_unique<journal>(*given_.store, *given_.system, settings_, *given_.time, *given_.metrics);
   const auto give_up = [this](const std::string& why) {

@@ -600,7 +600,6 @@ class command_line {
         "With a time, the restore ends at the last record up to that time. If the clock was set back, a time can occur more than\n"
         "once: then the matching offsets are listed. An offset or a time that is not in the journal is refused, with the\n"
         "valid range. In a damaged backup, only the journal has to be readable up to --to: the rest is rebuilt.\n"
-        "Phone numbers are normalized for the shop.country that the data was served with, unless you set another.\n"
         "Examples:\n"
         "  crema restore /var/backups/crema-1 --data ./data-restored\n"
         "  crema restore /var/backups/crema-1 --data ./yesterday --to 2021-02-25T04:28:24Z\n"

@@ -81,13 +81,11 @@ system_declaration system_to_restore(const system_catalog& systems, const std::s
   return system;
 }
 
-// A country is never guessed: by a wrong one, numbers would be rewritten into others.
+// A country is never guessed: with a wrong one, --forget could erase another person.
 text_formats formats_to_restore(const system_declaration& system, const config::values& v, const storage::store& from) {
   auto as_set = config::formats_of(system, v.get_text("shop.country"));
   if (as_set.country.empty() || v.origin("shop.country") != "default") return as_set;
   if (const auto noted = storage::country_of(*from.read())) return config::formats_of(system, *noted);
-  std::cerr << "This data has no country, so different spellings of a phone number stay separate. To normalize them, set your country, "
-               "such as --set shop.country=KR.\n";
   return {};
 }
 
@@ -235,8 +233,6 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
   to.clear();
   for (const auto& shard : targets) require_restored(shard, options.settings);
   std::cout << (options.dry_run ? "would restore " : "restored into " + directory.string() + ": ") << storage::to_text(report);
-  if (report.canonicalized > 0)
-    std::cout << "rewritten: " << report.canonicalized << " spellings of phone numbers (shop.country " << system.formats.country << ")\n";
   if (forgets.has_work()) std::cout << "forgotten: personal data in " << forgets.aggregates() << " aggregates\n";
   if (targets.size() > 1)
     std::cout << with_program_name("To start a cluster from it: crema serve --node n1 --cluster-listen HOST:PORT --data ")

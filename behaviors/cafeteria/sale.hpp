@@ -36,10 +36,6 @@ struct sale : state<"sale", phone_number, yyyymm, sum_amt, counted_orders> {};
 void evolve(sale&, const sale_counted&);
 void evolve(sale&, const sale_uncounted&);
 
-// For a restore that finds two spellings of one phone number, and merges their sales.
-inline sale_counted restated(const sale& s, const sale_counted& e) { return compose<sale_counted>(e, sum_amt{s.sum_amt + e.amt}); }
-inline sale_uncounted restated(const sale& s, const sale_uncounted& e) { return compose<sale_uncounted>(e, sum_amt{s.sum_amt - e.amt}); }
-
 inline bool archived(const sale& s) { return s.orders == 0; }
 
 /// A sale's key: phone number, then month. The month has a fixed width, so keys are unambiguous.

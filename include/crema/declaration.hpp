@@ -55,8 +55,6 @@ struct command_handler {
 struct event_handler {
   const record_type* type = nullptr;
   void (*evolve)(void* state, const void* event) = nullptr;
-  /// For an event with a running total: recomputes the event as if it followed this state. Used when a restore merges two aggregates.
-  value (*restated)(const void* state, const void* event) = nullptr;
 };
 
 /// A search over one collection: equality on all of `fields`, in order; with `up_to` the last one is an upper bound (inclusive).

@@ -308,12 +308,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   }
   template <record Event>
   static event_handler handler_of() {
-    event_handler h{&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); }};
-    if constexpr (requires(const State& s, const Event& e) { restated(s, e); })
-      h.restated = [](const void* s, const void* e) {
-        return value::of(restated(*static_cast<const State*>(s), *static_cast<const Event*>(e)));
-      };
-    return h;
+    return {&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); }};
   }
   // The state has the member too, so the home of an existing aggregate can be computed.
   template <class Member, record... Command, class Home>

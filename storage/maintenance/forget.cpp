@@ -4,7 +4,6 @@
 #include <cctype>
 #include <charconv>
 #include <map>
-#include <random>
 
 #include "base/text/program_name.hpp"
 #include "core/nested.hpp"
@@ -53,19 +52,30 @@ bool replace_in(std::string& key, const std::string& what, const std::string& by
 }  // namespace
 
 eraser::eraser(const system_declaration& system, const std::vector<std::string>& whom, std::uint64_t seed,
-               const std::vector<shard_id>& shards) {
-  std::mt19937_64 random(seed);
+               const std::vector<shard_id>& shards)
+    : formats_(system.formats), shards_(shards), random_(seed) {
   for (const auto& asked : whom) {
-    const bool is_text = asked.find('=') != std::string::npos;
-    persons_.push_back(is_text ? found_by_text(system, asked) : found_by_number(system, asked));
-    if (!is_text) continue;
-    auto& p = persons_.back();
-    const auto stays = [&](shard_id n) { return shard_of(placement_hash(p.instead), n) == shard_of(placement_hash(p.text), n); };
-    do p.instead = pseudonym(random());
-    while (!std::all_of(shards.begin(), shards.end(), stays));
+    if (asked.find('=') != std::string::npos)
+      add_with_pseudonym(found_by_text(system, asked));
+    else
+      theirs_.insert(persons_.emplace_back(found_by_number(system, asked)).is);
   }
-  for (const auto& p : persons_)
-    if (p.text.empty()) theirs_.insert(p.is);
+}
+
+void eraser::add_with_pseudonym(person p) {
+  const auto stays = [&](shard_id n) { return shard_of(placement_hash(p.instead), n) == shard_of(placement_hash(p.text), n); };
+  do p.instead = pseudonym(random_());
+  while (!std::ranges::all_of(shards_, stays));
+  persons_.push_back(std::move(p));
+}
+
+// A text that was stored before normalization may be the key of a separate aggregate. So each spelling gets its own pseudonym.
+void eraser::add_spelling(const field_spec& f, const scalar& s) {
+  const auto canonical = formats_.canonicalized(f, s);
+  const auto* const known = canonical ? named_in(f, std::string_view(*canonical)) : nullptr;
+  if (known == nullptr || named_in(f, s) != nullptr) return;
+  for (auto& same : persons_) same.found = same.found || same.text == *canonical;
+  add_with_pseudonym({known->asked, known->field, std::string(std::get<std::string_view>(s)), {}, {}});
 }
 
 eraser::person eraser::found_by_text(const system_declaration& system, const std::string& asked) {
@@ -107,6 +117,7 @@ bool eraser::look(const value& v) {
   bool names_one = false;
   if (!v) return false;
   for_each_value(v, [&](const field_place& at, const scalar& s) {
+    add_spelling(at.field, s);
     const auto* const p = named_in(at.field, s);
     if (p == nullptr) return;
     for (auto& same : persons_) same.found = same.found || same.text == p->text;  // one may be named in several spellings

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <random>
 #include <set>
 #include <string>
 #include <utility>
@@ -40,11 +41,16 @@ class eraser {
 
   static person found_by_text(const system_declaration& system, const std::string& asked);
   static person found_by_number(const system_declaration& system, const std::string& asked);
+  void add_with_pseudonym(person p);
+  void add_spelling(const field_spec& f, const scalar& s);
   const person* named_in(const field_spec& f, const scalar& s) const;
   bool look(const value& v);
   bool belongs_to_subject(const address& a) const { return theirs_.contains({a.context, a.id}); }
   bool erase(value& v, bool belongs_to_subject) const;
 
+  text_formats formats_;
+  std::vector<shard_id> shards_;
+  std::mt19937_64 random_;
   std::vector<person> persons_;
   std::set<aggregate> theirs_;
   std::set<message_id> under_way_;  // in-flight messages about the subjects

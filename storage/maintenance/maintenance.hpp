@@ -116,7 +116,6 @@ struct restore_report {
   std::uint64_t last_offset = 0;                    ///< of the last event kept
   timestamp last_time;                              ///< of its record
   std::map<std::string, std::uint64_t> records_of;  ///< by context
-  std::size_t canonicalized = 0;                    ///< spellings of phone numbers that were rewritten
   std::vector<std::string> stopped;                 ///< contexts that an operator has stopped; they stay so
   std::vector<std::string> paused;                  ///< external services: those in use get no calls at first
   std::vector<std::string> not_kept;                ///< what the restored data lack: one phrase each

@@ -1,4 +1,4 @@
-// `restore`: resolves the target, then replays the journal into new data. On the way, records may be normalized, erased and redistributed.
+// `restore`: resolves the target, then replays the journal into new data. On the way, records may be erased and redistributed.
 // `restore_by_copy`: where none of that is needed, checks and copies the backup, and replays only the tails of its shards.
 #include <algorithm>
 #include <deque>
@@ -11,7 +11,6 @@
 
 #include "base/text/program_name.hpp"
 #include "core/json.hpp"
-#include "core/nested.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/backup_copy.hpp"
@@ -21,7 +20,6 @@
 #include "storage/maintenance/redistribution.hpp"
 #include "storage/maintenance/replay.hpp"
 #include "storage/maintenance/shard_set.hpp"
-#include "storage/maintenance/spill_memory.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
@@ -129,94 +127,6 @@ bool keep_notification_ids(journal_record& r, const history_list& histories) {
   return changed;
 }
 
-// Gives every phone number its canonical spelling. Aggregates whose keys were two spellings of one number become one, under the number of
-// the older (ADR 75).
-class respelling {
- public:
-  explicit respelling(const system_declaration& system) : system_(system) {}
-
-  // Every record has to be looked at before the first is changed.
-  void look(const journal_record& r) {
-    for (const auto& e : r.events) look(e, r.subject);
-    for_each_message(r, [this](const stored_message& m) { look(m.payload, m.to); });
-    if (r.events.empty() || r.subject.key.empty()) return;
-    auto now = r.subject;
-    respell(now);
-    numbers_.try_emplace({now.context, std::pmr::string(now.key)}, now.id);
-    if (now.id != r.subject.id) merged_.try_emplace({now.context, now.id});
-  }
-
-  std::size_t spellings() const noexcept { return canonical_.size(); }
-
-  // Texts, keys and numbers. Keys say where an aggregate lives, so the records have to be redistributed then.
-  void respell(journal_record& r) const {
-    if (canonical_.empty()) return;
-    for (auto& e : r.events) respell(e);
-    if (r.held) respell(r.held->undo);
-    for_each_message(r, [this](stored_message& m) { respell(m.payload); });
-    for_each_address(r, [this](address& a) { respell(a); });
-  }
-
-  // Lets the record of a merged aggregate follow the one before it. Once for each, in order, with its final sequence.
-  void merge(journal_record& r) {
-    const auto found = merged_.find({r.subject.context, r.subject.id});
-    const auto& context = system_.contexts[r.subject.context];
-    if (found == merged_.end() || context.is_removed) return;
-    auto& one = found->second;
-    if (!one.state) one.state = context.state->make();
-    for (auto& e : r.events) {
-      if (e.type().is_removed) continue;
-      if (const auto restated = context.evolver_of(e.type())->restated) e = restated(one.state.get(), e.data());
-      fold(context, one.state.get(), {e});
-    }
-    r.version = one.version += r.events.size();
-    if (!r.events.empty() || r.idempotency) r.previous = std::exchange(one.last, r.sequence);
-  }
-
- private:
-  using key = std::pair<std::uint16_t, std::string>;  // in a context
-  struct merged {
-    std::shared_ptr<void> state;
-    std::uint64_t version = 0, last = 0;
-  };
-
-  void look(const value& v, const address& of) {
-    if (!v) return;
-    for_each_value(v, [&](const field_place& place, const scalar& s) {
-      const auto canonical = system_.formats.canonicalized(place.field, s);
-      if (!canonical) return;
-      const auto old = std::get<std::string_view>(s);
-      canonical_.emplace(old, *canonical);
-      if (const auto at = of.key.find(old); at != std::string::npos)
-        new_keys_.emplace(key{of.context, of.key}, std::string(of.key).replace(at, old.size(), *canonical));
-    });
-  }
-
-  // A notification has the number in a personal text of any format.
-  void respell(value& v) const {
-    if (!v) return;
-    replace_values(v, [&](const field_place& at, const scalar& s) -> std::optional<replacement> {
-      const auto* const text = std::get_if<std::string_view>(&s);
-      if (text == nullptr || (at.field.format == text_format::any && !at.field.personal)) return std::nullopt;
-      const auto found = canonical_.find(*text);
-      return found == canonical_.end() ? std::nullopt : std::optional(replacement{found->second});
-    });
-  }
-
-  void respell(address& a) const {
-    if (a.key.empty()) return;
-    if (const auto found = new_keys_.find({a.context, a.key}); found != new_keys_.end()) a.key = found->second;
-    if (const auto found = numbers_.find({a.context, std::pmr::string(a.key)}); found != numbers_.end() && a.id != 0) a.id = found->second;
-  }
-
-  const system_declaration& system_;
-  std::map<std::string, std::string, std::less<>> canonical_;  // by another spelling
-  std::map<key, std::string> new_keys_;
-  spill_memory memory_;
-  std::pmr::map<std::pair<std::uint16_t, std::pmr::string>, std::uint64_t> numbers_{memory_.resource()};  // by new key
-  std::map<std::pair<std::uint16_t, std::uint64_t>, merged> merged_;
-};
-
 // One pass over the records up to the target: follows their chains of checksums, and counts them.
 class checked_log {
  public:
@@ -264,7 +174,7 @@ class checked_log {
 };
 
 // A node that begins to read phone numbers by a country notes the other spellings that its rows have, and stores no new ones.
-bool may_need_respelling(const data_source& from, const system_declaration& system) {
+bool may_have_other_spellings(const data_source& from, const system_declaration& system) {
   return !system.formats.country.empty() && std::ranges::any_of(from, [&](const store* s) {
     const auto now = s->read();
     return country_of(*now) != system.formats.country || has_other_spellings(*now);
@@ -307,11 +217,10 @@ class conversion {
 
   conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards, const job_options& job,
              eraser* forgets)
-      : from_(from), system_(system), upto_(upto), job_(job), forgets_(forgets), spellings_(system) {
+      : from_(from), system_(system), upto_(upto), job_(job), forgets_(forgets) {
     check_source(from, system);
-    if (forgets != nullptr || may_need_respelling(from, system)) survey();
-    change_ = {static_cast<shard_id>(from.size()), shards,
-               spellings_.spellings() > 0 || has_placement_changed(*from.front()->read(), system)};
+    if (forgets != nullptr) find_personal_data();
+    change_ = {static_cast<shard_id>(from.size()), shards, has_placement_changed(*from.front()->read(), system)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
     for (const auto* const s : from) histories_.emplace_back(*s);
   }
@@ -334,7 +243,6 @@ class conversion {
         read(is_last ? doing : looking, is_last, [&](const batched_record& one) { take(std::move(*one.record), one.shard); });
       };
       shard_map_ = redistribute(system_, change_, partitions_of(*from_.front()), read_all, [&](journal_record r, shard_id shard) {
-        spellings_.merge(r);
         give({std::make_shared<journal_record>(std::move(r)), {}, shard});
       });
     } else {
@@ -407,7 +315,6 @@ class conversion {
   }
 
   void complete_report() {
-    report_.canonicalized = spellings_.spellings();
     for (const auto& c : system_.contexts)
       if (std::ranges::any_of(from_, [&](const store* s) { return s->read()->get(table::meta, stopped_key(c)).has_value(); }))
         report_.stopped.push_back(c.name);
@@ -429,21 +336,15 @@ class conversion {
     return log.report(system_);
   }
 
-  // Finds what has to be changed on the way.
-  void survey() {
-    walk(looking, [&](const batched_record& one) {
-      spellings_.look(*one.record);
-      spellings_.respell(*one.record);
-      if (forgets_ != nullptr) forgets_->look(*one.record);
-    });
-    if (forgets_ != nullptr) forgets_->require_found();
+  void find_personal_data() {
+    walk(looking, [&](const batched_record& one) { forgets_->look(*one.record); });
+    forgets_->require_found();
   }
 
   void read(const std::string& doing, bool is_last, const writer& take) {
     report_ = walk(doing, [&](batched_record one) {
       auto& r = *one.record;
       if (is_last) groups_->take_old(r, one.shard);
-      spellings_.respell(r);
       if (forgets_ != nullptr) forgets_->erase(r);  // before it is placed: a pseudonym has another lane
       // A stored body may have personal data in fields that were removed since. Encoding it again drops them.
       if (keep_notification_ids(r, histories_[one.shard]) || forgets_ != nullptr) one.body.clear();
@@ -482,7 +383,6 @@ class conversion {
   const job_options& job_;
   eraser* const forgets_;
   const type_catalog types_ = system_.catalog();
-  respelling spellings_;
   shard_change change_;
   std::unique_ptr<group_offsets> groups_;
   std::vector<history_list> histories_;  // by shard
@@ -501,7 +401,6 @@ void require_nothing_to_change(const data_source& from, const system_declaration
     if (being_created(*now) || !unfinished_builds(*now).empty()) throw needs_replay("a view or an index was being built");
     if (next_sequence(*now) != next_sequence(*from.front()->read())) throw needs_replay("the shards end at different offsets");
   }
-  if (may_need_respelling(from, system)) throw needs_replay("phone numbers may have to be rewritten");
 }
 
 // Reading a value compares its checksum.
@@ -623,7 +522,7 @@ restore_report restore(const data_source& from, const data_target& to, const sys
     copy_reference_parts(to, system);
   }
   for (auto* const s : to) {
-    if (!resolved.sequence && system.formats.parse && !may_need_respelling(from, system))
+    if (!resolved.sequence && system.formats.parse && !may_have_other_spellings(from, system))
       record_country(*s, system.formats.country);  // these are the source's rows, so they need not be read again
     else
       record_spellings(*s, system);

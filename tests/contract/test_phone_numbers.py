@@ -2,7 +2,7 @@
 
 import pytest
 
-from crema import all_events, all_rows, books_balance, mypages, nothing_under_way, order_body, place, run, set_status, wait_until
+from crema import all_rows, books_balance, mypages, nothing_under_way, order_body, place, run, set_status, wait_until
 from people import People
 
 SPELLINGS = ["010-1234-5678", "01012345678", "010 1234 5678", "+82 10-1234-5678"]
@@ -65,19 +65,12 @@ def test_data_from_before_are_found_by_any_spelling_and_only_by_their_customer(b
     assert [node.get(f"/orders/{n}", headers=her).status_code for n in (1, 6, 7)] == [200, 404, 404]
 
 
-@pytest.mark.parametrize("shards", [(1, 1), (3, 3), (3, 2)])
-def test_a_restore_makes_one_customer_of_them(before, make_node, tmp_path, shards):
-    assert "rewritten" not in restore(before.data, tmp_path / "old", "--shards", shards[0])
-    assert "rewritten: 3 spellings" in restore(tmp_path / "old", tmp_path / "new", "--shards", shards[1], "--set", "shop.country=KR")
+def test_a_restore_keeps_the_spellings_and_searches_find_them(before, make_node):
     node = make_node(started=False)
-    restore(tmp_path / "new", node.data, "--shards", 1)
+    restore(before.data, node.data, "--set", "shop.country=KR")
     node.start().context("sale").start()
-    wait_until(lambda: sums(node) == [(HERS, 3000), (OTHERS, 1000), ("abc", 1000)], what="one sale of hers")
-    assert set_status(node, "/orders/1", "OrderCanceled").ok
-    place(node, SPELLINGS[3], amt=5)
-    wait_until(lambda: all_rows(node, "salePages")[-1][1]["sumAmt"] == dict(sums(node))[HERS] == 2005, what="her sale and her ledger")
+    wait_until(lambda: {row["phoneNumber"] for row in mypages(node, HERS)} == set(SPELLINGS), what="her orders")
     books_balance(node)
-    assert not any(spelling in node.get("/events").text for spelling in SPELLINGS if spelling != HERS)
 
 
 def test_she_is_forgotten_in_every_spelling(before, make_node):
@@ -89,7 +82,8 @@ def test_she_is_forgotten_in_every_spelling(before, make_node):
         restore(before.data, before.directory / f"shards{attempt}", "--shards", 3, "--forget", f"phoneNumber={HERS}")
     node = make_node(started=False)
     restore(before.data, node.data, "--forget", "phoneNumber=010.1234.5678", "--forget", f"phoneNumber={HERS}")
-    assert [(phone[:9], amount) for phone, amount in sums(node.start())] == [(OTHERS[:9], 1000), ("abc", 1000), ("forgotten", 4000)]
+    assert sorted((phone[:9], amount) for phone, amount in sums(node.start())) == [
+        (OTHERS[:9], 1000), ("abc", 1000), *(("forgotten", amount) for amount in (0, 0, 2000, 2000))]  # one sale for each spelling
     node.stop()
     stored = (node.data / "data.mdb").read_bytes()
     assert [text for text in [*SPELLINGS, "her@example.com", OTHERS] if text.encode() in stored] == [OTHERS]
@@ -98,20 +92,19 @@ def test_she_is_forgotten_in_every_spelling(before, make_node):
 def test_a_restore_reads_numbers_by_the_country_of_the_data(make_node, tmp_path):
     node = make_node({"shop.country": "US"})
     place(node, "(201) 555-0123")
+    nothing_under_way(node)
     node.stop()
-    assert "rewritten" not in restore(node.data, tmp_path / "new")
+    assert "forgotten: personal data" in restore(node.data, tmp_path / "new", "--forget", "phoneNumber=+1 201 555 0123")
 
 
 def test_a_request_from_before_is_known_again(before):
     assert place(before.start(), SPELLINGS[0], {"Idempotency-Key": "order 1"}) == 1
 
 
-def test_a_chain_that_was_undone_stays_undone_in_a_merged_sale(make_node):
-    old = make_node({"shop.country": "", "runtime.outboxMax": 100})
-    old.context("drink").stop()  # once the outbox is full, a payment is rejected after its sale was counted
-    taken = sum(old.post("/orders", json=order_body(SPELLINGS[n % 2])).ok for n in range(104))
-    wait_until(lambda: any(event["eventType"] == "SaleUncounted" for event in all_events(old)), what="the undo")
-    old.stop()
-    node = make_node(started=False)
-    restore(old.data, node.data, "--set", "shop.country=KR")
-    assert sums(node.start()) == [(HERS, 1000 * taken)]
+def test_she_is_forgotten_if_no_row_has_the_canonical_spelling(make_node, tmp_path):
+    node = make_node({"shop.country": ""})
+    place(node, SPELLINGS[0])
+    nothing_under_way(node)
+    node.stop()
+    restore(node.data, tmp_path / "new", "--set", "shop.country=KR", "--forget", f"phoneNumber={HERS}")
+    assert SPELLINGS[0].encode() not in (tmp_path / "new" / "data.mdb").read_bytes()

@@ -140,18 +140,9 @@ TEST_CASE("backup copy: given a journal that lacks its first or last block, then
 
 TEST_CASE("backup copy: what a replay would change is not copied") {
   auto system = make_system();
-  system.formats.country = "KR";
-  const auto korean = [](bool has_other_spelling) {
-    return backup_after([=](transaction& tx) {
-      tx.put(table::meta, "country", "KR");
-      if (has_other_spelling) tx.put(table::meta, "spelling/KR/0101/010-1", "");
-    });
-  };
-  CHECK_NOTHROW(copy(korean(false), {}, system));
-  CHECK_THROWS_WITH(copy(korean(true), {}, system), Catch::Contains("phone numbers"));
-  CHECK_THROWS_WITH(copy(backup_after(), {}, system), Catch::Contains("phone numbers"));
+  CHECK_NOTHROW(copy(backup_after(), {}, system));
   ++system.views[lines].version;
-  CHECK_THROWS_WITH(copy(korean(false), {}, system), Catch::Contains("another version"));
+  CHECK_THROWS_WITH(copy(backup_after(), {}, system), Catch::Contains("another version"));
 }
 
 TEST_CASE("backup copy: shards that end at different offsets are not copied") {
