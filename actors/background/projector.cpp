@@ -65,7 +65,7 @@ class projector : public base_actor {
                   },
                   [this](round_passed) { rest(); }, [this](resume_reading) { work(); },
                   [this](look_for_built_views) {
-                    will_look_ = false;
+                    is_check_scheduled_ = false;
                     work();
                   },
                   [this](look_whether_over) {
@@ -110,7 +110,8 @@ class projector : public base_actor {
       awaited_.erase(built, awaited_.end());
       read_from_journal();
     }
-    if (!awaited_.empty() && !std::exchange(will_look_, true)) send_after(this, look_for_built_views_every, look_for_built_views{});
+    if (!awaited_.empty() && !std::exchange(is_check_scheduled_, true))
+      send_after(this, look_for_built_views_every, look_for_built_views{});
   }
 
   void read_from_journal() {
@@ -232,9 +233,9 @@ class projector : public base_actor {
   const fence guard_;
   std::shared_ptr<projection_failures> failures_;
   std::unique_ptr<storage::projection> views_;
-  view_list awaited_;              // the context's views that are not in views_
-  view_list waiting_for_finders_;  // their projections search an index that is being built
-  bool will_look_ = false;         // a check for completed builds is scheduled
+  view_list awaited_;                // the context's views that are not in views_
+  view_list waiting_for_finders_;    // their projections search an index that is being built
+  bool is_check_scheduled_ = false;  // a check for completed builds is scheduled
   std::deque<committed_batch_ptr> pending_;
   bool reading_ = true;  // from the journal, not from pending_
   bool writing_ = false;

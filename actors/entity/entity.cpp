@@ -15,7 +15,7 @@ namespace crema::actors {
 namespace {
 
 struct go_on {};  // entity → itself: a slowed delivery is due
-constexpr milliseconds look_whether_over_every{100};
+constexpr milliseconds hang_check_interval{100};
 
 }  // namespace
 
@@ -147,8 +147,7 @@ void entity::stash_delivery(delivery_ptr d) {
 
 void entity::resume_delayed() {
   auto& h = make_blocked_state();
-  if (h.hung_by != 0 && shared_.faults.lasts(h.hung_by, shared_.time.steady_ms()))
-    return send_after(this, look_whether_over_every, go_on{});
+  if (h.hung_by != 0 && shared_.faults.lasts(h.hung_by, shared_.time.steady_ms())) return send_after(this, hang_check_interval, go_on{});
   h.hung_by = 0;
   if (h.slowed) decide_and_act(std::exchange(h.slowed, nullptr), nullptr);
   handle_backlog();
@@ -193,7 +192,7 @@ bool entity::intercept_by_fault(delivery_ptr& d) {
     default:
       stash_delivery(std::move(d));
       blocked_state_->hung_by = hit->kind == fault_kind::hang ? hit->fault : 0;
-      send_after(this, blocked_state_->hung_by != 0 ? look_whether_over_every : milliseconds(hit->delay_ms), go_on{});
+      send_after(this, blocked_state_->hung_by != 0 ? hang_check_interval : milliseconds(hit->delay_ms), go_on{});
   }
   return true;
 }

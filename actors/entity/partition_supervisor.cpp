@@ -40,7 +40,7 @@ struct undo_again {
 };
 
 // A bounded set of recent deliveries, to detect the duplicates that an injected fault causes.
-class recently_heard {
+class duplicate_filter {
  public:
   using name = std::pair<std::uint64_t, std::uint64_t>;
   bool first_time(name n) {
@@ -416,13 +416,13 @@ class partition_supervisor : public base_actor {
   }
 
   // An ask is identified by its asker and ask number, a durable message by its permanent id.
-  bool came_before(const delivery& d) {
-    if (d.is<delivery::ask>()) return !heard_asks_.first_time({d.as<delivery::ask>().reply_to.id(), d.as<delivery::ask>().number});
-    return !heard_messages_.first_time({d.ref().id.sequence, d.ref().id.index});
+  bool is_duplicate(const delivery& d) {
+    if (d.is<delivery::ask>()) return !seen_asks_.first_time({d.as<delivery::ask>().reply_to.id(), d.as<delivery::ask>().number});
+    return !seen_messages_.first_time({d.ref().id.sequence, d.ref().id.index});
   }
 
   void receive(delivery_ptr d) {
-    if (d->may_be_duplicate && d->epoch == 0 && came_before(*d)) return shared_.dispatcher.acknowledge(*d);
+    if (d->may_be_duplicate && d->epoch == 0 && is_duplicate(*d)) return shared_.dispatcher.acknowledge(*d);
     const bool returned_from_here = d->epoch == guard_.epoch;
     // Holds of an earlier run exist only on disk. A predecessor read this one from there, and so does this supervisor.
     if (d->is<delivery::undo>() && !returned_from_here && d->ref().id.sequence < shared_.first_sequence)
@@ -555,7 +555,7 @@ class partition_supervisor : public base_actor {
   std::deque<delivery_ptr> stash_;  // until the reading from disk is done
   active_entities entities_;
   std::map<storage::outbox_ref, delivery_ptr> failing_undos_;  // each waits for its next attempt
-  recently_heard heard_asks_, heard_messages_;
+  duplicate_filter seen_asks_, seen_messages_;
   bool admits_requests_ = false;  // requests, asks and undos wait until the first barrier
 };
 

@@ -288,8 +288,8 @@ void fault_registry::recount(std::int64_t now_ms) {
     e = goes ? entries_.erase(e) : e + 1;
     over -= goes ? 1 : 0;
   }
-  watch(living - living_, route_faults - active_route_faults_);
-  living_ = living;
+  watch(living - active_faults_, route_faults - active_route_faults_);
+  active_faults_ = living;
   active_route_faults_ = route_faults;
 }
 

@@ -157,7 +157,7 @@ class fault_registry {
   mutable std::mutex mutex_;
   entries entries_;
   std::uint64_t last_id_ = 0;
-  std::int32_t living_ = 0, active_route_faults_ = 0;  // of entries_, as counted last
+  std::int32_t active_faults_ = 0, active_route_faults_ = 0;  // of entries_, as counted last
   observer tell_;
   std::atomic<std::int32_t> watched_{0}, route_faults_{0};  // active faults, plus deliveries on the detour
 };

@@ -135,7 +135,7 @@ struct arguments {
 
 class command_line {
  public:
-  command_line(const actions& does, std::ostream& out, std::ostream& err) : does_(does), out_(out), err_(err) {
+  command_line(const actions& does, std::ostream& out, std::ostream& err) : actions_(does), out_(out), err_(err) {
     args_.system = does.systems.at(0);
     app_.require_subcommand(1);
     add_serve();
@@ -160,7 +160,7 @@ class command_line {
     add_config();
     for (const auto& command : does.own_commands) add_own(command);
     add_command(app_, "version", "Print the version", [this] {
-      out_ << does_.version << '\n';
+      out_ << actions_.version << '\n';
       return ok;
     });
     for (auto* const command : remote_commands_) {  // behind their own options
@@ -262,7 +262,7 @@ class command_line {
   }
 
   void take_system(CLI::App& to, const char* option) {
-    to.add_option(option, args_.system, "The system: " + CLI::detail::join(does_.systems, ", "))->check(CLI::IsMember(does_.systems));
+    to.add_option(option, args_.system, "The system: " + CLI::detail::join(actions_.systems, ", "))->check(CLI::IsMember(actions_.systems));
   }
 
   void take_system_or_all(CLI::App& to) {
@@ -277,7 +277,7 @@ class command_line {
     constexpr std::string_view placeholder = "{system}";
     auto text = with_program_name(command.get_footer());
     for (auto at = text.find(placeholder); at != std::string::npos; at = text.find(placeholder, at + 1))
-      text.replace(at, placeholder.size(), does_.systems.front());
+      text.replace(at, placeholder.size(), actions_.systems.front());
     command.footer(text);
     for (auto* const sub : command.get_subcommands([](CLI::App*) { return true; })) fill_in_footers(*sub);
   }
@@ -296,7 +296,7 @@ class command_line {
 
   void add_serve() {
     auto& c = add_command(app_, "serve", "Run a node", [this] {
-      return does_.serve({args_.system, settings(), [this] { return settings(); }});
+      return actions_.serve({args_.system, settings(), [this] { return settings(); }});
     });
     take_system_or_all(c);
     take_settings(c);
@@ -368,7 +368,7 @@ class command_line {
       c.add_option("NODE", args_.node_name, "Name of the node")->required();
     }
     auto& o = add_command(group, "recover", "Turn a node into a single-node cluster after a majority is permanently lost",
-                          [this] { return does_.recover(settings(), args_.yes); });
+                          [this] { return actions_.recover(settings(), args_.yes); });
     o.add_flag("--yes", args_.yes, "Perform the recovery instead of describing it");
     take_settings(o);
     group.footer("Examples:\n  crema cluster status --watch\n  crema cluster drain n2");
@@ -376,7 +376,7 @@ class command_line {
 
   void add_certs() {
     auto& c = add_command(app_, "certs", "Create development certificates",
-                          [this] { return does_.make_certificates(args_.directory, args_.names); });
+                          [this] { return actions_.make_certificates(args_.directory, args_.names); });
     c.add_option("DIR", args_.directory, "Output directory; its certificate authority is reused, or created if missing")->required();
     c.add_option("NAME", args_.names, "Host names, addresses or cluster node names")->required()->check([](const std::string& name) {
       return config::is_host(name) ? std::string() : name + " is neither a host name nor an address";
@@ -403,7 +403,7 @@ class command_line {
 
   void add_token() {
     auto& c = add_command(app_, "token", "Print a development token, without an authorization server", [this] {
-      return does_.make_token({args_.directory, args_.roles, claims(), args_.hours});
+      return actions_.make_token({args_.directory, args_.roles, claims(), args_.hours});
     });
     c.add_option("DIR", args_.directory, "Directory of the signing key, which is created on first use. A node needs DIR/tokens.json")
         ->required();
@@ -417,7 +417,7 @@ class command_line {
 
   void add_key() {
     auto& c = add_command(app_, "key", "Authorize a program: print an API key for it, or register its certificate", [this] {
-      return does_.make_key({args_.directory, args_.names.front(), args_.roles, claims(), args_.certificate, args_.days});
+      return actions_.make_key({args_.directory, args_.names.front(), args_.roles, claims(), args_.certificate, args_.days});
     });
     c.add_option("FILE", args_.directory, "The list of machines, security.machinesFile. It stores only the key's digest")->required();
     c.add_option("NAME", args_.names, "Name of the machine; replaces an entry of the same name")->required()->expected(1);
@@ -434,7 +434,7 @@ class command_line {
   void add_audit() {
     auto& group = add_group("audit", "Check the audit log of management actions and denied requests");
     auto& c = add_command(group, "verify", "Check the audit log for tampering", [this] {
-      return does_.verify_audit(std::filesystem::path(settings().get_text("data.directory")) / "logs" / "audit.log", args_.noted);
+      return actions_.verify_audit(std::filesystem::path(settings().get_text("data.directory")) / "logs" / "audit.log", args_.noted);
     });
     c.add_option("--noted", args_.noted, "A digest from an earlier run; proves that the log up to that line was not replaced");
     take_settings(c);
@@ -552,7 +552,7 @@ class command_line {
 
   void add_verify() {
     auto& c = add_command(app_, "verify", "Check a data directory: format, checksums, state against journal", [this] {
-      return does_.verify({args_.system, settings(), args_.rebuild_views, args_.json, args_.repair, args_.yes});
+      return actions_.verify({args_.system, settings(), args_.rebuild_views, args_.json, args_.repair, args_.yes});
     });
     c.add_flag("--rebuild-views", args_.rebuild_views, "Also rebuild every view from the journal and compare it");
     auto* const repair = c.add_flag("--repair", args_.repair, "Report the data loss from truncating a damaged log");
@@ -583,7 +583,7 @@ class command_line {
         "  crema backup /var/backups/crema-1\n"
         "  crema backup /var/backups/crema-1 --incremental");
 
-    auto& r = add_command(app_, "restore", "Create a data directory from a backup", [this] { return does_.restore(restoring()); });
+    auto& r = add_command(app_, "restore", "Create a data directory from a backup", [this] { return actions_.restore(restoring()); });
     r.add_option("DIR", args_.directory, "The backup")->required();
     r.add_option("--to", args_.restore_to, "The last event to keep: its offset, or a time; by default all")->type_name("SEQ|TIME");
     r.add_flag("--dry-run", args_.dry_run, "Report what would be restored, and write nothing");
@@ -688,8 +688,8 @@ class command_line {
     if (!args_.node_name.empty()) from.flags.push_back({"cluster.node", args_.node_name, "--node"});
     if (!args_.node_listen.empty()) from.flags.push_back({"cluster.listen", args_.node_listen, "--cluster-listen"});
     if (!args_.join.empty()) from.flags.push_back({"cluster.join", CLI::detail::join(args_.join, ","), "--join"});
-    if (!does_.inherited_address.empty()) from.flags.push_back({"http.listen", does_.inherited_address, "LISTEN_FDS"});
-    return config::load(does_.settings(args_.system), from);
+    if (!actions_.inherited_address.empty()) from.flags.push_back({"http.listen", actions_.inherited_address, "LISTEN_FDS"});
+    return config::load(actions_.settings(args_.system), from);
   }
 
   restore_options restoring() const {
@@ -711,11 +711,11 @@ class command_line {
 
   remote node() const { return {args_.url, args_.token, out_, args_.json}; }
 
-  const actions& does_;
+  const actions& actions_;
   std::ostream& out_;
   std::ostream& err_;
-  CLI::App app_{"Serves and operates durable actors: " + CLI::detail::join(does_.systems, ", "), program_name()};
-  std::list<std::vector<std::string>> own_values_;  ///< of each of does_.own_commands
+  CLI::App app_{"Serves and operates durable actors: " + CLI::detail::join(actions_.systems, ", "), program_name()};
+  std::list<std::vector<std::string>> own_values_;  ///< of each of actions_.own_commands
   arguments args_;
   std::vector<CLI::App*> remote_commands_;
   std::function<int()> chosen_;

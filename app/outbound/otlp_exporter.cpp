@@ -252,7 +252,7 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
 
   // What is queued while a batch is tried again waits behind it.
   void go_on() {
-    if (on_its_way_ || ended_) return;
+    if (is_in_flight_ || ended_) return;
     take_new();
     if (!batch_.empty()) return send();
     next_batch();
@@ -282,7 +282,7 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
     for (const auto& s : sources_) all.push_back({s.system, {}});
     for (const auto& q : batch_) all[q.source].spans.push_back(q.what);
     ++tries_;
-    on_its_way_ = true;
+    is_in_flight_ = true;
     request r{.url = settings_.url, .body = otlp_json(from_, all), .trusted = trust_->present()};
     r.time_limit = r.connect_limit = stopping_ ? left_to_stop() : settings_.timeout;
     client_.send(std::move(r), [self = shared_from_this()](const answer& a) { self->on_answer(a); });
@@ -294,7 +294,7 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
 
   void on_answer(const answer& a) {
     if (ended_) return;  // it went with its connection
-    on_its_way_ = false;
+    is_in_flight_ = false;
     const bool taken = a.status >= 200 && a.status < 300;
     if (!taken) failed_posts_.add();
     if (!taken && may_be_tried_again(a.status) && tries_ < settings_.tries_max && !stopping_) return try_again(a);
@@ -343,7 +343,7 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
   std::deque<queued> queue_;
   std::vector<queued> batch_;  // on its way, or to be tried again
   unsigned tries_ = 0;         // of the batch
-  bool on_its_way_ = false;
+  bool is_in_flight_ = false;
   bool stopping_ = false, ended_ = false;
   steady::time_point ends_;
   std::promise<void> all_ended_;

@@ -89,7 +89,7 @@ void node_requests::answer_by(handler h) {
 }
 
 void node_requests::answer(const std::string& node, std::uint64_t number, bool for_leader, node_request asked) {
-  if (for_leader && lead()) {
+  if (for_leader && !leader_is_local()) {
     (void)parts_.send(node, encode(request_kind::not_leading, number));
     return;
   }
@@ -139,7 +139,7 @@ void node_requests::lose(const std::string& node) {
 }
 
 void node_requests::tick() {
-  if (waited_in_vain_ && has_leader()) waited_in_vain_ = false;
+  if (leader_wait_timed_out_ && has_leader()) leader_wait_timed_out_ = false;
   const auto now_ms = parts_.time.steady_ms();
   std::unique_lock lock(mutex_);
   const auto over = waiting_.take_if([&](const waiting& w) {

@@ -35,10 +35,10 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
   explicit node_requests(parts p) : parts_(std::move(p)), waiting_(parts_.seed) {}
 
   // other_nodes
-  bool lead() const override { return parts_.leader() != parts_.node; }
+  bool leader_is_local() const override { return parts_.leader() == parts_.node; }
   bool has_leader() const override { return !parts_.leader().empty(); }
-  bool is_unavailable() const override { return waited_in_vain_ && !has_leader(); }
-  void mark_unavailable() override { waited_in_vain_ = true; }
+  bool is_unavailable() const override { return leader_wait_timed_out_ && !has_leader(); }
+  void mark_unavailable() override { leader_wait_timed_out_ = true; }
   void ask_leader(const node_request& asked, node_responses done) override;
   void ask_all(const node_request& asked, std::function<void(std::vector<node_response>)> done) override;
   void answer_by(handler h) override;
@@ -65,7 +65,7 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
   void receive_response(const std::string& node, std::uint64_t number, node_response a);
 
   const parts parts_;
-  std::atomic<bool> waited_in_vain_ = false;
+  std::atomic<bool> leader_wait_timed_out_ = false;
   std::mutex mutex_;
   open_requests<waiting> waiting_;
   std::mutex handler_mutex_;

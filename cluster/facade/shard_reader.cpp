@@ -445,7 +445,7 @@ class remote_cursor final : public storage::cursor {
     take(calls_.call(encode(question::last_entry, table_).append(key)));
     if (!rest_.done()) return step();
     place_.clear();
-    return stands_ = false;
+    return is_positioned_ = false;
   }
   std::string_view key() const override { return place_; }
   std::string_view value() const override { return value_; }
@@ -458,7 +458,7 @@ class remote_cursor final : public storage::cursor {
     if (!rest_.done()) return step();
     if (behind_it) return fall_off();
     place_ = std::move(key);
-    return stands_ = false;
+    return is_positioned_ = false;
   }
   void take(std::string answer) {
     answer_ = std::move(answer);
@@ -468,11 +468,11 @@ class remote_cursor final : public storage::cursor {
   bool step() {
     place_ = rest_.bytes();
     value_ = rest_.bytes();
-    return stands_ = true;
+    return is_positioned_ = true;
   }
   // To the smallest key behind the last one, so that prev() comes back to that.
   bool fall_off() {
-    if (std::exchange(stands_, false) && place_.size() < storage::max_key_bytes) place_.push_back('\0');
+    if (std::exchange(is_positioned_, false) && place_.size() < storage::max_key_bytes) place_.push_back('\0');
     return false;
   }
 
@@ -482,7 +482,7 @@ class remote_cursor final : public storage::cursor {
   wire::reader rest_{{}};  // of the answer
   std::string place_;      // empty: before the first key
   std::string_view value_;
-  bool stands_ = false, has_more_ = true;
+  bool is_positioned_ = false, has_more_ = true;
   std::uint64_t bytes_wanted_ = first_bytes;
 };
 

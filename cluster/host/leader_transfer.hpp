@@ -28,9 +28,13 @@ class leader_transfer {
   /// What the leader has to do now.
   enum class action : std::uint8_t { wait, probe, ask_raft, finish };
 
-  /// `raft_gives_up`: the transfer has failed if this node still leads this long after asking Raft.
-  leader_transfer(std::vector<replica_id> candidates, std::uint64_t term, instant now, std::chrono::milliseconds raft_gives_up)
-      : candidates_(std::move(candidates)), term_(term), raft_gives_up_(raft_gives_up), since_(now), probed_at_(now - probe_interval) {}
+  /// `transfer_timeout`: the transfer has failed if this node still leads this long after asking Raft.
+  leader_transfer(std::vector<replica_id> candidates, std::uint64_t term, instant now, std::chrono::milliseconds transfer_timeout)
+      : candidates_(std::move(candidates)),
+        term_(term),
+        transfer_timeout_(transfer_timeout),
+        since_(now),
+        probed_at_(now - probe_interval) {}
 
   const std::vector<replica_id>& candidates() const noexcept { return candidates_; }
   /// The number of the latest probe: its time.
@@ -56,7 +60,7 @@ class leader_transfer {
     if (has_asked_raft_) {
       if (raft.leader == successor_) return action::finish;
       if (!leads && raft.leader != 0) return fail(rejection::conflict("Another node was elected meanwhile; try again."));
-      if (now - since_ < (leads ? raft_gives_up_ : election_time_max)) return action::wait;
+      if (now - since_ < (leads ? transfer_timeout_ : election_time_max)) return action::wait;
       return fail(rejection::outcome_unknown("The node did not take over in time"));
     }
     if (!leads) return fail(rejection::stopped("This node is no longer the leader; try again."));
@@ -86,7 +90,7 @@ class leader_transfer {
 
   std::vector<replica_id> candidates_;
   std::uint64_t term_;
-  std::chrono::milliseconds raft_gives_up_;
+  std::chrono::milliseconds transfer_timeout_;
   instant since_, probed_at_;  // since_: the present phase
   replica_id successor_ = 0;
   bool has_asked_raft_ = false;

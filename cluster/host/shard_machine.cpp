@@ -41,7 +41,8 @@ replica_dependencies shard_machine::wire_replica() {
   r.on_read = [this](const read_state& s) {
     lease_.answered(s.read);
     ports_.readers.reads.answer(s.read, s.index);
-    if (replica_->who().voters.size() == 1) steps_again_ = true;  // no message of another voter begins the step that lets the reads go on
+    if (replica_->who().voters.size() == 1)
+      needs_another_step_ = true;  // no message of another voter begins the step that lets the reads go on
   };
   r.on_applying = [this](std::uint64_t index) { ports_.readers.readable_up_to = index; };
   r.on_applied = [this](std::string_view changes) {
@@ -88,7 +89,7 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
   publish();
   broadcast_metadata();
   advance_leaving();
-  return std::exchange(steps_again_, false) ? now : std::min(next_tick_, pacing_.notices_due_at());
+  return std::exchange(needs_another_step_, false) ? now : std::min(next_tick_, pacing_.notices_due_at());
 }
 
 void shard_machine::tick() {

@@ -221,14 +221,14 @@ class shard_machine {
 
   instant now_, next_tick_;
   std::uint64_t ticks_ = 0, raft_messages_ = 0;  // so far
-  bool steps_again_ = false;                     // at once
+  bool needs_another_step_ = false;              // at once
 
   std::optional<bootstrap> bootstrap_;                // until it knows of a cluster
   bool is_forming_ = true;                            // the cluster's first nodes do not all vote yet, or this node cannot tell
   bool has_formed_ = false;                           // as this node's own state says
   std::uint64_t formed_in_term_ = 0;                  // in which this node proposed that the first voters are complete
-  bool has_done_its_part_ = false;                    // once, since it started
-  std::string turned_away_;                           // the last node that could not join
+  bool has_been_ready_ = false;                       // once, since it started
+  std::string last_refused_node_;                     // the last node that could not join
   std::optional<std::uint64_t> checked_declaration_;  // the stored one that this node's was last checked against
 
   bool has_actors_ = false;  // from the step that asks for them until they have ended

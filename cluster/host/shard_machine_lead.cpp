@@ -47,7 +47,7 @@ void shard_machine::take(input::leave& l) {
 void shard_machine::advance_leaving() {
   if (!on_left_ || has_actors_ || hand_over_) return;
   if (replica_->agreement().status().as == role::leader && !std::exchange(has_retried_leaving_, true)) {
-    steps_again_ = true;
+    needs_another_step_ = true;
     return begin_transfer(candidates());
   }
   std::exchange(on_left_, [] {})();
@@ -127,8 +127,8 @@ bool shard_machine::defers_to_stored_declaration() {
 // Replaces a transfer that is still probing.
 void shard_machine::begin_transfer(std::vector<replica_id> candidates, membership::answer done) {
   if (hand_over_) hand_over_->done(rejection::conflict("Another leadership transfer has started; try again."));
-  const auto raft_gives_up = (settings_.replica.consensus.election_ticks + 2) * tick_interval;
-  hand_over_ = {{std::move(candidates), replica_->agreement().status().term, now_, raft_gives_up}, std::move(done)};
+  const auto transfer_timeout = (settings_.replica.consensus.election_ticks + 2) * tick_interval;
+  hand_over_ = {{std::move(candidates), replica_->agreement().status().term, now_, transfer_timeout}, std::move(done)};
 }
 
 void shard_machine::advance_transfer() {

@@ -79,7 +79,7 @@ void shard_machine::announce() {
 
 void shard_machine::consider(const announcement& a) {
   if (a.name != settings_.node && peers_.joins_only_itself()) {
-    if (std::exchange(turned_away_, a.name) != a.name)
+    if (std::exchange(last_refused_node_, a.name) != a.name)
       telemetry::log(telemetry::level::error,
                      "a node cannot join, as cluster.join names only this node; restart this one with the addresses of all nodes",
                      {{"node", a.name}});
@@ -172,12 +172,12 @@ bool shard_machine::takes_requests() {
   if (is_forming_ || own == view.nodes.end() || view.drained.contains(settings_.node)) return false;
   const bool votes = view.is_voter(settings_.node);
   if (view.replicas == 0) return votes;
-  if (has_done_its_part_) return true;
+  if (has_been_ready_) return true;
   // A rolling restart waits for this. So after a start it is not ready while a shard lacks its vote.
   const auto placed = replica_placement{settings_.placement.shard, view.replicas}.among(view.nodes, view.drained);
   const auto voters = std::ranges::count_if(view.nodes, [&](const auto& n) { return view.is_voter(n.first); });
   const bool is_missed = voters < std::ssize(placed) && std::ranges::count(placed, settings_.node) > 0;
-  return has_done_its_part_ = own->second.address == peers_.own_address() && (votes ? ports_.readers.has_replica.load() : !is_missed);
+  return has_been_ready_ = own->second.address == peers_.own_address() && (votes ? ports_.readers.has_replica.load() : !is_missed);
 }
 
 void shard_machine::check_declaration() {

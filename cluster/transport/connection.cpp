@@ -106,7 +106,7 @@ void connection::begin_frames() {
 void connection::set_connection_handler(std::shared_ptr<connection_handler> user, std::chrono::milliseconds silence_max) {
   user_ = std::move(user);
   silence_max_ = silence_max;
-  unheard_ticks_ = 0;
+  idle_ticks_ = 0;
   watch();
 }
 
@@ -128,7 +128,7 @@ void connection::take_frames() {
       const auto f = frames_.next();
       if (!f) return read();
       if (!refused_because_.empty()) continue;
-      unheard_ticks_ = 0;
+      idle_ticks_ = 0;
       take(*f);
     }
   } catch (const decode_error& e) { close(e.what()); }
@@ -182,7 +182,7 @@ void connection::watch() {
   ticks_.expires_after(silence_max_ / ticks_of_silence);
   ticks_.async_wait([self = shared_from_this()](const error_code& e) {
     if (e || self->closed()) return;
-    if (self->reading_ && ++self->unheard_ticks_ == ticks_of_silence)
+    if (self->reading_ && ++self->idle_ticks_ == ticks_of_silence)
       return self->close("no answer for " + std::to_string(self->silence_max_.count()) + " ms");
     self->watch();
     const auto user = self->user_;

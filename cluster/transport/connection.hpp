@@ -99,7 +99,7 @@ class connection : public std::enable_shared_from_this<connection> {
   const std::shared_ptr<net::ssl::context> context_;
   std::optional<net::ssl::stream<tcp::socket&>> tls_;
   std::chrono::milliseconds silence_max_;
-  int unheard_ticks_ = 0;                     // while it was reading, since the last frame
+  int idle_ticks_ = 0;                        // while it was reading, since the last frame
   std::shared_ptr<connection_handler> user_;  // none: closed
 
   frame_reader frames_;

@@ -25,8 +25,8 @@ class other_nodes {
  public:
   virtual ~other_nodes() = default;
 
-  /// Whether another node leads, or none does.
-  virtual bool lead() const = 0;
+  /// Whether this node is the leader.
+  virtual bool leader_is_local() const = 0;
   /// Whether this node knows the leader.
   virtual bool has_leader() const { return true; }
   /// Whether a request timed out waiting for a leader, and none has been known since. Requests to all shards do not wait for this one

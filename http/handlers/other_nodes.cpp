@@ -138,7 +138,7 @@ operation_plan ask_for_fault(const site& s, node_request asked) {
 result<json> add_where_this_node_leads(system_facade& facade, const json& fields) {
   result<json> added(rejection::conflict("This node leads no shard, so this fault would never fire; send it to a node that leads one."));
   for (std::size_t shard = 0; shard < count_shards(facade); ++shard)
-    if (!facade.shard(shard).others()->lead()) added = facade.shard(shard).add_fault(fields);
+    if (facade.shard(shard).others()->leader_is_local()) added = facade.shard(shard).add_fault(fields);
   return added;
 }
 
@@ -167,7 +167,7 @@ json spans_in(const json& document) {
 
 bool is_handled_remotely(const system_facade& facade, const request& r) {
   const auto* const others = facade.others();
-  return others != nullptr && !r.from_node && others->lead();
+  return others != nullptr && !r.from_node && !others->leader_is_local();
 }
 
 response show_spans(const json& found, const request& r) {

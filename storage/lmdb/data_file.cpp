@@ -289,7 +289,7 @@ void zero_padding::map(int file, int flags, std::uint64_t from) const {
     check(errno, "map the data file");
 }
 
-preallocation::preallocation(int file, const limits& l) : file_(file), limits_(l), used_at_all_(l.step_bytes > 0 && can_reserve(file)) {
+preallocation::preallocation(int file, const limits& l) : file_(file), limits_(l), is_enabled_(l.step_bytes > 0 && can_reserve(file)) {
   constexpr std::uint64_t block_bytes = 512;  // stat's, whatever the file system's
   struct stat found {};
   if (fstat(file_, &found) == 0 && static_cast<std::uint64_t>(found.st_blocks) * block_bytes > static_cast<std::uint64_t>(found.st_size))
@@ -301,7 +301,7 @@ preallocation::~preallocation() {
 }
 
 void preallocation::look(std::uint64_t used_bytes) noexcept try {
-  if (!used_at_all_) return;
+  if (!is_enabled_) return;
   const std::lock_guard guard(mutex_);
   const auto wanted = std::min(used_bytes + limits_.step_bytes, limits_.file_bytes_max);
   const auto from = std::max(used_bytes, end_.load());

@@ -135,7 +135,7 @@ class preallocation {
 
   const int file_;
   const limits limits_;
-  const bool used_at_all_;             // there is a step, and the file system can reserve
+  const bool is_enabled_;              // there is a step, and the file system can reserve
   std::mutex mutex_;                   // serializes look()
   std::atomic<std::uint64_t> end_{0};  // of the blocks reserved, from the file's beginning
   std::atomic<bool> has_capacity_{true};

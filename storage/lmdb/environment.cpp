@@ -351,7 +351,7 @@ bool environment::has_ended() const noexcept {
 
 // After the first commit the store may hold acknowledged data, so it must never be recreated.
 void environment::mark_verified() try {
-  const std::lock_guard guard(noting_);
+  const std::lock_guard guard(marker_mutex_);
   if (noted_whole_) return;
   write_contents(directory_, {false, directory_state::whole, {}});
   noted_whole_ = true;

@@ -94,7 +94,7 @@ class environment {
   std::atomic<bool> in_doubt_ = false;  // the data may be inconsistent: no writes before accept()
   std::atomic<bool> marked_open_ = false;
 
-  std::mutex noting_;  // serializes marking the directory as complete
+  std::mutex marker_mutex_;  // serializes marking the directory as complete
   std::atomic<bool> noted_whole_ = false;
 };
 

@@ -96,7 +96,7 @@ class segment_supply {
       if (keeps_spent_) return;
       try_again_ = true;  // these need no room
       spent_.insert(spent_.end(), spent.begin(), spent.end());
-      while (!options_.ahead && spent_.size() > spent_max) let_go_of_one(lock);
+      while (!options_.ahead && spent_.size() > spent_max) remove_oldest_spent(lock);
     }
     changed_.notify_all();
   }
@@ -128,7 +128,7 @@ class segment_supply {
         if (!ready_ && try_again_)
           make_ready(lock);
         else
-          let_go_of_one(lock);
+          remove_oldest_spent(lock);
       } catch (const storage_error&) { try_again_ = false; }  // take() tries again, and throws
     }
   }
@@ -163,7 +163,7 @@ class segment_supply {
     if (failure) std::rethrow_exception(failure);
   }
 
-  void let_go_of_one(std::unique_lock<std::mutex>& lock) {
+  void remove_oldest_spent(std::unique_lock<std::mutex>& lock) {
     const auto spent = std::move(spent_.front());
     spent_.pop_front();
     working_ = true;
@@ -254,7 +254,7 @@ class segmented_log final : public write_ahead_log {
       auto& upto = released_[shard];
       upto = std::max(upto, index);
     }
-    let_go();
+    drop_released_segments();
   }
 
   void retain_after(std::uint16_t shard, std::uint64_t index, std::uint64_t bytes_max) override {
@@ -284,7 +284,7 @@ class segmented_log final : public write_ahead_log {
   bool has_capacity() const noexcept override { return !supply_ || supply_->has_capacity(); }
   void reclaim_space() noexcept override try {
     if (!supply_) return;
-    let_go();
+    drop_released_segments();
     supply_->reclaim_space();
   } catch (const std::exception&) {  // the next segment says what is wrong
   }
@@ -376,18 +376,18 @@ class segmented_log final : public write_ahead_log {
 
   void go_to_next_segment() {
     make_durable();
-    let_go();  // on a full disk, a retained segment becomes the next one
+    drop_released_segments();  // on a full disk, a retained segment becomes the next one
     file_ = supply_->take();
     {
       const std::lock_guard guard(mutex_);
       segments_.push_back({end_.segment + 1, segment_head_bytes, {}});
       end_ = {end_.segment + 1, segment_head_bytes};
     }
-    let_go();
+    drop_released_segments();
   }
 
   // Drops released segments, oldest first, except the retained ones.
-  void let_go() {
+  void drop_released_segments() {
     if (!supply_) return;
     const auto missing = options_.retention_free_bytes_min - std::min(options_.retention_free_bytes_min, bytes_free(directory_));
     std::vector<fs::path> spent;

@@ -121,7 +121,7 @@ void flusher::look(bool at_once) {
 // This may free the old memtables, which must not happen while others wait for the pointer.
 void flusher::set_now(in_memory next) {
   auto made = std::make_shared<const in_memory>(std::move(next));
-  const std::lock_guard guard(pointing_);
+  const std::lock_guard guard(pointer_mutex_);
   now_.swap(made);
 }
 

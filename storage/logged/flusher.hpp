@@ -58,7 +58,7 @@ class flusher {
 
   /// Any thread.
   std::shared_ptr<const in_memory> now() const {
-    const std::lock_guard guard(pointing_);
+    const std::lock_guard guard(pointer_mutex_);
     return now_;
   }
   std::uint64_t memory_bytes() const noexcept { return memory_bytes_.load(std::memory_order_relaxed); }
@@ -106,7 +106,7 @@ class flusher {
   const std::uint64_t log_id_;
   const logged_options options_;
   // Held only to copy the pointer. This standard library's atomic shared_ptr has a data race.
-  mutable std::mutex pointing_;
+  mutable std::mutex pointer_mutex_;
   std::shared_ptr<const in_memory> now_;
   std::atomic<std::uint64_t> memory_bytes_{0};
   std::atomic<std::uint64_t> flushed_bytes_{0};

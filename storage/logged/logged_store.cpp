@@ -312,14 +312,14 @@ class logged_store final : public replica_store {
         options_(options),
         memory_(state_, log_, log_id, std::move(active), options),
         own_order_(*log_, memory_, options.skips_log),
-        stands_alone_(order == nullptr),
-        committing_{stands_alone_ ? own_order_ : *order, memory_} {}
+        is_standalone_(order == nullptr),
+        committing_{is_standalone_ ? own_order_ : *order, memory_} {}
 
   // Every acknowledged change is in the log. If this flush fails, the next open replays it.
   ~logged_store() override {
     if (options_.log.read_only || !state_->integrity_warning().empty() || (!own_order_.noted() && memory_.now()->active->empty())) return;
     try {
-      memory_.close(stands_alone_);
+      memory_.close(is_standalone_);
     } catch (const std::exception&) {}
   }
 
@@ -357,7 +357,7 @@ class logged_store final : public replica_store {
     }
   }
   void update_copy(const fs::path& directory, const std::stop_token& stop) const override {
-    if (!stands_alone_)
+    if (!is_standalone_)
       throw storage_error(storage_errc::unsupported, "The log of a replica can contain uncommitted entries; make a full copy.");
     std::error_code error;
     if (!fs::exists(directory, error) || fs::is_empty(directory, error))
@@ -417,7 +417,7 @@ class logged_store final : public replica_store {
   const logged_options options_;
   flusher memory_;
   own_order own_order_;
-  const bool stands_alone_;
+  const bool is_standalone_;
   committing committing_;
 };
 

@@ -99,7 +99,7 @@ class joined_shards {
   void take(journal_record r, shard_id from, const result_callback& give) {
     last_ = r.at;
     if (r.arrived_from) {  // it comes from there with its sender's record
-      auto& sent = way_[{*r.arrived_from, from, r.subject.context}];
+      auto& sent = in_transit_[{*r.arrived_from, from, r.subject.context}];
       while (!sent.empty() && sent.front().before <= r.messages.back().first_id) sent.pop_front();
     }
     std::erase_if(r.consumed, [](const outbox_ref& c) { return destination_shard(c.where).has_value(); });
@@ -142,7 +142,7 @@ class joined_shards {
       move(m);
       if (!m.timer_name.empty()) timers_[{from, before}] = m.ref.where;
       if (!to) continue;
-      way_[{from, *to, m.to.context}].push_back({before, m});
+      in_transit_[{from, *to, m.to.context}].push_back({before, m});
       r.consumed.push_back(m.ref);
     }
     if (r.held)
@@ -155,7 +155,7 @@ class joined_shards {
 
   // After the last record: emits the messages that were in transit between shards.
   void finish(const result_callback& give) {
-    for (auto& [lane, sent] : way_) {
+    for (auto& [lane, sent] : in_transit_) {
       if (sent.empty()) continue;
       journal_record r;
       r.sequence = next_++;
@@ -174,7 +174,7 @@ class joined_shards {
     std::uint64_t before = 0, now = 0;  // sequences
     std::uint16_t partition = 0;
   };
-  struct on_its_way {
+  struct sent_message {
     message_id before;
     stored_message what;
   };
@@ -187,9 +187,9 @@ class joined_shards {
 
   const std::uint16_t partitions_;
   spill_memory memory_;
-  std::pmr::vector<std::pmr::deque<place>> places_;                                      // by shard, in order
-  std::map<std::tuple<shard_id, shard_id, std::uint16_t>, std::deque<on_its_way>> way_;  // from, to, context
-  std::pmr::map<std::pair<shard_id, message_id>, lane> timers_{memory_.resource()};      // the new lanes of those with a name
+  std::pmr::vector<std::pmr::deque<place>> places_;                                               // by shard, in order
+  std::map<std::tuple<shard_id, shard_id, std::uint16_t>, std::deque<sent_message>> in_transit_;  // from, to, context
+  std::pmr::map<std::pair<shard_id, message_id>, lane> timers_{memory_.resource()};               // the new lanes of those with a name
   std::uint64_t next_ = 1;
   timestamp last_;
 };

@@ -52,9 +52,9 @@ class aggregates_check final : public rows_check {
     for (const auto& [who, a] : aggregates_) complete(who, a);
     aggregates_.clear();
     first_walk_ = false;
-    if (put_off_.empty()) return false;
-    now_ = put_off_.back();
-    put_off_.pop_back();
+    if (deferred_.empty()) return false;
+    now_ = deferred_.back();
+    deferred_.pop_back();
     return true;
   }
 
@@ -103,7 +103,7 @@ class aggregates_check final : public rows_check {
     share other{now_.bits + 1, now_.ending | std::size_t{1} << now_.bits, std::max(now_.from, at + 1)};
     ++now_.bits;
     erase_if(aggregates_, [&](const auto& a) { return other.has(name_hash{}(a.first)); });
-    put_off_.push_back(other);
+    deferred_.push_back(other);
   }
 
   void complete(const name& who, const aggregate& a) {
@@ -206,7 +206,7 @@ class aggregates_check final : public rows_check {
   const std::size_t aggregates_max_;
   bool first_walk_ = true;
   share now_;
-  std::vector<share> put_off_;
+  std::vector<share> deferred_;
   boost::unordered_flat_map<name, aggregate, name_hash> aggregates_;
 };
 

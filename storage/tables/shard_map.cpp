@@ -59,7 +59,7 @@ void shard_map::record_highest_old(const snapshot& now) const {
 shard_id shard_map::of(std::uint16_t context, std::uint64_t id) const {
   const auto by_number = shard_of(id, shards_);
   if (!is_old(context, id)) return by_number;
-  if (has_loaded_) return learnt_.numbers[context][id] == 0 ? by_number : learnt_.numbers[context][id] - 1U;
+  if (has_loaded_) return loaded_.numbers[context][id] == 0 ? by_number : loaded_.numbers[context][id] - 1U;
   for (shard_id shard = 0; shard < shards_; ++shard)
     if (has_bit(state_of_(shard).read()->get(table::meta, shard_map_note_key(contexts_[context], id)).value_or(""), id % numbers_in_note))
       return shard;
@@ -70,8 +70,8 @@ shard_id shard_map::of_request(std::uint16_t context, const idempotency_key& key
   const auto by_key = shard_of_key(key, shards_);
   if (allocated_before(context) == 0) return by_key;
   if (has_loaded_) {
-    const auto found = learnt_.keys.find(as_bytes(key.key));
-    return found == learnt_.keys.end() ? by_key : found->second;
+    const auto found = loaded_.keys.find(as_bytes(key.key));
+    return found == loaded_.keys.end() ? by_key : found->second;
   }
   for (shard_id shard = 0; shard < shards_; ++shard)
     if (state_of_(shard).read()->get(table::meta, shard_map_note_key(as_bytes(key.key)))) return shard;
@@ -161,8 +161,8 @@ void shard_map::learn(std::string_view listed) {
     const auto key = in.take(sizeof idempotency_key::key);
     found.keys.emplace(key, static_cast<shard_id>(in.varint()));
   }
-  learnt_ = std::move(found);
-  for (std::size_t context = 0; context < learnt_.numbers.size(); ++context) allocated_before_[context] = learnt_.numbers[context].size();
+  loaded_ = std::move(found);
+  for (std::size_t context = 0; context < loaded_.numbers.size(); ++context) allocated_before_[context] = loaded_.numbers[context].size();
   has_loaded_ = true;
 }
 

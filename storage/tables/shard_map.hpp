@@ -69,7 +69,7 @@ class shard_map {
   const shard_id shards_;
   const std::vector<stored_id> contexts_;                             // by index
   mutable std::vector<std::atomic<std::uint64_t>> allocated_before_;  // by context: the highest number that is old, + 1; 0: not known yet
-  restored_placement learnt_;
+  restored_placement loaded_;
   std::atomic<bool> has_loaded_{false};
 };
 

@@ -76,8 +76,8 @@ struct three_nodes {
 
 TEST_CASE("node requests: given a remote leader, then the leader responds once") {
   three_nodes all;
-  CHECK(all.nodes["n1"]->lead());
-  CHECK_FALSE(all.nodes["n2"]->lead());
+  CHECK_FALSE(all.nodes["n1"]->leader_is_local());
+  CHECK(all.nodes["n2"]->leader_is_local());
   const auto t = all.ask_leader("n1");
   CHECK(t->times == 0);
   all.deliver();

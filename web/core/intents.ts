@@ -133,7 +133,7 @@ async function untilItsEnd<T>(intent: Intent, send: Send<T>, given: AbortSignal,
     }
     if (outcome === "not-done") outcome = answer.outcome;
     const isUnknown = outcome === "unknown";
-    const goesOn = answer.isOfTheWay && (isUnknown || isWorthAnotherTry(answer, tries));
+    const goesOn = answer.isTransient && (isUnknown || isWorthAnotherTry(answer, tries));
     keep([...without(intent), ...(goesOn || isUnknown ? [{ ...intent, outcome }] : [])]);
     if (!goesOn) throw withOutcome(answer, outcome);
     if (isUnknown) onUnknown();

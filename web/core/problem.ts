@@ -19,7 +19,7 @@ export class Problem extends Error {
     super(message);
   }
   /** No response, or one from a proxy: a retry may succeed. */
-  get isOfTheWay(): boolean {
+  get isTransient(): boolean {
     return this.status === 0 || this.status === 503 || (this.status >= 500 && this.kind === undefined);
   }
 }

@@ -21,7 +21,7 @@ const VIEWS_FOLLOW_MS = 1000; // views are built a moment after the events, so t
 const PARTIAL_EVERY_MS = 2000; // no events come while a shard is missing
 
 /** It says nothing about the data, unlike "not found" or "forbidden". */
-const isFailure = ({ status, isOfTheWay }: Problem) => isOfTheWay || status === 429 || status >= 500;
+const isFailure = ({ status, isTransient }: Problem) => isTransient || status === 429 || status >= 500;
 
 export class Reading<T> implements Source {
   private readonly reads = throttled(() => void this.load(), AT_MOST_EVERY_MS);
@@ -101,6 +101,6 @@ export class Reading<T> implements Source {
     this.shown.value = next;
     updateFreshness();
     clearTimeout(this.retry);
-    if (next.problem?.isOfTheWay) this.retry = setTimeout(() => this.again(), next.problem.retryAfterMs ?? 1000);
+    if (next.problem?.isTransient) this.retry = setTimeout(() => this.again(), next.problem.retryAfterMs ?? 1000);
   }
 }

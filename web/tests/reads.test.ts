@@ -14,7 +14,7 @@ test("a read that nobody answers ends as if the connection had failed, so that i
   t.mock.method(AbortSignal, "timeout", () => limit.signal);
   const asked = read("/orders/1");
   limit.abort(new DOMException("", "TimeoutError"));
-  await assert.rejects(asked, { status: 0, isOfTheWay: true });
+  await assert.rejects(asked, { status: 0, isTransient: true });
 });
 
 test("who gives up a read is told his own reason", async () => {

@@ -16,7 +16,7 @@ async function signIn({ token }: Values): Promise<void> {
   try {
     await signInWithToken(String(token).trim());
   } catch (why) {
-    if (!(why instanceof Problem) || why.isOfTheWay) throw why;
+    if (!(why instanceof Problem) || why.isTransient) throw why;
     throw new Problem(why.status, say("tokenRefused", { why: why.message }), "token");
   }
 }

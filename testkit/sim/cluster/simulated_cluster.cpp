@@ -211,7 +211,7 @@ bool simulated_cluster::take_step(machine& m, testing::rng& schedule, std::uint6
 simulated_cluster::machine* simulated_cluster::leader(shard_id shard) {
   for (auto& m : machines_)
     if (auto& s = m.seats[shard];
-        s.runs && s.actors.node().runs() && m.member->host(shard).leads() && !m.member->facade().shard(shard).others()->lead())
+        s.runs && s.actors.node().runs() && m.member->host(shard).leads() && m.member->facade().shard(shard).others()->leader_is_local())
       return &m;
   return nullptr;
 }

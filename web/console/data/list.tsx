@@ -90,7 +90,7 @@ export class RowPages {
   private fail(page: number, why: unknown): void {
     const problem = asProblem(why);
     this.problem.value = problem;
-    if (problem.isOfTheWay)
+    if (problem.isTransient)
       setTimeout(() => this.wanted.includes(page) && void this.load(page), problem.retryAfterMs ?? 1000);
   }
 

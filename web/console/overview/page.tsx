@@ -156,7 +156,7 @@ function State() {
     books: books.value.data,
     services: calls.value.data?.services,
   });
-  const unseen = parts.map(part => part.value.problem).find(why => why && !why.isOfTheWay);
+  const unseen = parts.map(part => part.value.problem).find(why => why && !why.isTransient);
   return (
     <>
       {wrong.length > 0 && <Wrongs all={wrong} />}
