@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/process/assertion.hpp"
 #include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/store.hpp"
@@ -186,6 +187,7 @@ void journal::publish(batch& b) {
   for (auto& s : b.steps)
     if (s.record) done->records.push_back(std::move(s.record));
   done->next = done->records.empty() ? done->previous : done->records.back()->sequence + done->records.back()->width();
+  assert_that(done->records.empty() || done->records.front()->sequence >= done->previous, "records become durable in order");
   durable_.store(done->next, std::memory_order_release);
 
   for (const bool deferrable : {false, true}) {

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/process/assertion.hpp"
 #include "base/process/c_deleter.hpp"
 #include "base/process/process.hpp"
 #include "base/text/program_name.hpp"
@@ -370,6 +371,7 @@ class segmented_log final : public write_ahead_log {
                                         {id_, end_.segment}, end_.offset);
     file_->write(end_.offset, {{head.data(), head.size()}, stored, fill.substr(0, bytes - entry_head_bytes - stored.size())});
     const std::lock_guard guard(mutex_);
+    assert_that(segments_.back().number == end_.segment, "entries are appended only to the last segment");
     segments_.back().end = end_.offset += bytes;
     if (entry.kind != entry_kind::note) segments_.back().last[entry.shard] = entry.index;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/process/assertion.hpp"
 #include "base/process/process.hpp"
 #include "base/text/program_name.hpp"
 #include "storage/write_set.hpp"
@@ -104,13 +105,14 @@ void flusher::refuse() const {
 void flusher::take(std::uint64_t number, std::string_view changes) {
   const std::lock_guard guard(changing_);
   const auto present = now();
+  assert_that(number > present->active->published(), "commits are applied once, in the order of the log");
   present->active->insert_all(changes, number);
   present->active->publish(number);
   memory_bytes_.store(present->bytes(), std::memory_order_relaxed);
 }
 
 void flusher::look(bool at_once) {
-  const bool due = quarantine_segments(at_once);
+  const bool due = rotate_memtable(at_once);
   if (thread_.joinable()) {
     if (due) changed_.notify_all();
   } else if (now()->flushing && !no_capacity_ && !failed_) {  // also one that found no room before
@@ -125,7 +127,7 @@ void flusher::set_now(in_memory next) {
   now_.swap(made);
 }
 
-bool flusher::quarantine_segments(bool at_once) {
+bool flusher::rotate_memtable(bool at_once) {
   const std::scoped_lock guard(changing_, mutex_);
   const auto present = now();
   if (at_once) std::exchange(pool_, std::make_shared<chunk_pool>())->keep({});  // it goes with the last memtable that uses it
@@ -187,7 +189,7 @@ void flusher::work() {
       if (stopping_) return;
     }
     flush();
-    (void)quarantine_segments(false);  // what has come meanwhile
+    (void)rotate_memtable(false);  // what has come meanwhile
   }
 }
 
@@ -204,6 +206,7 @@ void flusher::flush() {
     const std::scoped_lock guard(changing_, mutex_);
     flushed_bytes_.fetch_add(present->flushing->bytes(), std::memory_order_relaxed);
     last_flush_ = std::chrono::steady_clock::now() - flush_began_;
+    assert_that(now()->active == present->active, "the active memtable is not replaced during a flush");
     set_now({present->active, nullptr});
     memory_bytes_.store(present->active->bytes(), std::memory_order_relaxed);
   }

@@ -90,7 +90,7 @@ class flusher {
  private:
   void work();
   void stop();
-  bool quarantine_segments(bool at_once);
+  bool rotate_memtable(bool at_once);
   void flush();
   void set_now(in_memory next);
   void write_state(const memtable& what, bool closed) const;
