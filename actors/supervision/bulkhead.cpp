@@ -148,10 +148,10 @@ class bulkhead : public supervisor {
       return refuse(q, too_many_waiting());
     }
     auto& queue = continues_work ? continued_ : new_;
-    enqueue(queue, std::move(q));
+    add_to_queue(queue, std::move(q));
   }
 
-  void enqueue(ask_queue& queue, queued_ask q) {
+  void add_to_queue(ask_queue& queue, queued_ask q) {
     queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q) / 1000 + 1);
     q.has_waited = true;
     queue.push_back(std::move(q));
@@ -162,7 +162,7 @@ class bulkhead : public supervisor {
   // Holds the ask if the partition will be back in time.
   void await_restart(queued_ask q, std::size_t p, std::int64_t now_us) {
     auto& restart = restarts_[p];
-    if (restart.at_ms * 1000 < latest_start_us(q) && queued() < settings_.queued_max) return enqueue(restart.waiting, std::move(q));
+    if (restart.at_ms * 1000 < latest_start_us(q) && queued() < settings_.queued_max) return add_to_queue(restart.waiting, std::move(q));
     refuse(q, rejection::overloaded("'" + context_.name + "/" + children()[p].name + "' has crashed, and waits to be restarted.",
                                     std::max<std::int64_t>(1, restart.at_ms - now_us / 1000)));
   }
