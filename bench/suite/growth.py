@@ -12,9 +12,3 @@ def seconds_at(samples, orders):
 def throughput(samples, begin, end):
     """Orders per second between two order counts."""
     return (end - begin) / (seconds_at(samples, end) - seconds_at(samples, begin))
-
-
-def cost_curve(samples, total, steps):
-    """[(orders stored, µs per order)] for `steps` equal intervals."""
-    edges = [total * n // steps for n in range(steps + 1)]
-    return [(end, 1e6 / throughput(samples, max(begin, samples[0][1]), end)) for begin, end in zip(edges, edges[1:])]

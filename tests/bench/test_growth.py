@@ -1,6 +1,6 @@
 import pytest
 
-from suite.growth import cost_curve, seconds_at, throughput
+from suite.growth import seconds_at, throughput
 
 # 100 orders a second for 10 s, then 50 a second for 10 s.
 SLOWER = [(0.0, 0), (5.0, 500), (10.0, 1000), (20.0, 1500)]
@@ -21,7 +21,3 @@ def test_throughput_between_two_counts():
 def test_counts_outside_are_an_error():
     with pytest.raises(ValueError, match="2000"):
         seconds_at(SLOWER, 2000)
-
-
-def test_the_curve_tells_what_an_order_costs_in_each_part():
-    assert cost_curve(SLOWER, 1500, 3) == [(500, 10_000), (1000, 10_000), (1500, 20_000)]

@@ -1,4 +1,4 @@
-"""Throughput and latency of POST /orders over the number of connections: for the charts, no goal."""
+"""Throughput and latency of POST /orders over the number of connections. It has no goal."""
 
 from suite.figures import Metric, RowResult
 from suite.load import measure as run

@@ -6,13 +6,12 @@ import time
 import crema
 
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_least, at_most
-from suite.growth import cost_curve, throughput
+from suite.growth import throughput
 from suite.load import Wrk, faultless
 from suite.servers import node
 
 ORDERS, WINDOW = 1_000_000, 100_000
 SAMPLE_S = 0.25
-CURVE_STEPS = 20
 PARTS = ("orders", "payments", "drinks", "mypages", "orderinfos", "salePages")
 
 
@@ -71,7 +70,7 @@ def measure_growth(bench):
         Metric(f"last {window:,}", "/s", [last]),
         Metric("p99 of all", "ms", [g["load"].p99_ms]),
         Metric("maximum latency", "ms", [g["load"].max_ms]),
-    ], detail={"curve": cost_curve(samples, wanted, CURVE_STEPS)})
+    ])
 
 
 def measure_disk(bench):

@@ -81,4 +81,4 @@ def measure(bench):
         Metric(f"p99 at {top['customers']:,}", "s", [top["p99_ms"] / 1000]),
         Metric(f"errors at {top['customers']:,}", "", [top["errors"]], at_most(0)),
         Metric(f"orders at {top['customers']:,}", "/s", [top["per_second"]]),
-    ], notes=notes, detail={"curve": curve})
+    ], notes=notes)
