@@ -12,6 +12,8 @@
 #include <string>
 #include <thread>
 
+#include "base/process/assertion.hpp"
+
 namespace crema::process::crash_report_test {
 
 using Catch::Contains;
@@ -57,6 +59,15 @@ TEST_CASE("crash report: an uncaught exception prints its message and the functi
   const auto ended = crash_with(throw_uncaught);
   CHECK(WTERMSIG(ended.status) == SIGABRT);
   CHECK_THAT(ended.output, Contains("out of beans") && Contains("crash_report_test::throw_uncaught"));
+}
+
+TEST_CASE("crash report: a failed assertion names its invariant and ends the process, also in a release build") {
+  const auto ended = crash_with([] {
+    assert_that(true, "water is wet");
+    assert_that(false, "coffee is hot");
+  });
+  CHECK(WTERMSIG(ended.status) == SIGABRT);
+  CHECK_THAT(ended.output, Contains("report this as a defect: coffee is hot") && !Contains("water"));
 }
 
 TEST_CASE("crash report: the process ends even if standard error is a full pipe") {
