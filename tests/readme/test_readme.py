@@ -1,33 +1,73 @@
-"""Runs the commands in README.md (tests/support/terminal.py)."""
+"""Runs the transcripts of README.md with the real run.sh. No command is repeated, so the page must show every wait that it needs."""
 
 import contextlib
-
-import pytest
-import requests
+import os
+import signal
+import subprocess
 
 import sandbox
-from crema import BINARY, REPOSITORY
+from crema import BINARY, REPOSITORY, STOP_DEADLINE_S, free_port, wait_until
 from terminal import Terminal, typed_in
 
-README = REPOSITORY / "README.md"
+START_DEADLINE_S = 90  # three nodes on a busy machine
 
 
-@pytest.fixture
-def terminal(tmp_path):
-    sandbox.program()  # built before a node's start is timed
-    made = Terminal(tmp_path)
-    provider = made.environment["CREMA_SANDBOX_LISTEN"] = made.here("127.0.0.1:8090")
-    run = tmp_path / "run.sh"  # the equivalent of `./run.sh --payments NAME` after the build
-    run.write_text(f'#!/bin/sh\nexec {REPOSITORY}/tools/with-payments.sh "$2" data http://{made.address} -- {BINARY.resolve()} serve\n')
-    run.chmod(0o755)
-    yield made
-    made.close()
-    with contextlib.suppress(requests.ConnectionError):
-        requests.post(f"http://{provider}/sandbox/stop", timeout=10)
+def three_consecutive_ports():
+    """Returns the first."""
+    while True:
+        first, _, last = (free_port() for _ in range(3))
+        if last == first + 2:
+            return first
 
 
-def test_what_is_typed_prints_what_is_shown(terminal):
-    typed = typed_in(README.read_text(encoding="utf-8"))
-    assert len(typed) > 8
-    for command, shown in typed:
-        terminal.type(command, shown)
+class Checkout(Terminal):
+    """A checkout that is already built, and whose scripts use free ports."""
+
+    def __init__(self, directory):
+        super().__init__(directory)
+        http, peers = three_consecutive_ports(), three_consecutive_ports()
+        self.ports = {str(usual + i): str(own + i) for usual, own in ((8080, http), (7000, peers)) for i in range(-1, 3)} | {"8090": str(free_port())}
+        self.environment.update(CREMA_HTTP__LISTEN=f"127.0.0.1:{http}", CREMA_URL=f"http://127.0.0.1:{http}")
+        for folder in ("tools", "build/release"):
+            (directory / folder).mkdir(parents=True)
+        for name, target in {"build/release/crema": BINARY.resolve(), "config": REPOSITORY / "config", "docs": REPOSITORY / "docs"}.items():
+            (directory / name).symlink_to(target)
+        built = {"install-deps.sh": "", "build.sh": "", "build-sandbox.sh": f"echo '{sandbox.program()}'"}
+        for script in (REPOSITORY / "run.sh", *REPOSITORY.glob("tools/*.sh")):
+            copy = directory / script.relative_to(REPOSITORY)
+            copy.write_text(f"#!/bin/sh\n{built[script.name]}\n" if script.name in built else self.here(script.read_text(encoding="utf-8")), encoding="utf-8")
+            copy.chmod(0o755)
+
+    def type(self, command, shown):
+        if command.startswith("PATH="):
+            self.environment["PATH"] = subprocess.check_output(["bash", "-c", f'{command}; printf %s "$PATH"'], cwd=self.directory, text=True)
+        elif command.startswith("./run.sh"):
+            self.serve(command, shown)
+        else:
+            differs = self.run(self.here(command), self.here(shown))
+            assert differs is None, differs
+
+    def serve(self, command, shown):
+        """Stops what runs in the first terminal, and waits until run.sh invites the reader to use the other one."""
+        if self.nodes:
+            self.nodes[-1].terminate()
+            self.nodes[-1].wait(STOP_DEADLINE_S)
+        with open(self.output, "wb") as out:
+            self.nodes.append(subprocess.Popen(["bash", "-c", f"exec {command}"], cwd=self.directory, env=self.environment, stdout=out, stderr=out,
+                                               start_new_session=True))
+        wait_until(lambda: "another terminal" in self.said() or self.nodes[-1].poll() is not None, START_DEADLINE_S, "readiness")
+        assert self.nodes[-1].poll() is None and shown.removesuffix("…") in self.said(), self.said()
+
+    def close(self):
+        for node in self.nodes:  # with the nodes of a cluster, and the sandbox
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(node.pid, signal.SIGKILL)
+        super().close()
+
+
+def test_what_is_typed_prints_what_is_shown(tmp_path):
+    typed = typed_in((REPOSITORY / "README.md").read_text(encoding="utf-8"))
+    assert len(typed) > 20
+    with contextlib.closing(Checkout(tmp_path)) as checkout:
+        for command, shown in [("./run.sh", ""), *typed]:
+            checkout.type(command, shown)
