@@ -80,6 +80,22 @@ TEST_CASE("pages: a file is sent without a copy, in gzip if the client accepts i
   CHECK(s.answer(asked).encoding.empty());
 }
 
+TEST_CASE("pages: pictures, fonts and modules have their media types") {
+  const std::pair<std::string, std::string_view> expected[] = {{"a.jpg", "image/jpeg"},
+                                                               {"a.jpeg", "image/jpeg"},
+                                                               {"a.gif", "image/gif"},
+                                                               {"a.webp", "image/webp"},
+                                                               {"a.avif", "image/avif"},
+                                                               {"a.woff", "font/woff"},
+                                                               {"a.mjs", "text/javascript;charset=UTF-8"}};
+  for (const auto& [name, type] : expected) {
+    const std::array<page_file, 2> own{{{name, "bytes", "packed"}, {"index.html", index_html, "packed"}}};
+    shop s;
+    s.settings.pages = own;
+    CHECK(s.answer(get("/ui/" + name)).content_type == type);
+  }
+}
+
 TEST_CASE("pages: a file of an older build is not found, instead of returning a page") {
   shop s;
   CHECK(s.answer(get("/ui/app-0LDER0NE.js")).status == 404);
