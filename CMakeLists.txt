@@ -79,10 +79,10 @@ target_compile_options(app_drill PRIVATE -Og)  # a drill mostly waits, so compil
 include(app/drill/definitions.cmake)
 crema_library(app/new)
 include(app/new/template.cmake)
-crema_add_program(crema SOURCES app/main.cpp PAGES ${crema_shipped_pages})
+file(GLOB page_directories CONFIGURE_DEPENDS behaviors/*/pages)
+crema_add_program(crema SOURCES app/main.cpp PAGES ${page_directories})
 set(crema_parts crema_flags $<TARGET_NAME_IF_EXISTS:systems_unit> behaviors app_drill app_new)  # the unit by name, so that it stands early
 target_link_libraries(crema PRIVATE ${crema_parts})
-add_dependencies(crema pages)  # one command builds both sets of pages
 set_target_properties(crema PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 include(tools/cmake/package.cmake)

@@ -209,7 +209,7 @@ crema_pytest(payments 300)
 crema_pytest(payments:proof 2700 -k test_proof --orders 10000)
 # The web UI: type checks, style checks and unit tests in its build directory, and browser tests of all pages.
 if(CREMA_WEB)
-  add_test(NAME "pages: types, style and units" COMMAND ${CMAKE_SOURCE_DIR}/tools/build-pages.sh ${CMAKE_BINARY_DIR}/checked_web check test)
+  add_test(NAME "pages: types, style and units" COMMAND ${CMAKE_SOURCE_DIR}/tools/check-pages.sh ${CMAKE_BINARY_DIR}/checked_web check test)
   set_tests_properties("pages: types, style and units" PROPERTIES COST 60)
   file(GLOB pages_of_systems CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/test_*_pages.py)
   set(everyday "test_welcome or test_cafeteria or test_intents")

@@ -32,7 +32,7 @@ RUSTC=$rust/rustc "$rust/cargo" tree --locked --offline --manifest-path "$source
     section "$name $version ($license)" "${copies[0]:?the sources of $name are missing: build Crema first}"/{licen[sc]e,copyright,notice}*
   done
 
-for license in "$build"/web/web/node_modules/{,@*/}*/licen[sc]e*; do
+for license in "$build"/crema-web/node_modules/{,@*/}*/licen[sc]e*; do
   package=${license##*/node_modules/}
   [[ $package == *esbuild* ]] || section "${package%/*}" "$license"
 done

@@ -31,8 +31,10 @@ export interface Storefront {
   readonly home: string;
 }
 
-/** What behaviors/SYSTEM/pages/pages.ts exports. */
+/** What the pages.ts of a directory of pages exports. */
 export interface SystemPages {
+  /** The system that has these pages. If absent, every system of the program. */
+  readonly system?: string;
   readonly pages: readonly Page[];
   /** A hook. It reads nothing unless `isNeeded`. Undefined: there is no storefront. */
   readonly useStorefront?: (isNeeded: boolean) => Storefront | "loading" | undefined;
@@ -40,12 +42,21 @@ export interface SystemPages {
   readonly roleNames?: Readonly<Record<string, () => string>>;
 }
 
-/** The pages in behaviors/SYSTEM/pages/. A system without any has the console's Data page. */
-export const pagesOfSystem: readonly Page[] = ofSystems[systemName]?.pages ?? [];
+const own = ofSystems.filter(({ system = systemName }) => system === systemName);
 
-export const roleNames = ofSystems[systemName]?.roleNames ?? {};
+/** The export of this name. Only one directory of a system may have it. */
+function exported<Name extends keyof SystemPages>(name: Name): SystemPages[Name] | undefined {
+  const found = own.filter(exports => name in exports);
+  if (found.length > 1) console.error(`Several pages.ts of ${systemName} export ${name}. Only the first is used.`);
+  return found[0]?.[name];
+}
 
-export const useStorefront = ofSystems[systemName]?.useStorefront ?? (() => undefined);
+/** A system without pages of its own has the console's Data page. */
+export const pagesOfSystem: readonly Page[] = own.flatMap(({ pages }) => pages);
+
+export const roleNames = exported("roleNames") ?? {};
+
+export const useStorefront = exported("useStorefront") ?? (() => undefined);
 
 /** Whether the menu shows the page to this user. */
 export const isListed = ({ unlisted, roles, isPublic }: Page) =>

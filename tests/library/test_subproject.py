@@ -52,7 +52,7 @@ def test_a_subproject_leaves_the_users_build_alone(repository, way):
 
     steps = run("ninja", "-C", build, "-t", "commands", "all")
     assert not re.search(r"-Werror |behaviors/|ccache", steps)
-    assert ("build-pages.sh" in steps) == (way == "add_subdirectory")
+    assert ("build.mjs" in steps) == (way == "add_subdirectory")
     assert re.search(r"--target-dir (\S+)", steps)[1].startswith(f"{build}/")
     assert "Total Tests: 1\n" in run("ctest", "--test-dir", build, "--show-only")
     run("cmake", "--install", build, "--prefix", repository / "installed")

@@ -145,6 +145,7 @@ def test_the_development_package_depends_on_what_it_links(package, tmp_path):
         assert depends & {owner, *re.split(r"[, ]+", Machine.run("dpkg-query", "--show", "--showformat=${Provides}", owner))}, owner
     assert not [name for name in depends if name.endswith("-dev") or name in ("crema", "systemd", "nodejs", "cargo")]
     assert (tmp_path / "usr/include/crema/serve.hpp").is_file() and (tmp_path / "usr/lib/crema/libcrema_testing.a").is_file()
+    assert (tmp_path / "usr/share/crema/web/package-lock.json").is_file()
 
 
 def test_the_licenses_are_included(package, tmp_path):

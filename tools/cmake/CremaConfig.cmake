@@ -5,9 +5,8 @@
 
 include(${CMAKE_CURRENT_LIST_DIR}/crema_add_program.cmake)
 
+# Uses the `prefix` of its caller.
 function(_crema_import name archive)
-  get_filename_component(prefix ${CMAKE_CURRENT_FUNCTION_LIST_DIR} REALPATH)  # CMake may have come through /lib, a link to /usr/lib
-  get_filename_component(prefix ${prefix}/../../.. ABSOLUTE)
   add_library(Crema::${name} STATIC IMPORTED)
   set_target_properties(Crema::${name} PROPERTIES
     IMPORTED_LOCATION ${prefix}/lib/crema/${archive}
@@ -18,6 +17,8 @@ function(_crema_import name archive)
 endfunction()
 
 function(_crema_import_all)
+  get_filename_component(prefix ${CMAKE_CURRENT_FUNCTION_LIST_DIR} REALPATH)  # CMake may have come through /lib, a link to /usr/lib
+  get_filename_component(prefix ${prefix}/../../.. ABSOLUTE)
   set(_crema_libraries "")
   include(${CMAKE_CURRENT_FUNCTION_LIST_DIR}/CremaLibraries.cmake)
   foreach(library ${_crema_libraries})
@@ -35,6 +36,7 @@ function(_crema_import_all)
   _crema_import(testing libcrema_testing.a Crema::crema)
   _crema_import(serve libcrema_serve.a Crema::crema ${allocator})
   _crema_import(pages libcrema_pages.a)
+  set_property(GLOBAL PROPERTY crema_page_kit ${prefix}/share/crema/web)
 endfunction()
 
 if(NOT TARGET Crema::crema)

@@ -10,9 +10,9 @@ rm -rf "$packed"
 names=()
 [[ -z "$dist" ]] || mapfile -t names < <(cd "$dist" && find . -type f -printf '%P\n' | LC_ALL=C sort)
 
-# embed LABEL FILE: embeds the file between the symbols LABEL and LABEL_end.
+# embed LABEL FILE: embeds the file between the symbols LABEL and LABEL_end. The checksum is for compiler caches, which do not read the file.
 embed() {
-  printf 'asm(".pushsection .rodata\\n%s: .incbin \\"%s\\"\\n%s_end: .byte 0\\n.popsection");\n' "$1" "$2" "$1"
+  printf 'asm(".pushsection .rodata\\n%s: .incbin \\"%s\\"\\n%s_end: .byte 0\\n.popsection /* %s */");\n' "$1" "$2" "$1" "$(cksum <"$2")"
   printf 'extern "C" const char %s[], %s_end[];\n' "$1" "$1"
 }
 

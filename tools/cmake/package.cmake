@@ -27,7 +27,9 @@ include(CMakePackageConfigHelpers)
 write_basic_package_version_file(CremaConfigVersion.cmake COMPATIBILITY SameMinorVersion)
 set(here ${CMAKE_CURRENT_LIST_DIR})
 install(FILES ${here}/CremaConfig.cmake ${PROJECT_BINARY_DIR}/CremaConfigVersion.cmake ${here}/crema_add_program.cmake ${here}/embed-pages.sh
-        DESTINATION lib/cmake/Crema COMPONENT dev)
+              ${here}/copy-page-kit.sh DESTINATION lib/cmake/Crema COMPONENT dev)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/web DESTINATION share/crema COMPONENT dev
+        REGEX "/web/(node_modules|dist|generic|tests/[^/]+\\.test\\.ts|types\\.mjs|README\\.md)$" EXCLUDE)
 install(FILES $<TARGET_FILE:app_serve> DESTINATION lib/crema RENAME libcrema_serve.a COMPONENT dev)
 install(FILES $<TARGET_FILE:pages> DESTINATION lib/crema RENAME libcrema_pages.a COMPONENT dev)
 set(testing_archives testkit testkit_rules)
@@ -45,7 +47,7 @@ install(CODE "
   set(objdump \"${CMAKE_OBJDUMP}\")
   include(\"${here}/install_library.cmake\")" COMPONENT dev)
 # The targets that an installation needs, without the tests.
-add_custom_target(installable ALL DEPENDS crema testkit)
+add_custom_target(installable ALL DEPENDS crema pages testkit)
 
 set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)  # the tests are not part of the package
 set(CPACK_GENERATOR DEB)
@@ -54,9 +56,9 @@ set(CPACK_COMPONENT_PROGRAM_GROUP runtime)
 set(CPACK_COMPONENT_SERVICE_GROUP runtime)
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "durable actors, and ordering systems built on them")
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_NAME crema)
-set(CPACK_DEBIAN_DEV_DESCRIPTION "The headers, static libraries, test kit and CMake package for building a system of your own.")
+set(CPACK_DEBIAN_DEV_DESCRIPTION "The headers, static libraries, test kit, page kit and CMake package for building a system of your own.")
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_DEV_PACKAGE_SUGGESTS crema)  # it starts a service; tools/package.sh gives the dependencies
+set(CPACK_DEBIAN_DEV_PACKAGE_SUGGESTS "crema, nodejs, npm")  # crema starts a service; tools/package.sh gives the dependencies
 set(CPACK_DEBIAN_RUNTIME_DESCRIPTION "Each order, payment and drink is an actor with a mailbox, and everything that it answered is on disk.
 One program has the storage, the HTTP server, the pages, and five complete ordering systems.")
 set(CPACK_PACKAGE_CONTACT "The Crema authors")

@@ -1,15 +1,15 @@
 // Today's catalogue with live stock, and the order form.
 
+import { money, number } from "crema-web/core/format";
+import { request } from "crema-web/core/node";
+import { href } from "crema-web/core/router";
+import { hasRole } from "crema-web/core/session";
+import { Act } from "crema-web/parts/act";
+import { me } from "crema-web/parts/me";
+import { explained } from "crema-web/parts/notices";
+import { Quantity } from "crema-web/parts/quantity";
+import { Badge } from "crema-web/parts/values";
 import { useState } from "preact/hooks";
-import { money, number } from "../../../web/core/format";
-import { request } from "../../../web/core/node";
-import { href } from "../../../web/core/router";
-import { hasRole } from "../../../web/core/session";
-import { Act } from "../../../web/parts/act";
-import { me } from "../../../web/parts/me";
-import { explained } from "../../../web/parts/notices";
-import { Quantity } from "../../../web/parts/quantity";
-import { Badge } from "../../../web/parts/values";
 import { Customer } from "./customer";
 import { type Food, FoodCards } from "./foods";
 import { say } from "./texts";

@@ -1,16 +1,16 @@
 // The customer's account page: join and get a number, edit details, or leave.
 
+import { useLoaded } from "crema-web/core/live";
+import { request } from "crema-web/core/node";
+import { create } from "crema-web/core/rows";
+import { hasRole, own } from "crema-web/core/session";
+import { Sure } from "crema-web/parts/act";
+import { Details } from "crema-web/parts/details";
+import { EditForm, type Field, Form, type Values } from "crema-web/parts/form";
+import { Me, me, setMe } from "crema-web/parts/me";
+import { notify } from "crema-web/parts/notices";
+import { Empty, Shown } from "crema-web/parts/shown";
 import type { ComponentChildren } from "preact";
-import { useLoaded } from "../../../web/core/live";
-import { request } from "../../../web/core/node";
-import { create } from "../../../web/core/rows";
-import { hasRole, own } from "../../../web/core/session";
-import { Sure } from "../../../web/parts/act";
-import { Details } from "../../../web/parts/details";
-import { EditForm, type Field, Form, type Values } from "../../../web/parts/form";
-import { Me, me, setMe } from "../../../web/parts/me";
-import { notify } from "../../../web/parts/notices";
-import { Empty, Shown } from "../../../web/parts/shown";
 import type { components } from "./schema";
 import { say } from "./texts";
 

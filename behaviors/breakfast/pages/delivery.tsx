@@ -1,11 +1,11 @@
 // The riders' board: deliveries that are waiting, in transit, or completed since the page was opened.
 
+import { eventsOf, useEvents, useLoaded } from "crema-web/core/live";
+import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { hasRole } from "crema-web/core/session";
+import { TitleWithBell } from "crema-web/parts/bell";
+import { Board, type Column, useBoardRows } from "crema-web/parts/board";
 import { useState } from "preact/hooks";
-import { eventsOf, useEvents, useLoaded } from "../../../web/core/live";
-import { type Numbered, rowsOf } from "../../../web/core/rows";
-import { hasRole } from "../../../web/core/session";
-import { TitleWithBell } from "../../../web/parts/bell";
-import { Board, type Column, useBoardRows } from "../../../web/parts/board";
 import { useFoodNames } from "./foods";
 import type { components } from "./schema";
 import { say } from "./texts";

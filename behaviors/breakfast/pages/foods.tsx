@@ -1,9 +1,9 @@
 // The catalogue with live stock.
 
+import { anyEventOf, useLoaded } from "crema-web/core/live";
+import { type Numbered, readAll } from "crema-web/core/rows";
+import { Shown } from "crema-web/parts/shown";
 import type { ComponentChildren } from "preact";
-import { anyEventOf, useLoaded } from "../../../web/core/live";
-import { type Numbered, readAll } from "../../../web/core/rows";
-import { Shown } from "../../../web/parts/shown";
 import type { components } from "./schema";
 import { say } from "./texts";
 

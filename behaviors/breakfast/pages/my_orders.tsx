@@ -1,12 +1,12 @@
 // A customer's orders with their status. An order can be canceled until it is delivered.
 
-import { request } from "../../../web/core/node";
-import { href } from "../../../web/core/router";
-import type { Numbered } from "../../../web/core/rows";
-import { Sure } from "../../../web/parts/act";
-import { Cards, useOwnRows } from "../../../web/parts/lists";
-import { explained } from "../../../web/parts/notices";
-import { type Step, stepsCanceled, stepsTo, Way } from "../../../web/parts/way";
+import { request } from "crema-web/core/node";
+import { href } from "crema-web/core/router";
+import type { Numbered } from "crema-web/core/rows";
+import { Sure } from "crema-web/parts/act";
+import { Cards, useOwnRows } from "crema-web/parts/lists";
+import { explained } from "crema-web/parts/notices";
+import { type Step, stepsCanceled, stepsTo, Way } from "crema-web/parts/way";
 import { Customer, Membership } from "./customer";
 import { useFoodNames } from "./foods";
 import type { components } from "./schema";

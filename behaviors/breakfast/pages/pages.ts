@@ -1,7 +1,9 @@
 // The breakfast system's pages for customers, riders and the manager.
 
-import type { Page } from "../../../web/pages";
+import type { Page } from "crema-web/pages";
 import { say } from "./texts";
+
+export const system = "breakfast";
 
 export const pages: readonly Page[] = [
   {

@@ -1,13 +1,13 @@
 // The manager's catalogue page: add foods, and edit stock and prices.
 
-import { money, number } from "../../../web/core/format";
-import { anyEventOf, useLoaded } from "../../../web/core/live";
-import { request } from "../../../web/core/node";
-import { Sure } from "../../../web/parts/act";
-import { Details } from "../../../web/parts/details";
-import { EditForm, type Field, Form, type Values } from "../../../web/parts/form";
-import { notify } from "../../../web/parts/notices";
-import { Shown } from "../../../web/parts/shown";
+import { money, number } from "crema-web/core/format";
+import { anyEventOf, useLoaded } from "crema-web/core/live";
+import { request } from "crema-web/core/node";
+import { Sure } from "crema-web/parts/act";
+import { Details } from "crema-web/parts/details";
+import { EditForm, type Field, Form, type Values } from "crema-web/parts/form";
+import { notify } from "crema-web/parts/notices";
+import { Shown } from "crema-web/parts/shown";
 import { type Food, FoodCards } from "./foods";
 import type { components } from "./schema";
 import { say } from "./texts";

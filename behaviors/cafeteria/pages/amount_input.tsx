@@ -1,7 +1,7 @@
 // An amount input whose result updates while typing: the change due, or the drawer's shortfall.
 
+import { numberIn } from "crema-web/parts/form";
 import { useId } from "preact/hooks";
-import { numberIn } from "../../../web/parts/form";
 import { amountField, amountLimits, toMinor } from "./forms";
 
 /** In minor units, or undefined if the text is not an amount. */

@@ -1,9 +1,9 @@
 // The barista's board: new, in-progress and ready drinks. One tap advances a drink.
 
-import { parseTime } from "../../../web/core/format";
-import { TitleWithBell } from "../../../web/parts/bell";
-import { Board, type BoardRows, type Column } from "../../../web/parts/board";
-import { now, Time } from "../../../web/parts/values";
+import { parseTime } from "crema-web/core/format";
+import { TitleWithBell } from "crema-web/parts/bell";
+import { Board, type BoardRows, type Column } from "crema-web/parts/board";
+import { now, Time } from "crema-web/parts/values";
 import { latestDay } from "./counting";
 import { type Drink, useDrinks } from "./drinks";
 import { Cup, nameOf } from "./menu";

@@ -1,10 +1,10 @@
 // Basket components for the shop and the counter: the menu by categories, the options of a line, and the lines.
 
+import { grouped } from "crema-web/core/grouped";
+import { useLoaded } from "crema-web/core/live";
+import { Quantity } from "crema-web/parts/quantity";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { grouped } from "../../../web/core/grouped";
-import { useLoaded } from "../../../web/core/live";
-import { Quantity } from "../../../web/parts/quantity";
 import { type Basket, type Correction, countOf, type Product, QTY_MAX, withOption, withQty } from "./basket";
 import { say } from "./basket_texts";
 import { money, publicPath } from "./in_shop";

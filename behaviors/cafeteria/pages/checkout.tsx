@@ -1,14 +1,14 @@
 // The last step of a guest's order: the lines, a note, and the button. A rejection preserves the input.
 
+import { waiting } from "crema-web/core/intents";
+import { asProblem, type Problem } from "crema-web/core/node";
+import { language } from "crema-web/core/preferences";
+import { go } from "crema-web/core/router";
+import { own, signInNeeded } from "crema-web/core/session";
+import { useOnce } from "crema-web/parts/act";
+import { AIMED_MS } from "crema-web/parts/places";
+import { Empty } from "crema-web/parts/shown";
 import { useEffect, useState } from "preact/hooks";
-import { waiting } from "../../../web/core/intents";
-import { asProblem, type Problem } from "../../../web/core/node";
-import { language } from "../../../web/core/preferences";
-import { go } from "../../../web/core/router";
-import { own, signInNeeded } from "../../../web/core/session";
-import { useOnce } from "../../../web/parts/act";
-import { AIMED_MS } from "../../../web/parts/places";
-import { Empty } from "../../../web/parts/shown";
 import { type Basket, type Correction, corrected, type Product, requestOf, totalOf } from "./basket";
 import { BasketLines, wordsOf } from "./basket_parts";
 import { openAttempt, pageOf, placeOrder } from "./guest_orders";

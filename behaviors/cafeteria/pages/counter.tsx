@@ -1,13 +1,13 @@
 // The counter: the menu or the open orders on one side, the basket or one order on the other.
 
+import { anyEventOf, useLoaded } from "crema-web/core/live";
+import { href, place, setQuery } from "crema-web/core/router";
+import { readAll } from "crema-web/core/rows";
+import { Act } from "crema-web/parts/act";
+import { notify } from "crema-web/parts/notices";
+import { Empty, Shown } from "crema-web/parts/shown";
+import { Time } from "crema-web/parts/values";
 import { useState } from "preact/hooks";
-import { anyEventOf, useLoaded } from "../../../web/core/live";
-import { href, place, setQuery } from "../../../web/core/router";
-import { readAll } from "../../../web/core/rows";
-import { Act } from "../../../web/parts/act";
-import { notify } from "../../../web/parts/notices";
-import { Empty, Shown } from "../../../web/parts/shown";
-import { Time } from "../../../web/parts/values";
 import { LINES_MAX, type Product, withProduct } from "./basket";
 import { MenuGrid } from "./basket_parts";
 import { basketOf, CounterBasket, type Draft } from "./counter_basket";

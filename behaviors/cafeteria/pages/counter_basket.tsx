@@ -1,9 +1,9 @@
 // The basket at the counter: a new order, or the changes to one that is not made yet.
 
+import { Act } from "crema-web/parts/act";
+import { notify } from "crema-web/parts/notices";
+import { Empty } from "crema-web/parts/shown";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
-import { Act } from "../../../web/parts/act";
-import { notify } from "../../../web/parts/notices";
-import { Empty } from "../../../web/parts/shown";
 import { type Basket, corrected, type Line, type Product, requestOf, totalOf } from "./basket";
 import { BasketLines, wordsOf } from "./basket_parts";
 import { changeFor } from "./order_panel";

@@ -1,6 +1,6 @@
 // The arithmetic of the staff's pages. Amounts are in minor units.
 
-import { dayInShop, parseTime } from "../../../web/core/format";
+import { dayInShop, parseTime } from "crema-web/core/format";
 
 /** Up to three round amounts above `due` that a customer may hand over. */
 export function likelyCash(due: number): readonly number[] {

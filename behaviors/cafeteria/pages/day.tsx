@@ -1,18 +1,18 @@
 // The business day: its totals, the cash count that closes it, and the closed days.
 
+import { number, parseTime } from "crema-web/core/format";
+import { anyEventOf, useLoaded } from "crema-web/core/live";
+import { read, request } from "crema-web/core/node";
+import { go, href } from "crema-web/core/router";
+import { type Numbered, rowsOf } from "crema-web/core/rows";
+import type { PageProps } from "crema-web/pages";
+import { Sure } from "crema-web/parts/act";
+import { List, useRows } from "crema-web/parts/lists";
+import { explained } from "crema-web/parts/notices";
+import { Empty, Shown } from "crema-web/parts/shown";
+import { type Column, Table } from "crema-web/parts/table";
+import { Badge, Facts } from "crema-web/parts/values";
 import { useState } from "preact/hooks";
-import { number, parseTime } from "../../../web/core/format";
-import { anyEventOf, useLoaded } from "../../../web/core/live";
-import { read, request } from "../../../web/core/node";
-import { go, href } from "../../../web/core/router";
-import { type Numbered, rowsOf } from "../../../web/core/rows";
-import type { PageProps } from "../../../web/pages";
-import { Sure } from "../../../web/parts/act";
-import { List, useRows } from "../../../web/parts/lists";
-import { explained } from "../../../web/parts/notices";
-import { Empty, Shown } from "../../../web/parts/shown";
-import { type Column, Table } from "../../../web/parts/table";
-import { Badge, Facts } from "../../../web/parts/values";
 import { AmountInput, amountIn } from "./amount_input";
 import { FailedRefunds } from "./failed_refunds";
 import { inShop, money, setUp, timeZone } from "./in_shop";

@@ -1,7 +1,7 @@
 // The drinks that are not handed over yet.
 
-import type { Numbered } from "../../../web/core/rows";
-import { useBoardRows } from "../../../web/parts/board";
+import type { Numbered } from "crema-web/core/rows";
+import { useBoardRows } from "crema-web/parts/board";
 import type { Present } from "./present";
 import type { components } from "./schema";
 

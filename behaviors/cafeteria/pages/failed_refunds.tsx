@@ -1,12 +1,12 @@
 // Failed refunds of any day, which need a manager's action.
 
-import { anyEventOf, useLoaded } from "../../../web/core/live";
-import { request } from "../../../web/core/node";
-import { href } from "../../../web/core/router";
-import { type Numbered, readAll } from "../../../web/core/rows";
-import { Act, Sure } from "../../../web/parts/act";
-import { explained } from "../../../web/parts/notices";
-import { Failure } from "../../../web/parts/shown";
+import { anyEventOf, useLoaded } from "crema-web/core/live";
+import { request } from "crema-web/core/node";
+import { href } from "crema-web/core/router";
+import { type Numbered, readAll } from "crema-web/core/rows";
+import { Act, Sure } from "crema-web/parts/act";
+import { explained } from "crema-web/parts/notices";
+import { Failure } from "crema-web/parts/shown";
 import { money } from "./in_shop";
 import type { components } from "./schema";
 import { say } from "./staff_texts";

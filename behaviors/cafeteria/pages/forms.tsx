@@ -1,8 +1,8 @@
 // Helpers for the owner's and staff's forms. They convert between displayed values and API values.
 
+import { Conflict, type Edit, type Value } from "crema-web/core/edits";
+import type { Field } from "crema-web/parts/form";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Conflict, type Edit, type Value } from "../../../web/core/edits";
-import type { Field } from "../../../web/parts/form";
 import { currency, minorUnitsOf } from "./in_shop";
 
 export const amountLimits = (code = currency()) => ({

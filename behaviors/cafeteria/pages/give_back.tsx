@@ -1,8 +1,8 @@
 // The two ways to return money: a void before the drink is made, and a refund after it.
 
+import { type Field, Form, type Values } from "crema-web/parts/form";
+import { Quantity } from "crema-web/parts/quantity";
 import { useState } from "preact/hooks";
-import { type Field, Form, type Values } from "../../../web/parts/form";
-import { Quantity } from "../../../web/parts/quantity";
 import { money } from "./in_shop";
 import { type Order, send, settlement } from "./staff_orders";
 import { say } from "./staff_texts";

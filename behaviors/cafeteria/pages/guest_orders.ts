@@ -1,10 +1,10 @@
 // The orders that were placed in this browser. Each has a random key of its own, so the link to one order opens no other.
 
+import { INTENT_LIVES_MS, newKey } from "crema-web/core/intents";
+import { useLoaded } from "crema-web/core/live";
+import { asGuest, asProblem, read, request } from "crema-web/core/node";
+import { type Numbered, numbered } from "crema-web/core/rows";
 import { useState } from "preact/hooks";
-import { INTENT_LIVES_MS, newKey } from "../../../web/core/intents";
-import { useLoaded } from "../../../web/core/live";
-import { asGuest, asProblem, read, request } from "../../../web/core/node";
-import { type Numbered, numbered } from "../../../web/core/rows";
 import type { components } from "./schema";
 
 export type Order = components["schemas"]["mypage"] & Numbered;

@@ -1,7 +1,7 @@
 // The opening hours in the shop's form. The value is their JSON; empty: always open.
 
-import type { Value } from "../../../web/core/edits";
-import { calendarFormat } from "../../../web/core/format";
+import type { Value } from "crema-web/core/edits";
+import { calendarFormat } from "crema-web/core/format";
 import { useControl } from "./forms";
 import { say } from "./owner_texts";
 

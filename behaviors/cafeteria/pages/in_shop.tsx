@@ -1,16 +1,16 @@
 // The shop's settings. Pages that show money or dates wait until they are loaded.
 
 import { signal } from "@preact/signals";
+import { dayInShop, money as inCurrency } from "crema-web/core/format";
+import { newKey } from "crema-web/core/intents";
+import { anyEventOf, LOADING, type Loaded, useLoaded } from "crema-web/core/live";
+import { asGuest, partialAnswersOf, read } from "crema-web/core/node";
+import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { hasRole, signInNeeded } from "crema-web/core/session";
+import { nodeCurrency, shopZone } from "crema-web/core/site";
+import type { PageProps, Storefront } from "crema-web/pages";
+import { Shown } from "crema-web/parts/shown";
 import type { ComponentType } from "preact";
-import { dayInShop, money as inCurrency } from "../../../web/core/format";
-import { newKey } from "../../../web/core/intents";
-import { anyEventOf, LOADING, type Loaded, useLoaded } from "../../../web/core/live";
-import { asGuest, partialAnswersOf, read } from "../../../web/core/node";
-import { type Numbered, rowsOf } from "../../../web/core/rows";
-import { hasRole, signInNeeded } from "../../../web/core/session";
-import { nodeCurrency, shopZone } from "../../../web/core/site";
-import type { PageProps, Storefront } from "../../../web/pages";
-import { Shown } from "../../../web/parts/shown";
 import type { components } from "./schema";
 
 // Currencies that do not have two decimal places, from ISO 4217. Intl gives the customary number of digits, which is fewer for some (IQD)

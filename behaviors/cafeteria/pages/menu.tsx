@@ -1,9 +1,9 @@
 // The menu. Until its manager creates one, the node accepts any product at any price, and the shop shows samples.
 
-import { anyEventOf, useLoaded } from "../../../web/core/live";
-import { read } from "../../../web/core/node";
-import { language } from "../../../web/core/preferences";
-import { rowsOf } from "../../../web/core/rows";
+import { anyEventOf, useLoaded } from "crema-web/core/live";
+import { read } from "crema-web/core/node";
+import { language } from "crema-web/core/preferences";
+import { rowsOf } from "crema-web/core/rows";
 import type { Product } from "./basket";
 import { publicPath } from "./in_shop";
 

@@ -1,6 +1,6 @@
 // Months in the format of sales, "202602", and their days, "2026-02-28".
 
-import { calendarFormat } from "../../../web/core/format";
+import { calendarFormat } from "crema-web/core/format";
 
 const dateIn = (yyyymm: string, monthsLater = 0, day = 1) =>
   new Date(Date.UTC(Number(yyyymm.slice(0, 4)), Number(yyyymm.slice(4)) - 1 + monthsLater, day));

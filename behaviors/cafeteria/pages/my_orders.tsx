@@ -1,9 +1,9 @@
 // All orders of one phone number, the newest first.
 
-import { href } from "../../../web/core/router";
-import { List } from "../../../web/parts/lists";
-import { Me } from "../../../web/parts/me";
-import { Empty } from "../../../web/parts/shown";
+import { href } from "crema-web/core/router";
+import { List } from "crema-web/parts/lists";
+import { Me } from "crema-web/parts/me";
+import { Empty } from "crema-web/parts/shown";
 import { inShop } from "./in_shop";
 import { OrderCard, useOrders } from "./orders";
 import { say } from "./texts";

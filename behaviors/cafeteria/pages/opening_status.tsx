@@ -1,7 +1,7 @@
 // Whether the café is open, with expandable weekly hours.
 
-import { calendarFormat } from "../../../web/core/format";
-import { Facts, now } from "../../../web/parts/values";
+import { calendarFormat } from "crema-web/core/format";
+import { Facts, now } from "crema-web/parts/values";
 import { say } from "./guest_texts";
 import { setUp, timeZone } from "./in_shop";
 import { openingAt, type Period, weekdays } from "./opening_hours";

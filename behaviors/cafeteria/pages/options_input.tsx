@@ -1,8 +1,8 @@
 // A product's options in its form. The value is the JSON of the rows as they are typed.
 
-import type { Value } from "../../../web/core/edits";
-import { Problem } from "../../../web/core/node";
-import { numberIn } from "../../../web/parts/form";
+import type { Value } from "crema-web/core/edits";
+import { Problem } from "crema-web/core/node";
+import { numberIn } from "crema-web/parts/form";
 import { amountLimits, toMajor, toMinor, useControl } from "./forms";
 import type { Product } from "./menu";
 import { say } from "./owner_texts";

@@ -1,13 +1,13 @@
 // A guest's order tracking page: order?number=N#KEY. The provider returns here without the key. Without a number: the recent orders.
 
+import { go, href, place } from "crema-web/core/router";
+import { hasRole } from "crema-web/core/session";
+import { Sure } from "crema-web/parts/act";
+import { explained } from "crema-web/parts/notices";
+import { Empty, Redirect, Shown } from "crema-web/parts/shown";
+import { Copied } from "crema-web/parts/values";
+import { Way } from "crema-web/parts/way";
 import { useEffect, useState } from "preact/hooks";
-import { go, href, place } from "../../../web/core/router";
-import { hasRole } from "../../../web/core/session";
-import { Sure } from "../../../web/parts/act";
-import { explained } from "../../../web/parts/notices";
-import { Empty, Redirect, Shown } from "../../../web/parts/shown";
-import { Copied } from "../../../web/parts/values";
-import { Way } from "../../../web/parts/way";
 import { LineSummary } from "./basket_parts";
 import {
   cancelOrder,

@@ -1,6 +1,6 @@
 // A guest's orders, each as a link to its page.
 
-import { href } from "../../../web/core/router";
+import { href } from "crema-web/core/router";
 import { isUnderWay, type OrderLink, pageOf, useOrder } from "./guest_orders";
 import { say } from "./guest_texts";
 import { money } from "./in_shop";

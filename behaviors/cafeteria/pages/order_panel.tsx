@@ -1,13 +1,13 @@
 // The staff's live panel for one order: its number, lines and available actions.
 
+import { anyEventOf, useLoaded } from "crema-web/core/live";
+import { versionOf } from "crema-web/core/node";
+import { hasRole } from "crema-web/core/session";
+import { Act } from "crema-web/parts/act";
+import { QrCode } from "crema-web/parts/qr_code";
+import { Shown } from "crema-web/parts/shown";
+import { Badge } from "crema-web/parts/values";
 import { useState } from "preact/hooks";
-import { anyEventOf, useLoaded } from "../../../web/core/live";
-import { versionOf } from "../../../web/core/node";
-import { hasRole } from "../../../web/core/session";
-import { Act } from "../../../web/parts/act";
-import { QrCode } from "../../../web/parts/qr_code";
-import { Shown } from "../../../web/parts/shown";
-import { Badge } from "../../../web/parts/values";
 import { LineSummary } from "./basket_parts";
 import type { Drink } from "./drinks";
 import { RefundForm, VoidForm } from "./give_back";

@@ -1,15 +1,15 @@
 // The live orders of one phone number, and the results of cancellations requested on this page.
 
+import type { NodeEvent } from "crema-web/core/events";
+import { useEvents } from "crema-web/core/live";
+import { request } from "crema-web/core/node";
+import { href } from "crema-web/core/router";
+import type { Numbered } from "crema-web/core/rows";
+import { hasRole } from "crema-web/core/session";
+import { Act } from "crema-web/parts/act";
+import { type Rows, useOwnRows } from "crema-web/parts/lists";
+import { type Step, stepsCanceled, stepsTo, Way } from "crema-web/parts/way";
 import { useState } from "preact/hooks";
-import type { NodeEvent } from "../../../web/core/events";
-import { useEvents } from "../../../web/core/live";
-import { request } from "../../../web/core/node";
-import { href } from "../../../web/core/router";
-import type { Numbered } from "../../../web/core/rows";
-import { hasRole } from "../../../web/core/session";
-import { Act } from "../../../web/parts/act";
-import { type Rows, useOwnRows } from "../../../web/parts/lists";
-import { type Step, stepsCanceled, stepsTo, Way } from "../../../web/parts/way";
 import { isCafe, money } from "./in_shop";
 import { Cup, nameOf } from "./menu";
 import type { components } from "./schema";

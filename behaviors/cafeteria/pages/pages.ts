@@ -1,7 +1,7 @@
 // The cafeteria's pages for customers, baristas and the manager.
 
-import { hasRole, session } from "../../../web/core/session";
-import type { Page } from "../../../web/pages";
+import { hasRole, session } from "crema-web/core/session";
+import type { Page } from "crema-web/pages";
 import { isCafe } from "./in_shop";
 import { say } from "./texts";
 
@@ -17,6 +17,8 @@ const inCafeOnly = (page: Page): Page => ({
     return !isCafe();
   },
 });
+
+export const system = "cafeteria";
 
 export const pages: readonly Page[] = [
   { path: "shop", title: () => say("shop"), load: () => import("./shop"), roles: customers, isPublic: isCafe },

@@ -1,9 +1,9 @@
 // A list with a detail pane. A phone shows one at a time. Not a modal dialog: that would put the notices and the renewal of a sign-in out
 // of reach.
 
+import { say } from "crema-web/parts/texts";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { say } from "../../../web/parts/texts";
 import "./staff.css";
 
 export const Panes = ({ children, detail, hint }: Record<"children" | "detail" | "hint", ComponentChildren>) => (

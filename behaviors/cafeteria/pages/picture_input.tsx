@@ -1,7 +1,7 @@
 // A product's picture in its form. The value is the number of a stored picture, or the data URL of a new one.
 
-import { useLoaded } from "../../../web/core/live";
-import { notify } from "../../../web/parts/notices";
+import { useLoaded } from "crema-web/core/live";
+import { notify } from "crema-web/parts/notices";
 import { useControl } from "./forms";
 import { say } from "./owner_texts";
 

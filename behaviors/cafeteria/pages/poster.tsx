@@ -1,8 +1,8 @@
 // The sheet with the QR code that opens the menu. The code has the address at which this page was opened.
 
-import { href } from "../../../web/core/router";
-import { QrCode } from "../../../web/parts/qr_code";
-import { Empty } from "../../../web/parts/shown";
+import { href } from "crema-web/core/router";
+import { QrCode } from "crema-web/parts/qr_code";
+import { Empty } from "crema-web/parts/shown";
 import { inShop, setUp } from "./in_shop";
 import { say } from "./owner_texts";
 import { say as sayStaff } from "./staff_texts";

@@ -1,12 +1,12 @@
 // Adds a product to the menu, or changes or removes one.
 
+import type { Edit, Value } from "crema-web/core/edits";
+import { asProblem, Problem, read, request, versionOf } from "crema-web/core/node";
+import { create } from "crema-web/core/rows";
+import { Sure } from "crema-web/parts/act";
+import { type Field, Form } from "crema-web/parts/form";
+import { notify } from "crema-web/parts/notices";
 import { useRef } from "preact/hooks";
-import type { Edit, Value } from "../../../web/core/edits";
-import { asProblem, Problem, read, request, versionOf } from "../../../web/core/node";
-import { create } from "../../../web/core/rows";
-import { Sure } from "../../../web/parts/act";
-import { type Field, Form } from "../../../web/parts/form";
-import { notify } from "../../../web/parts/notices";
 import { amountField, percent, toMinor, withEdits } from "./forms";
 import { money, setUp } from "./in_shop";
 import type { Product } from "./menu";

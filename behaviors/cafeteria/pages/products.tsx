@@ -1,11 +1,11 @@
 // The owner's menu editor. Categories are not stored: each is positioned by its first product.
 
+import { grouped } from "crema-web/core/grouped";
+import { request } from "crema-web/core/node";
+import { Act } from "crema-web/parts/act";
+import { Form, type Values } from "crema-web/parts/form";
+import { Empty, Shown } from "crema-web/parts/shown";
 import { useState } from "preact/hooks";
-import { grouped } from "../../../web/core/grouped";
-import { request } from "../../../web/core/node";
-import { Act } from "../../../web/parts/act";
-import { Form, type Values } from "../../../web/parts/form";
-import { Empty, Shown } from "../../../web/parts/shown";
 import { inShop } from "./in_shop";
 import { type Product, useMenu } from "./menu";
 import { say } from "./owner_texts";

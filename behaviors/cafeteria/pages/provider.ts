@@ -1,6 +1,6 @@
 // Detects the online payment provider. Staff may not read the settings, but the API's description lists only the webhook that is in use.
 
-import { useLoaded } from "../../../web/core/live";
+import { useLoaded } from "crema-web/core/live";
 
 const providers = { "/webhooks/stripe": "Stripe", "/webhooks/toss": "Toss Payments" };
 

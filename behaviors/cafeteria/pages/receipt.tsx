@@ -1,8 +1,8 @@
 // A receipt, on the screen and on 80 mm paper.
 
+import { exactTime, number, parseTime } from "crema-web/core/format";
+import { type Fact, Facts } from "crema-web/parts/values";
 import { render } from "preact";
-import { exactTime, number, parseTime } from "../../../web/core/format";
-import { type Fact, Facts } from "../../../web/parts/values";
 import { money, timeZone } from "./in_shop";
 import { say } from "./receipt_texts";
 import type { components } from "./schema";

@@ -1,12 +1,12 @@
 // Receipts by day, pickup number and amount, the newest first. Each leads to its order, to print it again or to refund it.
 
-import { parseTime } from "../../../web/core/format";
-import { anyEventOf, useLoaded } from "../../../web/core/live";
-import { place, setQuery } from "../../../web/core/router";
-import { type Numbered, rowsOf } from "../../../web/core/rows";
-import { hasRole } from "../../../web/core/session";
-import { List, useRows } from "../../../web/parts/lists";
-import { Empty, Shown } from "../../../web/parts/shown";
+import { parseTime } from "crema-web/core/format";
+import { anyEventOf, useLoaded } from "crema-web/core/live";
+import { place, setQuery } from "crema-web/core/router";
+import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { hasRole } from "crema-web/core/session";
+import { List, useRows } from "crema-web/parts/lists";
+import { Empty, Shown } from "crema-web/parts/shown";
 import { AmountInput, amountIn } from "./amount_input";
 import { businessDay, clockTime } from "./counting";
 import { FailedRefunds } from "./failed_refunds";

@@ -1,16 +1,16 @@
 // Live sales of a month or date range: a bar for each day or month, and the totals and best products of all or of one bar.
 
+import { number } from "crema-web/core/format";
+import { useLoaded } from "crema-web/core/live";
+import { read } from "crema-web/core/node";
+import { go, href, place } from "crema-web/core/router";
+import type { PageProps } from "crema-web/pages";
+import { SaveCsv } from "crema-web/parts/act";
+import { type Field, Form, type Values } from "crema-web/parts/form";
+import { Shown } from "crema-web/parts/shown";
+import { type Column, Table } from "crema-web/parts/table";
+import { Facts } from "crema-web/parts/values";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { number } from "../../../web/core/format";
-import { useLoaded } from "../../../web/core/live";
-import { read } from "../../../web/core/node";
-import { go, href, place } from "../../../web/core/router";
-import type { PageProps } from "../../../web/pages";
-import { SaveCsv } from "../../../web/parts/act";
-import { type Field, Form, type Values } from "../../../web/parts/form";
-import { Shown } from "../../../web/parts/shown";
-import { type Column, Table } from "../../../web/parts/table";
-import { Facts } from "../../../web/parts/values";
 import { businessDay } from "./counting";
 import { currency, inShop, isCafe, money, setUp, timeZone } from "./in_shop";
 import { nameOf } from "./menu";

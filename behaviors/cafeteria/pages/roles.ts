@@ -1,4 +1,4 @@
-import { texts } from "../../../web/core/texts";
+import { texts } from "crema-web/core/texts";
 
 const say = texts({
   barista: ["Staff: counter and board", "직원: 카운터와 주문 보드"],

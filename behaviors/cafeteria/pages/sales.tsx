@@ -1,17 +1,17 @@
 // One customer's purchases: a bar for each month, and the ledger that adds up to them. Customers see their own, a manager anybody's.
 
 import { type Signal, useSignal } from "@preact/signals";
+import type { NodeEvent } from "crema-web/core/events";
+import { type Options, useLoaded } from "crema-web/core/live";
+import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { hasRole } from "crema-web/core/session";
+import { SaveCsv } from "crema-web/parts/act";
+import { Form, type Values } from "crema-web/parts/form";
+import { List, useRows } from "crema-web/parts/lists";
+import { me } from "crema-web/parts/me";
+import { Empty } from "crema-web/parts/shown";
+import { type Column, Table } from "crema-web/parts/table";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import type { NodeEvent } from "../../../web/core/events";
-import { type Options, useLoaded } from "../../../web/core/live";
-import { type Numbered, rowsOf } from "../../../web/core/rows";
-import { hasRole } from "../../../web/core/session";
-import { SaveCsv } from "../../../web/parts/act";
-import { Form, type Values } from "../../../web/parts/form";
-import { List, useRows } from "../../../web/parts/lists";
-import { me } from "../../../web/parts/me";
-import { Empty } from "../../../web/parts/shown";
-import { type Column, Table } from "../../../web/parts/table";
 import { inShop, money, today } from "./in_shop";
 import { nameOf } from "./menu";
 import { lastMonths, monthName } from "./months";

@@ -1,15 +1,15 @@
 // The shop until it has a name: choose one drink, order it with a phone number, and see it being made.
 
+import { language } from "crema-web/core/preferences";
+import { href } from "crema-web/core/router";
+import { create } from "crema-web/core/rows";
+import { own } from "crema-web/core/session";
+import { type Field, Form, type Values } from "crema-web/parts/form";
+import { me, setMe } from "crema-web/parts/me";
+import { explained, notify } from "crema-web/parts/notices";
+import { Quantity } from "crema-web/parts/quantity";
+import { Empty, Shown } from "crema-web/parts/shown";
 import { useState } from "preact/hooks";
-import { language } from "../../../web/core/preferences";
-import { href } from "../../../web/core/router";
-import { create } from "../../../web/core/rows";
-import { own } from "../../../web/core/session";
-import { type Field, Form, type Values } from "../../../web/parts/form";
-import { me, setMe } from "../../../web/parts/me";
-import { explained, notify } from "../../../web/parts/notices";
-import { Quantity } from "../../../web/parts/quantity";
-import { Empty, Shown } from "../../../web/parts/shown";
 import { money, setUp } from "./in_shop";
 import { Cup, nameOf, type Product, samples, useMenu } from "./menu";
 import { type LiveOrders, type Order, OrderCard, phoneField, useOrders } from "./orders";

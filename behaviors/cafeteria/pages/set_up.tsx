@@ -1,15 +1,15 @@
 // The shop's settings. Its name makes it a café that takes guests' orders and issues receipts.
 
+import type { Edit } from "crema-web/core/edits";
+import { Problem, read, request } from "crema-web/core/node";
+import { language } from "crema-web/core/preferences";
+import { href } from "crema-web/core/router";
+import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { session } from "crema-web/core/session";
+import { currencyCodes, nodeCurrency, shopZone } from "crema-web/core/site";
+import { type Field, Form, type Values } from "crema-web/parts/form";
+import { explained, notify } from "crema-web/parts/notices";
 import { useState } from "preact/hooks";
-import type { Edit } from "../../../web/core/edits";
-import { Problem, read, request } from "../../../web/core/node";
-import { language } from "../../../web/core/preferences";
-import { href } from "../../../web/core/router";
-import { type Numbered, rowsOf } from "../../../web/core/rows";
-import { session } from "../../../web/core/session";
-import { currencyCodes, nodeCurrency, shopZone } from "../../../web/core/site";
-import { type Field, Form, type Values } from "../../../web/parts/form";
-import { explained, notify } from "../../../web/parts/notices";
 import { amountField, percent, toMinor, withEdits } from "./forms";
 import { HoursInput, hoursAsValue, hoursIn, hoursInWords } from "./hours_input";
 import { currency, inShop, type SetUp, setUp } from "./in_shop";

@@ -1,8 +1,8 @@
 // The café as its guests see it: the menu, and a basket that is always in reach. A shop without a name shows sample_shop.tsx.
 
+import { notify } from "crema-web/parts/notices";
+import { Empty, Shown } from "crema-web/parts/shown";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { notify } from "../../../web/parts/notices";
-import { Empty, Shown } from "../../../web/parts/shown";
 import { type Basket, corrected, countOf, merged, type Product, totalOf, withProduct } from "./basket";
 import { MenuGrid, OptionChips } from "./basket_parts";
 import { Checkout, Corrections, useDraft } from "./checkout";

@@ -1,7 +1,7 @@
 // Staff and owner mark a product as sold out, and sell it again.
 
-import { request } from "../../../web/core/node";
-import { Act } from "../../../web/parts/act";
+import { request } from "crema-web/core/node";
+import { Act } from "crema-web/parts/act";
 import type { Product } from "./basket";
 import { Picture } from "./basket_parts";
 import { money } from "./in_shop";

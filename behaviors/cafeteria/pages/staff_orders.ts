@@ -1,9 +1,9 @@
 // Staff requests that place and change orders.
 
-import { Problem, request } from "../../../web/core/node";
-import { language } from "../../../web/core/preferences";
-import { type Numbered, numbered } from "../../../web/core/rows";
-import { explained, Unsuccessful } from "../../../web/parts/notices";
+import { Problem, request } from "crema-web/core/node";
+import { language } from "crema-web/core/preferences";
+import { type Numbered, numbered } from "crema-web/core/rows";
+import { explained, Unsuccessful } from "crema-web/parts/notices";
 import { money } from "./in_shop";
 import type { Present } from "./present";
 import type { components } from "./schema";

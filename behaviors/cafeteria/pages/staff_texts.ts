@@ -1,4 +1,4 @@
-import { texts } from "../../../web/core/texts";
+import { texts } from "crema-web/core/texts";
 
 export const say = texts({
   nameFirst: ["First give your café a name in its settings.", "먼저 매장 설정에서 매장 이름을 정해 주세요."],

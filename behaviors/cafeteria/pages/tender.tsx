@@ -1,7 +1,7 @@
 // Takes a payment at the counter.
 
+import { Act } from "crema-web/parts/act";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Act } from "../../../web/parts/act";
 import { AmountInput, amountIn } from "./amount_input";
 import { likelyCash } from "./counting";
 import { money } from "./in_shop";

@@ -1,11 +1,11 @@
 // The screen on the wall: the pickup numbers that are being made, and those that are ready.
 
+import { useLoaded } from "crema-web/core/live";
+import { read } from "crema-web/core/node";
+import { rowsOf } from "crema-web/core/rows";
+import { Shown } from "crema-web/parts/shown";
+import { now } from "crema-web/parts/values";
 import { useRef } from "preact/hooks";
-import { useLoaded } from "../../../web/core/live";
-import { read } from "../../../web/core/node";
-import { rowsOf } from "../../../web/core/rows";
-import { Shown } from "../../../web/parts/shown";
-import { now } from "../../../web/parts/values";
 import { businessDay, isCalled, latestDay } from "./counting";
 import type { Drink } from "./drinks";
 import { inShop, setUp, timeZone } from "./in_shop";

@@ -1,12 +1,12 @@
 // A booking card for guest and host: room, dates, and the status of booking and payment.
 
+import { dayInShop, money } from "crema-web/core/format";
+import { request } from "crema-web/core/node";
+import { href } from "crema-web/core/router";
+import type { Numbered } from "crema-web/core/rows";
+import { Sure } from "crema-web/parts/act";
+import { Badge, type Tone } from "crema-web/parts/values";
 import type { ComponentChildren } from "preact";
-import { dayInShop, money } from "../../../web/core/format";
-import { request } from "../../../web/core/node";
-import { href } from "../../../web/core/router";
-import type { Numbered } from "../../../web/core/rows";
-import { Sure } from "../../../web/parts/act";
-import { Badge, type Tone } from "../../../web/parts/values";
 import { fromTo, nights } from "./days";
 import type { components } from "./schema";
 import { say } from "./texts";

@@ -1,9 +1,9 @@
 // A date range picker for mouse and keyboard: arrows move by days and weeks, Home and End within a week, Page Up and Page Down by months.
 // Booked days can be focused, but not selected.
 
+import { dayInShop } from "crema-web/core/format";
+import { language } from "crema-web/core/preferences";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { dayInShop } from "../../../web/core/format";
-import { language } from "../../../web/core/preferences";
 import {
   addDays,
   addMonths,

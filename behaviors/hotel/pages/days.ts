@@ -1,6 +1,6 @@
 // Days without a time of day, as the API writes them: "2026-12-21". A stay is for the nights from its first day to its last.
 
-import { calendarFormat } from "../../../web/core/format";
+import { calendarFormat } from "crema-web/core/format";
 import { say } from "./texts";
 
 export type Day = string;

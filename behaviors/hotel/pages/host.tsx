@@ -1,13 +1,13 @@
 // A host's rooms and their bookings.
 
-import { request } from "../../../web/core/node";
-import { href } from "../../../web/core/router";
-import { create, type Numbered } from "../../../web/core/rows";
-import { Sure } from "../../../web/parts/act";
-import { type Field, Form, type Values } from "../../../web/parts/form";
-import { Cards, useOwnRows, useRows } from "../../../web/parts/lists";
-import { Me } from "../../../web/parts/me";
-import { notify } from "../../../web/parts/notices";
+import { request } from "crema-web/core/node";
+import { href } from "crema-web/core/router";
+import { create, type Numbered } from "crema-web/core/rows";
+import { Sure } from "crema-web/parts/act";
+import { type Field, Form, type Values } from "crema-web/parts/form";
+import { Cards, useOwnRows, useRows } from "crema-web/parts/lists";
+import { Me } from "crema-web/parts/me";
+import { notify } from "crema-web/parts/notices";
 import { type Booking, BookingCard, CancelBooking, hasBegun, isCanceled, underWay } from "./booking_card";
 import { nameOf, termsOf } from "./room";
 import type { components } from "./schema";

@@ -1,10 +1,10 @@
 // A live list of the notifications to guests and hosts.
 
+import type { Numbered } from "crema-web/core/rows";
+import { Cards, useRows } from "crema-web/parts/lists";
+import { me } from "crema-web/parts/me";
+import { Time } from "crema-web/parts/values";
 import { useState } from "preact/hooks";
-import type { Numbered } from "../../../web/core/rows";
-import { Cards, useRows } from "../../../web/parts/lists";
-import { me } from "../../../web/parts/me";
-import { Time } from "../../../web/parts/values";
 import type { components } from "./schema";
 import { say } from "./texts";
 

@@ -1,7 +1,9 @@
 // The hotel's pages for guests, hosts and the manager.
 
-import type { Page } from "../../../web/pages";
+import type { Page } from "crema-web/pages";
 import { say } from "./texts";
+
+export const system = "hotel";
 
 export const pages: readonly Page[] = [
   { path: "rooms", title: () => say("rooms"), load: () => import("./rooms"), roles: ["guest", "manager"] },

@@ -1,16 +1,16 @@
 // A room's availability and booking form. The page rejects overlaps with the stays that it has loaded; the node decides finally.
 
+import { money } from "crema-web/core/format";
+import { eventsOf, useLoaded } from "crema-web/core/live";
+import { request } from "crema-web/core/node";
+import { href } from "crema-web/core/router";
+import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { hasRole } from "crema-web/core/session";
+import { Act } from "crema-web/parts/act";
+import { Me } from "crema-web/parts/me";
+import { explained, notify } from "crema-web/parts/notices";
+import { Empty, Shown } from "crema-web/parts/shown";
 import { useState } from "preact/hooks";
-import { money } from "../../../web/core/format";
-import { eventsOf, useLoaded } from "../../../web/core/live";
-import { request } from "../../../web/core/node";
-import { href } from "../../../web/core/router";
-import { type Numbered, rowsOf } from "../../../web/core/rows";
-import { hasRole } from "../../../web/core/session";
-import { Act } from "../../../web/parts/act";
-import { Me } from "../../../web/parts/me";
-import { explained, notify } from "../../../web/parts/notices";
-import { Empty, Shown } from "../../../web/parts/shown";
 import { Calendar } from "./calendar";
 import { type Choice, choose, fromTo, nightsOf, overlapping, type Stay, shortDay } from "./days";
 import type { components } from "./schema";

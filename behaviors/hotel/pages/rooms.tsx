@@ -1,12 +1,12 @@
 // The rooms on offer, and one of them with its calendar.
 
-import { anyEventOf } from "../../../web/core/live";
-import { href, place, setQuery } from "../../../web/core/router";
-import type { Numbered } from "../../../web/core/rows";
-import { hasRole } from "../../../web/core/session";
-import type { PageProps } from "../../../web/pages";
-import { numberIn } from "../../../web/parts/form";
-import { Cards, useRows } from "../../../web/parts/lists";
+import { anyEventOf } from "crema-web/core/live";
+import { href, place, setQuery } from "crema-web/core/router";
+import type { Numbered } from "crema-web/core/rows";
+import { hasRole } from "crema-web/core/session";
+import type { PageProps } from "crema-web/pages";
+import { numberIn } from "crema-web/parts/form";
+import { Cards, useRows } from "crema-web/parts/lists";
 import { nameOf, OneRoom, termsOf } from "./room";
 import type { components } from "./schema";
 import { say } from "./texts";

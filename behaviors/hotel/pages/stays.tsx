@@ -1,9 +1,9 @@
 // A guest's bookings, which can be canceled here.
 
-import { href } from "../../../web/core/router";
-import { hasRole } from "../../../web/core/session";
-import { Cards, useOwnRows } from "../../../web/parts/lists";
-import { Me } from "../../../web/parts/me";
+import { href } from "crema-web/core/router";
+import { hasRole } from "crema-web/core/session";
+import { Cards, useOwnRows } from "crema-web/parts/lists";
+import { Me } from "crema-web/parts/me";
 import { type Booking, BookingCard, CancelBooking, hasBegun, isCanceled, underWay } from "./booking_card";
 import { say } from "./texts";
 

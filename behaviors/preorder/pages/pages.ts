@@ -1,9 +1,11 @@
 // The pages for customers who pre-order a phone.
 
-import type { Page } from "../../../web/pages";
+import type { Page } from "crema-web/pages";
 import { say } from "./texts";
 
 const roles = ["customer", "manager"];
+
+export const system = "preorder";
 
 export const pages: readonly Page[] = [
   { path: "reserve", title: () => say("reserve"), load: () => import("./reserve"), roles },

@@ -1,13 +1,13 @@
 // A reservation's payment and delivery date. The receipt is issued after the payment, so it may not exist yet.
 
-import { day, exactTime, money, parseTime } from "../../../web/core/format";
-import { useLoaded } from "../../../web/core/live";
-import { href } from "../../../web/core/router";
-import type { PageProps } from "../../../web/pages";
-import { useOwnRow } from "../../../web/parts/lists";
-import { Empty, Shown } from "../../../web/parts/shown";
-import { type Fact, Facts } from "../../../web/parts/values";
-import { Way } from "../../../web/parts/way";
+import { day, exactTime, money, parseTime } from "crema-web/core/format";
+import { useLoaded } from "crema-web/core/live";
+import { href } from "crema-web/core/router";
+import type { PageProps } from "crema-web/pages";
+import { useOwnRow } from "crema-web/parts/lists";
+import { Empty, Shown } from "crema-web/parts/shown";
+import { type Fact, Facts } from "crema-web/parts/values";
+import { Way } from "crema-web/parts/way";
 import { isCancelled, type Reservation, stepsOf, underWay } from "./reservation";
 import type { components } from "./schema";
 import { say } from "./texts";

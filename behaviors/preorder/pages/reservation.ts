@@ -1,8 +1,8 @@
 // A reservation as its user sees it, with its payment and its receipt. A failed or cancelled one stays in the view.
 
-import type { NodeEvent } from "../../../web/core/events";
-import type { Numbered } from "../../../web/core/rows";
-import { type Step, stepsCanceled, stepsTo } from "../../../web/parts/way";
+import type { NodeEvent } from "crema-web/core/events";
+import type { Numbered } from "crema-web/core/rows";
+import { type Step, stepsCanceled, stepsTo } from "crema-web/parts/way";
 import type { components } from "./schema";
 import { say } from "./texts";
 

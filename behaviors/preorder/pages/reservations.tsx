@@ -1,12 +1,12 @@
 // A user's reservations, including cancelled ones.
 
-import { day, money, parseTime } from "../../../web/core/format";
-import { request } from "../../../web/core/node";
-import { href } from "../../../web/core/router";
-import { Sure } from "../../../web/parts/act";
-import { Cards, useOwnRows } from "../../../web/parts/lists";
-import { Me } from "../../../web/parts/me";
-import { Way } from "../../../web/parts/way";
+import { day, money, parseTime } from "crema-web/core/format";
+import { request } from "crema-web/core/node";
+import { href } from "crema-web/core/router";
+import { Sure } from "crema-web/parts/act";
+import { Cards, useOwnRows } from "crema-web/parts/lists";
+import { Me } from "crema-web/parts/me";
+import { Way } from "crema-web/parts/way";
 import { isCancelled, isOf, type Reservation, stepsOf, underWay } from "./reservation";
 import { say } from "./texts";
 

@@ -1,14 +1,14 @@
 // The page for choosing and reserving a phone. A reservation exists only with its payment.
 
+import { money } from "crema-web/core/format";
+import { request } from "crema-web/core/node";
+import { go, href } from "crema-web/core/router";
+import { numbered } from "crema-web/core/rows";
+import type { PageProps } from "crema-web/pages";
+import { Form, type Values } from "crema-web/parts/form";
+import { Me } from "crema-web/parts/me";
 import type { RefObject } from "preact";
 import { useId, useRef } from "preact/hooks";
-import { money } from "../../../web/core/format";
-import { request } from "../../../web/core/node";
-import { go, href } from "../../../web/core/router";
-import { numbered } from "../../../web/core/rows";
-import type { PageProps } from "../../../web/pages";
-import { Form, type Values } from "../../../web/parts/form";
-import { Me } from "../../../web/parts/me";
 import { say } from "./texts";
 import "./preorder.css";
 

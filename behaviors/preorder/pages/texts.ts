@@ -1,4 +1,4 @@
-import { texts } from "../../../web/core/texts";
+import { texts } from "crema-web/core/texts";
 
 export const say = texts({
   reserve: ["Reserve", "사전 예약"],

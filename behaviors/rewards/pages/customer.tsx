@@ -1,8 +1,8 @@
 // A customer's own rows. Everything derived from a mission carries the mission's number, and the customer's.
 
+import type { NodeEvent } from "crema-web/core/events";
+import { Me } from "crema-web/parts/me";
 import type { ComponentChildren } from "preact";
-import type { NodeEvent } from "../../../web/core/events";
-import { Me } from "../../../web/parts/me";
 import { say } from "./texts";
 
 export const isOf = (customer: string) => (event: NodeEvent) => event.customerId === Number(customer);

@@ -1,12 +1,12 @@
 // Exchanges a reward for a gift. The exchange is atomic, so after a rejection the customer keeps the reward and sees the reason.
 
+import { asProblem, request } from "crema-web/core/node";
+import { href } from "crema-web/core/router";
+import type { PageProps } from "crema-web/pages";
+import { Act } from "crema-web/parts/act";
+import { useOwnRow } from "crema-web/parts/lists";
+import { Empty, Shown } from "crema-web/parts/shown";
 import { useState } from "preact/hooks";
-import { asProblem, request } from "../../../web/core/node";
-import { href } from "../../../web/core/router";
-import type { PageProps } from "../../../web/pages";
-import { Act } from "../../../web/parts/act";
-import { useOwnRow } from "../../../web/parts/lists";
-import { Empty, Shown } from "../../../web/parts/shown";
 import { Gift } from "./gift";
 import type { components } from "./schema";
 import { say } from "./texts";

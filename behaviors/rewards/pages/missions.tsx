@@ -1,10 +1,10 @@
 // A customer's missions, and a button to add one. It works even while rewards are unavailable.
 
-import { create, type Numbered } from "../../../web/core/rows";
-import { Act } from "../../../web/parts/act";
-import { Cards, useOwnRows } from "../../../web/parts/lists";
-import { notify } from "../../../web/parts/notices";
-import { Badge } from "../../../web/parts/values";
+import { create, type Numbered } from "crema-web/core/rows";
+import { Act } from "crema-web/parts/act";
+import { Cards, useOwnRows } from "crema-web/parts/lists";
+import { notify } from "crema-web/parts/notices";
+import { Badge } from "crema-web/parts/values";
 import { Customer, isOf } from "./customer";
 import type { components } from "./schema";
 import { say } from "./texts";

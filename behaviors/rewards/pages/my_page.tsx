@@ -1,9 +1,9 @@
 // The progress of a customer's missions, step by step.
 
-import { href } from "../../../web/core/router";
-import type { Numbered } from "../../../web/core/rows";
-import { Cards, useOwnRows } from "../../../web/parts/lists";
-import { stepsTo, Way } from "../../../web/parts/way";
+import { href } from "crema-web/core/router";
+import type { Numbered } from "crema-web/core/rows";
+import { Cards, useOwnRows } from "crema-web/parts/lists";
+import { stepsTo, Way } from "crema-web/parts/way";
 import { Customer, isOf } from "./customer";
 import type { components } from "./schema";
 import { say } from "./texts";

@@ -1,9 +1,11 @@
 // The rewards system's pages for customers.
 
-import type { Page } from "../../../web/pages";
+import type { Page } from "crema-web/pages";
 import { say } from "./texts";
 
 const roles = ["customer", "manager"];
+
+export const system = "rewards";
 
 export const pages: readonly Page[] = [
   { path: "missions", title: () => say("missions"), load: () => import("./missions"), roles },

@@ -1,9 +1,9 @@
 // A customer's rewards and their status.
 
-import { href } from "../../../web/core/router";
-import type { Numbered } from "../../../web/core/rows";
-import { Cards, useOwnRows } from "../../../web/parts/lists";
-import { Badge } from "../../../web/parts/values";
+import { href } from "crema-web/core/router";
+import type { Numbered } from "crema-web/core/rows";
+import { Cards, useOwnRows } from "crema-web/parts/lists";
+import { Badge } from "crema-web/parts/values";
 import { Customer, isOf } from "./customer";
 import { Gift } from "./gift";
 import type { components } from "./schema";
