@@ -2,8 +2,10 @@
 
 import ofSystems from "pages of systems";
 import type { ComponentType } from "preact";
+import type { AnyRow } from "./core/rows";
 import { hasRole } from "./core/session";
 import { systemName } from "./core/site";
+import { declaredInKorean } from "./core/texts";
 
 export interface PageProps {
   /** The part of the URL after the page's own path: "order/11" of console/trace/order/11. */
@@ -31,6 +33,19 @@ export interface Storefront {
   readonly home: string;
 }
 
+/** The sample order that the welcome page places with one click, and then traces. */
+export interface FirstOrder {
+  readonly label: () => string;
+  readonly collection: string;
+  readonly body: () => Promise<object>;
+  /** An asynchronous context: orders succeed while it is stopped. */
+  readonly stops: string;
+  /** Collections that are filled when the system is set up. Once one has a row, no sample order is offered. */
+  readonly setUp: readonly string[];
+  /** Rows of `setUp` that do not count, because `body` created them. */
+  readonly isSample?: (row: AnyRow) => boolean;
+}
+
 /** What the pages.ts of a directory of pages exports. */
 export interface SystemPages {
   /** The system that has these pages. If absent, every system of the program. */
@@ -40,6 +55,9 @@ export interface SystemPages {
   readonly useStorefront?: (isNeeded: boolean) => Storefront | "loading" | undefined;
   /** What the Devices page calls the system's roles. */
   readonly roleNames?: Readonly<Record<string, () => string>>;
+  readonly firstOrder?: FirstOrder;
+  /** For the Books page: the sentences and sides of the system's books, keyed by their English text. */
+  readonly booksInKorean?: Readonly<Record<string, string>>;
 }
 
 const own = ofSystems.filter(({ system = systemName }) => system === systemName);
@@ -55,6 +73,10 @@ function exported<Name extends keyof SystemPages>(name: Name): SystemPages[Name]
 export const pagesOfSystem: readonly Page[] = own.flatMap(({ pages }) => pages);
 
 export const roleNames = exported("roleNames") ?? {};
+
+export const firstOrder = exported("firstOrder");
+
+Object.assign(declaredInKorean, exported("booksInKorean"));
 
 export const useStorefront = exported("useStorefront") ?? (() => undefined);
 

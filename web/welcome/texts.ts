@@ -12,12 +12,6 @@ export const say = texts({
     "이 시스템은 실제 주문을 받도록 설정되어 있어, 이 페이지에서는 예시 주문을 하지 않습니다.",
   ],
 
-  cafeteria: ["Order a coffee", "커피 주문하기"],
-  hotel: ["Book a room", "객실 예약하기"],
-  rewards: ["Achieve a mission", "미션 달성하기"],
-  breakfast: ["Order a toast", "토스트 주문하기"],
-  preorder: ["Reserve a phone", "휴대폰 예약하기"],
-
   made: ["Done. It has the number {id}.", "완료되었습니다. 번호는 {id}번입니다."],
   happened: ["Behind the scenes", "그 뒤에서 일어난 일"],
   happenedSoon: [

@@ -10,13 +10,12 @@ import { request } from "../core/node";
 import { href, place, setQuery } from "../core/router";
 import { create } from "../core/rows";
 import { hasRole } from "../core/session";
-import { systemName } from "../core/site";
-import { isListed, pagesOfSystem } from "../pages";
+import { type FirstOrder, firstOrder, isListed, pagesOfSystem } from "../pages";
 import { Act } from "../parts/act";
 import { notify } from "../parts/notices";
 import { Shown } from "../parts/shown";
 import { say as sayPart } from "../parts/texts";
-import { type First, firsts, isInUse } from "./first";
+import { isInUse } from "./first";
 import { Picture } from "./picture";
 import { say } from "./texts";
 import "./welcome.css";
@@ -136,8 +135,6 @@ function LookAround() {
 
 const SOON_MS = 1000; // polls for notifications, which have no event
 
-const doing = systemName as "cafeteria";
-
 /** Whether the picture may still change without an event. */
 const isUnfinished = ({ steps }: Pick<Tree, "steps">): boolean =>
   steps.some(step => (step.state === "waiting" && step.cause === "notification") || isUnfinished(step));
@@ -171,7 +168,7 @@ function Happened({ path }: { path: string }) {
 /** The time until the customer got the response. */
 const answeredMs = ({ steps: [root], durationMs }: Tree) => root?.committedMs ?? root?.handledMs ?? durationMs;
 
-function Steps({ first, onInUse }: { first: First; onInUse: () => void }) {
+function Steps({ first, onInUse }: { first: FirstOrder; onInUse: () => void }) {
   const order = async () => {
     if (await isInUse(first)) return onInUse(); // it was set up a moment ago
     const made = await create(`/${first.collection}`, await first.body());
@@ -183,7 +180,7 @@ function Steps({ first, onInUse }: { first: First; onInUse: () => void }) {
     <ol class="first-steps">
       <li>
         <Act kind="main" onAct={order}>
-          {say(doing)}
+          {first.label()}
         </Act>
       </li>
       <li>
@@ -212,7 +209,7 @@ const InUse = () => (
   </>
 );
 
-function Trial({ first }: { first: First }) {
+function Trial({ first }: { first: FirstOrder }) {
   const [inUse, readAgain] = useLoaded(`/${first.collection}`, { read: (_, end) => isInUse(first, end) });
   const steps = (
     <>
@@ -228,12 +225,10 @@ function Trial({ first }: { first: First }) {
 }
 
 export default function Welcome() {
-  // A system of another program may have the name of one of ours.
-  const first = pagesOfSystem.length > 0 ? firsts[systemName] : undefined;
   return (
     <div class="welcome">
-      {first ? <Trial first={first} /> : <Invitation />}
-      {!first && <p>{say("noFirst")}</p>}
+      {firstOrder ? <Trial first={firstOrder} /> : <Invitation />}
+      {pagesOfSystem.length === 0 && <p>{say("noFirst")}</p>}
       <LookAround />
     </div>
   );

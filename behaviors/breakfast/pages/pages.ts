@@ -3,6 +3,9 @@
 import type { Page } from "crema-web/pages";
 import { say } from "./texts";
 
+export { firstOrder } from "./first_order";
+export { booksInKorean } from "./texts";
+
 export const system = "breakfast";
 
 export const pages: readonly Page[] = [

@@ -1,6 +1,7 @@
 import { texts } from "crema-web/core/texts";
 
 export const say = texts({
+  firstOrder: ["Order a toast", "토스트 주문하기"],
   catalogue: ["Breakfast", "아침 메뉴"],
   nothingToEat: ["There is nothing on offer yet.", "아직 판매 중인 메뉴가 없습니다."],
   toSupply: ["Add an item", "메뉴 등록하기"],
@@ -81,3 +82,14 @@ export const say = texts({
     "이미 배달이 완료되어 취소할 수 없습니다.",
   ],
 });
+
+export const booksInKorean = {
+  "Each valid order has a delivery.": "유효한 주문마다 배송이 있습니다.",
+  "Every ordered item is paid for.": "주문한 만큼 결제되었습니다.",
+  "Every ordered item is deducted from the stock.": "주문한 만큼 재고에서 나갔습니다.",
+  deliveries: "배송",
+  ordered: "주문",
+  orders: "주문",
+  paid: "결제",
+  taken: "출고",
+};

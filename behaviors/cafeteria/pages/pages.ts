@@ -1,12 +1,13 @@
 // The cafeteria's pages for customers, baristas and the manager.
 
 import { hasRole, session } from "crema-web/core/session";
-import type { Page } from "crema-web/pages";
+import type { FirstOrder, Page } from "crema-web/pages";
 import { isCafe } from "./in_shop";
 import { say } from "./texts";
 
 export { useStorefront } from "./in_shop";
 export { roleNames } from "./roles";
+export { booksInKorean } from "./texts";
 
 const customers = ["customer", "manager"];
 const staff = ["barista", "manager"];
@@ -54,3 +55,11 @@ export const pages: readonly Page[] = [
     },
   },
 ];
+
+export const firstOrder: FirstOrder = {
+  label: () => say("firstOrder"),
+  collection: "orders",
+  stops: "drink",
+  setUp: ["shops", "products"],
+  body: async () => ({ phoneNumber: "01012345678", productName: "coffee", qty: 2, amt: 1000 }),
+};

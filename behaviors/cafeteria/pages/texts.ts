@@ -1,6 +1,7 @@
 import { texts } from "crema-web/core/texts";
 
 export const say = texts({
+  firstOrder: ["Order a coffee", "커피 주문하기"],
   shop: ["Shop", "주문하기"],
   barista: ["Barista", "바리스타"],
   recentOrders: ["Recent orders", "최근 주문"],
@@ -109,3 +110,22 @@ export const say = texts({
   poster: ["QR poster", "QR 포스터"],
   wall: ["Pickup screen", "픽업 화면"],
 });
+
+export const booksInKorean = {
+  "Each valid order has a drink.": "유효한 주문마다 음료가 있습니다.",
+  "Each valid order has a payment.": "유효한 주문마다 결제가 있습니다.",
+  "Every amount that the provider collected belongs to a valid order, or is due for a refund.":
+    "결제사가 받은 금액은 유효한 주문의 것이거나 환불 대상입니다.",
+  "Every payment is counted as a sale.": "결제한 금액은 매출로 집계됩니다.",
+  "The amount paid equals the order total.": "결제한 금액은 주문 금액과 같습니다.",
+  "The payments and refunds of an order with lines match its receipts.":
+    "품목이 있는 주문의 결제와 환불은 영수증과 일치합니다.",
+  drinks: "음료",
+  kept: "보유",
+  ordered: "주문",
+  orders: "주문",
+  paid: "결제",
+  payments: "결제",
+  receipts: "영수증",
+  sales: "매출",
+};

@@ -1,7 +1,9 @@
 // The hotel's pages for guests, hosts and the manager.
 
-import type { Page } from "crema-web/pages";
+import type { FirstOrder, Page } from "crema-web/pages";
 import { say } from "./texts";
+
+export { booksInKorean } from "./texts";
 
 export const system = "hotel";
 
@@ -16,3 +18,19 @@ export const pages: readonly Page[] = [
     roles: ["manager"],
   },
 ];
+
+const day = (daysAhead: number) => new Date(Date.now() + daysAhead * 86_400_000).toISOString().slice(0, 10);
+
+// A random stay in the coming year, likely to be free if the hotel rejects overlaps.
+function stay() {
+  const arrival = 1 + Math.floor(Math.random() * 360);
+  return { startDate: day(arrival), endDate: day(arrival + 3) };
+}
+
+export const firstOrder: FirstOrder = {
+  label: () => say("firstOrder"),
+  collection: "books",
+  stops: "alarm",
+  setUp: ["rooms"],
+  body: async () => ({ roomId: 1, price: 1000, ...stay(), guestId: 3, hostId: 4 }),
+};

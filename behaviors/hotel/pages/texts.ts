@@ -1,6 +1,7 @@
 import { texts } from "crema-web/core/texts";
 
 export const say = texts({
+  firstOrder: ["Book a room", "객실 예약하기"],
   rooms: ["Rooms", "객실"],
   allRooms: ["All rooms", "전체 객실"],
   room: ["Room {id}", "객실 {id}호"],
@@ -87,3 +88,15 @@ export const say = texts({
     "그사이 다른 분이 일부 날짜를 예약했습니다. 다른 날짜를 선택해 주세요.",
   ],
 });
+
+export const booksInKorean = {
+  "Each booking that was checked against the calendar is in the calendar.":
+    "캘린더에 요청한 예약은 모두 캘린더에 있습니다.",
+  "Each valid booking has a payment.": "유효한 예약마다 결제가 있습니다.",
+  "The amount paid equals the price of the booking.": "결제한 금액은 예약 금액과 같습니다.",
+  booked: "예약",
+  bookings: "예약",
+  paid: "결제",
+  payments: "결제",
+  stays: "숙박",
+};

@@ -1,7 +1,9 @@
 // The pages for customers who pre-order a phone.
 
-import type { Page } from "crema-web/pages";
+import type { FirstOrder, Page } from "crema-web/pages";
 import { say } from "./texts";
+
+export { booksInKorean } from "./texts";
 
 const roles = ["customer", "manager"];
 
@@ -12,3 +14,11 @@ export const pages: readonly Page[] = [
   { path: "reservations", title: () => say("myReservations"), load: () => import("./reservations"), roles },
   { path: "receipt", title: () => say("receipt"), load: () => import("./receipt"), roles, unlisted: true },
 ];
+
+export const firstOrder: FirstOrder = {
+  label: () => say("firstOrder"),
+  collection: "preReservations",
+  stops: "receipt",
+  setUp: [],
+  body: async () => ({ userId: 1, cardNo: "1234-5678-9012-1234" }),
+};

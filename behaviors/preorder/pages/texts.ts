@@ -1,6 +1,7 @@
 import { texts } from "crema-web/core/texts";
 
 export const say = texts({
+  firstOrder: ["Reserve a phone", "휴대폰 예약하기"],
   reserve: ["Reserve", "사전 예약"],
   reserveIntro: [
     "Be the first to have it. We deliver 21 days after you have paid, and you can cancel until then.",
@@ -45,3 +46,11 @@ export const say = texts({
   stepDelivered: ["Delivered", "배송"],
   stepCancelled: ["Cancelled", "취소됨"],
 });
+
+export const booksInKorean = {
+  "Each valid payment has a receipt.": "유효한 결제마다 접수증이 있습니다.",
+  "Each valid reservation has a payment.": "유효한 예약마다 결제가 있습니다.",
+  payments: "결제",
+  receipts: "접수증",
+  reservations: "예약",
+};

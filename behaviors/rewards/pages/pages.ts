@@ -1,7 +1,9 @@
 // The rewards system's pages for customers.
 
-import type { Page } from "crema-web/pages";
+import type { FirstOrder, Page } from "crema-web/pages";
 import { say } from "./texts";
+
+export { booksInKorean } from "./texts";
 
 const roles = ["customer", "manager"];
 
@@ -13,3 +15,11 @@ export const pages: readonly Page[] = [
   { path: "exchange", title: () => say("exchange"), load: () => import("./exchange"), roles, unlisted: true },
   { path: "my-page", title: () => say("myPage"), load: () => import("./my_page"), roles },
 ];
+
+export const firstOrder: FirstOrder = {
+  label: () => say("firstOrder"),
+  collection: "missions",
+  stops: "wallet",
+  setUp: [],
+  body: async () => ({ customerId: 11, status: "Achieved" }),
+};

@@ -1,6 +1,7 @@
 import { texts } from "crema-web/core/texts";
 
 export const say = texts({
+  firstOrder: ["Achieve a mission", "미션 달성하기"],
   missions: ["Missions", "미션"],
   missionsIntro: [
     "Each mission that you achieve earns a reward. Rewards go into your wallet, and become gifts there.",
@@ -52,3 +53,14 @@ export const say = texts({
   stepGift: ["Gift", "선물"],
   exchangeReward: ["Exchange reward {id}", "리워드 {id}번 교환"],
 });
+
+export const booksInKorean = {
+  "Each mission that was achieved has its reward.": "달성한 미션마다 리워드가 있습니다.",
+  "Each reward that is not exchanged is in a wallet.": "교환하지 않은 리워드는 모두 지갑에 있습니다.",
+  "Each wallet that was exchanged has its gift.": "교환한 지갑마다 선물이 있습니다.",
+  exchanged: "교환",
+  gifts: "선물",
+  missions: "미션",
+  rewards: "리워드",
+  wallets: "지갑",
+};

@@ -1,5 +1,5 @@
 import { language } from "../../core/preferences";
-import { texts } from "../../core/texts";
+import { declaredInKorean, texts } from "../../core/texts";
 
 export const say = texts({
   about: [
@@ -40,56 +40,20 @@ export const say = texts({
   ],
 });
 
-// Keyed by the English sentence. A changed sentence is shown untranslated.
+// The books of payments/, keyed by the English sentence. A changed sentence is shown untranslated.
 const korean: Readonly<Record<string, string>> = {
-  "Each booking that was checked against the calendar is in the calendar.":
-    "캘린더에 요청한 예약은 모두 캘린더에 있습니다.",
-  "Each valid booking has a payment.": "유효한 예약마다 결제가 있습니다.",
-  "Each mission that was achieved has its reward.": "달성한 미션마다 리워드가 있습니다.",
-  "Each valid order has a delivery.": "유효한 주문마다 배송이 있습니다.",
-  "Each valid order has a drink.": "유효한 주문마다 음료가 있습니다.",
-  "Each valid order has a payment.": "유효한 주문마다 결제가 있습니다.",
-  "Each valid payment has a receipt.": "유효한 결제마다 접수증이 있습니다.",
-  "Each valid reservation has a payment.": "유효한 예약마다 결제가 있습니다.",
-  "Each reward that is not exchanged is in a wallet.": "교환하지 않은 리워드는 모두 지갑에 있습니다.",
-  "Each wallet that was exchanged has its gift.": "교환한 지갑마다 선물이 있습니다.",
   "Each payment that belongs to no checkout has been refunded or accepted.":
     "체크아웃이 없는 결제는 모두 환불되거나 수락되었습니다.",
   "The provider has the payment of every reconciled checkout.":
     "대사한 범위에서, 체크아웃의 결제는 모두 결제사에도 있습니다.",
   "The provider has refunded the amount due for every reconciled checkout.":
     "대사한 범위에서, 환불할 금액은 결제사에서 모두 환불되었습니다.",
-  "Every amount that the provider collected belongs to a valid order, or is due for a refund.":
-    "결제사가 받은 금액은 유효한 주문의 것이거나 환불 대상입니다.",
-  "Every ordered item is paid for.": "주문한 만큼 결제되었습니다.",
-  "Every ordered item is deducted from the stock.": "주문한 만큼 재고에서 나갔습니다.",
-  "Every payment is counted as a sale.": "결제한 금액은 매출로 집계됩니다.",
-  "The amount paid equals the price of the booking.": "결제한 금액은 예약 금액과 같습니다.",
-  "The amount paid equals the order total.": "결제한 금액은 주문 금액과 같습니다.",
-  booked: "예약",
-  bookings: "예약",
   checkouts: "체크아웃",
-  deliveries: "배송",
-  drinks: "음료",
   due: "환불 대상",
-  exchanged: "교환",
-  gifts: "선물",
-  kept: "보유",
-  missions: "미션",
-  ordered: "주문",
-  orders: "주문",
-  paid: "결제",
-  payments: "결제",
   provider: "결제사",
-  receipts: "접수증",
-  reservations: "예약",
   resolved: "처리됨",
-  rewards: "리워드",
-  sales: "매출",
-  stays: "숙박",
-  taken: "출고",
-  wallets: "지갑",
 };
 
 /** The sentence of a book, or the name of one of its sides. */
-export const translated = (text: string) => (language.value === "ko" ? (korean[text] ?? text) : text);
+export const translated = (text: string) =>
+  language.value === "ko" ? (declaredInKorean[text] ?? korean[text] ?? text) : text;
