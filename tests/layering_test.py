@@ -181,6 +181,11 @@ class Layering(unittest.TestCase):
         found = violations(ROOT)
         self.assertFalse(found, "\n" + "\n".join(found))
 
+    def test_pages_import_the_kit_by_its_name(self):
+        pages = list(ROOT.glob("behaviors/*/pages/*.ts*"))
+        self.assertTrue(pages)
+        self.assertEqual([page for page in pages if '"../' in page.read_text(encoding="utf-8")], [])
+
     def test_there_is_something_to_look_at(self):
         self.assertTrue((ROOT / "include" / "crema" / "record.hpp").is_file())
 
