@@ -71,7 +71,7 @@ RULES = {
     "base/process": Rule(["base/process"], ["Abseil", "libsystemd"], public=False),
     "base/tls": Rule(["base/process", "base/tls"], ["Boost", "OpenSSL"], public=False),
     "base/telemetry": Rule(["base/text", "base/telemetry"], public=False,
-                           only={"spdlog": lambda path: path.startswith("base/telemetry/log") and path != "base/telemetry/log.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
+                           only={"spdlog": lambda path: path == "base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
     "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"OpenSSL": lambda path: path == "core/signature.cpp", "cctz": lambda path: path == "core/json.cpp"}),
     # Written as an adopter would write a provider: against the public headers.
     "payments": Rule(["payments"], ["nlohmann/json"], posix=False),
@@ -277,7 +277,7 @@ class Canaries(unittest.TestCase):
             ("app/outbound/client.cpp", "<openssl/ssl.h>"),
             ("app/outbound/client.cpp", "<curl/curl.h>"),
             ("app/cli/remote.cpp", '"app/outbound/client.hpp"'),
-            ("base/telemetry/log.cpp", "<spdlog/async.h>"),
+            ("base/telemetry/log_spdlog.hpp", "<spdlog/async.h>"),
             ("app/cli/cli.cpp", "<CLI/CLI.hpp>"),
             ("config/settings.hpp", '"actors/settings.hpp"'),
             ("app/commands/served_system.cpp", '"actors/node.hpp"'),

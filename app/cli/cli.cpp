@@ -1,6 +1,10 @@
 #include "app/cli/cli.hpp"
 
+// A program may link another version of CLI11, so this copy has a namespace of its own (docs/adr/0117).
+#define CLI crema_cli11
 #include <CLI/CLI.hpp>
+#undef CLI
+
 #include <algorithm>
 #include <charconv>
 #include <fstream>
@@ -17,6 +21,8 @@
 #include "core/json.hpp"
 
 namespace crema::cli {
+
+namespace CLI = crema_cli11;
 
 namespace {
 

@@ -1,7 +1,6 @@
 #include "base/telemetry/log_queue.hpp"
 
 #include <fcntl.h>
-#include <spdlog/sinks/rotating_file_sink.h>
 #include <unistd.h>
 
 #include <algorithm>

@@ -6,9 +6,6 @@
 // of the node's time. Thread-safe.
 #pragma once
 
-#include <spdlog/details/log_msg.h>
-#include <spdlog/sinks/sink.h>
-
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -21,6 +18,8 @@
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "base/telemetry/log_spdlog.hpp"
 
 namespace crema::telemetry {
 

@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import subprocess
 
 import pytest
 import requests
@@ -11,18 +10,16 @@ import requests
 import extract
 import installation
 from crema import BINARY, REPOSITORY
+from installation import run
 from terminal import Terminal
 
 WAYS = ("FetchContent", "add_subdirectory")
 LINES = [block.text for block in extract.blocks((REPOSITORY / "docs/library.md").read_text(encoding="utf-8")) if block.language == "cmake"]
 # Target names that Crema's own build also uses.
 OWN_TARGETS = "".join(f"add_custom_target({name})\n" for name in ("core", "storage", "http", "config", "pages", "check", "bench", "crema"))
-
-
-def run(*command, **options):
-    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **{"timeout": 300, **options})
-    assert done.returncode == 0, done.stdout[-6000:]
-    return done.stdout
+# The parent's own versions of libraries that Crema also uses. Crema must not be compiled with them.
+OWN_TARGETS += "add_library(own INTERFACE)\ntarget_compile_definitions(own INTERFACE OWN_LIBRARY)\n"
+OWN_TARGETS += "".join(f"add_library({name}::{name} ALIAS own)\n" for name in ("spdlog", "fmt", "CLI11"))
 
 
 def depend_by(way, repository):
@@ -51,7 +48,7 @@ def test_a_subproject_leaves_the_users_build_alone(repository, way):
     assert sources_of(repository) == before
 
     steps = run("ninja", "-C", build, "-t", "commands", "all")
-    assert not re.search(r"-Werror |behaviors/|ccache", steps)
+    assert not re.search(r"-Werror |behaviors/|ccache|OWN_LIBRARY", steps)
     assert ("build.mjs" in steps) == (way == "add_subdirectory")
     assert re.search(r"--target-dir (\S+)", steps)[1].startswith(f"{build}/")
     assert "Total Tests: 1\n" in run("ctest", "--test-dir", build, "--show-only")

@@ -8,6 +8,12 @@ from crema import BINARY
 NOT_NEEDED = ("node", "npm", "npx", "cargo", "rustc", "protoc")
 
 
+def run(*command, **options):
+    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **{"timeout": 300, **options})
+    assert done.returncode == 0, done.stdout[-6000:]
+    return done.stdout
+
+
 def without(programs, directory):
     """An environment in which these programs fail."""
     directory.mkdir(parents=True, exist_ok=True)

@@ -7,9 +7,7 @@ endif()
 
 find_package(Threads REQUIRED)
 find_package(nlohmann_json REQUIRED)
-find_package(spdlog REQUIRED)
 find_package(prometheus-cpp REQUIRED)
-find_package(CLI11 REQUIRED)
 find_package(Boost 1.81 REQUIRED CONFIG COMPONENTS url)
 find_package(OpenSSL REQUIRED)
 find_package(CURL REQUIRED)
@@ -39,10 +37,16 @@ crema_import(libpq::libpq pq postgresql/libpq-fe.h)
 crema_import(systemd::systemd systemd systemd/sd-daemon.h)
 crema_import(abseil::symbolize absl_symbolize absl/debugging/symbolize.h)
 crema_import(jemalloc::jemalloc jemalloc jemalloc/jemalloc.h)
-# ICU's UTF-8 decoder consists of macros, so no library is linked.
-find_path(CREMA_ICU_INCLUDE unicode/utf8.h REQUIRED)
-add_library(icu::headers INTERFACE IMPORTED)
-target_include_directories(icu::headers SYSTEM INTERFACE ${CREMA_ICU_INCLUDE})
+
+# Adds the target name::headers, which links nothing. The library's usual target names stay free for a parent project's own version.
+function(crema_import_headers name header)
+  find_path(CREMA_${name}_INCLUDE ${header} REQUIRED)
+  add_library(${name}::headers INTERFACE IMPORTED)
+  target_include_directories(${name}::headers SYSTEM INTERFACE ${CREMA_${name}_INCLUDE})
+endfunction()
+crema_import_headers(icu unicode/utf8.h)  # its UTF-8 decoder consists of macros
+crema_import_headers(spdlog spdlog/spdlog.h)
+crema_import_headers(CLI11 CLI/CLI.hpp)
 
 find_program(CCACHE ccache)
 if(CCACHE AND PROJECT_IS_TOP_LEVEL)
@@ -236,7 +240,13 @@ function(crema_rust result)
     COMMAND ${CMAKE_COMMAND} -E env CARGO_ENCODED_RUSTFLAGS=${flags} RUSTC=${rust}/rustc PROTOC=${PROTOC} ${rust}/cargo build --release --locked --quiet --manifest-path ${crate}/Cargo.toml --target-dir ${target}
     DEPENDS ${sources}
     COMMENT "base/rust" VERBATIM)
-  add_custom_target(${crema_prefix}rust DEPENDS ${target}/release/libcrema_rust.a)
+  set(isolate ${PROJECT_SOURCE_DIR}/tools/cmake/isolate-rust.sh)
+  set(library ${PROJECT_BINARY_DIR}/libcrema_rust.a)
+  add_custom_command(
+    OUTPUT ${library}
+    COMMAND ${isolate} ${target}/release/libcrema_rust.a ${library}
+    DEPENDS ${isolate} ${target}/release/libcrema_rust.a VERBATIM)
+  add_custom_target(${crema_prefix}rust DEPENDS ${library})
   # A path instead of a target, so that only linking waits for it.
-  set(${result} ${target}/release/libcrema_rust.a PARENT_SCOPE)
+  set(${result} ${library} PARENT_SCOPE)
 endfunction()

@@ -17,8 +17,8 @@ function(join_archives name)
   endforeach()
   file(WRITE ${work}/script "${script}save\nend\n")
   execute_process(COMMAND ${ar} -DM INPUT_FILE ${work}/script WORKING_DIRECTORY ${work} COMMAND_ERROR_IS_FATAL ANY)
-  if(CMAKE_INSTALL_CONFIG_NAME STREQUAL Release)  # Rust's standard library has debug information and bitcode
-    execute_process(COMMAND ${strip} -D --strip-debug -R .llvmbc -R .llvmcmd ${work}/joined.a COMMAND_ERROR_IS_FATAL ANY)
+  if(CMAKE_INSTALL_CONFIG_NAME STREQUAL Release)  # Rust's standard library has debug information
+    execute_process(COMMAND ${strip} -D --strip-debug ${work}/joined.a COMMAND_ERROR_IS_FATAL ANY)
   endif()
   file(RENAME ${work}/joined.a ${prefix}/lib/crema/${name})
   file(CHMOD ${prefix}/lib/crema/${name} PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
