@@ -38,6 +38,8 @@ export interface FirstOrder {
   readonly label: () => string;
   readonly collection: string;
   readonly body: () => Promise<object>;
+  /** A context that takes part in the order. The visitor can crash its actor. */
+  readonly crashes: string;
   /** An asynchronous context: orders succeed while it is stopped. */
   readonly stops: string;
   /** Collections that are filled when the system is set up. Once one has a row, no sample order is offered. */

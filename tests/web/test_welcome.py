@@ -27,12 +27,22 @@ def test_nothing_is_lost_while_a_context_is_stopped(make_node, visit, system):
     for name in actors:
         expect(actor(page, name)).to_contain_text("✓")
 
+    expect(page.get_by_role("button", name="Crash “")).to_have_count(0)  # fault injection is off
     page.get_by_role("button", name=f"Stop “{stopped}”").click()
     page.get_by_role("button", name="Order again").click()
     expect(actor(page, stopped)).to_contain_text("waits on disk")
     page.get_by_role("button", name=f"Start “{stopped}” again").click()
     expect(page.get_by_text("Nothing was lost.")).to_be_visible()
     expect(actor(page, stopped)).to_contain_text("✓")
+
+
+@pytest.mark.parametrize("system", FIRST)
+def test_a_crashed_actor_is_restarted_and_the_order_succeeds(make_node, visit, system):
+    page = visit(make_node({"faults.enabled": "true"}, system=system))
+    page.get_by_role("button", name="Crash “").click()
+    expect(page.locator(".actor").filter(has_text="its supervisor restarted it")).to_have_count(1)
+    for name in FIRST[system][1]:
+        expect(actor(page, name)).to_contain_text("✓")
 
 
 @pytest.mark.parametrize("system, path, row", [

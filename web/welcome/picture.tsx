@@ -56,6 +56,7 @@ function State({ step, onDiskMs }: { step: Step; onDiskMs: number | undefined })
 function Actor({ step, place, scenes }: { step: Step; place: string; scenes: ReadonlyMap<string, Scene> }) {
   // An actor that sends its own notifications is shown once.
   const isOwnMessage = (next: Step) => next.cause === "notification" && next.aggregate === step.aggregate;
+  const hasMark = (kind: string) => step.marks?.some(mark => mark.kind === kind);
   const { appears = 0, onDisk = 0, onDiskMs } = scenes.get(place) ?? {};
   return (
     <li style={{ "--appears": appears, "--on-disk": onDisk }}>
@@ -64,6 +65,7 @@ function Actor({ step, place, scenes }: { step: Step; place: string; scenes: Rea
         <strong>
           {contextOf(step.aggregate)} {numberOf(step.aggregate) && <small>#{numberOf(step.aggregate)}</small>}
         </strong>
+        {hasMark("crash") && hasMark("restart") && <small class="bad">{say("restarted")}</small>}
         {step.events?.map(name => (
           <code key={name}>{name}</code>
         ))}

@@ -29,6 +29,7 @@ export const say = texts({
   call: ["is called", "호출받음"],
   result: ["gets the result", "결과를 받음"],
   webhook: ["gets a webhook", "웹훅을 받음"],
+  restarted: ["crashed; its supervisor restarted it", "죽었지만 슈퍼바이저가 다시 시작함"],
   onDisk: ["on disk", "저장됨"],
   delivered: ["message sent", "메시지 발송"],
   waits: ["waits on disk", "디스크에서 대기 중"],
@@ -37,6 +38,8 @@ export const say = texts({
   moreAboutIt: ["Every detail", "자세히 보기"],
 
   breakIt: ["Now break something", "이제 망가뜨려 보세요"],
+  crashWhy: ["Place an order whose “{name}” actor crashes.", "{name} 액터가 도중에 죽는 주문을 넣어 보세요."],
+  crash: ["Crash “{name}”", "{name} 죽이기"],
   stopWhy: ["Stop “{name}”, and order again.", "{name} 컨텍스트를 멈추고 다시 주문해 보세요."],
   stop: ["Stop “{name}”", "{name} 멈추기"],
   stopped: [

@@ -68,6 +68,27 @@ interface Props {
   readonly onOrder: () => Promise<void>;
 }
 
+const FAULT_MS = 10_000; // ends the fault if the order does not reach it
+
+/** Offered only if the visitor may inject faults. */
+function Crash({ context: name, onOrder }: Props) {
+  const [faults] = useLoaded("/actuator/faults");
+  const crash = async () => {
+    const body = { target: name, kind: "crash", count: 1, durationMs: FAULT_MS };
+    await request("POST", "/actuator/faults", { body });
+    await onOrder();
+  };
+  if (!faults.value.data) return null;
+  return (
+    <div class="row crash">
+      <p>{say("crashWhy", { name })}</p>
+      <Act kind="danger" onAct={crash}>
+        {say("crash", { name })}
+      </Act>
+    </div>
+  );
+}
+
 function Stop({ context: name, onOrder, isStopped, onDone }: Props & { isStopped: boolean; onDone: () => void }) {
   const [wasStopped, setWasStopped] = useState(false);
   const turn = (to: "stop" | "start") => async () => {
@@ -189,6 +210,7 @@ function Steps({ first, onInUse }: { first: FirstOrder; onInUse: () => void }) {
       </li>
       <li>
         <h2>{say("breakIt")}</h2>
+        <Crash context={first.crashes} onOrder={order} />
         <Break context={first.stops} onOrder={order} />
       </li>
     </ol>

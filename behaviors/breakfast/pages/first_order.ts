@@ -24,6 +24,7 @@ async function toast(): Promise<object> {
 export const firstOrder: FirstOrder = {
   label: () => say("firstOrder"),
   collection: "orders",
+  crashes: "pay",
   stops: "delivery",
   setUp: ["foodCatalogs"],
   isSample: row => row.name === SAMPLE_FOOD,

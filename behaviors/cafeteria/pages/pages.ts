@@ -59,6 +59,7 @@ export const pages: readonly Page[] = [
 export const firstOrder: FirstOrder = {
   label: () => say("firstOrder"),
   collection: "orders",
+  crashes: "payment",
   stops: "drink",
   setUp: ["shops", "products"],
   body: async () => ({ phoneNumber: "01012345678", productName: "coffee", qty: 2, amt: 1000 }),

@@ -30,6 +30,7 @@ function stay() {
 export const firstOrder: FirstOrder = {
   label: () => say("firstOrder"),
   collection: "books",
+  crashes: "pay",
   stops: "alarm",
   setUp: ["rooms"],
   body: async () => ({ roomId: 1, price: 1000, ...stay(), guestId: 3, hostId: 4 }),

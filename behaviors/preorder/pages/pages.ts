@@ -18,6 +18,7 @@ export const pages: readonly Page[] = [
 export const firstOrder: FirstOrder = {
   label: () => say("firstOrder"),
   collection: "preReservations",
+  crashes: "payment",
   stops: "receipt",
   setUp: [],
   body: async () => ({ userId: 1, cardNo: "1234-5678-9012-1234" }),

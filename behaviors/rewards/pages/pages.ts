@@ -19,6 +19,7 @@ export const pages: readonly Page[] = [
 export const firstOrder: FirstOrder = {
   label: () => say("firstOrder"),
   collection: "missions",
+  crashes: "reward",
   stops: "wallet",
   setUp: [],
   body: async () => ({ customerId: 11, status: "Achieved" }),
