@@ -1,6 +1,9 @@
 // The breakfast workload. Stock plus live orders equals the supply, and each order agrees with its payment and delivery.
 #include "behaviors/breakfast/breakfast.hpp"
 
+#include <algorithm>
+
+#include <crema/testing/expect.hpp>
 #include "behaviors/breakfast/catalog.hpp"
 #include "behaviors/breakfast/customer.hpp"
 #include "behaviors/breakfast/delivery.hpp"
@@ -47,32 +50,51 @@ client_operation next(rng& random, const client_knowledge& known) {
 
 bool stands(const order& o) { return o.status != delivery_status::canceled; }
 
-// Subtracts a live order from the supply.
+void check_page(std::uint64_t id, const order& o, const delivery& d, const my_order& page, violations& found) {
+  const auto number = static_cast<std::int64_t>(id);
+  found.expect(page.order_id == number && page.customer_id == o.customer_id && page.catalog_id == o.catalog_id && page.qty == o.qty,
+               "myOrder ", id, " does not show its order");
+  // If a failed cancel arrived before the delivery was prepared, the row has no status until the delivery starts.
+  found.expect(page.delivery_id == number && page.status.value_or(delivery_status::ordered) == d.status, "myOrder ", id,
+               " does not show its delivery");
+}
+
 void check_order(std::uint64_t id, const order& o, const final_state& end, bool auto_ship, violations& found) {
   const auto payed = end.facade.get({false, end.system.context_named("pay").index}, id);
   const auto delivered = end.facade.get({false, end.system.context_named("delivery").index}, id);
-  found.expect(payed && delivered, "order ", id, " lacks its payment or its delivery");
-  if (!payed || !delivered) return;
+  const auto shown = end.facade.get({true, 0}, id);
+  found.expect(payed && delivered && shown, "order ", id, " lacks its payment, its delivery or its page");
+  if (!payed || !delivered || !shown) return;
   const auto& p = *payed->row.as<pay>();
   const auto& d = *delivered->row.as<delivery>();
-  found.expect(p.qty == o.qty && p.catalog_id == o.catalog_id, "order ", id, " and its payment disagree");
+  const auto number = static_cast<std::int64_t>(id);
+  check_page(id, o, d, *shown->row.as<my_order>(), found);
+  found.expect(d.order_id == number && !d.unknown, "delivery ", id, " does not know its order");
+  found.expect(p.order_id == number && !p.voided && p.qty == o.qty && p.catalog_id == o.catalog_id, "order ", id,
+               " and its payment disagree");
   found.expect(stands(o) == (p.status == pay_status::paid), "order ", id, " and its payment disagree on whether it stands");
   found.expect(stands(o) == (d.status != delivery_status::canceled), "order ", id, " and its delivery disagree on whether it stands");
   if (!stands(o)) return;
-  found.expect(o.status == (d.status == delivery_status::ordered ? std::nullopt : std::optional(d.status)), "order ", id,
-               " does not show its delivery");
-  found.expect(!auto_ship || d.status != delivery_status::ordered, "delivery ", id, " never started");
+  const bool was_put_back = std::ranges::any_of(end.recorded<delivery_put_back>(), [&](const auto& e) { return e.first == id; });
+  const bool never_started = d.status == delivery_status::ordered && !was_put_back;
+  found.expect(o.status == (never_started ? std::nullopt : std::optional(d.status)), "order ", id, " does not show its delivery");
+  found.expect(!auto_ship || !never_started, "delivery ", id, " never started");
 }
 
 void check_stock(const final_state& end, const std::map<std::uint64_t, order>& orders, violations& found) {
   std::map<std::uint64_t, std::int64_t> left;
   for (const auto* a : end.granted(method::post, "foodCatalogs")) left[number_at_end(a->granted->location)] = supplied;
+  for (const auto& [id, e] : end.recorded<catalog_changed>()) left[id] += e.stock_change;
+  for (const auto& [id, e] : end.recorded<stock_changed>()) found.expect(e.stock >= 0, "catalogue ", id, " was oversold");
   for (const auto& [id, o] : orders)
     if (stands(o)) left[static_cast<std::uint64_t>(o.catalog_id)] -= o.qty;
   const auto views = end.view<catalog_view>("foodCatalogView");
-  for (const auto& [id, c] : end.rows<catalog>("foodCatalog")) {
+  const auto offered = end.rows<catalog>("foodCatalog");
+  found.expect(views.size() == offered.size(), "there are ", offered.size(), " catalogues, and ", views.size(), " are shown");
+  for (const auto& [id, c] : offered) {
     found.expect(c.stock == left[id] && c.stock >= 0, "catalogue ", id, " has ", c.stock, " left, and should have ", left[id]);
-    found.expect(views.contains(id) && views.at(id).stock == c.stock, "the view of catalogue ", id, " shows another stock");
+    const catalog_view expected{static_cast<std::int64_t>(id), c.name, c.stock, c.price};
+    found.expect(views.contains(id) && testing::same(views.at(id), expected), "catalogue ", id, " and its view disagree");
   }
 }
 
@@ -85,9 +107,8 @@ void check(const final_state& end, violations& found) {
   found.expect(end.rows<delivery>("delivery").size() == orders.size(), "there are deliveries of no order");
   const auto pages = end.view<my_order>("myOrder");
   found.expect(pages.size() == orders.size(), "there are ", orders.size(), " orders, and ", pages.size(), " are shown");
-  for (const auto& [id, o] : orders)
-    found.expect(pages.contains(id) && stands(o) == (pages.at(id).status != delivery_status::canceled), "myOrder ", id,
-                 " does not show its order");
+  const auto cancels = std::ranges::count_if(orders, [](const auto& o) { return !stands(o.second); });
+  found.expect(std::ssize(end.recorded<order_canceled>()) == cancels, "an order was canceled twice");
   for (const auto* a : end.granted(method::remove, "orders")) {
     const auto canceled = orders.find(number_at_end(a->path));
     found.expect(canceled != orders.end() && !stands(canceled->second), "request ", a->number, " canceled an order that stands or is lost");

@@ -89,13 +89,17 @@ std::map<std::string, std::int64_t> check_orders(const final_state& end, violati
 }
 
 void check_sales(const final_state& end, std::map<std::string, std::int64_t> standing, violations& found) {
+  const auto orders = end.rows<order>("order");
+  const auto sales = end.rows<sale>("sale");
   std::map<std::string, std::int64_t> ledger;
   for (const auto& [id, row] : end.view<sale_page>("salePage")) {
     auto& sum = ledger[sale_key(row.phone_number, row.yyyymm)];
     sum += row.amt;
     found.expect(sum == row.sum_amt, "the ledger's row ", id, " says ", row.sum_amt, ", its rows add up to ", sum);
+    found.expect(orders.contains(static_cast<std::uint64_t>(row.order_id)), "the ledger's row ", id, " is of no order");
   }
-  for (const auto& [id, s] : end.rows<sale>("sale")) {
+  found.expect(ledger.size() == sales.size(), "there are ", sales.size(), " sales, and ", ledger.size(), " ledgers");
+  for (const auto& [id, s] : sales) {
     const auto key = sale_key(s.phone_number, s.yyyymm);
     found.expect(s.sum_amt == standing[key], "sale ", key, " is ", s.sum_amt, ", what stands is ", standing[key]);
     found.expect(ledger.contains(key) && ledger[key] == s.sum_amt, "sale ", key, " is not its ledger's last row");

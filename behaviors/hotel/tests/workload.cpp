@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include <crema/testing/expect.hpp>
 #include "behaviors/hotel/alarm.hpp"
 #include "behaviors/hotel/book.hpp"
 #include "behaviors/hotel/calendar.hpp"
@@ -56,7 +57,10 @@ void check_booking(std::uint64_t id, const book& s, const final_state& end, viol
   const bool canceled = s.status == book_status::canceled;
   found.expect(p.status == (canceled ? pay_status::canceled : pay_status::approved), "booking ", id, " and its payment disagree");
   found.expect(p.book_id == s.book_id && p.price == s.price, "booking ", id, " and its payment are of different stays");
-  found.expect(page.book == s.status && page.pay == p.status, "mypage ", id, " does not show its booking");
+  found.expect(!p.voided, "the payment of booking ", id, " was undone");
+  found.expect(s.in_calendar == std::get<bool>(end.settings.at("rejectOverlaps")), "booking ", id, " ignores the setting rejectOverlaps");
+  const mypage expected{s.book_id, s.room_id, s.guest_id, s.host_id, s.price, s.start_date, s.end_date, s.status, p.status};
+  found.expect(testing::same(page, expected), "mypage ", id, " does not show its booking");
 }
 
 // Guest and host were notified of each step of each booking once, and in order.
@@ -65,7 +69,7 @@ void check_alarms(const final_state& end, const std::map<std::uint64_t, book>& b
   std::map<std::string, std::vector<booking_step>> due, told;  // by the alarm's key
   for (const auto& [id, s] : books) {
     const auto key = [number = static_cast<std::int64_t>(id)](const std::string& role, std::optional<std::int64_t> who) {
-      return alarm_key(send_alarm{number, 0, role + " " + std::to_string(who.value_or(0))});
+      return alarm_key(send_alarm{number, 0, who ? role + " " + std::to_string(*who) : role});
     };
     auto& to_guest = due[key("guest", s.guest_id)] = due[key("host", s.host_id)] = {booked, paid};
     if (s.status == book_status::canceled) to_guest.insert(to_guest.end(), {canceled, refunded});
@@ -100,7 +104,24 @@ void check_calendars(const final_state& end, const std::map<std::uint64_t, book>
     for (const auto& [from, one] : stays[c.room_id]) text += one + " ";
     for (const auto& one : c.stays) says += stay_text(static_cast<std::uint64_t>(one.booking), one) + " ";
     found.expect(says == text, "the calendar of room ", c.room_id, " says '", says, "', the bookings '", text, "'");
+    stays.erase(c.room_id);
   }
+  found.expect(stays.empty(), "a room with stays has no calendar");
+}
+
+// Checks every moment of the run. The bookings of a room share a shard, so the journal has them in order.
+void check_no_overlaps(const final_state& end, violations& found) {
+  std::map<std::uint64_t, const booked*> active;
+  for (const auto& r : end.journal)
+    for (const auto& e : r.events) {
+      if (e.as<book_canceled>() != nullptr) active.erase(r.subject.id);
+      const auto* added = e.as<booked>();
+      if (added == nullptr || !added->in_calendar) continue;
+      for (const auto& [id, other] : active)
+        found.expect(added->room_id != other->room_id || added->end_date <= other->start_date || other->end_date <= added->start_date,
+                     "bookings ", id, " and ", r.subject.id, " overlap");
+      active[r.subject.id] = added;
+    }
 }
 
 void check(const final_state& end, violations& found) {
@@ -110,6 +131,7 @@ void check(const final_state& end, violations& found) {
   found.expect(end.view<mypage>("mypage").size() == books.size(), "there are ", books.size(), " bookings, and another number is shown");
   check_alarms(end, books, found);
   check_calendars(end, books, found);
+  check_no_overlaps(end, found);
   std::size_t canceled = 0;
   for (const auto& [id, s] : books) canceled += s.status == book_status::canceled ? 1 : 0;
   found.expect(end.recorded<book_canceled>().size() == canceled, "a booking was canceled twice");

@@ -1,6 +1,7 @@
 // The pre-reservation workload. Each live reservation has its payment and receipt, a cancelled one has neither, and the view shows all.
 #include "behaviors/preorder/preorder.hpp"
 
+#include <crema/testing/expect.hpp>
 #include "behaviors/preorder/my_reservation.hpp"
 #include "behaviors/preorder/payment.hpp"
 #include "behaviors/preorder/receipt.hpp"
@@ -51,18 +52,24 @@ void check_standing(std::uint64_t id, const reservation& r, const final_state& e
   found.expect(p.user_id == r.user_id && c.user_id == r.user_id && p.price == r.price, "reservation ", id, " and its payment disagree");
   found.expect(c.expected_delivery_at.ms == p.created_at.ms + expected_after_ms, "receipt ", id, " promises another day");
   found.expect(r.card_no.value_or("").find("5678") == std::string::npos, "reservation ", id, " shows its whole card number");
+  const auto shown = end.facade.get({true, 0}, id);
+  const my_reservation expected{number,         number,  number,   r.user_id, r.user_address, r.product_id,
+                                r.product_name, r.price, r.status, p.status,  c.status,       c.expected_delivery_at};
+  found.expect(shown && testing::same(*shown->row.as<my_reservation>(), expected), "myReservation ", id, " does not show its reservation");
 }
 
 void check_row(std::uint64_t id, const my_reservation& row, const history& h, bool stands, violations& found) {
   found.expect(row.reservation_id == static_cast<std::int64_t>(id), "myReservation ", id, " is of another reservation");
+  found.expect(stands == (row.status != reservation_cancelled_status), "myReservation ", id, " shows the wrong status");
   if (stands)
     found.expect(row.payment == payment_status::paid && row.receipt == receipt_status::issued, "myReservation ", id,
                  " is not shown as paid");
   else if (h.unpaid > 0)
-    found.expect(!row.payment && !row.receipt, "myReservation ", id, " was never paid, and shows a payment");
+    found.expect(!row.payment_id && !row.payment && !row.receipt_id && !row.receipt && !row.expected_delivery_at, "myReservation ", id,
+                 " was never paid, and shows a payment");
   else
-    found.expect(row.payment == payment_status::cancelled && row.receipt == receipt_status::cancelled, "myReservation ", id,
-                 " is cancelled, and not shown so");
+    found.expect(row.payment == payment_status::cancelled && row.receipt == receipt_status::cancelled && row.expected_delivery_at,
+                 "myReservation ", id, " is cancelled, and not shown so");
 }
 
 void check(const final_state& end, violations& found) {
@@ -77,6 +84,9 @@ void check(const final_state& end, violations& found) {
     found.expect(view.contains(id), "reservation ", id, " is not shown");
     if (view.contains(id)) check_row(id, view.at(id), h, stands, found);
   }
+  for (const auto& [id, e] : end.recorded<reservation_created>())
+    found.expect(view.contains(id) && view.at(id).user_id == e.user_id && view.at(id).price == e.price, "myReservation ", id,
+                 " shows another user or price");
   found.expect(view.size() == of.size(), "there are ", of.size(), " reservations, and ", view.size(), " are shown");
   found.expect(end.rows<payment>("payment").size() == reservations.size(), "there are payments of no reservation");
   found.expect(end.rows<receipt>("receipt").size() == reservations.size(), "there are receipts of no reservation");

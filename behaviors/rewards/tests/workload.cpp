@@ -1,6 +1,7 @@
 // The rewards: every mission gets its reward and its wallet, an exchanged wallet has one gift.
 #include "behaviors/rewards/rewards.hpp"
 
+#include <crema/testing/expect.hpp>
 #include "behaviors/rewards/gift.hpp"
 #include "behaviors/rewards/mission.hpp"
 #include "behaviors/rewards/mypage.hpp"
@@ -39,8 +40,9 @@ void check_mission(const final_state& end, std::uint64_t id, const mission& m, v
   found.expect(exchanged == given.has_value(), "wallet ", id,
                exchanged ? " is exchanged, but has no gift" : " is not exchanged, but has a gift");
   found.expect(exchanged == (r.status == reward_status::exchanged), "reward ", id, " and its wallet disagree");
-  found.expect(page.wallet == w.status && page.reward == r.status && page.gift_id.has_value() == exchanged, "mypage ", id,
-               " does not show its wallet");
+  found.expect(!given || given->row.as<gift>()->wallet_id == number, "gift ", id, " is of another wallet");
+  const mypage expected{m.customer_id, number, number, number, exchanged ? m.reward_id : std::nullopt, m.status, r.status, w.status};
+  found.expect(testing::same(page, expected), "mypage ", id, " does not show its wallet");
 }
 
 void check(const final_state& end, violations& found) {
