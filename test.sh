@@ -41,8 +41,8 @@ test_and_exit() {
   exit 0
 }
 
-# The slowest cases of the default binaries. --all runs them.
-slow='^behaviors:cafeteria: (whatever is ordered|all that belongs)|^testkit:kit: given an ask without its undo'
+# The slowest case of the default binaries. --all runs it.
+slow='^testkit:kit: given an ask without its undo'
 # Only --soak runs these. tests/nightly.txt has such a list for the tests within Python suites.
 soaks='^(simulation: (1000|900|300|100 seeds of large)|contract:replicas|library:subproject|kafka$|crash$|payments:proof$|tools:schemathesis$)'
 soaks+='|^tools:(breakfast|hotel|preorder|rewards)$|^actors:faults: given any link|^web:day$'

@@ -16,7 +16,7 @@ target_link_libraries(test_support PUBLIC crema_flags)
 target_compile_definitions(test_support PRIVATE CREMA_SOURCE_DIRECTORY="${CMAKE_SOURCE_DIR}")
 
 # ./test.sh builds these, and runs the tests whose label contains "default" (docs/adr/0114). With --all, it builds everything.
-set(default_binaries behaviors_tests storage_tests cluster_tests actors_threads_tests testkit_tests)
+set(default_binaries behaviors_tests flow_tests storage_tests cluster_tests actors_threads_tests testkit_tests)
 add_custom_target(default_tests)
 add_dependencies(default_tests crema crema-sim ${default_binaries})
 
@@ -57,6 +57,11 @@ endfunction()
 
 crema_sources(sources ${CMAKE_SOURCE_DIR}/tests behaviors *_test.cpp)
 file(GLOB system_tests CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/*_test.cpp)
+file(GLOB flows CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/*flow_test.cpp)
+list(REMOVE_ITEM system_tests ${flows})  # they need a node, which the tests of pure rules do not link
+crema_test_binary(flow_tests flow "simulation;faulty_disk" ${flows})
+add_test(NAME "simulation: 300 seeds of failing chains" COMMAND flow_tests "*: given faults and failing chains*")
+set_tests_properties("simulation: 300 seeds of failing chains" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-300 TIMEOUT 1800)
 crema_test_binary(behaviors_tests behaviors "behaviors;testkit_rules" ${sources} ${system_tests})
 crema_tests(core LINKS behaviors testkit_rules)
 crema_tests(payments LINKS payments testkit_rules)
@@ -103,7 +108,7 @@ add_test(NAME "simulation: 300 seeds of a café" COMMAND cafe_tests "simulated: 
 set_tests_properties("simulation: 300 seeds of a café" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-300 TIMEOUT 1800)
 crema_tests(testkit LINKS testkit behaviors WITH box_office.cpp)
 # mold keeps the first copy of an inline function on its command line. The tests' unoptimized copies make the engine 2.5 times as slow.
-foreach(target actors_tests cafe_tests cluster_tests crema-sim sim_tests storage_tests testkit_tests)
+foreach(target actors_tests cafe_tests cluster_tests crema-sim flow_tests sim_tests storage_tests testkit_tests)
   target_link_options(${target} PRIVATE $<TARGET_FILE:core> $<TARGET_FILE:storage>)
   if(NOT target STREQUAL storage_tests)
     target_link_options(${target} PRIVATE $<TARGET_FILE:actors>)
