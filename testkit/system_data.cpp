@@ -93,7 +93,7 @@ std::vector<recorded_event<value>> system_data::events() const {
   for (event_query query;;) {
     const auto found = facade().events(query);
     for (const auto& e : found.events) all.push_back({e.id, e.at, e.event});
-    if (found.at_end || found.next == query.from) return all;
+    if (found.at_end) return all;
     query.from = found.next;
   }
 }

@@ -279,19 +279,20 @@ event_page shard_router::events(const event_query& query) const {
     return part;
   }
   event_page all;
-  all.at_end = true;
+  bool has_unread = false;
   all.next = std::numeric_limits<std::uint64_t>::max();  // up to here, every shard has told what it has
   auto wanted = query;
   wanted.trail.reset();
   for (std::size_t shard = 0; shard < count(); ++shard) {
     auto part = events_of(shard, wanted);
     std::move(part.events.begin(), part.events.end(), std::back_inserter(all.events));
+    if (part.next < all.next) all.at_end = part.at_end;  // only the shard that is furthest behind can let the reader advance
     all.next = std::min(all.next, part.next);
-    all.at_end = all.at_end && part.at_end;
+    has_unread = has_unread || !part.at_end;
   }
   std::sort(all.events.begin(), all.events.end(), [](const auto& a, const auto& b) { return a.offset < b.offset; });
   const auto first_kept = std::find_if(all.events.begin(), all.events.end(), [&](const auto& e) { return e.offset >= all.next; });
-  all.waits = all.at_end && first_kept != all.events.end();
+  all.waits = all.at_end && (has_unread || first_kept != all.events.end());
   all.events.erase(first_kept, all.events.end());
   if (all.events.size() > query.limit) {
     all.events.resize(query.limit);

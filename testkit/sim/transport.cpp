@@ -149,8 +149,8 @@ response transport::whole_stream(stream_plan plan) const {
   for (bool at_end = !plan.lost.empty(); !at_end;) {
     const auto found = facade_.events(plan.query);
     for (const auto& e : found.events) append_feed_entry(r.body, facade_, e, plan.sse);
-    at_end = found.at_end || found.next == plan.query.from;  // a shard that lags cannot catch up while this loop runs
     plan.query.from = found.next;
+    at_end = found.at_end;
   }
   return r;
 }

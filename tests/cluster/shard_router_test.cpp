@@ -179,6 +179,15 @@ TEST_CASE("shard router: events have one growing number, and none is told before
   CHECK(t.told({.from = 5, .limit = 2}) == numbers{5, 6});
 }
 
+TEST_CASE("shard router: given a shard that is more than a page ahead, then a reader waits for the others instead of polling") {
+  three t;
+  for (std::uint64_t sequence = 1; sequence <= 9; ++sequence) t.tell(0, sequence);
+  const auto page = t.whole.events({.from = t.whole.next_offset(), .limit = 2});
+  CHECK(page.events.empty());
+  CHECK(page.at_end);
+  CHECK(page.waits);
+}
+
 TEST_CASE("shard router: a reader that is ahead of a shard misses none of its later events") {
   three t;
   t.tell(0, 9);
