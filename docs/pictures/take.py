@@ -85,14 +85,15 @@ def open_a_cafe(node, blank_page):
     return orders[-6]
 
 
-def order_a_coffee(page):
-    page.get_by_role("button", name="Order a coffee").click()
+def crash_a_payment(page):
+    page.get_by_role("button", name="Crash “payment”").click()
     page.get_by_text("message sent").wait_for()
+    page.get_by_text("Done. It has the number").wait_for(state="hidden")
 
 
 # Each page's URL, and the actions to perform before the screenshot.
 PICTURES = {
-    "welcome": ("", order_a_coffee),
+    "welcome": ("", crash_a_payment),
     "books": ("console/books", lambda page: page.get_by_text("All books balance.").wait_for()),
 }
 BOARD = {"barista": ("barista", lambda page: page.get_by_text("To go").wait_for())}
@@ -127,9 +128,9 @@ def take(browser, node, pictures, schemes=("light",), size=SIZE, time=None):
 
 
 @contextlib.contextmanager
-def new_node():
+def new_node(settings):
     with tempfile.TemporaryDirectory() as directory:
-        node = Node(directory, SETTABLE_CLOCK).start()
+        node = Node(directory, settings).start()
         try:
             yield node
         finally:
@@ -138,10 +139,10 @@ def new_node():
 
 def main():
     with chromium() as browser:
-        with new_node() as node:
+        with new_node({"faults.enabled": "true"}) as node:  # as run.sh starts it
             order_some(node)
             take(browser, node, PICTURES, ("light", "dark"))
-        with new_node() as node:
+        with new_node(SETTABLE_CLOCK) as node:
             order = f"order?number={open_a_cafe(node, browser.new_page())}#{GUEST_KEY}"
             guest = {"shop": ("shop", choose_an_iced_latte), "order": (order, lambda page: page.locator(".is-ready").wait_for())}
             take(browser, node, BOARD, ("light", "dark"), time=TODAY)
