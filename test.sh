@@ -107,6 +107,6 @@ done
 [[ -z $soak ]] || limit_s=7200 add_run mutants "$source_dir/tests/mutants/run.py"
 
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
-export UBSAN_OPTIONS=${UBSAN_OPTIONS:-halt_on_error=1:print_stacktrace=1}
+export UBSAN_OPTIONS=${UBSAN_OPTIONS:-halt_on_error=1:print_stacktrace=1:suppressions=$source_dir/tools/cmake/ubsan.supp}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1:suppressions=$source_dir/tools/cmake/tsan.supp}
 test_and_exit "$build/test" "${chosen[@]}"
