@@ -8,7 +8,8 @@ else()
 endif()
 
 # Adding a field at the end of a record must not break tests that do not initialize it.
-add_compile_options(-Wno-missing-field-initializers)
+# In Clang, the later -Wextra enables the warning again.
+add_compile_options(-Wno-missing-field-initializers $<$<CXX_COMPILER_ID:Clang>:-Wno-error=missing-field-initializers>)
 
 # Only this file is compiled with the path of the source tree, so ccache can reuse all others in another checkout.
 add_library(test_support STATIC ${CMAKE_SOURCE_DIR}/tests/support/source_directory.cpp)
