@@ -37,7 +37,7 @@ void append_note(storage::write_ahead_log& log, const replica_note& n, std::uint
 }
 
 // A replica that waits for its first state has nothing.
-bool was_never_let_in(const storage::snapshot& now) {
+bool has_never_joined(const storage::snapshot& now) {
   const auto row = now.get(table::applied, row_key);
   return row && decode<replica_row>(*row).cluster == 0;
 }
@@ -80,7 +80,10 @@ std::optional<found_replica> find_replica(const replica_dependencies& parts, con
   const auto who = decode<replica_identity>(*identity);
   found_replica found{*place, decode<replica_row>(*row), who, nullptr, {place->index, who.state}};
   const auto directory = storage::log_directory_of(parts.directory);
-  if (storage::id_of_log(directory) != place->log_id)
+  const bool has_its_log = storage::id_of_log(directory) == place->log_id;
+  // A bootstrap replaces the log of an empty replica before it commits the state. A crash in between has lost nothing.
+  if (!has_its_log && has_never_joined(*now)) return std::nullopt;
+  if (!has_its_log)
     throw storage_error(storage_errc::corrupt, "The log that belongs to the data in " + parts.directory.string() +
                                                    " is missing; remove this replica from its cluster, and add it as a new one.");
   found.log = storage::open_log(directory, parts.storage.log, [&](const log_entry& e) { found.entries.take(e); },
@@ -108,7 +111,7 @@ void make_replica(const replica_dependencies& parts, const members& who, std::st
   const auto state = parts.open_state(parts.directory);
   const auto place = storage::read_state_position(*state->read());
   const bool joins = who.voters.empty();
-  if (place && !was_never_let_in(*state->read()) && (!place->closed || joins))
+  if (place && !has_never_joined(*state->read()) && (!place->closed || joins))
     throw storage_error(storage_errc::unsupported,
                         joins ? "There is data in " + parts.directory.string() + "; a joining replica needs an empty directory."
                               : "The data in " + parts.directory.string() +

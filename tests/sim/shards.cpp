@@ -309,8 +309,8 @@ class replicated_shards final : public shard_site {
   void settle() override {
     cluster_.heal();
     await([this] {
-      const auto lacks = actors_lack();
-      return lacks.empty() ? cluster_->why_not_converged() : lacks;
+      const auto lacks = cluster_->why_not_converged();  // first, because it tells why a node is down
+      return lacks.empty() ? actors_lack() : lacks;
     });
     cluster_.check();
   }
