@@ -281,7 +281,7 @@ TEST_CASE("builds: given a crash after any commit of any kind of build, then rea
     };
     for (int i = 0; i < rounds; ++i) {
       if (i % 4 == 1) n.send("order", {}, office::order_of(2500));
-      if (i % 4 == 3) n.send("order", 1 + i % old_orders, compose<reprice>(price{i}));
+      if (i % 4 == 3) n.send("order", 1 + static_cast<std::uint64_t>(i) % old_orders, compose<reprice>(price{i}));
       n.round();
     }
     had_ended = n.builds().empty();
