@@ -10,6 +10,7 @@
 
 #include "base/process/c_deleter.hpp"
 #include "core/json.hpp"
+#include "http/identity/digest.hpp"
 #include "http/identity/settings.hpp"
 #include "storage/directory/durable_file.hpp"
 
@@ -64,6 +65,7 @@ nlohmann::json to_json(const development_claims& says) {
                         {"aud", expected.audience},
                         {"iat", says.from_s},
                         {"exp", says.until_s},
+                        {"jti", random_secret("for a token").substr(0, 32)},  // signing out revokes all tokens with equal claims
                         {expected.roles_claim, says.roles}};
   for (const auto& [name, value] : says.more) claims[name] = value;
   return claims;

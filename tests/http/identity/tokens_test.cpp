@@ -112,7 +112,7 @@ TEST_CASE("tokens: invalid base64url in a token or key is rejected without a cra
 
 TEST_CASE("tokens: signing out revokes the token in all its encodings, and no other token") {
   const issuer ours;
-  const auto token = ours.issue({{"sub", "kim"}}), other = ours.issue({{"sub", "lee"}});
+  const auto token = ours.issue({{"sub", "kim"}}), other = ours.issue({{"sub", "kim"}});
   token_verifier jwt_verifier(ours.settings());
   // The last character of a signature has unused bits, so it has several encodings.
   auto spelling = token;
