@@ -119,13 +119,16 @@ void make_replica(const replica_dependencies& parts, const members& who, std::st
   const auto index = joins ? 0 : std::max<std::uint64_t>(place ? place->index : 0, 1);
   const std::uint64_t term = joins ? 0 : storage::standalone_term, number = 1;
   const auto directory = storage::log_directory_of(parts.directory);
-  storage::make_log(directory, parts.storage.new_log_id, parts.storage.log);
+  // The old state remains until the commit below. After a crash, only a different id shows that the new log does not belong to it.
+  auto log_id = parts.storage.new_log_id;
+  if (place && place->log_id == log_id) ++log_id;
+  storage::make_log(directory, log_id, parts.storage.log);
   const auto log = storage::open_log(directory, parts.storage.log, [](const log_entry&) {});
   append_note(*log, {number, {term, 0, index}}, index + 1);
   log->sync();
   const auto tx = state->write();
   if (storage::is_backup(*tx)) storage::begin_history(*tx, parts.storage.new_log_id, parts.started_at);
-  storage::put_state_position(*tx, {parts.storage.new_log_id, index, false});
+  storage::put_state_position(*tx, {log_id, index, false});
   tx->put(table::applied, row_key, encode(replica_row{term, who, joins ? 0 : parts.consensus.id}));
   tx->put(table::applied, identity_key, encode(replica_identity{parts.consensus.id, number}));
   storage::visit_changes(first_changes, [&](const storage::change& c) { tx->put(c.where, c.key, c.value.value()); });
