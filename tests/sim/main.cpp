@@ -3,7 +3,9 @@
 #include <charconv>
 #include <cstdio>
 #include <iostream>
+#include <optional>
 
+#include "base/telemetry/log.hpp"
 #include "tests/sim/campaign.hpp"
 #include "tests/sim/shards.hpp"
 
@@ -64,6 +66,17 @@ void check_combination(const campaign& c, const std::string& canary_name) {
     throw std::invalid_argument("--payments goes with --shards or with --nodes, not with both");
 }
 
+// Without this, only warnings and errors reach standard error.
+struct console_log {
+  console_log() {
+    crema::telemetry::log_settings settings;
+    settings.access_log = false;
+    settings.format = crema::telemetry::log_settings::style::text;
+    crema::telemetry::start_logging(settings);
+  }
+  ~console_log() { crema::telemetry::stop_logging(); }
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -108,6 +121,8 @@ int main(int argc, char** argv) {
       c.verbose = true;
     }
     if (!log && std::freopen("/dev/null", "w", stderr) == nullptr) throw std::runtime_error("the log cannot be silenced");
+    std::optional<console_log> console;
+    if (log) console.emplace();
     return run_campaign(c, std::cout) ? 1 : 0;
   } catch (const std::invalid_argument& e) {
     std::cout << "crema-sim: " << e.what() << '\n';

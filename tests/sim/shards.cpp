@@ -299,7 +299,7 @@ class replicated_shards final : public shard_site {
         };
         shards_ > 1 ? begin(std::nullopt) : facade.await_linearizable(begin);  // a single shard is backed up from local state
       }
-      return made->empty() ? "no backup was made" : "";
+      return made->empty() ? "no backup was made" + failed_starts() : "";
     };
     await(lacks, std::chrono::minutes(10));
     shard_stores copies;
@@ -317,6 +317,12 @@ class replicated_shards final : public shard_site {
 
  private:
   simulated_cluster::machine& any() { return cluster_->machines()[random_.below(cluster_->machines().size())]; }
+  std::string failed_starts() {
+    std::string all;
+    for (const auto& m : cluster_->machines())
+      if (!m.has_started) all += "; " + name_of_node(m.index) + " does not start: " + m.failure;
+    return all;
+  }
   std::unique_ptr<storage::store> open_shard(const std::filesystem::path& directory, shard_id shard) const {
     return storage::open_state_store(shards_ > 1 ? directory / storage::name_of_shard(shard) : directory,
                                      simulated_cluster::store_options());

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "base/telemetry/log.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/tables/stored_schema.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
@@ -14,6 +15,13 @@ namespace {
 
 void pass_actors_time(simulated_cluster::machine& m, std::chrono::milliseconds d) {
   for (auto& s : m.seats) s.runs ? s.actors.pass_time(d) : s.actors.clock().advance(d);
+}
+
+// Not a warning, because a simulation ends processes on purpose.
+void log_process(std::string_view what, const simulated_cluster::machine& m, std::uint64_t now) {
+  const auto node = name_of_node(m.index), at = std::to_string(now);
+  if (m.failure.empty()) return telemetry::log(telemetry::level::info, what, {{"node", node}, {"moment", at}});
+  telemetry::log(telemetry::level::info, what, {{"node", node}, {"moment", at}, {"failure", m.failure}});
 }
 
 auto common_rows(const storage::store& state) {
@@ -89,6 +97,7 @@ cluster::member_dependencies simulated_cluster::parts_of(machine& m) {
 void simulated_cluster::start(machine& m) {
   ++counted_.starts;
   m.failure.clear();
+  log_process("a node starts", m, now_);
   m.life = std::make_shared<process>(network_, m.index, random_.below(never), threads_lag_);
   m.metrics = std::make_unique<telemetry::metrics>();
   m.traces = std::make_unique<telemetry::trace_ring>(m.seats.front().actors.trace_settings);
@@ -122,6 +131,7 @@ cluster::started_actors simulated_cluster::start_actors(machine& m, std::shared_
 
 void simulated_cluster::end(machine& m) {
   if (!m.is_up()) return;
+  log_process("a node stops", m, now_);
   network_.detach(m.index);
   m.http.reset();
   m.life->kill();
