@@ -85,6 +85,12 @@ set(crema_parts crema_flags $<TARGET_NAME_IF_EXISTS:systems_unit> behaviors app_
 target_link_libraries(crema PRIVATE ${crema_parts})
 set_target_properties(crema PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
+# The café is a project of its own. Here, it gets Crema's compiler flags, and its program is placed beside `crema`.
+add_subdirectory(examples/cafe)
+crema_compile_together(cafe_domain 0 common_headers)
+target_link_libraries(cafe_domain PUBLIC crema_flags)
+set_target_properties(cafe PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
 include(tools/cmake/package.cmake)
 include(tools/cmake/check.cmake)
 

@@ -2,8 +2,9 @@
 # Builds Crema and starts the cafeteria on http://127.0.0.1:8080 with its data in ./data.
 #   ./run.sh [crema serve arguments]      ./run.sh --listen 127.0.0.1:9090 --data /tmp/cafe      ./run.sh hotel      ./run.sh --all
 #   ./run.sh --cluster 3                  three nodes that serve it together
-#   ./run.sh --payments stripe            orders are paid, in a sandbox that runs beside the node; also toss, and with --cluster
-#   ./run.sh --payments stripe --payments-key FILE --data data/stripe      at the provider instead: docs/payments-guide.md
+#   ./run.sh cafe                         builds and starts the café (examples/cafe), with its data in ./data/cafe; also with --cluster
+#   ./run.sh cafe --payments stripe       guests pay online, in a sandbox that runs beside the node; also toss
+#   ./run.sh cafe --payments stripe --payments-key FILE --data data/stripe      at the provider: examples/cafe/docs/payments-guide.md
 # --all has its data in ./data/all, as a directory holds one system or several.
 # Fault injection is enabled unless other machines can reach the node, or you set faults.enabled: docs/faults.md
 # Ctrl-C stops it gracefully. This process becomes the node: `kill -9` of its pid is the crash to try.
@@ -18,24 +19,21 @@ if [[ " $*" == *" --payments"* ]]; then
   set -- "${other_arguments[@]}"
 fi
 
-for argument in "$@"; do
-  [[ $argument == --cluster ]] && exec "$source_dir/tools/run-cluster.sh" "$@" ${provider:+--payments "$provider"}
-done
-
 # Works before the first build, too.
 say_help() {
   sed -n '2,/^[^#]/s/^# //p' "${BASH_SOURCE[0]}"
   echo
-  [[ -x $source_dir/build/release/crema ]] && exec "$source_dir/build/release/crema" serve --help
+  [[ -x $source_dir/build/release/$program ]] && exec "$source_dir/build/release/$program" serve --help
   echo "The first start installs packages and builds, which takes some minutes. After it, this help lists all arguments."
   exit
 }
 
 arguments=("$@")
 system=cafeteria
+program=crema
+is_cluster=
 listen=${CREMA_HTTP__LISTEN:-127.0.0.1:8080}
 config=
-data=${CREMA_DATA__DIRECTORY:-data}
 
 # Options that take a value, so that the value is not mistaken for the system's name.
 previous=
@@ -44,17 +42,17 @@ for argument in "$@"; do
     --listen) listen=$argument ;;
     --config) config=$argument ;;
     --set) [[ $argument == http.listen=* ]] && listen=${argument#*=} ;;
-    --data) data=$argument ;;
-    --token) ;;
+    --data | --token | --cluster | --only) ;;
     *)
       case "$argument" in
         --listen=*) listen=${argument#*=} ;;
-        --data=*) data=${argument#*=} ;;
         --config=*) config=${argument#*=} ;;
         --set=http.listen=*) listen=${argument#--set=http.listen=} ;;
         --help | -h) say_help ;;
         --all) system=--all ;;
+        --cluster) is_cluster=yes ;;
         -*) ;;
+        cafe) system=cafe program=cafe ;;
         *) system=$argument ;;
       esac
       ;;
@@ -63,24 +61,28 @@ for argument in "$@"; do
   [[ $argument == *=* ]] && previous=
 done
 
+[[ -z $provider || $program == cafe ]] || refuse_payments "Only the café takes payments: ./run.sh cafe --payments $provider"
+[[ -z $is_cluster ]] || exec "$source_dir/tools/run-cluster.sh" "$program" "$@" ${provider:+--payments "$provider"}
+
 # Before the build, which may take minutes.
 "$source_dir/tools/require-free.sh" ", or choose another address: ./run.sh --listen 127.0.0.1:9090" "$listen"
 "$source_dir/tools/install-deps.sh"
-[[ -x $source_dir/build/release/crema ]] || echo "Building Crema. The first build takes 5 to 10 minutes on two cores." >&2
-"$source_dir/tools/build.sh" release crema
+[[ -x $source_dir/build/release/$program ]] || echo "Building $program. The first build takes 5 to 10 minutes on two cores." >&2
+"$source_dir/tools/build.sh" release "$program"
 
-[[ -z $config && -z ${CREMA_CONFIG:-} && -f "$source_dir/config/$system.json" ]] && arguments+=(--config "$source_dir/config/$system.json")
+default_config=$source_dir/config/$system.json
+[[ $program == cafe ]] && default_config=$source_dir/examples/cafe/config/cafe.json
+[[ -z $config && -z ${CREMA_CONFIG:-} && -f $default_config ]] && arguments+=(--config "$default_config")
 
 [[ $system == --all && -z $config && -z ${CREMA_CONFIG:-} ]] && export CREMA_DATA__DIRECTORY=${CREMA_DATA__DIRECTORY:-./data/all}
 
-"$source_dir/tools/may-enable-faults.sh" "$source_dir/build/release/crema" "${arguments[@]}" && arguments+=(--set faults.enabled=true)
+"$source_dir/tools/may-enable-faults.sh" "$source_dir/build/release/$program" "${arguments[@]}" && arguments+=(--set faults.enabled=true)
 
 # A node that listens on every address is reached by the local one.
 url=http://${listen/#0.0.0.0:/127.0.0.1:}
 
-if [[ -n $provider || ($system == cafeteria && (-d $data/sandbox || -e $data/real-provider)) ]]; then
-  source "$source_dir/tools/with-payments.sh"
-  prepare_payments "$provider" "" "$url" "$source_dir/build/release/crema" "${arguments[@]}"
+if [[ -n $provider ]]; then
+  prepare_payments "$provider" "" "$url" "$source_dir/build/release/$program" "${arguments[@]}"
   arguments+=("${payment_settings[@]}")
 fi
 
@@ -99,10 +101,10 @@ events=/events
 [[ $system == --all ]] && events=/cafeteria/events
 
 print_first_commands() {
+  [[ $program != cafe ]] || exec "$source_dir/tools/print-cafe-commands.sh" "$url" "$provider" "${sandbox_url:-}"
   echo
   echo "Crema serves ${system/#--all/every system} at $url. To try in another terminal:"
   echo
-  [[ -z $provider ]] || { print_payment_commands "$url" && return; }
   [[ -z $first ]] || echo "  curl -s $url$first -H 'Content-Type: application/json' -d '$body'"
   echo "  curl -s '$url$second'"
   echo "  curl -s $url$events"
@@ -120,4 +122,4 @@ node=$$
     sleep 0.2
   done
 ) & )
-exec "$source_dir/build/release/crema" serve "${arguments[@]}"
+exec "$source_dir/build/release/$program" serve "${arguments[@]}"

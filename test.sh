@@ -44,8 +44,8 @@ test_and_exit() {
 # The slowest case of the default binaries. --all runs it.
 slow='^testkit:kit: given an ask without its undo'
 # Only --soak runs these. tests/nightly.txt has such a list for the tests within Python suites.
-soaks='^(simulation: (1000|900|300|100 seeds of large)|contract:replicas|library:subproject|kafka$|crash$|payments:proof$|tools:schemathesis$)'
-soaks+='|^tools:(breakfast|hotel|preorder|rewards)$|^actors:faults: given any link|^web:day$'
+soaks='^(simulation: (1000|900|300|100 seeds of large)|contract:replicas|library:subproject|kafka$|crash$|cafe:proof$|tools:schemathesis$)'
+soaks+='|^tools:(breakfast|cafe|hotel|preorder|rewards)$|^actors:faults: given any link|^web:day$'
 soaks+='|^actors:(kill|stopped context|failing disk): given orders being|^actors:crash: given orders being canceled'
 soaks+='|^sim:(shards: given replicas that move among five|simulation: given a rule is broken)'
 if [[ -n $soak ]]; then unset CREMA_SKIP_NIGHTLY; else export CREMA_SKIP_NIGHTLY=yes; fi

@@ -3,16 +3,16 @@
 --   again PHONES        an order from one of PHONES returning customers, chosen at random
 --   get HIGHEST         GET /orders/{id} with a random id from 1 to HIGHEST
 --   path PATH           GET PATH
---   book [PATH]         a stay in a hotel's room with a random even number, for a random guest and host
+--   book                a stay in a hotel's room with a random even number, for a random guest and host
 --   finder PHONES       the page of a random phone number among those that bulk_load generates
 --   orders PATH COUNT   COUNT orders at PATH
 --   paid PATH SECONDS   orders at PATH for SECONDS; each waits for its payment page
 --   session PATH        the request for a Checkout Session that such an order causes
--- AUTHORIZATION in the environment is sent with each order.
+-- AUTHORIZATION in the environment is sent with each order. ORDER replaces the body of the cafeteria's order.
 -- The last line of output is JSON, with latencies in ms. Errors are responses with status 400 or higher or without the payment page, and
 -- failed connections.
 local headers = { ["Content-Type"] = "application/json", ["Authorization"] = os.getenv("AUTHORIZATION") }
-local body = '{"phoneNumber":"010%08d","productName":"coffee","qty":2,"amt":1000}'
+local body = os.getenv("ORDER") or '{"phoneNumber":"010%08d","productName":"coffee","qty":2,"amt":1000}'
 local highest, path = 1, nil
 local form = "mode=payment&client_reference_id=KEY&metadata[crema_reference]=KEY&payment_intent_data[metadata][crema_reference]=KEY" ..
   "&line_items[0][quantity]=1&line_items[0][price_data][currency]=krw&line_items[0][price_data][unit_amount]=1000" ..
@@ -70,7 +70,7 @@ local ask = {
   end,
   book = function()
     local stay = '{"roomId":%d,"price":1000,"startDate":20210505,"endDate":20210506,"guestId":%d,"hostId":%d}'
-    return wrk.format("POST", path or "/books", headers, string.format(stay, 2 * math.random(1, 2 ^ 40), math.random(1, 10000), math.random(1, 10000)))
+    return wrk.format("POST", "/books", headers, string.format(stay, 2 * math.random(1, 2 ^ 40), math.random(1, 10000), math.random(1, 10000)))
   end,
   get = function()
     return wrk.format("GET", "/orders/" .. math.random(1, highest))

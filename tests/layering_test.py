@@ -64,6 +64,7 @@ RULES = {
     "include": Rule([], posix=False),
     # A system may use only the public headers and its own files, like a system in another repository.
     "behaviors": Rule([], posix=False, beside=True),
+    "examples": Rule([], posix=False, beside=True),
     "devices": Rule(["devices"], posix=False),
     "kakaotalk": Rule([], ["nlohmann/json"], posix=False),
     "base/text": Rule(["base/text"], posix=False, public=False, only={"ICU": lambda path: path.endswith(".cpp")}),
@@ -99,7 +100,7 @@ RULES = {
     # A test of pure rules links no node.
     "testkit/rules": Rule([*CORE, "testkit/rules"], posix=False),
 }
-FREE = ("tests", "bench", "examples")
+FREE = ("tests", "bench")
 PROGRAM = ("app/main.cpp", "app/systems.hpp")  # the program `crema`, which names its systems
 
 # The order of folders and files within a layer, lowest first. Each may include itself and earlier entries. An unlisted file ranks above all
@@ -160,7 +161,7 @@ def violations(root):
             continue
         path = source.relative_to(root).as_posix()
         folder, room = (*path.split("/"), "")[:2]
-        if "/" not in path or folder in FREE or folder == "build" or folder.startswith(".") or path in PROGRAM or re.match(r"behaviors/\w+/tests/", path):
+        if "/" not in path or folder in FREE or folder == "build" or folder.startswith(".") or path in PROGRAM or re.match(r"(behaviors|examples)/\w+/(tests|build)/", path):
             continue
         layer = next((name for name in (f"{folder}/{room}", folder) if name in RULES), None)
         if layer is None:
@@ -182,7 +183,7 @@ class Layering(unittest.TestCase):
         self.assertFalse(found, "\n" + "\n".join(found))
 
     def test_pages_import_the_kit_by_its_name(self):
-        pages = list(ROOT.glob("behaviors/*/pages/*.ts*"))
+        pages = [*ROOT.glob("behaviors/*/pages/*.ts*"), *ROOT.glob("examples/*/pages/*.ts*")]
         self.assertTrue(pages)
         self.assertEqual([page for page in pages if '"../' in page.read_text(encoding="utf-8")], [])
 
@@ -209,6 +210,7 @@ class Canaries(unittest.TestCase):
             ("core/json.cpp", '"behaviors/cafeteria/order.hpp"'),
             ("behaviors/cafeteria/order.hpp", '"core/json.hpp"'),
             ("behaviors/cafeteria/order.hpp", "<nlohmann/json.hpp>"),
+            ("examples/cafe/src/order.cpp", '"payments/checkout.hpp"'),
             ("payments/stripe.cpp", '"core/json.hpp"'),
             ("include/crema/record.hpp", '"core/codec.hpp"'),
             ("include/crema/record.hpp", "<boost/asio.hpp>"),

@@ -1,12 +1,16 @@
 #!/usr/bin/env bash
 # Runs the nodes of a cluster on this machine, until Ctrl-C. Called by ./run.sh.
-#   ./run.sh --cluster 3 [--only n1] [--payments stripe] [crema serve arguments]
+#   tools/run-cluster.sh crema|cafe --cluster 3 [--only n1] [--payments stripe] [crema serve arguments]
 # HTTP ports: 8080, 8081 …; peer ports: 7000, 7001 …, with certificates in data/certificates; data: data/n1, data/n2 …
+# The café has these directories below data/cafe.
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
-crema=$source_dir/build/release/crema
+program=$1
+shift
+binary=$source_dir/build/release/$program
 data=data
+[[ $program == cafe ]] && data=data/cafe
 nodes=
 only=
 provider=
@@ -40,12 +44,12 @@ for ((i = 0; i < nodes; i++)); do
 done
 "$source_dir/tools/require-free.sh" " first: the nodes need the ports from 8080 and from 7000 on" "${doors[@]}" "${links[@]}"
 "$source_dir/tools/install-deps.sh"
-"$source_dir/tools/build.sh" release crema
+"$source_dir/tools/build.sh" release "$program"
 
 names=()
 for ((i = 1; i <= nodes; i++)); do names+=("n$i"); done
 certificates=$data/certificates
-[[ -f $certificates/n$nodes.pem ]] || "$crema" certs "$certificates" "${names[@]}" >/dev/null
+[[ -f $certificates/n$nodes.pem ]] || "$binary" certs "$certificates" "${names[@]}" >/dev/null
 
 # One shard per node, so that each node leads one. Existing data keeps its number of shards.
 shards=$nodes
@@ -55,11 +59,11 @@ shards=$nodes
 # Three replicas per shard, regardless of the number of nodes.
 ((nodes <= 3 || shards == 1)) || [[ " ${arguments[*]} " =~ \ cluster\.(replicas=|shards=1\ ) ]] || arguments+=(--set cluster.replicas=3)
 
-"$source_dir/tools/may-enable-faults.sh" "$crema" "${arguments[@]}" --listen "${doors[0]}" && arguments+=(--set faults.enabled=true)
+"$source_dir/tools/may-enable-faults.sh" "$binary" "${arguments[@]}" --listen "${doors[0]}" && arguments+=(--set faults.enabled=true)
 
-if [[ -n $provider || -d $data/sandbox ]]; then
+if [[ -n $provider ]]; then
   source "$source_dir/tools/with-payments.sh"
-  prepare_payments "$provider" "$data" "$(seq -s ' ' -f 'http://127.0.0.1:%g' 8080 $((8079 + nodes)))" "$crema" "${arguments[@]}"
+  prepare_payments "$provider" "$data" "$(seq -s ' ' -f 'http://127.0.0.1:%g' 8080 $((8079 + nodes)))" "$binary" "${arguments[@]}"
   arguments+=("${payment_settings[@]}")
 fi
 
@@ -68,7 +72,7 @@ run_node() {
   local name=n$1 others=() i
   for ((i = 1; i <= nodes; i++)); do ((i == $1)) || others+=(--join "127.0.0.1:$((6999 + i))"); done
   ((nodes > 1)) || others=(--join "127.0.0.1:7000")
-  exec "$crema" serve "${arguments[@]}" --data "$data/$name" --listen "127.0.0.1:$((8079 + $1))" \
+  exec "$binary" serve "${arguments[@]}" --data "$data/$name" --listen "127.0.0.1:$((8079 + $1))" \
     --node "$name" --cluster-listen "127.0.0.1:$((6999 + $1))" "${others[@]}" \
     --set "cluster.authorityFile=$certificates/authority.pem" \
     --set "cluster.certificateFile=$certificates/$name.pem" --set "cluster.keyFile=$certificates/$name-key.pem"
@@ -105,18 +109,19 @@ done
 order="/orders -H 'Content-Type: application/json' -d '{\"phoneNumber\":\"01012345678\",\"productName\":\"coffee\",\"qty\":2,\"amt\":1000}'"
 list=/orders
 for argument in "${arguments[@]}"; do [[ $argument =~ ^(rewards|hotel|breakfast|preorder)$ ]] && order=/ list=/events; done
+[[ $program == cafe ]] && order=/products
 cat <<END
 
 $nodes nodes serve one system, at http://127.0.0.1:8080 to $((8079 + nodes)). Send requests to any node from another terminal:
 
   curl -s http://127.0.0.1:8080$order
   curl -s http://127.0.0.1:$((8079 + nodes))$list
-  $crema cluster status
+  $binary cluster status
   kill -9 \$(cat $(printf %q "$data/n1/lock"))            # kill any node; the others keep serving
   ./run.sh$again --only n1        # restart the node
 
 The nodes write their output to $data/n1.out, … Ctrl-C stops all nodes.
 END
-[[ -z $provider ]] || { printf '\nTo pay an order:\n\n' && print_payment_commands http://127.0.0.1:8080; }
+[[ $program != cafe ]] || "$source_dir/tools/print-cafe-commands.sh" http://127.0.0.1:8080 "$provider" "${sandbox_url:-}"
 wait || true
 wait || true

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs a node with payments. It uses the real provider if its key file is set, and otherwise starts the sandbox.
-#   tools/with-payments.sh stripe|toss DATA_DIRECTORY NODE_URL -- CREMA serve [ARGUMENTS]
+#   tools/with-payments.sh stripe|toss DATA_DIRECTORY NODE_URL -- PROGRAM serve [ARGUMENTS]
 # The sandbox listens on $CREMA_SANDBOX_LISTEN (127.0.0.1:8090) and keeps its ledger in DATA_DIRECTORY/sandbox. It ends with Ctrl-C, or
 # ten minutes after the node. run.sh and run-cluster.sh source this file for its functions.
 
@@ -21,12 +21,12 @@ take_payment_options() {
       --payments=* | --payments-key=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
       --payments)
         provider=${2:-}
-        [[ $provider =~ ^(stripe|toss)$ ]] || refuse_payments "--payments needs stripe or toss: ./run.sh --payments stripe"
+        [[ $provider =~ ^(stripe|toss)$ ]] || refuse_payments "--payments needs stripe or toss: ./run.sh cafe --payments stripe"
         shift
         ;;
       --payments-key)
         key_file=${2:-}
-        [[ -f $key_file && -r $key_file ]] || refuse_payments "--payments-key needs a file that holds the provider's secret key. See docs/payments-guide.md."
+        [[ -f $key_file && -r $key_file ]] || refuse_payments "--payments-key needs a file that holds the provider's secret key. See examples/cafe/docs/payments-guide.md."
         shift
         ;;
       *) other_arguments+=("$1") ;;
@@ -37,15 +37,12 @@ take_payment_options() {
     [[ -n $provider ]] || refuse_payments "--payments-key needs --payments stripe or --payments toss."
     other_arguments+=(--set "${key_settings[$provider]}=$key_file")
   fi
-  [[ -z $provider || ! " ${other_arguments[*]} " =~ \ (--all|rewards|hotel|breakfast|preorder)\  ]] ||
-    refuse_payments "Only the cafeteria takes payments: ./run.sh --payments $provider"
 }
 
-# prepare_payments PROVIDER DATA_DIRECTORY "NODE_URLS" CREMA ARGUMENTS...: sets `payment_settings`, the arguments to add to ARGUMENTS, and
+# prepare_payments PROVIDER DATA_DIRECTORY "NODE_URLS" PROGRAM ARGUMENTS...: sets `payment_settings`, the arguments to add to ARGUMENTS, and
 # `sandbox_url`, which is empty with a key. An empty DATA_DIRECTORY means the one of the settings. The sandbox's owner is this process.
-# Without a PROVIDER it only sets the currency, because data that was served with payments keeps its currency.
 prepare_payments() {
-  local provider=$1 data=$2 urls=($3) crema=$4 explained explaining=()
+  local provider=$1 data=$2 urls=($3) program=$4 explained explaining=()
   shift 4
   while (($#)); do
     case "$1" in
@@ -54,16 +51,13 @@ prepare_payments() {
     esac
     shift
   done
-  explained=$("$crema" config explain "${explaining[@]}")
+  explained=$("$program" config explain "${explaining[@]}")
   value_of() { sed -n "s/^$1 = \(.*\)    (.*)\$/\1/p" <<<"$explained"; }
   is_unset() { grep -q "^$1 = \((empty)    (.*)\|.*    (default)\)\$" <<<"$explained"; }
 
   data=${data:-$(value_of data.directory)}
   local directory=$data/sandbox mark=$data/real-provider
-  payment_settings=()
-  ! is_unset shop.currency || payment_settings+=(--set shop.currency=KRW)
-  [[ -n $provider ]] || return 0
-  payment_settings+=(--set "payment.provider=$provider")
+  payment_settings=(--set "payment.provider=$provider")
   ! is_unset payment.publicUrl || payment_settings+=(--set "payment.publicUrl=${urls[0]}")
   sandbox_url=
   if ! is_unset "${key_settings[$provider]}"; then
@@ -98,21 +92,9 @@ start_sandbox() {
   # It stays in this process group, so Ctrl-C reaches it. It prints one line when it listens, and nothing if it fails.
   if ! read -r said < <(exec "$program" --listen "$listen" --state "$directory/state.json" --owner $$ "${webhooks[@]}" 2>"$directory/errors" </dev/null); then
     cat "$directory/errors" >&2
-    refuse_payments "If its address is taken, choose another: CREMA_SANDBOX_LISTEN=127.0.0.1:9091 ./run.sh --payments $provider"
+    refuse_payments "If its address is taken, choose another: CREMA_SANDBOX_LISTEN=127.0.0.1:9091 ./run.sh cafe --payments $provider"
   fi
   sandbox_url=${said##* }
-}
-
-# print_payment_commands NODE_URL
-print_payment_commands() {
-  echo "  curl -s $1/orders -H 'Prefer: wait=5' -H 'Content-Type: application/json' -d '{\"phoneNumber\":\"01012345678\",\"productName\":\"coffee\",\"qty\":2,\"amt\":1000}'"
-  if [[ -n $sandbox_url ]]; then
-    echo "  curl -sL -o /dev/null -d outcome=pay PAYMENT_URL     # the order's paymentUrl; or open it in a browser"
-    echo "  curl -s $sandbox_url/sandbox/ledger"
-    printf '\nThe provider is a sandbox: no money moves. Next: docs/payments-guide.md\n\n'
-  else
-    printf "\nOpen the order's paymentUrl in a browser. It is the provider's own page: with a live key, real money moves.\n\n"
-  fi
 }
 
 if [[ ${BASH_SOURCE[0]} == "$0" ]]; then

@@ -1,16 +1,18 @@
-// Generates response types from a node's OpenAPI documents: core/schema.d.ts for what every system has, and
-// behaviors/SYSTEM/pages/schema.d.ts for the rows of each.
+// Generates response types from the nodes' OpenAPI documents: core/schema.d.ts for what every system has, and pages/schema.d.ts of each
+// system and of the café for their rows.
 //   crema serve --all --set faults.enabled=true --set http.managementToken=types &
-//   npm run types [-- http://127.0.0.1:8080]      --check: only tells whether they are as they should be
+//   cafe serve --listen 127.0.0.1:8081 --data data/cafe &
+//   npm run types [-- http://127.0.0.1:8080 http://127.0.0.1:8081]      --check: only tells whether they are as they should be
 import { readFile, writeFile } from "node:fs/promises";
 import openapiTS, { astToString } from "openapi-typescript";
 
-const node = process.argv.find(word => word.startsWith("http")) ?? "http://127.0.0.1:8080";
+const urls = process.argv.filter(word => word.startsWith("http"));
+const [node = "http://127.0.0.1:8080", cafeNode = "http://127.0.0.1:8081"] = urls;
 const onlyChecks = process.argv.includes("--check");
 const systems = ["breakfast", "cafeteria", "hotel", "preorder", "rewards"];
 
-async function documentOf(system) {
-  const answer = await fetch(`${node}/${system}/openapi.json`);
+async function documentAt(url) {
+  const answer = await fetch(`${url}/openapi.json`);
   if (!answer.ok)
     throw new Error(`${answer.url}: ${answer.status}. Are all systems served? See the first lines of types.mjs.`);
   return answer.json();
@@ -51,7 +53,7 @@ const rowsOf = ({ components }) =>
     Object.values(properties?._embedded?.properties ?? {}).map(rows => rows.items.$ref.split("/").at(-1)),
   );
 
-const documents = Object.fromEntries(await Promise.all(systems.map(async s => [s, await documentOf(s)])));
+const documents = Object.fromEntries(await Promise.all(systems.map(async s => [s, await documentAt(`${node}/${s}`)])));
 const names = systems.map(s => Object.keys(documents[s].components.schemas));
 const common = names[0].filter(name => names.every(all => all.includes(name)) && name !== "event");
 
@@ -59,6 +61,8 @@ const files = { "core/schema.d.ts": only(documents.cafeteria, common) };
 for (const system of systems) {
   files[`../behaviors/${system}/pages/schema.d.ts`] = only(documents[system], rowsOf(documents[system]));
 }
+const cafe = await documentAt(cafeNode);
+files["../examples/cafe/pages/schema.d.ts"] = only(cafe, rowsOf(cafe));
 
 let stale = false;
 for (const [file, document] of Object.entries(files)) {

@@ -12,10 +12,6 @@ void move_on(rows<mypage>& all, const drink_facts& e, mypage_status progress) {
   });
 }
 
-void begin_row(rows<mypage>& all, const auto& e, const event_meta& m, mypage_status first) {
-  all.put(m.id, compose<mypage>(e, order_id{m.number()}, status{first}, progress{mypage_status::ordered}, payment_url{}, refund{}));
-}
-
 // Sums the visible rows. The event's total may include an order whose chain later fails.
 void enter(rows<sale_page>& all, const sale_facts& e, std::int64_t amt) {
   const auto before = all.last(ledger_finder, {e.phone_number, e.yyyymm});
@@ -24,7 +20,9 @@ void enter(rows<sale_page>& all, const sale_facts& e, std::int64_t amt) {
 
 }  // namespace
 
-void apply(rows<mypage>& all, const ordered& e, const event_meta& m) { begin_row(all, e, m, mypage_status::ordered); }
+void apply(rows<mypage>& all, const ordered& e, const event_meta& m) {
+  all.put(m.id, compose<mypage>(e, order_id{m.number()}, status{mypage_status::ordered}, progress{mypage_status::ordered}));
+}
 
 void apply(rows<mypage>& all, const order_canceled&, const event_meta& m) {
   all.update(m.id, [](mypage& row) { row.status = mypage_status::order_canceled; });
@@ -34,45 +32,9 @@ void apply(rows<mypage>& all, const order_cancel_reverted&, const event_meta& m)
   all.update(m.id, [](mypage& row) { row.status = row.progress; });
 }
 
-void apply(rows<mypage>& all, const payment_requested& e, const event_meta& m) { begin_row(all, e, m, mypage_status::awaiting_payment); }
-
-void apply(rows<mypage>& all, const payment_page_ready& e, const event_meta& m) {
-  all.update(m.id, [&](mypage& row) { row.payment_url = e.payment_url; });
-}
-
-void apply(rows<mypage>& all, const order_closed& e, const event_meta& m) {
-  all.update(m.id, [&](mypage& row) {
-    row.payment_url.reset();
-    row.status = e.status == order_status::expired          ? mypage_status::expired
-                 : e.status == order_status::payment_failed ? mypage_status::payment_failed
-                                                            : mypage_status::order_canceled;
-  });
-}
-
-void apply(rows<mypage>& all, const refund_changed& e, const event_meta& m) {
-  all.update(m.id, [&](mypage& row) { row.refund = e.refund; });
-}
-
-void apply(rows<mypage>& all, const unpaid_order_amended& e, const event_meta& m) { begin_row(all, e, m, mypage_status::awaiting_payment); }
-
-void apply(rows<mypage>& all, const return_facts& e, const event_meta& m) {
-  all.update(m.id, [&](mypage& row) { row = compose<mypage>(row, e); });
-}
-
-void apply(rows<mypage>& all, const receipt_attached& e, const event_meta& m) {
-  all.update(m.id, [&](mypage& row) {
-    row = compose<mypage>(row, e);
-    row.attach(e.issued);
-  });
-}
-
 void apply(rows<mypage>& all, const receipted& e, const event_meta&) { move_on(all, e, mypage_status::receipted); }
 
 void apply(rows<mypage>& all, const made& e, const event_meta&) { move_on(all, e, mypage_status::made); }
-
-void apply(rows<mypage>& all, const put_back& e, const event_meta&) { move_on(all, e, mypage_status::ordered); }
-
-void apply(rows<mypage>& all, const handed_over& e, const event_meta&) { move_on(all, e, mypage_status::handed_over); }
 
 void apply(rows<orderinfo>& all, const drink_facts& e, const event_meta&) { all.put(e.order_id, compose<orderinfo>(e)); }
 

@@ -13,19 +13,8 @@
 
 namespace crema::cafeteria {
 
-enum class mypage_status : std::uint8_t {
-  ordered,
-  receipted,
-  made,
-  order_canceled,
-  handed_over,
-  awaiting_payment,
-  expired,
-  payment_failed
-};
-constexpr auto texts(mypage_status) {
-  return one_of("Ordered", "Receipted", "Made", "OrderCanceled", "HandedOver", "AwaitingPayment", "Expired", "PaymentFailed");
-}
+enum class mypage_status : std::uint8_t { ordered, receipted, made, order_canceled };
+constexpr auto texts(mypage_status) { return one_of("Ordered", "Receipted", "Made", "OrderCanceled"); }
 
 /// The status without the cancellation. It is shown again if the cancel fails.
 struct progress {
@@ -33,38 +22,17 @@ struct progress {
   static field_list fields() { return {field<&progress::progress>("progress").hide()}; }
 };
 
-struct mypage : row<"mypage", order_id, phone_number, product_name, qty, amt, status<mypage_status>, progress, payment_url, refund,
-                    order_details, or_default<receipts>> {};
+struct mypage : row<"mypage", order_id, phone_number, product_name, qty, amt, status<mypage_status>, progress> {};
 
 void apply(rows<mypage>&, const ordered&, const event_meta&);
 void apply(rows<mypage>&, const order_canceled&, const event_meta&);
 void apply(rows<mypage>&, const order_cancel_reverted&, const event_meta&);
-void apply(rows<mypage>&, const payment_requested&, const event_meta&);
-void apply(rows<mypage>&, const payment_page_ready&, const event_meta&);
-void apply(rows<mypage>&, const order_closed&, const event_meta&);
-void apply(rows<mypage>&, const refund_changed&, const event_meta&);
-void apply(rows<mypage>&, const unpaid_order_amended&, const event_meta&);
-void apply(rows<mypage>&, const return_facts&, const event_meta&);
-void apply(rows<mypage>&, const receipt_attached&, const event_meta&);
 void apply(rows<mypage>&, const receipted&, const event_meta&);
 void apply(rows<mypage>&, const made&, const event_meta&);
-void apply(rows<mypage>&, const put_back&, const event_meta&);
-void apply(rows<mypage>&, const handed_over&, const event_meta&);
 
 struct orderinfo : row<"orderinfo", order_id, phone_number, product_name, qty, status<drink_status>> {};
 
 void apply(rows<orderinfo>&, const drink_facts&, const event_meta&);
-
-/// The public data of a drink that awaits pickup, for the wall screen.
-struct pickup_row : row<"pickup", pickup, create_time, status<drink_status>> {};
-
-void apply(rows<pickup_row>& all, const std::derived_from<drink_facts> auto& e, const event_meta&) {
-  if (!e.pickup_number) return;
-  if (e.status == drink_status::handed_over || e.status == drink_status::drink_canceled) return all.erase(e.order_id);
-  all.put(e.order_id, compose<pickup_row>(e));
-}
-
-// sale_page: the ledger of sales and reversals, with the running total
 
 /// By phone number and month: how the ledger finds its last row.
 inline constexpr std::string_view ledger_finder = "findByPhoneNumberAndYyyymm";
@@ -72,7 +40,7 @@ inline constexpr std::string_view ledger_finder = "findByPhoneNumberAndYyyymm";
 struct entered_amt {
   std::int64_t amt = 0;
   static field_list fields() {
-    return {amount<&entered_amt::amt>("amt")
+    return {field<&entered_amt::amt>("amt")
                 .mandatory()
                 .at_least(-amt_max)
                 .at_most(amt_max)
@@ -84,10 +52,11 @@ struct entered_amt {
 struct running_sum {
   std::int64_t sum_amt = 0;
   static field_list fields() {
-    return {amount<&running_sum::sum_amt>("sumAmt").described_as("The running total for this phone number and month.")};
+    return {field<&running_sum::sum_amt>("sumAmt").described_as("The running total for this phone number and month.")};
   }
 };
 
+/// A row of the ledger: a sale or its reversal.
 struct sale_page : row<"salePage", order_id, phone_number, product_name, entered_amt, yyyymm, running_sum> {};
 
 void apply(rows<sale_page>&, const sale_counted&, const event_meta&);

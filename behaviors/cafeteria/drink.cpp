@@ -1,7 +1,5 @@
 #include "drink.hpp"
 
-#include "wording.hpp"
-
 namespace crema::cafeteria {
 
 namespace {
@@ -9,8 +7,6 @@ namespace {
 rejection not_allowed(const drink& s, const std::string& wanted, const std::string& advice) {
   return rejection::conflict("This drink is " + std::string(literal_of(s.status)) + " and cannot become " + wanted + ". " + advice);
 }
-
-bool is_made(const drink& s) { return s.status == drink_status::made || s.status == drink_status::handed_over; }
 
 }  // namespace
 
@@ -25,7 +21,6 @@ result<outcome> decide(const drink& s, const receipt_drink&, const given& g) {
     case drink_status::payment_approved: return record_event<receipted>(s, status{drink_status::receipted});
     case drink_status::receipted: return nothing();
     case drink_status::made: return not_allowed(s, "Receipted", "It is ready to be taken.");
-    case drink_status::handed_over: return not_allowed(s, "Receipted", "The customer has it.");
     case drink_status::drink_canceled: break;
   }
   return not_allowed(s, "Receipted", "Do not make it.");
@@ -34,39 +29,12 @@ result<outcome> decide(const drink& s, const receipt_drink&, const given& g) {
 result<outcome> decide(const drink& s, const finish_drink&, const given& g) {
   if (!g.exists) return rejection::no_such("drink");
   switch (s.status) {
-    case drink_status::receipted:
-      if (s.locks > 0) return not_allowed(s, "Made", "The counter is changing it; look at it again.");
-      return record_event<made>(s, status{drink_status::made});
+    case drink_status::receipted: return record_event<made>(s, status{drink_status::made});
     case drink_status::made: return nothing();
     case drink_status::payment_approved: return not_allowed(s, "Made", "Set it to Receipted first.");
-    case drink_status::handed_over: return not_allowed(s, "Made", "The customer has it.");
     case drink_status::drink_canceled: break;
   }
   return not_allowed(s, "Made", "Do not make it.");
-}
-
-result<outcome> decide(const drink& s, const put_back_drink&, const given& g) {
-  if (!g.exists) return rejection::no_such("drink");
-  switch (s.status) {
-    case drink_status::receipted: return record_event<put_back>(s, status{drink_status::payment_approved});
-    case drink_status::payment_approved: return nothing();
-    case drink_status::made: return not_allowed(s, "PaymentApproved", "It is ready to be taken.");
-    case drink_status::handed_over: return not_allowed(s, "PaymentApproved", "The customer has it.");
-    case drink_status::drink_canceled: break;
-  }
-  return not_allowed(s, "PaymentApproved", "Do not make it.");
-}
-
-result<outcome> decide(const drink& s, const hand_over_drink&, const given& g) {
-  if (!g.exists) return rejection::no_such("drink");
-  switch (s.status) {
-    case drink_status::made: return record_event<handed_over>(s, status{drink_status::handed_over});
-    case drink_status::handed_over: return nothing();
-    case drink_status::payment_approved:
-    case drink_status::receipted: return not_allowed(s, "HandedOver", "Set it to Made first.");
-    case drink_status::drink_canceled: break;
-  }
-  return not_allowed(s, "HandedOver", "Do not make it.");
 }
 
 result<outcome> decide(const drink& s, const cancel_drink& c, const given& g) {
@@ -75,40 +43,14 @@ result<outcome> decide(const drink& s, const cancel_drink& c, const given& g) {
   // cancel_failed would report a drink that was never started.
   const status canceled{drink_status::drink_canceled};
   if (!g.exists) return record_event<drink_canceled>(c, create_time{g.now}, canceled, was_known{false});
-  // A cancel that was rejected as too late stays rejected, even if the drink was put back since: the order has already reverted it.
-  if (c.cancel_attempt <= s.cancel_attempt) return nothing();
-  if (c.is_void && s.status == drink_status::receipted) return record_event<drink_canceled>(s, canceled, was_known{true});
+  if (c.cancel_attempt <= s.cancel_attempt) return nothing();  // this attempt has already failed
   switch (s.status) {
     case drink_status::payment_approved: return record_event<drink_canceled>(s, canceled, was_known{true});
     case drink_status::receipted:
-    case drink_status::made:
-    case drink_status::handed_over: return record_event<cancel_failed>(s, cancel_attempt{c.cancel_attempt});
+    case drink_status::made: return record_event<cancel_failed>(s, cancel_attempt{c.cancel_attempt});
     case drink_status::drink_canceled: break;
   }
   return nothing();
-}
-
-result<outcome> decide(const drink& s, const lock_drink& c, const given& g) {
-  const wording say{c.language};
-  if (!g.exists)
-    return say.conflict({}, "This order has not reached the board yet. Please try again.",
-                        "주문이 아직 제조 화면에 도착하지 않았습니다. 다시 시도해 주세요.");
-  if (is_made(s))
-    return say.conflict({}, "This order is made already. A manager can refund it.", "이미 만든 주문입니다. 관리자가 환불할 수 있습니다.");
-  if (s.status == drink_status::drink_canceled) return say.conflict({}, "This order is canceled.", "취소된 주문입니다.");
-  return record_event<drink_locked>(s, locks{s.locks + 1});
-}
-
-result<outcome> decide(const drink& s, const unlock_drink&, const given&) { return record_event<drink_unlocked>(s, locks{s.locks - 1}); }
-
-result<outcome> decide(const drink& s, const amend_drink& c, const given&) {
-  return record_event<drink_amended>(s, c, amendments{s.amendments.value_or(0) + 1}, locks{s.locks - 1});
-}
-
-result<outcome> decide(const drink& s, const confirm_made& c, const given&) {
-  if (is_made(s)) return nothing().answering<made>(s);
-  return wording{c.language}.conflict({}, "This order is not made yet. Change or void it instead.",
-                                      "아직 만들지 않은 주문입니다. 변경하거나 취소해 주세요.");
 }
 
 }  // namespace crema::cafeteria

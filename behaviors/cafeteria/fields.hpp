@@ -2,38 +2,14 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include <crema/record.hpp>
-#include <crema/text.hpp>
 
 namespace crema::cafeteria {
 
 inline constexpr std::int64_t qty_max = 1'000'000;
 inline constexpr std::int64_t amt_max = 1'000'000'000'000;
-inline constexpr std::size_t name_length_max = 100;
-
-/// A field in minor units of the shop's currency.
-template <auto Member>
-field_spec amount(std::string_view name) {
-  return field<Member>(name).in_minor_units();
-}
-
-template <auto Member>
-field_spec tax_rate_field() {
-  return field<Member>("taxRate").at_least(0).at_most(100).omitted_if_null().with_example("10");
-}
-
-template <auto Member>
-field_spec phone_field() {
-  return field<Member>("phoneNumber")
-      .length(1, 32)
-      .with_format(text_format::phone_number)
-      .is_personal()
-      .described_as("The customer's phone number, also used for notifications. Any common format is accepted.")
-      .with_example("\"01012345678\"");
-}
 
 struct order_id {
   std::int64_t order_id = 0;
@@ -42,10 +18,17 @@ struct order_id {
   }
 };
 
-/// Empty in the order of a guest, or of a customer at the counter.
 struct phone_number {
   std::string phone_number{};
-  static field_list fields() { return {phone_field<&phone_number::phone_number>().mandatory()}; }
+  static field_list fields() {
+    return {field<&phone_number::phone_number>("phoneNumber")
+                .mandatory()
+                .length(1, 32)
+                .with_format(text_format::phone_number)
+                .is_personal()
+                .described_as("The customer's phone number, also used for notifications. Any common format is accepted.")
+                .with_example("\"01012345678\"")};
+  }
 };
 
 struct product_name {
@@ -53,7 +36,7 @@ struct product_name {
   static field_list fields() {
     return {field<&product_name::product_name>("productName")
                 .mandatory()
-                .length(1, name_length_max)
+                .length(1, 100)
                 .described_as("The name of the product.")
                 .with_example("\"coffee\"")};
   }
@@ -69,7 +52,7 @@ struct qty {
 struct amt {
   std::int64_t amt = 0;
   static field_list fields() {
-    return {amount<&amt::amt>("amt").mandatory().at_least(0).at_most(amt_max).described_as("The order total.").with_example("1000")};
+    return {field<&amt::amt>("amt").mandatory().at_least(0).at_most(amt_max).described_as("The order total.").with_example("1000")};
   }
 };
 
@@ -79,40 +62,8 @@ struct yyyymm {
     return {field<&yyyymm::yyyymm>("yyyymm")
                 .mandatory()
                 .length(6, 6)
-                .described_as("The month of payment, in the shop's time zone.")
+                .described_as("The month of payment, in local time.")
                 .with_example("\"202102\"")};
-  }
-};
-
-/// In the shop's time zone.
-struct day_of_month {
-  std::int32_t day_of_month = 0;
-  static field_list fields() { return {field<&day_of_month::day_of_month>("dayOfMonth").hide()}; }
-};
-
-enum class spoken : std::uint8_t { en, ko };
-constexpr auto texts(spoken) { return one_of("en", "ko"); }
-
-struct language {
-  spoken language{};
-  static field_list fields() {
-    return {field<&language::language>("language").described_as("The language of rejection messages. Default: English.")};
-  }
-};
-
-/// How the customer wants to be notified about this order.
-struct contact {
-  spoken language{};
-  std::string email{};
-  static field_list fields() {
-    const auto address = [](std::string_view sent) { return is_email_address(sent) ? std::optional<std::string>(sent) : std::nullopt; };
-    return {field<&contact::language>("language").described_as("The language of notifications. Default: English."),
-            field<&contact::email>("email")
-                .length(0, 254)
-                .is_personal()
-                .sanitized_by(address, "be an address such as \"kim@example.com\"",
-                              R"(^[A-Za-z0-9_+'=-]+(\.[A-Za-z0-9_+'=-]+)*@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*$)")
-                .described_as("The address for notifications, if the shop sends e-mails. Never included in responses.")};
   }
 };
 
@@ -125,70 +76,6 @@ struct create_time {
 struct cancel_attempt {
   std::int64_t cancel_attempt = 0;
   static field_list fields() { return {field<&cancel_attempt::cancel_attempt>("cancelAttempt").hide()}; }
-};
-
-/// Staff canceled the order, which is allowed even while its drink is being made.
-struct is_void {
-  bool is_void = false;
-  static field_list fields() { return {field<&is_void::is_void>("isVoid").hide()}; }
-};
-
-struct note {
-  std::optional<std::string> note{};
-  static field_list fields() {
-    return {field<&note::note>("note").length(0, 200).is_personal().omitted_if_null().described_as("For the barista.")};
-  }
-};
-
-struct reason {
-  std::string reason{};
-  static field_list fields() { return {field<&reason::reason>("reason").length(0, 200).described_as("It is printed on the receipt.")}; }
-};
-
-/// Counter: to be paid at the counter. Terminal: by card, on the shop's own terminal. Other: an order of the original form without a
-/// provider.
-enum class payment_method : std::uint8_t { cash, terminal, provider, counter, other };
-constexpr auto texts(payment_method) { return one_of("Cash", "Terminal", "Provider", "Counter", "Other"); }
-
-/// How an order with lines is paid.
-struct tender {
-  std::optional<payment_method> method{};
-  std::optional<std::int64_t> cash_received{};
-  static field_list fields() {
-    return {field<&tender::method>("paymentMethod").omitted_if_null(), amount<&tender::cash_received>("cashReceived")
-                                                                           .at_least(0)
-                                                                           .at_most(amt_max)
-                                                                           .omitted_if_null()
-                                                                           .described_as("Before change was given.")};
-  }
-
-  bool is_taken_by_staff() const { return method == payment_method::cash || method == payment_method::terminal; }
-};
-
-/// Assigned to a paid order by the till.
-struct pickup {
-  std::optional<std::int64_t> pickup_number{};
-  std::optional<calendar_date> day{};
-  static field_list fields() {
-    return {field<&pickup::pickup_number>("pickupNumber").omitted_if_null().described_as("It begins at 1 on each business day."),
-            field<&pickup::day>("day").omitted_if_null().described_as("The business day of the sale.")};
-  }
-};
-
-/// For messages, as it was when the order was placed.
-struct shop_label {
-  std::string shop_name{}, currency{};
-  static field_list fields() {
-    return {field<&shop_label::shop_name>("shopName").hide(), field<&shop_label::currency>("shopCurrency").hide()};
-  }
-};
-
-struct difference {
-  std::int64_t difference = 0;
-  static field_list fields() {
-    return {
-        amount<&difference::difference>("difference").described_as("The additional amount that the customer pays. Negative for a refund.")};
-  }
 };
 
 }  // namespace crema::cafeteria

@@ -1,146 +1,31 @@
-// A customer's order. It is Ordered only once it is paid; its cancel is a saga that may fail later.
-//
-// Without a payment provider, the request that places it also pays it. With one, it is AwaitingPayment until its checkout has ended.
-// placing.cpp has the rules for a new order, and counter.hpp the staff's commands.
+// A customer's order. It is recorded only once it is paid; its cancel is a saga that may fail later.
 //
 // Pure; called by the order's entity, one message at a time.
 #pragma once
 
 #include <crema/decider.hpp>
-#include <crema/guest.hpp>
-#include <crema/payments/fields.hpp>
-#include "basket.hpp"
-#include "receipt.hpp"
+#include "fields.hpp"
 
 namespace crema::cafeteria {
 
-enum class order_status : std::uint8_t { ordered, order_canceled, awaiting_payment, expired, payment_failed };
-constexpr auto texts(order_status) { return one_of("Ordered", "OrderCanceled", "AwaitingPayment", "Expired", "PaymentFailed"); }
+enum class order_status : std::uint8_t { ordered, order_canceled };
+constexpr auto texts(order_status) { return one_of("Ordered", "OrderCanceled"); }
 
-struct payment_url {
-  std::optional<std::string> payment_url{};
-  static field_list fields() {
-    return {field<&payment_url::payment_url>("paymentUrl")
-                .length(0, 4096)
-                .omitted_if_null()
-                .described_as("The provider's page, while the order waits for its payment.")};
-  }
-};
-
-enum class refund_state : std::uint8_t { pending, refunded, failed };
-constexpr auto texts(refund_state) { return one_of("Pending", "Refunded", "Failed"); }
-
-struct refund {
-  std::optional<refund_state> refund{};
-  static field_list fields() {
-    return {field<&refund::refund>("refund").omitted_if_null().described_as("The status of refunds due from the provider.")};
-  }
-};
-
-struct refunded {
-  std::optional<std::int64_t> refunded{};
-  static field_list fields() {
-    return {
-        amount<&refunded::refunded>("refunded").omitted_if_null().described_as("The part of amt returned by refunds or a cancellation.")};
-  }
-};
-
-struct returned {
-  line_list returned{};
-  static field_list fields() { return {field<&returned::returned>("returned").items(0, lines_max).described_as("As negative lines.")}; }
-};
-
-struct was_unpaid {
-  bool was_unpaid = false;
-  static field_list fields() { return {field<&was_unpaid::was_unpaid>("wasUnpaid").hide()}; }
-};
-
-struct till_progress {
-  std::uint32_t receipts_due = 0;      ///< receipts requested from the till
-  bool is_repaid_by_provider = false;  ///< wholly, and not at the order's request
-  static field_list fields() {
-    return {field<&till_progress::receipts_due>("receiptsDue").hide(),
-            field<&till_progress::is_repaid_by_provider>("isRepaidByProvider").hide()};
-  }
-};
-
-// events. Each carries the complete order, for the event feed.
-
+/// Each event carries the complete order, for the event feed.
 using order_facts = facts<phone_number, product_name, qty, amt, create_time, status<order_status>>;
-/// Fields that only orders with lines have.
-using order_details = or_default<facts<ticket, tender, refunded, guest_digest>>;
-using return_facts = facts<order_facts, order_details, returned, difference>;
 
-struct ordered : event<"Ordered", order_facts, hidden<contact>, order_details, or_default<was_unpaid>> {};
-struct order_canceled : event<"OrderCanceled", order_facts, cancel_attempt, hidden<contact>, order_details, or_default<is_void>> {};
+struct ordered : event<"Ordered", order_facts> {};
+struct order_canceled : event<"OrderCanceled", order_facts, cancel_attempt> {};
 struct order_cancel_reverted : event<"OrderCancelReverted", order_facts> {};
-struct payment_requested : event<"PaymentRequested", order_facts, hidden<contact>, order_details> {};
-struct payment_page_ready : event<"PaymentPageReady", order_facts, hidden<payment_url>> {};
-/// It ended while it waited for its payment, so it has no payment, drink or sale.
-struct order_closed : event<"OrderClosed", order_facts, hidden<contact>, order_details> {};
-struct refund_changed : event<"RefundChanged", order_facts, refund, hidden<contact>, order_details> {};
-// Of orders with lines only.
-struct receipt_attached : event<"ReceiptAttached", order_facts, hidden<contact>, order_details, issued_receipt, order_count> {};
-struct unpaid_order_amended : event<"UnpaidOrderAmended", order_facts, order_details> {};
-/// All former lines are returned, and the present ones are sold.
-struct order_amended : event<"OrderAmended", return_facts, reason> {};
-struct order_refunded : event<"OrderRefunded", return_facts, reason> {};
-/// The drink is canceled, so the cancel can no longer fail.
-struct cancel_completed : event<"CancelCompleted", return_facts, reason> {};
-struct repaid_by_provider : event<"RepaidByProvider"> {};
 
-struct order : state<"order", order_facts, cancel_attempt, hidden<contact>, payment_url, refund, order_details, or_default<receipts>,
-                     or_default<till_progress>> {};
+struct order : state<"order", order_facts, cancel_attempt> {};
 
-void evolve(order&, const ordered&);
-void evolve(order&, const order_closed&);
-void evolve(order&, const receipt_attached&);
-void evolve(order&, const order_amended&);
-void evolve(order&, const order_refunded&);
-void evolve(order&, const cancel_completed&);
-void evolve(order&, const repaid_by_provider&);
-
-/// Whether it lacks its payment page or a receipt.
-bool is_pending(const order&);
-
-struct place_order : command<"place_order", phone_number, product_name, qty, amt, contact> {};
+struct place_order : command<"place_order", phone_number, product_name, qty, amt> {};
 struct cancel_order : command<"cancel_order"> {};
 struct revert_cancel : command<"revert_cancel", order_id, cancel_attempt> {};
-// Commands from the checkout.
-struct show_payment_page : command<"show_payment_page", payments::page_url> {};
-struct confirm_order : command<"confirm_order"> {};
-struct close_order : command<"close_order", status<payments::checkout_status>> {};
-/// The order was fully refunded, by a manager or at the provider.
-struct cancel_refunded_order : command<"cancel_refunded_order"> {};
-struct note_refund : command<"note_refund", refund> {};
-struct note_partial_refund : command<"note_partial_refund"> {};
-// Commands from the till and the drink.
-struct attach_receipt : command<"attach_receipt", issued_receipt, order_count> {};
-struct complete_cancel : command<"complete_cancel"> {};
 
-result<outcome> decide(const order&, const place_order&, const given&);    // nothing → ordered, or with a provider payment_requested
-result<outcome> decide(const order&, const cancel_order&, const given&);   // Ordered → order_canceled; AwaitingPayment → order_closed
+result<outcome> decide(const order&, const place_order&, const given&);    // nothing → asks approve_payment → ordered
+result<outcome> decide(const order&, const cancel_order&, const given&);   // Ordered → order_canceled; OrderCanceled → nothing changes
 result<outcome> decide(const order&, const revert_cancel&, const given&);  // OrderCanceled by that attempt → order_cancel_reverted
-result<outcome> decide(const order&, const show_payment_page&, const given&);      // AwaitingPayment → payment_page_ready
-result<outcome> decide(const order&, const confirm_order&, const given&);          // AwaitingPayment → asks approve_payment → ordered
-result<outcome> decide(const order&, const close_order&, const given&);            // AwaitingPayment → order_closed
-result<outcome> decide(const order&, const note_refund&, const given&);            // no longer in effect → refund_changed
-result<outcome> decide(const order&, const cancel_refunded_order&, const given&);  // Ordered → order_canceled
-result<outcome> decide(const order&, const note_partial_refund&, const given&);    // has lines → refund_changed
-result<outcome> decide(const order&, const attach_receipt&, const given&);         // → receipt_attached
-result<outcome> decide(const order&, const complete_cancel&, const given&);        // has units left → cancel_completed
-
-// Helpers for the order's rules.
-
-inline constexpr char unpaid_timer[] = "unpaid";
-
-/// Whether it has a line that is not wholly refunded.
-bool has_units_left(const lines&);
-/// `after` has these lines marked as refunded.
-return_facts return_of(const order& after, const line_list& taken_back);
-return_facts return_of_rest(order);
-std::optional<rejection> check_cash(const tender&, std::int64_t due, const wording&);
-/// Asks approve_payment, with its undo.
-ask_builder<true, false> ask_payment(const order&, const given&, bool is_at_provider = false);
 
 }  // namespace crema::cafeteria

@@ -17,7 +17,7 @@ inline constexpr std::int64_t sum_amt_max = std::numeric_limits<std::int64_t>::m
 
 struct sum_amt {
   std::int64_t sum_amt = 0;
-  static field_list fields() { return {amount<&sum_amt::sum_amt>("sumAmt").at_least(0)}; }
+  static field_list fields() { return {field<&sum_amt::sum_amt>("sumAmt").at_least(0)}; }
 };
 
 /// The orders counted, minus those whose chain failed. At zero, the sale is archived.

@@ -3,6 +3,7 @@
 import asyncio
 import dataclasses
 import itertools
+import json
 import random
 import re
 
@@ -19,13 +20,13 @@ class Answer:
     body: bytes
 
 
-async def offer(port, per_second, seconds, seed, headers=""):
-    """Sends a Poisson stream of orders, and returns the Answers that arrived within `seconds`."""
+async def offer(port, per_second, seconds, seed, headers="", basket=None):
+    """Sends a Poisson stream of orders, and returns the Answers that arrived within `seconds`. `basket`: the order, for a café."""
     clock, draw = asyncio.get_running_loop().time, random.Random(seed)
     began, idle, writers, answers, orders = clock(), [], [], [], []
 
     async def order(number):
-        sent_s, body = clock() - began, ORDER % (20_000_000 + number)
+        sent_s, body = clock() - began, json.dumps(basket) if basket else ORDER % (20_000_000 + number)
         reader, writer = idle.pop() if idle else await asyncio.open_connection("127.0.0.1", port)
         writers.append(writer)
         writer.write(f"POST /orders HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nContent-Type: application/json\r\n{headers}"

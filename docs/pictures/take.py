@@ -11,9 +11,11 @@ import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parents[1] / folder) for folder in ("tests/support", "behaviors/cafeteria/tests")]
+OF_CAFE = HERE.parents[1] / "examples/cafe/docs/pictures"
+sys.path[:0] = [str(HERE.parents[1] / folder) for folder in ("tests/support", "examples/cafe/tests")]
 
 import staff  # noqa: E402
+from cafe import won  # noqa: E402
 from chromium import PHONE, chromium  # noqa: E402
 from crema import SETTABLE_CLOCK, Node, id_of, nothing_under_way, place, set_clock, set_status, wait_until  # noqa: E402
 
@@ -33,7 +35,7 @@ def order_some(node):
 
 TODAY = (datetime.datetime.now(datetime.UTC).replace(day=1, hour=3) + datetime.timedelta(days=32)).replace(day=24)  # the clock only goes forward
 SHOP = {"name": "Café Namsan", "address": "12 Sowol-ro, Jung-gu, Seoul", "taxId": "123-45-67890", "currency": "KRW", "timeZone": "Asia/Seoul",
-        "taxRate": 10, "cashFloat": 100000}
+        "taxRate": 10, "cashFloat": won(100000)}
 MENU = [("Coffee", "Americano", 4000), ("Coffee", "Latte", 4500), ("Coffee", "Mocha", 5000), ("Coffee", "Flat white", 4800),
         ("Tea and more", "Green tea", 4500), ("Tea and more", "Hot chocolate", 5000), ("Tea and more", "Lemonade", 5500)]
 OPTIONS = {"Iced": 500, "Large": 1000, "Extra shot": 500}
@@ -57,8 +59,8 @@ def open_a_cafe(node, blank_page):
     node.post("/shops", json=SHOP).raise_for_status()
     for (category, name, price), colours in zip(MENU, COLOURS):
         picture = id_of(node.post("/pictures", json={"dataUrl": blank_page.evaluate(DRAW_A_CUP, list(colours))}).headers["Location"])
-        options = [{"name": option, "price": extra} for option, extra in OPTIONS.items() if category == "Coffee"]
-        node.post("/products", json={"productName": name, "price": price, "category": category, "options": options, "pictureId": picture}).raise_for_status()
+        options = [{"name": option, "price": won(extra)} for option, extra in OPTIONS.items() if category == "Coffee"]
+        node.post("/products", json={"productName": name, "price": won(price), "category": category, "options": options, "pictureId": picture}).raise_for_status()
     chance = random.Random(1)
 
     def sell(steps, note=None):
@@ -67,9 +69,9 @@ def open_a_cafe(node, blank_page):
             options = chance.sample(list(OPTIONS), chance.randint(1, 2)) if category == "Coffee" else []
             lines.append({"productId": number, "qty": chance.choice([1, 1, 2]), "options": options})
             amt += lines[-1]["qty"] * (price + sum(map(OPTIONS.get, options)))
-        body = {"lines": lines, "amt": amt, **({"note": note} if note else {})}
+        body = {"lines": lines, "amt": won(amt), **({"note": note} if note else {})}
         order = id_of(node.post("/orders", json=body, headers={"Crema-Guest-Key": GUEST_KEY}).headers["Location"])
-        node.post(f"/orders/{order}/pay", json={"paymentMethod": chance.choice(["Cash", "Terminal", "Terminal"]), "amt": amt}).raise_for_status()
+        node.post(f"/orders/{order}/pay", json={"paymentMethod": chance.choice(["Cash", "Terminal", "Terminal"]), "amt": won(amt)}).raise_for_status()
         for status in ("Receipted", "Made", "HandedOver")[:steps]:
             wait_until(lambda: set_status(node, f"/drinks/{order}", status).ok, what="the drink moves on")
         return order
@@ -93,11 +95,12 @@ def crash_a_payment(page):
 
 # Each page's URL, and the actions to perform before the screenshot.
 PICTURES = {
+    "barista": ("barista", lambda page: page.get_by_text("Green tea").wait_for()),
     "welcome": ("", crash_a_payment),
     "books": ("console/books", lambda page: page.get_by_text("All books balance.").wait_for()),
 }
-BOARD = {"barista": ("barista", lambda page: page.get_by_text("To go").wait_for())}
 STAFF = {
+    "barista": ("barista", lambda page: page.get_by_text("To go").wait_for()),
     "products": ("products", lambda page: page.get_by_role("button", name="Latte").click()),
     "counter": ("counter", lambda page: staff.choose(page, ("Latte", "Iced"), ("Mocha", "Large"))),
     "day": ("day", lambda page: page.get_by_label("Cash counted").fill(staff.figure(page, "Cash expected").inner_text()[1:])),
@@ -122,15 +125,15 @@ def take(browser, node, pictures, schemes=("light",), size=SIZE, time=None):
             for picture in page.locator(".product-picture").all():
                 if picture.is_visible() and picture.bounding_box()["y"] < size["height"]:
                     picture.locator("img").wait_for()
-            page.screenshot(path=HERE / f"{name}-{colours}.png")
+            page.screenshot(path=(OF_CAFE if node.system == "cafe" else HERE) / f"{name}-{colours}.png")
             page.close()
         context.close()
 
 
 @contextlib.contextmanager
-def new_node(settings):
+def new_node(system, settings):
     with tempfile.TemporaryDirectory() as directory:
-        node = Node(directory, settings).start()
+        node = Node(directory, settings, system=system).start()
         try:
             yield node
         finally:
@@ -139,13 +142,12 @@ def new_node(settings):
 
 def main():
     with chromium() as browser:
-        with new_node({"faults.enabled": "true"}) as node:  # as run.sh starts it
+        with new_node("cafeteria", {"faults.enabled": "true"}) as node:  # as run.sh starts it
             order_some(node)
             take(browser, node, PICTURES, ("light", "dark"))
-        with new_node(SETTABLE_CLOCK) as node:
+        with new_node("cafe", SETTABLE_CLOCK) as node:
             order = f"order?number={open_a_cafe(node, browser.new_page())}#{GUEST_KEY}"
             guest = {"shop": ("shop", choose_an_iced_latte), "order": (order, lambda page: page.locator(".is-ready").wait_for())}
-            take(browser, node, BOARD, ("light", "dark"), time=TODAY)
             take(browser, node, STAFF, time=TODAY)
             take(browser, node, guest, size=PHONE, time=TODAY)
 

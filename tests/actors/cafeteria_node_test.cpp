@@ -61,9 +61,9 @@ TEST_CASE("node: given a Bloom filter, when a new customer orders, then the inde
   n.run_until_idle();
   counted->looks = 0;
   for (int i = 0; i < 20; ++i) REQUIRE_FALSE(n.ask("order", {}, place_order{"0101234567" + std::to_string(i), "coffee", 1, 1000}).refused);
-  CHECK(n.rows_in(storage::table::views) == 2 * 20 + 1);
-  CHECK(counted->looks == 1);  // once, for the day's row of the report
-  n.crash();                   // clears the cached customers
+  CHECK(n.rows_in(storage::table::views) == 2 * 20);
+  CHECK(counted->looks == 0);
+  n.crash();  // clears the cached customers
   n.run_until_idle();
   counted->looks = 0;
   REQUIRE_FALSE(n.ask("order", {}, place_order{"01012345670", "coffee", 1, 1000}).refused);

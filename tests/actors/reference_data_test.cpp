@@ -5,12 +5,10 @@
 #include <catch2/catch.hpp>
 
 #include "actors/messaging/reference_message.hpp"
-#include "behaviors/cafeteria/cafeteria.hpp"
-#include "behaviors/cafeteria/menu.hpp"
-#include "behaviors/cafeteria/shop.hpp"
 #include "testkit/rng.hpp"
 #include "testkit/seeds.hpp"
 #include "tests/actors/stepped_shards.hpp"
+#include "tests/support/price_list.hpp"
 
 namespace crema::testing::reference_data_test {
 
@@ -19,17 +17,11 @@ using actors::reference_data;
 
 namespace {
 
-actors::runtime_settings with_menu() {
-  actors::runtime_settings s;
-  s.system.emplace("menu.productsMax", std::int64_t{10});
-  return s;
-}
-
 struct till : stepped_node {
-  till() : stepped_node(cafeteria::cafeteria(), with_menu()) { run_until_idle(); }
+  till() : stepped_node(price_list::declaration(), {}) { run_until_idle(); }
 
   std::shared_ptr<pending> order_at(std::int64_t price) {
-    auto sent = send("order", {}, cafeteria::place_order{"01012345678", "latte", 1, price});
+    auto sent = send("order", {}, price_list::place_order{"Kim", "latte", price});
     run_until_idle();
     return sent;
   }
@@ -44,8 +36,8 @@ struct tills : stepped_shards {
   std::uint64_t latte = 0;
   std::vector<actors::message_batch> held;
 
-  explicit tills(shard_id shards = 3) : stepped_shards(cafeteria::cafeteria(), with_menu(), shards) {
-    latte = run(0, "menu", {}, cafeteria::add_product{"latte", 100})->answer.value().resource.id;
+  explicit tills(shard_id shards = 3) : stepped_shards(price_list::declaration(), {}, shards) {
+    latte = run(0, "menu", {}, price_list::add_product{"latte", 100})->answer.value().resource.id;
     wait(1s);
   }
   sent run(shard_id shard, std::string_view context, std::optional<std::uint64_t> id, auto command,
@@ -55,12 +47,12 @@ struct tills : stepped_shards {
     return s;
   }
   sent set_price(std::int64_t price, std::optional<idempotency_key> key = {}) {
-    return run(0, "menu", latte, cafeteria::change_product{price}, key);
+    return run(0, "menu", latte, price_list::change_price{price}, key);
   }
-  sent set_currency(const char* code) { return run(0, "shop", {}, cafeteria::set_up_shop{std::nullopt, code}); }
+  sent rename(const char* name) { return run(0, "menu", latte, price_list::rename_product{name}); }
   sent order(shard_id shard, std::int64_t price) {
     for (int n = 0;; ++n) {
-      const cafeteria::place_order c{"010" + std::to_string(n), "latte", 1, price};
+      const price_list::place_order c{std::to_string(n), "latte", price};
       if ((*this)[0].system().context_named("order").shard_for(0, value::of(c), size()) == shard) return run(shard, "order", {}, c);
     }
   }
@@ -95,7 +87,7 @@ struct tills : stepped_shards {
   std::int64_t stored_price(shard_id shard) {
     storage::reference_tables all;
     storage::add_reference_rows(all, stored_in(shard).rows, (*this)[0].system());
-    return all.at(&type_of<cafeteria::product>()).front().state.as<cafeteria::product>()->price;
+    return all.at(&type_of<price_list::product>()).front().state.as<price_list::product>()->price;
   }
 };
 
@@ -103,9 +95,9 @@ struct tills : stepped_shards {
 
 TEST_CASE("reference data: a change counts from its answer on, and after a restart") {
   till n;
-  REQUIRE_FALSE(n.ask("menu", {}, cafeteria::add_product{"latte", 100}).refused);
+  REQUIRE_FALSE(n.ask("menu", {}, price_list::add_product{"latte", 100}).refused);
   CHECK(n.order_at(100)->ok());
-  REQUIRE_FALSE(n.ask("menu", 1, cafeteria::change_product{200}).refused);
+  REQUIRE_FALSE(n.ask("menu", 1, price_list::change_price{200}).refused);
   CHECK_FALSE(n.order_at(100)->ok());
   n.crash();
   n.run_until_idle();
@@ -125,8 +117,8 @@ TEST_CASE("reference data: given an acknowledged change, then orders and rejecti
 
 TEST_CASE("reference data: a removal is copied, too") {
   tills all;
-  REQUIRE(all.run(0, "menu", all.latte, cafeteria::remove_product{})->ok());
-  CHECK(all.order(1, 7)->ok());
+  REQUIRE(all.run(0, "menu", all.latte, price_list::remove_product{})->ok());
+  CHECK(all.order(1, 100)->answer.value().refused.value().field == "name");
 }
 
 TEST_CASE("reference data: given a shard that was cut off, then it is named, and gets the change from any shard") {
@@ -148,7 +140,7 @@ TEST_CASE("reference data: given a new leader that missed a change, then it catc
   CHECK_FALSE(old_price->done());
   all.cut_off({0});  // the owner is not needed
   all.wait(100ms);
-  CHECK(old_price->answer.value().refused.value().field == "amt");
+  CHECK(old_price->answer.value().refused.value().field == "price");
   CHECK(new_price->ok());
 }
 
@@ -192,7 +184,7 @@ TEST_CASE("reference data: a waiting answer outlasts a restart of the copier") {
 TEST_CASE("reference data: a change is answered within its own time limit") {
   tills all;
   all.cut_off({2});
-  const auto change = all[0].send("menu", all.latte, cafeteria::change_product{200}, {}, {}, 400ms);
+  const auto change = all[0].send("menu", all.latte, price_list::change_price{200}, {}, {}, 400ms);
   all.wait(300ms);
   CHECK(change->answer.value().pending_shards == shard_list{2});
 }
@@ -248,7 +240,7 @@ TEST_CASE(
     sent change;
     for (int step = 0; step < 3000; ++step) {
       const auto shard = static_cast<shard_id>(random.below(all.size()));
-      if (!change) change = all[0].send("menu", all.latte, cafeteria::change_product{++price});
+      if (!change) change = all[0].send("menu", all.latte, price_list::change_price{++price});
       if (random.one_in(300)) all.fail_over(shard);
       if (random.one_in(30)) all[shard].pass_time(random.one_in(10) ? time_limit : 50ms);
       random.one_in(6) ? void(all[shard].commit()) : all[shard].run_actors();
@@ -270,34 +262,34 @@ TEST_CASE(
     }
     all.cut_off({});
     all.wait(1s);
-    for (shard_id s = 0; s < all.size(); ++s) CHECK(all.sells_at(s, all[0].row<cafeteria::product>("menu", all.latte)->price));
+    for (shard_id s = 0; s < all.size(); ++s) CHECK(all.sells_at(s, all[0].row<price_list::product>("menu", all.latte)->price));
   }
   CHECK(std::min(named, confirmed) > 0);
 }
 
 TEST_CASE("reference data: whether there is any order is seen at once, also where the rows are cached") {
   till n;
-  REQUIRE_FALSE(n.ask("shop", {}, cafeteria::set_up_shop{std::nullopt, "EUR"}).refused);
-  REQUIRE_FALSE(n.ask("shop", {}, cafeteria::set_up_shop{std::nullopt, "KRW"}).refused);
+  REQUIRE_FALSE(n.ask("menu", {}, price_list::add_product{"mocha", 100}).refused);
+  REQUIRE_FALSE(n.ask("menu", 1, price_list::rename_product{"latte"}).refused);
   REQUIRE(n.order_at(100)->ok());
-  CHECK(n.ask("shop", {}, cafeteria::set_up_shop{std::nullopt, "EUR"}).refused);
+  CHECK(n.ask("menu", 1, price_list::rename_product{"mocha"}).refused);
 }
 
 TEST_CASE("reference data: one shard proves that there is an order, and only all prove that there is none") {
   tills all;
-  REQUIRE(all.set_currency("EUR")->ok());
-  REQUIRE(all.set_currency("KRW")->ok());
+  REQUIRE(all.rename("mocha")->ok());
+  REQUIRE(all.rename("latte")->ok());
   all.cut_off({2});
   const auto refusal = [&](std::chrono::milliseconds after) {
-    const auto change = all.set_currency("EUR");
+    const auto change = all.rename("mocha");
     all.wait(after);
     return change->answer.value().refused.value();
   };
   CHECK_THAT(refusal(time_limit).detail, Catch::StartsWith("Shard 2 does not answer"));
   REQUIRE(all.order(1, 100)->ok());
-  CHECK(refusal(time_limit).field == "currency");
+  CHECK(refusal(time_limit).field == "name");
   REQUIRE(all.order(0, 100)->ok());
-  CHECK(refusal(0ms).field == "currency");
+  CHECK(refusal(0ms).field == "name");
 }
 
 }  // namespace crema::testing::reference_data_test

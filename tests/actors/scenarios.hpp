@@ -73,8 +73,7 @@ actors::runtime_settings lanes_one_by_one();
 
 /// The contexts in use with the default settings. No scenario reaches the others.
 inline std::vector<context_declaration> used_contexts(system_declaration system) {
-  const std::set<std::string> of_a_named_shop{"shop", "picture", "till", "guestQuota", "device"};
-  std::erase_if(system.contexts, [&](const context_declaration& c) { return !c.is_used({}) || of_a_named_shop.contains(c.name); });
+  std::erase_if(system.contexts, [](const context_declaration& c) { return !c.is_used({}); });
   return std::move(system.contexts);
 }
 

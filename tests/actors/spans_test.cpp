@@ -166,7 +166,6 @@ TEST_CASE("spans: given an order, then each step's parent is its cause, and thei
   CHECK(commit.start_us >= one(all, "handle", "count_sale", "sale").start_us);
   check_child(one(all, "view", "Ordered", "customercenter"), order);
   check_child(one(all, "view", "SaleCounted", "customercenter"), one(all, "handle", "count_sale", "sale"));
-  check_child(one(all, "view", "DrinkOrdered", "customercenter"), one(all, "handle", "make_drink", "drink"));
   const auto& notify = one(all, "notify", "notification", "customercenter");
   check_child(notify, order);
   CHECK(notify.start_us >= end_of(commit));  // notifications are sent only after the commit

@@ -10,6 +10,8 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include <crema/payments.hpp>
+#include <crema/system_builder.hpp>
 #include "actors/node.hpp"
 #include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
@@ -34,6 +36,31 @@ class silent_sink final : public notification_sink {
  public:
   void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({delivery_report::verdict::delivered}); }
 };
+
+struct bill : state<"bill", payments::page_url> {};
+struct bill_changed : event<"BillChanged", payments::page_url> {};
+struct open_bill : command<"open_bill"> {};
+struct show_page : command<"show_page", payments::page_url> {};
+
+result<outcome> decide(const bill& s, const open_bill&, const given& g) {
+  if (!g.reply<payments::checkout_requested>()) return payments::ask_for_payment(g, {1000, "KRW"}, "Coffee");
+  return record_event<bill_changed>(s);
+}
+result<outcome> decide(const bill&, const show_page& c, const given&) { return record_event<bill_changed>(c); }
+
+/// Bills that wait for their payment page.
+system_declaration billing() {
+  system_builder s("billing");
+  s.context<bill>("bill", "bill", "bills")
+      .handles<open_bill, show_page>()
+      .records<bill_changed>()
+      .asks<payments::open_checkout>()
+      .on_create<open_bill>()
+      .pending_while([](const bill& b) { return b.page_url.empty(); });
+  payments::declare(s, "/bills/{number}");
+  s.whenever<payments::checkout_opened>().tell<show_page>();
+  return std::move(s).build();
+}
 
 /// Answers each request with a new payment page.
 class prompt_toss final : public service_transport {
@@ -98,8 +125,8 @@ class unsteady_copy final : public view_copy {
 
 struct running_node {
   explicit running_node(const std::filesystem::path& directory, bool faults = false, std::shared_ptr<view_copy> copy = {},
-                        actors::runtime_settings settings = {})
-      : disk(open_store(directory)) {
+                        actors::runtime_settings settings = {}, system_declaration declared = crema::cafeteria::cafeteria())
+      : system(std::move(declared)), disk(open_store(directory)) {
     actors::node_dependencies parts;
     parts.system = &system;
     parts.store = disk.get();
@@ -160,7 +187,7 @@ struct running_node {
     return std::all_of(contexts.begin(), contexts.end(), [](const auto& c) { return c.outbox.load() == 0; });
   }
 
-  system_declaration system = crema::cafeteria::cafeteria();
+  system_declaration system;
   std::unique_ptr<storage::store> disk;
   actors::system_clock time;
   telemetry::metrics metrics;
@@ -294,18 +321,15 @@ TEST_CASE("threads: given a database that fails intermittently, while people ord
   CHECK(sold == 2000);
 }
 
-TEST_CASE("threads: the payment page of an order is committed at once, however long deferrable records may wait") {
+TEST_CASE("threads: the payment page of a bill is committed at once, however long deferrable records may wait") {
   actors::runtime_settings settings;
   settings.linger = 2 * patience;
-  settings.currency = "KRW";
-  for (const auto& s : cafeteria::cafeteria().settings) settings.system[s.name] = s.default_value;
+  for (const auto& s : billing().settings) settings.system[s.name] = s.default_value;
   settings.system["payment.provider"] = "toss";
   const tests::temporary_directory directory;
-  running_node n(directory.path, false, {}, settings);
-  REQUIRE_FALSE(n.ask("order", {}, place_order{"01012345678", "coffee", 1, 1000}).refused);
-  running_node::until([&] {
-    return n.node->get({false, n.system.context_named("order").index}, 1)->row.as<order>()->payment_url.has_value();
-  });
+  running_node n(directory.path, false, {}, settings, billing());
+  REQUIRE_FALSE(n.ask("bill", {}, open_bill{}).refused);
+  running_node::until([&] { return !n.node->get({false, n.system.context_named("bill").index}, 1)->row.as<bill>()->page_url.empty(); });
 }
 
 }  // namespace crema::threads_test

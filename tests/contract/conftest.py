@@ -3,7 +3,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
-from fixtures import make_node, node, paying_node, phone, rng, sandbox, small_disk  # noqa: E402, F401
+from fixtures import make_node, node, phone, rng, sandbox, small_disk  # noqa: E402, F401
 
 
 def pytest_addoption(parser):

@@ -13,11 +13,11 @@ import time
 import pytest
 import requests
 
-from crema import ANSWER_DEADLINE_S, BINARY, REPOSITORY, drink_of, free_port, order_body, run, total, unused_collections, wait_until
+from crema import ANSWER_DEADLINE_S, BINARY, REPOSITORY, drink_of, free_port, order_body, run, total, wait_until
 from restarts import SOCKET_PARENT
 from samples import SYSTEMS as SAMPLES
 
-SYSTEMS = {"cafeteria": {"customer", "barista", "display", "anonymous"}, "hotel": {"guest", "host"}, "rewards": {"customer"},
+SYSTEMS = {"cafeteria": {"customer", "barista"}, "hotel": {"guest", "host"}, "rewards": {"customer"},
            "breakfast": {"customer", "rider"}, "preorder": {"customer"}}
 MINE, OTHERS = "01011111111", "01022222222"
 
@@ -268,15 +268,11 @@ def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
     manager = Caller(node, token("manager"))
     for method, path, body in SAMPLES[system].requests:
         wait_until(lambda: manager.request(method, path, json=body).ok, what=f"{method} {path}")
-    if system == "cafeteria":
-        assert manager.post("/pictures", json={"dataUrl": "data:image/png;base64,iVBORw0KGgo="}).ok
     operator = Caller(node, token("operator"))
     wait_until(lambda: not any(c["outbox"] for c in operator.get("/actuator/contexts").json()), what="nothing is under way")
     permissions = operator.get("/actuator/permissions").json()["collections"]
     paths = manager.get("/openapi.json").json()["paths"]
     tried = 0
-    for collection in unused_collections(operator):
-        assert not permissions.pop(collection), "only managers may use it"
     for collection, grants in permissions.items():
         words = {what for grant in grants for what in grant["may"]}
         if not (changes := list(changes_of(paths.get(f"/{collection}/{{id}}", {}), words))):
@@ -297,23 +293,6 @@ def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
                     tried += 1
         assert manager.get(f"/{collection}/1").json() | {"_links": 0} == row | {"_links": 0}
     assert tried > 0
-
-
-def test_money_is_handled_by_staff_and_given_back_by_managers(serve, token):
-    node = serve()
-    manager = Caller(node, token("manager"))
-    assert manager.post("/products", json={"productName": "coffee", "price": 500}).ok
-    basket = {"lines": [{"productId": 1, "qty": 1}], "amt": 500}
-    assert manager.post("/orders", json={**basket, "phoneNumber": MINE, "paymentMethod": "Cash"}).ok
-    day = wait_until(lambda: manager.get("/tills/1").json().get("day"))
-    of_managers = {"/orders/1/refund": {"reason": "cold"}, "/tills/1/close": {"day": day, "cashCounted": 0}}
-    of_staff = {"/orders/1/pay": {"paymentMethod": "Cash", "amt": 500}, "/orders/1/amend": basket, "/orders/1/void": {},
-                "/products/1/availability": {"soldOut": True}}
-    for role, allowed in (("customer", {}), ("display", {}), ("barista", of_staff), ("manager", of_staff | of_managers)):
-        caller = Caller(node, token(role, phoneNumber=MINE))
-        for path, body in (of_staff | of_managers).items():
-            assert caller.post(path, json=body).status_code in ((200, 409) if path in allowed else (403, 404)), (role, path)
-    assert [Caller(node, token("display")).get(path).status_code for path in ("/pickups", "/drinks")] == [200, 403]
 
 
 def test_operators_and_probes(serve, token):
@@ -546,7 +525,7 @@ def test_an_operator_may_change_what_roles_may_do(serve, token, tmp_path, make_n
     node = serve(**{"security.permissionsFile": file})
     collections = Caller(node, token("operator")).get("/actuator/permissions").json()["collections"]
     assert collections["drinks"] == json.loads(file.read_text())["drinks"]
-    assert {grant["role"] for grant in collections["orders"]} == {"customer", "barista", "anonymous"}
+    assert {grant["role"] for grant in collections["orders"]} == {"customer", "barista"}
     mine = Caller(node, token("customer", phoneNumber=MINE))
     mine.post("/orders", json=order_body(MINE))
     wait_until(lambda: mine.get("/drinks/1").status_code == 200, what="her drink")

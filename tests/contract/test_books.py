@@ -21,7 +21,7 @@ def test_orders_that_stand_have_all_that_belongs_to_them(make_node):
     set_status(node, f"/orders/{first}", "OrderCanceled")
     nothing_under_way(node)
     books = books_balance(node)
-    assert set(books) == {"payments", "amounts", "sales", "drinks", "receipts"}
+    assert set(books) == {"payments", "amounts", "sales", "drinks"}
     assert books["payments"]["left"] == {"name": "orders", "sum": 1} and books["payments"]["right"] == {"name": "payments", "sum": 1}
     assert books["amounts"]["left"]["sum"] == books["amounts"]["right"]["sum"] == books["sales"]["right"]["sum"] == 200
     told = node.get("/actuator/books").json()

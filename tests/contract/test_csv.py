@@ -27,7 +27,7 @@ def test_all_rows_of_a_collection_come_however_long_it_is(make_node, phone, page
     assert answer.headers["Content-Disposition"] == 'attachment; filename="orders.csv"'
     rows = rows_in(answer)
     assert [(int(row["id"]), int(row["amt"])) for row in rows] == [(order, 100 + n) for n, order in sorted(enumerate(orders), key=lambda o: o[1])]
-    assert list(rows[0]) == ["id", "phoneNumber", "productName", "qty", "amt", "createTime", "status", "currency"]
+    assert list(rows[0]) == ["id", "phoneNumber", "productName", "qty", "amt", "createTime", "status"]
     found = rows_in(fresh.get(f"/orders/search/findByPhoneNumber?phoneNumber={phone}", headers=CSV))
     assert [int(row["id"]) for row in found] == sorted(orders[1::2])
     wait_until(lambda: len(rows_in(fresh.get("/mypages", headers=CSV))) == 10, what="the view")
@@ -54,7 +54,7 @@ def test_a_page_has_the_rows_that_it_has_as_json(node, phone):
 
 def test_nothing_found_is_a_line_of_names(node):
     answer = node.get("/orders/search/findByPhoneNumber?phoneNumber=0", headers=CSV)
-    assert answer.text == "id,phoneNumber,productName,qty,amt,createTime,status,currency\r\n"
+    assert answer.text == "id,phoneNumber,productName,qty,amt,createTime,status\r\n"
 
 
 def test_a_refused_question_is_a_problem_and_no_file(node):
@@ -68,12 +68,10 @@ def test_what_a_customer_typed_is_no_formula(node, phone):
     assert row["productName"] == '\'=HYPERLINK("http://evil.example","coffee")'
 
 
-@pytest.mark.parametrize("shop, amt, currency, zone", [({}, "1.250", "KWD", "Asia/Kuwait"),
-                                                       ({"currency": "EUR", "timeZone": "Europe/Berlin"}, "12.50", "EUR", "Europe/Berlin")])
-def test_amounts_and_times_are_those_of_the_shop_or_else_of_the_settings(make_node, shop, amt, currency, zone):
-    node = make_node({"shop.currency": "KWD", "shop.timeZone": "Asia/Kuwait"})
-    assert node.post("/shops", json=shop).ok
+def test_times_are_local_and_phone_numbers_keep_their_zero(make_node):
+    zone = "Asia/Kuwait"
+    node = make_node({"shop.timeZone": zone})
     created = datetime.fromisoformat(node.get(f"/orders/{place(node, '01012345678', amt=1250)}").json()["createTime"])
     [row] = rows_in(node.get("/orders", headers=CSV))
-    assert (row["amt"], row["currency"], row["phoneNumber"]) == (amt, currency, '="01012345678"')
+    assert (row["amt"], row["phoneNumber"]) == ("1250", '="01012345678"')
     assert row["createTime"] == f"{created.astimezone(ZoneInfo(zone)):%Y-%m-%dT%H:%M:%S}"

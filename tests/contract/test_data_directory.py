@@ -102,20 +102,6 @@ def test_an_empty_or_missing_data_file_is_not_a_new_system(make_node):
     assert total(node, "orders") == 1
 
 
-def test_the_currency_of_recorded_amounts_cannot_be_changed_also_after_a_restore(make_node):
-    node, restored = make_node({"shop.currency": "USD"}), make_node(name="restored", started=False)
-    node.settings["shop.currency"] = "KRW"
-    node.restart()  # nothing is recorded yet
-    place(node)
-    node.stop()
-    assert run("restore", node.data, "--data", restored.data).returncode == 0
-    for one, currency in ((node, "EUR"), (node, ""), (restored, "EUR")):
-        one.settings["shop.currency"] = currency
-        assert "has amounts in KRW" in refused(one)
-    restored.settings["shop.currency"] = "KRW"
-    restored.start()
-
-
 def test_copies_taken_while_the_node_writes_are_whole_or_refused(make_node, tmp_path):
     node = make_node()
     copies = []

@@ -91,14 +91,14 @@ def test_what_is_open_is_found_by_its_status_the_oldest_first(make_node):
     node = make_node()
     drinks = [drink_of(node, place(node)) for _ in range(5)]
     assert drinks_in(node, "PaymentApproved") == drinks
-    for status in ("Receipted", "Made", "HandedOver"):
+    for status in ("Receipted", "Made"):
         assert set_status(node, f"/drinks/{drinks[1]}", status).ok
         assert drinks_in(node, "PaymentApproved") == drinks[:1] + drinks[2:]
-        assert [drinks_in(node, open_one) for open_one in ("Receipted", "Made")] == [drinks[1:2] * (status == open_one) for open_one in ("Receipted", "Made")]
+        assert drinks_in(node, "Receipted") == (drinks[1:2] if status == "Receipted" else [])
 
 
-@pytest.mark.parametrize("status", ["HandedOver", "DrinkCanceled", "Nothing", ""])
+@pytest.mark.parametrize("status", ["Made", "DrinkCanceled", "Nothing", ""])
 def test_an_empty_page_never_hides_what_a_finder_does_not_find(node, status):
     answer = node.get(f"/drinks/search/findByStatus?status={status}")
     assert answer.status_code == 400
-    assert "must be one of 'PaymentApproved', 'Receipted', 'Made':" in answer.json()["detail"]
+    assert "must be one of 'PaymentApproved', 'Receipted':" in answer.json()["detail"]

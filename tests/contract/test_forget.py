@@ -6,7 +6,6 @@ import pytest
 
 from cluster import Cluster, answered, back_up
 from crema import Node, books_balance, nothing_under_way, order_body, run, wait_until
-from samples import sell_to_a_guest
 
 HIS, OTHERS = "01098765432", "01011112222"
 
@@ -55,21 +54,6 @@ def test_a_phone_number_is_forgotten_everywhere(make_node, restored):
         wait_until(lambda: set(sums().values()) == {1000}, what="the sale without what he canceled")
         order(there, HIS)  # the person can return as a new customer
         wait_until(lambda: len(there.get(f"/mypages/search/findByPhoneNumber?phoneNumber={HIS}").json()) == 1, what="his new page")
-    finally:
-        there.kill9()
-
-
-def test_a_guest_without_a_phone_number_is_forgotten_by_her_address(make_node, restored):
-    node = make_node()
-    for name in ("kimberly", "leonora"):
-        sell_to_a_guest(node, email=f"{name}@example.com", note=f"for {name}")
-    there = restored(node, "email=kimberly@example.com")
-    try:
-        for path in ("/orders", "/drinks", "/mypages", "/events"):
-            shown = there.get(path).text
-            assert "kimberly" not in shown and "leonora" in shown, path
-        assert [(sale["phoneNumber"], sale["sumAmt"]) for sale in there.get("/sales").json()["_embedded"]["sales"]] == [("", 2000)]
-        books_balance(there)
     finally:
         there.kill9()
 
@@ -128,7 +112,7 @@ def test_nothing_is_written_where_nobody_is_found(make_node, tmp_path):
     order(node, OTHERS)
     nothing_under_way(node)
     node.stop()
-    for whom, why in ((f"phoneNumber={HIS}", "no data matches"), ("qty=2", "there are email, ")):
+    for whom, why in ((f"phoneNumber={HIS}", "no data matches"), ("qty=2", "there are phoneNumber")):
         said = run("restore", node.data, "--data", tmp_path / "to", "--forget", whom)
         assert said.returncode == 1 and why in said.stderr, said.stderr
     planned = run("restore", node.data, "--data", tmp_path / "to", "--forget", f"phoneNumber={OTHERS}", "--dry-run")

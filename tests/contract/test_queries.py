@@ -10,7 +10,7 @@ from urllib.parse import parse_qs, quote, urlsplit
 
 import pytest
 
-from crema import SETTABLE_CLOCK, all_rows, embedded, id_of, make_random, place, set_clock, set_status, wait_until
+from crema import all_rows, embedded, id_of, make_random, place, set_status, wait_until
 from people import People
 
 COMPARISONS = {"": operator.eq, "[gt]": operator.gt, "[gte]": operator.ge, "[lt]": operator.lt, "[lte]": operator.le}
@@ -114,10 +114,9 @@ def test_a_time_is_the_same_in_any_zone(node, orders, placed):
 @pytest.mark.parametrize("url, named", [
     ("/orders?product=tea", "productName"), ("/orders?amt[ne]=1", "amt"), ("/orders?amt[gte=1", "amt"), ("/orders?amt[]=1", "amt"),
     ("/orders?amt=much", "amt"), ("/orders?amt=", "amt"), ("/orders?amt[gt]=1.5", "amt"), (f"/orders?amt[lt]={2**64}", "amt"),
-    ("/orders?amt=1&amt=255", "amt"), ("/orders?status=Lost", "status"), ("/orders?lines=1", "lines"),
+    ("/orders?amt=1&amt=255", "amt"), ("/orders?status=Lost", "status"),
     ("/orders?createTime[gte]=yesterday", "createTime"), ("/orders?createTime[gte]=2026-02-30T00:00:00Z", "createTime"),
-    ("/receipts?day=2026-02-30", "day"), ("/mypages?limit=1", "size"), (f"{FINDER}{MINE}&limit=1", "size"),
-    ("/dailySales/search/sumByDay?from=2026-01-01", "day"), ("/orders?cursor=nonsense", "cursor")])
+    ("/mypages?limit=1", "size"), (f"{FINDER}{MINE}&limit=1", "size"), ("/orders?cursor=nonsense", "cursor")])
 def test_a_parameter_without_meaning_is_refused(node, url, named):
     for accept in ("application/json", "text/csv"):
         answer = node.get(url, headers={"Accept": accept})
@@ -219,25 +218,9 @@ def test_neither_a_filter_nor_a_cursor_widens_the_scope_of_a_token(make_node, tm
     assert ids_in(*follow(node, url, headers=me)) == mine
     theirs = node.get(url.replace(MINE, OTHERS), headers=other)
     for refused in (link_of(theirs), f"{url}&cursor={cursor_of(theirs)}", f"{url}&phoneNumber={OTHERS}", f"{theirs.url}&phoneNumber={MINE}",
-                    f"/orders?phoneNumber={OTHERS}", "/orders?amt=1000", "/dailySales/search/sum"):
+                    f"/orders?phoneNumber={OTHERS}", "/orders?amt=1000"):
         assert node.get(refused, headers=me).status_code in (400, 403), refused
     for more in (f"phoneNumber[gt]={MINE}", "amt=1000", *(f"cursor={cursor}" for cursor in forgeries(cursor_of(node.get(url, headers=me))))):
         answer = node.get(f"{url}&{more}", headers=me)
         if answer.status_code != 400:
             assert set(ids_in(answer)) <= set(mine) and answer.json()["page"].get("totalElements", 0) <= len(mine), more
-
-
-def test_sums_cover_a_range_over_the_end_of_a_month(make_node):
-    node = make_node(SETTABLE_CLOCK)
-    first = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=40)).replace(day=1, hour=12)
-    noons = [first + datetime.timedelta(days=n) for n in range(-2, 2)]
-    for n, noon in enumerate(noons):
-        set_clock(node, noon)
-        place(node, amt=10**n)
-
-    def sums(query):
-        return [row["sumAmt"] for row in node.get(f"/dailySales/search/{query}").json()]
-
-    wait_until(lambda: sums("sum") == [1111], what="the report")
-    days = f"day[gt]={noons[0]:%F}&day[lte]={first:%F}"
-    assert (sums(f"sumByDay?{days}"), sums(f"sumByProduct?{days}")) == ([10, 100], [110])

@@ -13,7 +13,7 @@ JSON = "application/json;charset=UTF-8"
 TIME = re.compile(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\+0000$")
 COLLECTIONS = {"orders", "payments", "drinks", "sales", "salePages", "orderinfos", "mypages"}
 FINDERS = {
-    "orders": {"findByPhoneNumber", "findByStatus"},
+    "orders": {"findByPhoneNumber"},
     "payments": {"findByOrderId"},
     "drinks": {"findByOrderId", "findByStatus"},
     "sales": {"findByPhoneNumberAndYyyymm"},
@@ -265,16 +265,6 @@ def test_barista_patches_and_the_page_follows(node, phone):
         answer = set_status(node, f"/drinks/{drink}", status)
         assert answer.status_code == 200 and answer.json()["status"] == status
         wait_until(lambda: [p["status"] for p in mypages(node, phone)] == [status], what=status)
-
-
-def test_a_drink_is_put_back_and_handed_over_and_the_page_follows(node, phone):
-    order_id = place(node, phone)
-    drink = drink_of(node, order_id)
-    shown = {"Receipted": "Receipted", "PaymentApproved": "Ordered", "Made": "Made", "HandedOver": "HandedOver"}
-    for status in ("Receipted", "PaymentApproved", "Receipted", "Made", "HandedOver"):
-        assert set_status(node, f"/drinks/{drink}", status).json()["status"] == status
-        wait_until(lambda: [p["status"] for p in mypages(node, phone)] == [shown[status]], what=status)
-    assert set_status(node, f"/drinks/{drink}", "PaymentApproved").status_code == 409
 
 
 def test_cancel_takes_everything_back(node, phone):

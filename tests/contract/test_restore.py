@@ -8,7 +8,7 @@ import pytest
 from cluster import Cluster, back_up, leader_of_three_shards
 from crema import Node, all_rows, books_balance, nothing_under_way, place, run, set_status, wait_until
 
-LISTS = ("orders", "payments", "sales", "drinks", "mypages", "orderinfos", "salePages", "dailySales")
+LISTS = ("orders", "payments", "sales", "drinks", "mypages", "orderinfos", "salePages")
 PHONES = [f"010{n:08}" for n in range(6)]
 KEPT = {"data.logKeptBytes": 1 << 26}
 

@@ -184,16 +184,6 @@ def test_an_empty_node_that_joins_nobody_begins_no_cluster(tmp_path):
         assert "cluster.join is not set" in refusal_to_start(node)
 
 
-def test_a_follower_does_not_start_with_another_currency(tmp_path, request):
-    cluster = Cluster(tmp_path, settings={"shop.currency": "KRW"})
-    request.addfinalizer(cluster.end)
-    follower = cluster.start().followers()[0]
-    assert follower.get(f"/orders/{place(follower)}").ok
-    follower.stop()
-    follower.settings["shop.currency"] = "EUR"
-    assert "has amounts in KRW" in refusal_to_start(follower)
-
-
 @pytest.mark.parametrize("leads", [True, False], ids=["leader", "follower"])
 def test_a_node_that_is_cut_off_ends_its_streams(tmp_path, leads):
     cluster = Cluster(tmp_path, settings={"http.sseHeartbeatMs": 100, "runtime.requestTimeoutMs": 3000})

@@ -203,50 +203,6 @@ def test_who_lives_elsewhere_is_told(tmp_path, names, replicas):
         cluster.end()
 
 
-@pytest.mark.parametrize("shard, phone", enumerate([PHONES[3], PHONES[1], PHONES[0]]))
-def test_an_order_in_any_shard_keeps_the_currency(tmp_path, shard, phone):
-    with leader_of_three_shards(tmp_path, {}) as node:
-        assert [node.post("/shops", json={"currency": code}).status_code for code in ("EUR", "KRW")] == [201, 201]
-        assert place(node, phone) % 3 == shard
-        assert node.post("/shops", json={"currency": "EUR"}).status_code == 409
-
-
-def test_the_menu_needs_no_shard_that_is_down(make_node, cluster_with, tmp_path):
-    """Each node has one shard, and n1 has shard 0. The data were restored from one shard, so their numbers are old."""
-    phones = [PHONES[3], PHONES[1], PHONES[0]]  # by shard
-
-    def sells_at(node, shard, price):
-        bodies = [{"phoneNumber": phones[shard], "productName": "latte", "qty": 1, "amt": amount} for amount in (price + 1, price)]
-        return [node.post("/orders", json=body).status_code for body in bodies] == [422, 201]
-
-    alone = make_node()
-    assert alone.post("/products", json={"productName": "latte", "price": 100}).ok
-    alone.stop()
-    restore(alone.data, tmp_path / "three", "--shards", "3")
-    n1, n2, n3 = cluster_with(tmp_path / "three", 1).nodes.values()
-    changed = n3.patch("/products/1", json={"price": 200})
-    assert changed.status_code == 200 and "Crema-Pending-Shards" not in changed.headers
-    assert "Crema-Stale-Shards" not in n3.get("/products").headers
-    order = n3.post("/orders", json={"phoneNumber": phones[2], "productName": "latte", "qty": 1, "amt": 200})
-
-    n1.kill9()
-    assert sells_at(n2, 2, 200)
-    changed = n3.patch("/products/1", json={"price": 300})
-    assert (changed.status_code, changed.headers["Crema-Pending-Shards"]) == (200, "0")
-
-    n2.kill9()  # the latte's own shard
-    for node, shard in [(n3, 2), (n1, 0)]:  # from its stored copy, and from that of another shard
-        node.kill9()
-        node.launch()
-        wait_until(lambda: Cluster.status(node) and node.get(f"/orders/{300 + shard}").status_code == 404, 30, "its shard answers")
-        assert sells_at(node, shard, 300)
-        for path in ("/products", "/products/1"):
-            found = answered(lambda: node.get(path))
-            assert '"price":300' in found.text and "1" in found.headers["Crema-Stale-Shards"] and found.headers["Cache-Control"] == "no-store"
-        assert node.get("/products/4").status_code == 404
-        assert n3.get(order.headers["Location"].removeprefix(n3.base)).headers["ETag"] == order.headers["ETag"]  # also without shard 0
-
-
 def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
     def phones(node, path):
         [rows] = node.get(path).json()["_embedded"].values()

@@ -11,6 +11,7 @@
 #include "storage/packed/packed_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/fuzz/require.hpp"
+#include "tests/nested/baskets.hpp"
 #include "tests/support/systems.hpp"
 
 using namespace crema;
@@ -58,6 +59,8 @@ void read_row(std::string_view bytes) {
   for (const auto& [name, type] : types().by_stored_name) (void)storage::decode_row(*type, 1, bytes);
 }
 
+void read_nested_row(std::string_view bytes) { (void)storage::decode_row(type_of<baskets::basket>(), 1, bytes); }
+
 void read_idempotency(std::string_view bytes) { (void)storage::decode_idempotency(bytes); }
 
 void read_keys(std::string_view bytes) {
@@ -86,7 +89,7 @@ void read_entries(std::string_view bytes) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   constexpr void (*decoders[])(std::string_view) = {read_body,        read_message, read_hold,  read_dead_letter, read_row,
-                                                    read_idempotency, read_keys,    read_block, read_entries};
+                                                    read_idempotency, read_keys,    read_block, read_entries,     read_nested_row};
   const std::string_view bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
   try {
     decoders[data[0] % std::size(decoders)](bytes);

@@ -8,6 +8,7 @@
 #include "core/json.hpp"
 #include "http/handlers/handlers.hpp"
 #include "tests/fuzz/require.hpp"
+#include "tests/nested/baskets.hpp"
 #include "tests/support/systems.hpp"
 
 using namespace crema;
@@ -21,6 +22,7 @@ const std::vector<const record_type*>& all_commands() {
     static std::vector<system_declaration> systems;
     std::vector<const record_type*> types;
     for (const auto& name : system_names()) systems.push_back(find_system(name));
+    systems.push_back(baskets::declaration());  // records, lists and money
     for (const auto& s : systems)
       for (const auto& c : s.contexts)
         for (const auto& h : c.commands) types.push_back(h.type);

@@ -119,6 +119,7 @@ def test_csv_sorting_and_sums(start):
     for field in ("lines", "total"):
         answer = node.get(f"/baskets?sort={field}")
         assert answer.status_code == 400 and "has no order" in answer.json()["detail"]
+    assert node.get("/baskets?lines=1").status_code == 400
     wait_until(lambda: len(found(node, "findByTill?till=1", "takings")) == 3, what="the view")
     assert [(row["count"], row["total"]) for row in node.get("/takings/search/sumByTill?till=1").json()] == [
         (2, {"amount": 3750, "currency": "EUR"}), (1, {"amount": 1250, "currency": "KRW"})]

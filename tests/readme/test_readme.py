@@ -6,7 +6,7 @@ import signal
 import subprocess
 
 import sandbox
-from crema import BINARY, REPOSITORY, STOP_DEADLINE_S, free_port, wait_until
+from crema import BINARY, CAFE, REPOSITORY, STOP_DEADLINE_S, free_port, wait_until
 from terminal import Terminal, typed_in
 
 START_DEADLINE_S = 90  # three nodes on a busy machine
@@ -30,8 +30,10 @@ class Checkout(Terminal):
         self.environment.update(CREMA_HTTP__LISTEN=f"127.0.0.1:{http}", CREMA_URL=f"http://127.0.0.1:{http}")
         for folder in ("tools", "build/release"):
             (directory / folder).mkdir(parents=True)
-        for name, target in {"build/release/crema": BINARY.resolve(), "config": REPOSITORY / "config", "docs": REPOSITORY / "docs"}.items():
-            (directory / name).symlink_to(target)
+        for program in (BINARY, CAFE):
+            (directory / "build/release" / program.name).symlink_to(program.resolve())
+        for folder in ("config", "docs", "examples"):
+            (directory / folder).symlink_to(REPOSITORY / folder)
         built = {"install-deps.sh": "", "build.sh": "", "build-sandbox.sh": f"echo '{sandbox.program()}'"}
         for script in (REPOSITORY / "run.sh", *REPOSITORY.glob("tools/*.sh")):
             copy = directory / script.relative_to(REPOSITORY)

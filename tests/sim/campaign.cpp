@@ -7,6 +7,7 @@
 #include <set>
 #include <stdexcept>
 
+#include "examples/cafe/tests/workload.hpp"
 #include "testkit/sim/shrink.hpp"
 #include "tests/sim/liveness.hpp"
 #include "tests/sim/shards.hpp"
@@ -148,13 +149,11 @@ std::optional<std::uint64_t> run_liveness_campaign(const campaign& c, std::ostre
 }  // namespace
 
 workload workload_of(const campaign& c, std::uint64_t seed) {
-  std::vector<workload> workloads;
-  for (auto& s : all_workloads())
-    if (!c.payments || s.with_payments != nullptr) workloads.push_back(c.payments ? s.with_payments() : std::move(s));
+  const auto workloads = c.payments ? std::vector{cafe::paying_workload()} : all_workloads();
   if (c.system.empty()) return workloads[seed % workloads.size()];
   for (const auto& s : workloads)
     if (s.system == c.system) return s;
-  throw std::invalid_argument("there is no system '" + c.system + (c.payments ? "' with payments" : "'"));
+  throw std::invalid_argument("there is no system '" + c.system + (c.payments ? "' with payments" : "' without --payments"));
 }
 
 run_plan plan_of(const campaign& c, std::uint64_t seed) {

@@ -20,7 +20,7 @@ struct campaign {
   std::optional<canary> broken;
   bool on_files = false;         ///< true: all runs; false: a sample
   std::size_t nodes = 1;         ///< cluster size for all runs
-  bool payments = false;         ///< runs the systems that support a payment provider, with a provider and service faults
+  bool payments = false;         ///< runs the café, with a payment provider and service faults
   shard_id shards = 0;           ///< > 0: with payments, shards of one node; otherwise of the system in shards.hpp
   std::string broken_in_shards;  ///< one of shards_canaries; empty: none
   bool liveness = false;         ///< the runs of liveness.hpp instead

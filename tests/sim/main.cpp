@@ -85,7 +85,7 @@ int main(int argc, char** argv) {
   std::string seeds, faults, broken;
   std::uint64_t replay = 0;
   bool log = false;
-  std::vector<std::string> systems;
+  std::vector<std::string> systems{"cafe"};
   for (const auto& s : all_workloads()) systems.emplace_back(s.system);
   auto canaries = canary_names();
   for (const auto& [name, rule] : shards_canaries) canaries.push_back(name);
@@ -98,7 +98,7 @@ int main(int argc, char** argv) {
   app.add_flag("--on-files", c.on_files, "All runs on the store that nodes ship with, log and LMDB, on files that fail; else one in seven");
   app.add_option("--nodes", c.nodes, "All runs on clusters of so many nodes, with links that fail; 1 by default")
       ->check(CLI::IsMember({1, 3, 5}));
-  app.add_flag("--payments", c.payments, "The systems that can have a payment provider, with a fake Stripe or Toss that lies");
+  app.add_flag("--payments", c.payments, "The café, with a fake Stripe or Toss that lies");
   app.add_option("--shards", c.shards, "So many shards: of one node with --payments; else of a system whose every message crosses them")
       ->check(CLI::Range(2, 16));
   app.add_flag("--liveness", c.liveness, "Clusters under one lasting trouble each: what has a majority must go on")

@@ -1,11 +1,10 @@
 // A menu in several shards, under the faults of the simulation.
 #include <catch2/catch.hpp>
 
-#include "behaviors/cafeteria/menu.hpp"
 #include "storage/tables/reference_part.hpp"
 #include "testkit/seeds.hpp"
 #include "testkit/sim/simulation.hpp"
-#include "tests/sim/workloads.hpp"
+#include "tests/support/price_list.hpp"
 
 namespace crema::sim::reference_data_test {
 
@@ -15,27 +14,27 @@ using http::method;
 
 constexpr shard_id shards = 3;
 constexpr std::size_t first_products = 3;
-constexpr int price = 100;
+constexpr int price = 100, wrong_price = 101;
 
-client_operation new_product(std::size_t n) { return {method::post, "/products", {{"productName", std::to_string(n)}, {"price", price}}}; }
+client_operation new_product(std::size_t n) { return {method::post, "/products", {{"name", std::to_string(n)}, {"price", price}}}; }
 
 client_operation next(testing::rng& random, const client_knowledge& known) {
   if (random.one_in(6)) return new_product(known.asked);
   if (random.one_in(6))
-    return {method::patch, "/products/" + std::to_string(known.some("products", random)), {{"soldOut", random.one_in(3)}}};
+    return {
+        method::patch, "/products/" + std::to_string(known.some("products", random)), {{"price", random.one_in(3) ? 2 * price : price}}};
   return {method::post,
           "/orders",
-          {{"phoneNumber", "010" + std::to_string(random.below(9))},
-           {"productName", std::to_string(random.below(first_products))},
-           {"qty", 1},
-           {"amt", random.one_in(4) ? price + 1 : price}}};
+          {{"customer", std::to_string(random.below(9))},
+           {"name", std::to_string(random.below(first_products))},
+           {"price", random.one_in(4) ? wrong_price : price}}};
 }
 
-// The first products were acknowledged before any order was sent.
+// The first products were acknowledged before any order was sent, so none is unlisted (422).
 void check_orders(const final_state& end, violations& found) {
   for (const auto& a : end.requests) {
-    if (a.verb != method::post || a.path != "/orders" || !end.requests[std::stoul(a.body.value("productName", ""))].granted) continue;
-    found.expect(a.body.at("amt") == price ? a.last_status != 422 : !a.granted, "request ", a.number, " has not met the menu");
+    if (a.verb != method::post || a.path != "/orders" || !end.requests[std::stoul(a.body.value("name", ""))].granted) continue;
+    found.expect(a.last_status != 422 && !(a.granted && a.body.at("price") == wrong_price), "request ", a.number, " has not met the menu");
   }
 }
 
@@ -43,18 +42,17 @@ void check_copy(const final_state& end, violations& found) {
   storage::reference_tables copy;
   for (shard_id owner = 0; owner < shards; ++owner)
     storage::add_reference_rows(copy, storage::reference_part::read(*end.store.read(), owner).rows, end.system);
-  std::map<std::uint64_t, bool> copied, original;
-  for (const auto& row : copy[&type_of<cafeteria::product>()]) copied[row.id] = row.state.as<cafeteria::product>()->sold_out;
-  for (const auto& [id, p] : end.rows<cafeteria::product>("menu")) original[id] = p.sold_out;
+  std::map<std::uint64_t, std::int64_t> copied, original;
+  for (const auto& row : copy[&type_of<price_list::product>()]) copied[row.id] = row.state.as<price_list::product>()->price;
+  for (const auto& [id, p] : end.rows<price_list::product>("menu")) original[id] = p.price;
   found.expect(copied == original, "the first shard's copy is not the menu");
 }
 
 }  // namespace
 
 TEST_CASE("simulated menu: given shards and faults, then orders match the menu, and the copy converges to the original") {
-  auto s = workload_of("cafeteria");
+  workload s{"prices", price_list::declaration, [](system_settings&, testing::rng&) {}, {}, next, {}};
   for (std::size_t n = 0; n < first_products; ++n) s.opening.push_back(new_product(n));
-  s.next = next;
   std::size_t orders = 0;
   s.check = [&](const final_state& end, violations& found) {
     check_orders(end, found);

@@ -144,9 +144,9 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def leader_of_three_shards(directory, settings):
+def leader_of_three_shards(directory, settings, system="cafeteria"):
     """A single-node cluster. Its leadership never moves, so injected faults stay in effect."""
-    cluster = Cluster(directory, settings={**settings, "cluster.shards": 3}, names=["n1"])
+    cluster = Cluster(directory, system, {**settings, "cluster.shards": 3}, names=["n1"])
     try:
         node = cluster.start().nodes["n1"]
         wait_until(node.is_ready_or_dead, 30, "readiness")

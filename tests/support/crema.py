@@ -19,6 +19,7 @@ import requests
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("CREMA_BIN", REPOSITORY / "build" / "release" / "crema"))
+CAFE = BINARY.with_name("cafe")
 START_DEADLINE_S = 30
 STOP_DEADLINE_S = 40
 ANSWER_DEADLINE_S = 20
@@ -93,9 +94,9 @@ def is_privileged():
     return subprocess.run(["unshare", "--net", "--mount", "true"], capture_output=True).returncode == 0
 
 
-def run(*arguments, timeout=60, **options):
+def run(*arguments, binary=BINARY, timeout=60, **options):
     """Runs `crema ARGUMENTS` to completion."""
-    return subprocess.run([BINARY, *map(str, arguments)], capture_output=True, text=True, timeout=timeout, **options)
+    return subprocess.run([binary, *map(str, arguments)], capture_output=True, text=True, timeout=timeout, **options)
 
 
 class Context:
@@ -123,7 +124,7 @@ class Node:
     base_settings = {"http.drainDelayMs": 0}
 
     def __init__(self, directory, settings=None, config=None, system="cafeteria", environment=None, host="127.0.0.1", prefix=(), binary=None):
-        self.binary = binary or BINARY
+        self.binary = binary or (CAFE if system == "cafe" else BINARY)
         assert self.binary.exists(), f"{self.binary} is not built: build it or set CREMA_BIN"
         self.directory = pathlib.Path(directory)
         self.data = self.directory / "data"

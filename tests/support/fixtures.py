@@ -57,9 +57,9 @@ def sandbox(tmp_path):
 
 @pytest.fixture
 def paying_node(make_node, sandbox):
-    """A factory for running nodes whose orders are paid at the sandbox, through "stripe" or "toss"."""
+    """A factory for running cafés whose orders are paid at the sandbox, through "stripe" or "toss"."""
     def make(provider, settings=None, **options):
-        node = make_node({**sandbox.settings(provider), **(settings or {})}, started=False, **options)
+        node = make_node({**sandbox.settings(provider), **(settings or {})}, started=False, system="cafe", **options)
         sandbox.send_webhooks_to(provider, node)
         return node.start()
 

@@ -1,8 +1,9 @@
-"""Customer and manager operations on a cafeteria whose orders are paid at the sandbox."""
+"""Customer and manager operations on a café whose orders are paid at the sandbox."""
 
-from crema import id_of, order_body, set_status, wait_until
+import functools
 
-WAIT = {"Prefer": "wait=10"}
+from cafe import WAIT, Vouchers
+from crema import id_of, set_status, wait_until
 
 
 def quick(provider):
@@ -14,9 +15,14 @@ class PayingShop:
     def __init__(self, node, sandbox):
         self.node, self.sandbox = node, sandbox
 
+    @functools.cached_property
+    def vouchers(self):
+        """Its first use sets up the shop."""
+        return Vouchers(self.node)
+
     def order(self, amount=1000):
         """Places an order. Returns its number and its payment page."""
-        answer = self.node.post("/orders", json=order_body(amt=amount), headers=WAIT)
+        answer = self.node.post("/orders", json=self.vouchers.basket(amount), headers=WAIT)
         assert answer.status_code == 201 and answer.json()["status"] == "AwaitingPayment", answer.text
         return id_of(answer.headers["Location"]), answer.json()["paymentUrl"]
 

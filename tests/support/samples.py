@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass, field
 
+from cafe import GUEST, create, open_cafe, sell, won
 from crema import unused_collections, wait_until
 
 
@@ -17,39 +18,11 @@ class System:
     then: object = lambda node: None  # runs after `requests`, for steps that depend on responses
 
 
-BASKET = {"lines": [{"productId": 1, "qty": 2}], "amt": 1000}
-GUEST = {"Crema-Guest-Key": "0123456789abcdef" * 2}
-
-
-def sell_to_a_guest(node, **more):
-    """Names the café. A guest orders two coffees, and pays at the counter. Returns the path of the order."""
-    assert node.post("/shops", json={"name": "Crema", "timeZone": "UTC", "currency": "KRW", "taxRate": 10}).ok
-    assert node.get("/products/1").ok or node.post("/products", json={"productName": "coffee", "price": 500}).ok
-    placed = node.post("/orders", json={**BASKET, **more}, headers=GUEST)
-    assert placed.ok, placed.text
-    path = placed.headers["Location"].removeprefix(node.base)
-    assert node.post(f"{path}/pay", json={"paymentMethod": "Cash", "amt": 1000}).ok
-    wait_until(lambda: node.get(path.replace("orders", "drinks")).ok, what="the drink")
-    return path
-
-
-def a_day_in_a_cafe(node):
-    assert node.post("/pictures", json={"dataUrl": "data:image/png;base64,iVBORw0KGgo="}).ok
-    day = node.get(sell_to_a_guest(node)).json()["day"]
-    assert node.post("/orders", json=BASKET, headers=GUEST).ok  # stays unpaid
-    assert node.post("/tills/1/close", json={"day": day, "cashCounted": 900}).ok
-
-
 SYSTEMS = {
     "cafeteria": System([
-        ("POST", "/shops", {"timeZone": "UTC", "currency": "KRW"}),
-        ("POST", "/products", {"productName": "coffee", "price": 500}),
         ("POST", "/orders", {"phoneNumber": "01012345678", "productName": "coffee", "qty": 2, "amt": 1000}),
-    ], then=a_day_in_a_cafe,
-       # Rules about the menu, the order's amount and lines, and valid phone numbers, time zones and currencies.
-       rules=["postOrders", "postShops", "postProducts", "patchProductsById", "postOrdersByIdPay", "postOrdersByIdAmend", "postOrdersByIdRefund"],
-       changes=[("PATCH", "/drinks/1", {"status": "Receipted"}), ("PATCH", "/drinks/1", {"status": "Made"}),
-                ("PATCH", "/drinks/2", {"status": "Receipted"}), ("PATCH", "/products/1", {"position": 3})]),
+    ], rules=["postOrders"],  # the phone number is valid
+       changes=[("PATCH", "/drinks/1", {"status": "Receipted"}), ("PATCH", "/drinks/1", {"status": "Made"})]),
     "rewards": System([
         ("POST", "/missions", {"customerId": 11, "status": "Achieved"}),
         ("PATCH", "/wallets/1", {"status": "Exchanged"}),
@@ -72,19 +45,32 @@ SYSTEMS = {
 }
 
 
+def a_day_in_the_cafe(node):
+    coffees = open_cafe(node, taxRate=10)
+    create(node, "/pictures", {"dataUrl": "data:image/png;base64,iVBORw0KGgo="})
+    day = node.get(f"/orders/{sell(node, coffees, phoneNumber='01012345678')}").json()["day"]
+    create(node, "/orders", coffees, GUEST)  # stays unpaid
+    assert node.post("/tills/1/close", json={"day": day, "cashCounted": won(900)}).ok
+
+
+SYSTEMS_AND_CAFE = SYSTEMS | {"cafe": System(
+    [], then=a_day_in_the_cafe,
+    # Rules about the menu, the order's lines, the shop's currency, and valid phone numbers and time zones.
+    rules=["postOrders", "postShops", "postProducts", "patchProductsById", "postOrdersByIdPay", "postOrdersByIdAmend", "postOrdersByIdRefund",
+           "postTillsByIdClose"],
+    changes=[("PATCH", "/drinks/1", {"status": "Receipted"}), ("PATCH", "/products/1", {"position": 3})])}
+
+
 class Sample:
-    def __init__(self, node, takes_examples=False):
-        """takes_examples: sets up no menu or café, so any order is accepted and any product is new. Some collections stay empty."""
+    def __init__(self, node):
         self.node = node
-        for method, path, body in SYSTEMS[node.system].requests:
+        system = SYSTEMS_AND_CAFE[node.system]
+        for method, path, body in system.requests:
             wait_until(lambda: self._done(method, path, body), what=f"{method} {path}")
-        self.document = node.get("/openapi.json").json()
+        system.then(node)
         self.unused = unused_collections(node)
+        self.document = node.get("/openapi.json").json()
         self.collections = sorted(node.get("/profile").json()["_links"].keys() - {"self"} - self.unused)
-        if takes_examples:
-            assert "products" not in self.collections or node.delete("/products/1").ok
-            return
-        SYSTEMS[node.system].then(node)
         for name in self.collections:
             wait_until(lambda: self.rows(name), what=f"a row in /{name}")
 

@@ -49,7 +49,7 @@ class Sandbox:
             return {"notify.adapter": "kakaotalk", "kakaotalk.url": f"{self.base}/kakao", "kakaotalk.secretKeyFile": self.secret_file(KAKAO_KEY),
                     "kakaotalk.appKey": "app", "kakaotalk.senderKey": "sender"}
         secrets = {"stripe": {"apiKeyFile": STRIPE_KEY, "webhookSecretFile": STRIPE_WEBHOOK_SECRET}, "toss": {"secretKeyFile": TOSS_KEY}}[service]
-        return {"payment.provider": service, "shop.currency": "KRW", f"{service}.url": f"{self.base}/{service}",
+        return {"payment.provider": service, f"{service}.url": f"{self.base}/{service}",
                 **{f"{service}.{name}": self.secret_file(secret) for name, secret in secrets.items()}}
 
     def send_webhooks_to(self, provider, *nodes):

@@ -4,8 +4,6 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "behaviors/cafeteria/counter.hpp"
-#include "behaviors/cafeteria/placing.hpp"
 #include "tests/support/environment_variable.hpp"
 #include "tests/support/systems.hpp"
 #include "tests/testkit/box_office.hpp"
@@ -38,12 +36,7 @@ TEST_CASE("kit: given each of Crema's systems, when it is driven from its declar
   for (const auto& name : system_names()) {
     CAPTURE(name);
     simulation s([&] { return find_system(name); });
-    s.seeds(name == "cafeteria" ? 80 : 20);  // few runs take a drink through all of its states
-    // A basket must match the menu, which generated values do not. The café has a simulation of its own (cafe_tests).
-    if (name == "cafeteria") {
-      using namespace cafeteria;
-      s.may_never_accept<place_basket>().may_never_accept<pay_order>().may_never_accept<amend_order>().may_never_accept<refund_order>();
-    }
+    s.seeds(20);
     CHECK_NOTHROW(s.run());
   }
 }

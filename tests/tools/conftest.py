@@ -7,16 +7,21 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
 from crema import Node  # noqa: E402
 from fixtures import make_node, node, phone, rng  # noqa: E402, F401
-from samples import SETTINGS, SYSTEMS, Sample  # noqa: E402
+from samples import SETTINGS, SYSTEMS, SYSTEMS_AND_CAFE, Sample  # noqa: E402
 
 
 def pytest_addoption(parser):
-    parser.addoption("--system", choices=[*SYSTEMS, "none"], help="run only this system's tests; none: only system-independent tests")
+    parser.addoption("--system", choices=[*SYSTEMS_AND_CAFE, "none"], help="run only this system's tests; none: only system-independent tests")
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "originals: only for the systems of the program `crema`")
 
 
 def pytest_generate_tests(metafunc):
     if "sample" in metafunc.fixturenames:
-        metafunc.parametrize("sample", SYSTEMS, indirect=True, scope="session")
+        systems = SYSTEMS if metafunc.definition.get_closest_marker("originals") else SYSTEMS_AND_CAFE
+        metafunc.parametrize("sample", systems, indirect=True, scope="session")
 
 
 def pytest_collection_modifyitems(config, items):
@@ -33,10 +38,10 @@ def make_sample(tmp_path_factory):
     """Nodes of a system, with rows in every collection."""
     made = []
 
-    def make(system, **options):
-        node = Node(tmp_path_factory.mktemp(system), {**SETTINGS, **SYSTEMS[system].settings}, system=system).start()
+    def make(system):
+        node = Node(tmp_path_factory.mktemp(system), {**SETTINGS, **SYSTEMS_AND_CAFE[system].settings}, system=system).start()
         made.append(node)
-        return Sample(node, **options)
+        return Sample(node)
 
     yield make
     for node in made:

@@ -14,7 +14,7 @@ PROGRAMS = HERE / "generated"
 
 @pytest.fixture(scope="module")
 def shop(make_sample):
-    return make_sample("cafeteria", takes_examples=True).node
+    return make_sample("cafeteria").node
 
 
 def program_of(name):

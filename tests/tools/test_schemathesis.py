@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from samples import SYSTEMS
+from samples import SYSTEMS_AND_CAFE
 from tools import HERE, TOOLS, run_tool
 
 # Allows 412 in addition to the statuses that schemathesis expects, because If-Match depends on the current state.
@@ -30,7 +30,7 @@ def own(make_sample, sample):
 
 def schemathesis(node, document, tmp_path, *arguments):
     config = tmp_path / "schemathesis.toml"
-    rules = [*SYSTEMS[node.system].rules, "postEventsAcknowledgements"]  # only the node makes receipts
+    rules = [*SYSTEMS_AND_CAFE[node.system].rules, "postEventsAcknowledgements"]  # only the node makes receipts
     config.write_text(CONFIGURATION + "".join(RULE.format(operation) for operation in rules))
     run_tool(
         TOOLS / "python" / "bin" / "schemathesis", "--config-file", config, "run", document, "--url", node.base, "--checks", "all", "--seed", "1",

@@ -9,6 +9,7 @@ import time
 import pytest
 import requests
 
+from cafe import add_product, basket
 from crema import all_events, all_rows, free_port, wait_until
 from fixtures import paying_node, sandbox  # noqa: F401
 from paying_shop import PayingShop, quick
@@ -57,7 +58,7 @@ def test_stripe_mock_accepts_every_kind_of_request_that_crema_sends(paying_node,
     # A stored 500 makes Crema look a session and a refund up.
     sandbox.faults(store500=1)
     shop.cancel(paid)
-    assert shop.node.post("/orders", json={"phoneNumber": "01012345678", "productName": "커피 & 차=100%", "qty": 1, "amt": 1000}).ok
+    assert shop.node.post("/orders", json=basket(add_product(shop.node, "커피 & 차=100%"))).ok
     wait_until(lambda: {"GET /v1/checkout/sessions", "GET /v1/refunds"} <= set(map(kind_of, sandbox.requests())), 30, "both lookups")
     sandbox.faults()
 

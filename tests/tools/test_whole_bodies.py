@@ -4,8 +4,10 @@ import json
 
 import pytest
 
+import pytest
+
 from crema import wait_until
-from samples import SYSTEMS
+from samples import SYSTEMS_AND_CAFE
 from tools import run_node
 
 
@@ -24,15 +26,16 @@ def commands(sample):
 
 
 def test_ketting_changes_what_it_has_read(sample):
-    node, changes = sample.node, SYSTEMS[sample.node.system].changes
+    node, changes = sample.node, SYSTEMS_AND_CAFE[sample.node.system].changes
     for _, path, _ in changes:
         wait_until(lambda: node.get(path).ok, what=path)
     run_node("write_back.cjs", node.base + "/", json.dumps(changes), *sample.unused)
 
 
+@pytest.mark.originals
 def test_an_entity_that_is_not_stored_yet_has_nulls_and_empty_links(sample, make_sample):
     """Sends bodies as Spring's EntityModel and the originals' generated front ends do."""
-    sample = make_sample(sample.node.system, takes_examples=True)
+    sample = make_sample(sample.node.system)
     for path, schema in commands(sample):
         nulls = {name: None for name, property in schema["properties"].items() if property.get("readOnly")}
         answer = sample.node.post(path, json={**nulls, **schema["examples"][0], "_links": {}})

@@ -60,31 +60,8 @@ def test_the_first_tap_starts_the_drink_that_was_tapped(bar, touch, size):
     expect(card(page, drinks[3])).to_be_visible()
     box = card(page, drinks[1]).bounding_box()
     page.touchscreen.tap(box["x"] + box["width"] / 2, box["y"] + box["height"] - 2)  # hits the next card if the list shifts
-    expect(put_back(page)).to_be_visible()
+    expect(page.get_by_text("Started")).to_be_visible()
     assert drinks_in(bar, "Receipted") == drinks[1:2]
-
-
-@pytest.mark.parametrize("colours", ["light", "dark"])
-def test_a_double_tap_starts_one_drink_and_leaves_it_started(bar, touch, check_accessibility, colours):
-    drinks = new_drinks(bar, 3)
-    page = touch(bar, "barista", colours=colours)
-    expect(card(page, drinks[2])).to_be_visible()
-    box = card(page, drinks[0]).bounding_box()
-    tap_twice(page, (box["x"] + box["width"] - 40, box["y"] + box["height"] / 2), brings=".gone button")
-    expect(put_back(page)).to_be_enabled()
-    assert drinks_in(bar, "Receipted") == drinks[:1]
-    check_accessibility(page)
-
-
-def test_a_drink_that_was_started_by_mistake_is_put_back_where_it_was(bar, touch):
-    drinks = new_drinks(bar, 3)
-    page = touch(bar, "barista")
-    where = middle_of(card(page, drinks[1]))
-    page.touchscreen.tap(*where)
-    put_back(page).tap()
-    expect(put_back(page)).to_have_count(0)
-    assert middle_of(card(page, drinks[1])) == where
-    assert drinks_in(bar, "PaymentApproved") == drinks
 
 
 def test_nothing_moves_below_a_finger_while_others_work(bar, touch):
@@ -105,30 +82,15 @@ def test_nothing_moves_below_a_finger_while_others_work(bar, touch):
 def test_an_old_drink_is_not_hidden_by_newer_ones_and_each_count_is_what_is_there(bar, visit):
     first, *others = new_drinks(bar, MANY)
     for drink in others:
-        for status in ("Receipted", "Made"):
-            assert set_status(bar, f"/drinks/{drink}", status).ok
+        assert set_status(bar, f"/drinks/{drink}", "Receipted").ok
     page = visit(bar, "barista")
     expect(card(page, first)).to_be_visible()
-    ready = page.get_by_role("region", name="Ready")
-    expect(ready.get_by_role("heading")).to_contain_text(str(MANY - 1))
-    expect(ready.get_by_text(f"The oldest 200 of {MANY - 1}.")).to_be_visible()
-    ready.get_by_role("button", name="Show more").click()
-    expect(ready.get_by_role("listitem")).to_have_count(MANY - 1)
-    expect(ready.get_by_role("button", name="Show more")).to_have_count(0)
-
-
-def test_a_drink_that_was_handed_over_leaves_the_board(bar, visit):
-    drink, = new_drinks(bar, 1)
-    for status in ("Receipted", "Made"):
-        assert set_status(bar, f"/drinks/{drink}", status).ok
-    page = visit(bar, "barista")
-    ready = page.get_by_role("region", name="Ready")
-    card(ready, drink).click()
-    expect(ready.get_by_text("Handed over")).to_be_visible()
-    expect(ready.get_by_role("heading")).to_contain_text("0")
-    page.mouse.move(0, 0)
-    expect(ready.get_by_text("Nothing is waiting to be taken.")).to_be_visible()
-    assert drinks_in(bar, "HandedOver") == [drink]
+    started = page.get_by_role("region", name="Being made")
+    expect(started.get_by_role("heading")).to_contain_text(str(MANY - 1))
+    expect(started.get_by_text(f"The oldest 200 of {MANY - 1}.")).to_be_visible()
+    started.get_by_role("button", name="Show more").click()
+    expect(started.get_by_role("listitem")).to_have_count(MANY - 1)
+    expect(started.get_by_role("button", name="Show more")).to_have_count(0)
 
 
 def test_the_riders_board_loses_no_delivery(make_node, visit, touch):

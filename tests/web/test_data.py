@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from chromium import PHONE
-from crema import nothing_under_way, order_body, place, unused_collections
+from crema import nothing_under_way, order_body, place
 from resources import create
 from wrk import wrk
 
@@ -37,8 +37,7 @@ def test_every_collection_of_every_system(make_node, visit, system):
     node = make_node(system=system)
     document = node.get("/openapi.json").json()
     page = visit(node, "console/data")
-    unused = unused_collections(node)
-    for collection in (name for name in collections_of(document) if name not in unused):
+    for collection in collections_of(document):
         page.get_by_role("link", name=collection, exact=True).click()
         values = examples_of(document, collection)
         if values:
@@ -64,17 +63,6 @@ def test_a_row_is_changed_and_tells_what_happened(node, visit, phone, check_acce
     expect(page.get_by_role("link", name="Made")).to_be_visible()
     assert node.get(f"/drinks/{order_id}").json()["status"] == "Made"
     check_accessibility(page)
-
-
-def test_another_form_of_a_create_is_chosen(make_node, visit):
-    node = make_node()
-    assert node.post("/products", json={"productName": "latte", "price": 500}).ok
-    page = visit(node, "console/data/orders/new")
-    page.get_by_label("Command").select_option("place_basket")
-    fill(page, {"lines[0].productId": 1, "lines[0].qty": 2, "amt": 1000})
-    page.get_by_role("button", name="New order").click()
-    expect(page.get_by_role("heading", level=1)).to_have_text("Data / orders / 1")
-    assert node.get("/orders/1").json()["lines"][0]["productName"] == "latte"
 
 
 def test_what_is_refused_is_shown_at_its_field(node, visit, phone):

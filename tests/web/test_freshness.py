@@ -133,23 +133,23 @@ def test_a_board_whose_token_expires_says_so_and_misses_nothing(open_shop, on_ph
 
 def test_a_sign_in_is_renewed_in_place_in_all_tabs(open_shop, on_phone, check_accessibility):
     shop = open_shop()
-    page = on_phone(shop.node, "set-up")
+    page = on_phone(shop.node, "sales")
     board = on_phone(shop.node, "barista", beside=page)
     expect(board.get_by_label("Token")).to_be_visible()
     shop.sign_in(page, "manager")
-    page.get_by_label("Street address").fill("half typed")
+    page.get_by_label("Phone number").fill("010-12")
     shop.revoke(page)
     expect(expired(page)).to_be_visible()
     expect(expired(board)).to_be_visible()
     check_accessibility(page)
     shop.sign_in(page, "manager")
-    expect(page.get_by_label("Street address")).to_have_value("half typed")
+    expect(page.get_by_label("Phone number")).to_have_value("010-12")
     shop.ask(*COFFEE)
     expect(board.locator(".a-drink")).to_be_visible()
 
     shop.revoke(page)
     shop.sign_in(page, "manager", sub="somebody else")
-    expect(page.get_by_label("Street address")).to_have_value("")
+    expect(page.get_by_label("Phone number")).to_have_value("")
 
 
 def test_a_stream_that_a_proxy_stalls_is_noticed_and_replaced_by_reads(open_shop, on_phone, check_accessibility):
@@ -210,27 +210,6 @@ def test_a_cancel_has_a_sound_of_its_own(open_shop, on_phone, reader, cancel):
     shop.ask(*cancel)
     expect(page.get_by_text("Order #1 was canceled.")).to_be_in_viewport()
     assert page.evaluate("tones") == [1318, 1046, 523, 440, 349]
-
-
-def test_a_phone_shows_what_a_tap_has_done(open_shop, on_phone):
-    shop = open_shop()
-    shop.ask("/shops", {"currency": "EUR"})
-    for number in range(13):
-        shop.ask("/products", {"productName": f"Tea {number}", "price": 200})
-    owner = shop.sign_in(on_phone(shop.node, "products"), "manager")
-    owner.get_by_role("button", name="New product").tap()
-    owner.get_by_label("Product name").fill("Scone")
-    for typed, told in {"3,500": "Type 3500 or 3.500", "3,50": "Scone is on the menu, for €3.50."}.items():
-        owner.get_by_label("Price (EUR)").fill(typed)
-        owner.get_by_role("button", name="Add to the menu").tap()
-        expect(owner.get_by_text(told)).to_be_in_viewport()
-
-    guest = shop.sign_in(on_phone(shop.node, ""), "customer", phoneNumber="01012345678")
-    expect(guest.get_by_text("places no sample order")).to_be_visible()
-    guest.get_by_role("link", name="Shop").tap()
-    guest.get_by_label("Scone").tap()
-    guest.get_by_role("button", name="Order and pay €3.50").tap()
-    expect(guest.get_by_text("Order #1 is placed: Scone × 1.")).to_be_in_viewport()
 
 
 def test_an_operator_stops_a_context_by_touch(open_shop, on_phone):

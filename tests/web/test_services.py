@@ -4,16 +4,18 @@ import json
 
 from playwright.sync_api import expect
 
+from cafe import open_cafe
 from chromium import PHONE
-from crema import order_body, wait_until
+from crema import wait_until
 
 SLOW_RETRIES = {"stripe.retryMinMs": 60000, "stripe.retryMaxMs": 60000}
 
 
 def test_failing_calls_are_resolved_and_retried(paying_node, sandbox, visit, check_accessibility):
     node = paying_node("stripe", SLOW_RETRIES)
+    basket = open_cafe(node)
     sandbox.faults(fail=1)
-    first, second = (node.post("/orders", json=order_body()).headers["Location"].removeprefix(node.base) for _ in range(2))
+    first, second = (node.post("/orders", json=basket).headers["Location"].removeprefix(node.base) for _ in range(2))
     page = visit(node, "console/services", size=PHONE)
     expect(page.get_by_text("It failed 1 times")).to_have_count(2)
 

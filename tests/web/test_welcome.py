@@ -46,8 +46,6 @@ def test_a_crashed_actor_is_restarted_and_the_order_succeeds(make_node, visit, s
 
 
 @pytest.mark.parametrize("system, path, row", [
-    ("cafeteria", "/products", {"productName": "latte", "price": 4500}),
-    ("cafeteria", "/shops", {"currency": "KRW"}),
     ("hotel", "/rooms", {"price": 1000, "hostId": 2}),
     ("breakfast", "/foodCatalogs", {"name": "toast", "stock": 100, "price": 1500}),
 ])

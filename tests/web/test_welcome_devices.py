@@ -3,6 +3,8 @@
 from chromium import TOUCH, expect
 from devices import DEVICES, invite, join, owner_link
 
+SYSTEM = "cafe"
+
 
 def test_the_owner_lets_a_tablet_in_and_revokes_it(make_node, visit, check_accessibility):
     node = make_node(DEVICES)

@@ -48,19 +48,18 @@ function ring(sound: Sound): void {
 }
 
 /** `ordered`, `canceled`: types of the context's events. */
-interface Props extends Readonly<Record<Sound, string>> {
+interface Props extends Readonly<Record<Sound, string | readonly string[]>> {
   readonly title: string;
   readonly context: string;
-  /** The type of an event that changes work. It sounds like new work. */
-  readonly changed?: string;
   /** The number on a card, where that is not the row's. */
   readonly numberOf?: (id: unknown) => number | undefined;
 }
 
-export function TitleWithBell({ title, context, ordered, canceled, changed = "", numberOf }: Props) {
+export function TitleWithBell({ title, context, ordered, canceled, numberOf }: Props) {
   useEvents(eventsOf(context), ({ events }) => {
-    const of = (type: string) => events.filter(event => event.context === context && event.eventType === type);
-    if (of(ordered).length + of(changed).length > 0) ring("ordered");
+    const of = (types: Props[Sound]) =>
+      events.filter(event => event.context === context && [types].flat().includes(event.eventType));
+    if (of(ordered).length > 0) ring("ordered");
     const ids = of(canceled).map(({ id }) => numberOf?.(id) ?? `#${id}`);
     if (ids.length === 0) return;
     ring("canceled");

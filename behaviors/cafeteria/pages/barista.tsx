@@ -1,53 +1,23 @@
-// The barista's board: new, in-progress and ready drinks. One tap advances a drink.
+// The barista's board: drinks that are new, in progress, or made since the page was opened. One tap advances a drink.
 
-import { parseTime } from "crema-web/core/format";
+import type { NodeEvent } from "crema-web/core/events";
+import { eventsOf, useEvents } from "crema-web/core/live";
+import type { Numbered } from "crema-web/core/rows";
 import { TitleWithBell } from "crema-web/parts/bell";
-import { Board, type BoardRows, type Column } from "crema-web/parts/board";
-import { now, Time } from "crema-web/parts/values";
-import { latestDay } from "./counting";
-import { type Drink, useDrinks } from "./drinks";
+import { Board, type BoardRows, type Column, useBoardRows } from "crema-web/parts/board";
+import { Time } from "crema-web/parts/values";
+import { useState } from "preact/hooks";
 import { Cup, nameOf } from "./menu";
-import { dayName } from "./months";
-import { say } from "./staff_texts";
-import "./staff.css";
+import type { components } from "./schema";
+import { say } from "./texts";
 import "./barista.css";
 
-const LATE_MINUTES = 10;
+type Row = components["schemas"]["drink"];
+type Drink = Pick<Row, "productName" | "qty" | "createTime" | "status"> & Numbered;
 
-function Waited({ since }: { since: Date }) {
-  const count = Math.max(0, Math.floor((now.value.getTime() - since.getTime()) / 60_000));
-  return (
-    <time dateTime={since.toISOString()} class={count >= LATE_MINUTES ? "bad" : "muted"}>
-      {count < 100 ? say("minutes", { count }) : say("hours", { count: Math.floor(count / 60) })}
-    </time>
-  );
-}
+const MADE_MAX = 20;
 
-/** A ticket from before the `latest` day shows its day: another ticket may have the same number. */
-function Ticket({ drink, latest }: { drink: Drink; latest: string }) {
-  const { id, pickupNumber, day, createTime, amendments = 0, lines = [], note } = drink;
-  return (
-    <span class="a-drink ticket">
-      <span class="ticket-head">
-        <strong>{pickupNumber ?? `#${id}`}</strong>
-        <Waited since={parseTime(createTime)} />
-      </span>
-      {day && day < latest && <mark>{dayName(day)}</mark>}
-      {amendments > 0 && (
-        <mark>
-          {say("amended")}
-          {amendments > 1 && ` ×${amendments}`}
-        </mark>
-      )}
-      {lines.map(({ qty, productName, options }, at) => (
-        <span key={at} class="ticket-line">
-          <b>{qty}</b> <b>{productName}</b> <span>{options.map(({ name }) => name).join(" · ")}</span>
-        </span>
-      ))}
-      {note && <span class="order-note">{note}</span>}
-    </span>
-  );
-}
+const open: readonly Row["status"][] = ["PaymentApproved", "Receipted"];
 
 function What({ id, productName, qty, createTime }: Drink) {
   return (
@@ -65,19 +35,25 @@ function What({ id, productName, qty, createTime }: Drink) {
   );
 }
 
-function columnsOf(drinks: BoardRows<Drink>): readonly Column<Drink>[] {
+/** The newest first. Each event carries its drink. */
+function useMade(): readonly Drink[] {
+  const [made, setMade] = useState<readonly Drink[]>([]);
+  useEvents(eventsOf("drink"), ({ events }) => {
+    const more = events.filter((event): event is NodeEvent & Drink => event.eventType === "Made").reverse();
+    const isOlder = (drink: Drink) => more.every(({ id }) => id !== drink.id);
+    if (more.length > 0) setMade(now => [...more, ...now.filter(isOlder)].slice(0, MADE_MAX));
+  });
+  return made;
+}
+
+function columnsOf(drinks: BoardRows<Drink>, made: readonly Drink[]): readonly Column<Drink>[] {
   const { moveTo } = drinks;
   return [
     {
       title: say("new"),
       ...drinks.in("PaymentApproved"),
       empty: say("newEmpty"),
-      move: {
-        word: say("start"),
-        act: moveTo("Receipted"),
-        done: say("started"),
-        back: { word: say("putBack"), act: moveTo("PaymentApproved") },
-      },
+      move: { word: say("start"), act: moveTo("Receipted"), done: say("started") },
     },
     {
       title: say("making"),
@@ -85,32 +61,19 @@ function columnsOf(drinks: BoardRows<Drink>): readonly Column<Drink>[] {
       empty: say("makingEmpty"),
       move: { word: say("finish"), act: moveTo("Made"), done: say("ready") },
     },
-    {
-      title: say("ready"),
-      ...drinks.in("Made"),
-      empty: say("readyEmpty"),
-      move: { word: say("handOver"), act: moveTo("HandedOver"), done: say("handedOver") },
-    },
+    { title: say("ready"), rows: made, total: made.length, empty: say("readyEmpty") },
   ];
 }
 
 export default function Barista() {
-  const drinks = useDrinks();
-  const latest = latestDay(drinks.all);
-  const numberOf = (id: unknown) => drinks.all.find(drink => drink.id === id)?.pickupNumber;
+  const drinks = useBoardRows<Drink>("drinks", "drink", open);
+  const made = useMade();
   return (
-    <div class="barista">
-      <TitleWithBell
-        title={say("barista")}
-        context="drink"
-        ordered="DrinkOrdered"
-        canceled="DrinkCanceled"
-        changed="DrinkAmended"
-        numberOf={numberOf}
-      />
-      <Board label={say("columns")} of={drinks} columns={columnsOf(drinks)}>
-        {drink => (drink.lines ? <Ticket drink={drink} latest={latest} /> : <What {...drink} />)}
+    <>
+      <TitleWithBell title={say("barista")} context="drink" ordered="DrinkOrdered" canceled="DrinkCanceled" />
+      <Board label={say("columns")} of={drinks} columns={columnsOf(drinks, made)}>
+        {What}
       </Board>
-    </div>
+    </>
   );
 }

@@ -1,26 +1,8 @@
-// The menu. Until its manager creates one, the node accepts any product at any price, and the shop shows samples.
+// The drinks that the shop page offers. The API accepts any product at any price.
 
-import { anyEventOf, useLoaded } from "crema-web/core/live";
-import { read } from "crema-web/core/node";
 import { language } from "crema-web/core/preferences";
-import { rowsOf } from "crema-web/core/rows";
-import type { Product } from "./basket";
-import { publicPath } from "./in_shop";
 
-export type { Product };
-
-const byPosition = (a: Product, b: Product) => (a.position ?? 0) - (b.position ?? 0) || a.id - b.id;
-
-/** All products, in the order of the menu. */
-export function useMenu() {
-  const { stream, when } = anyEventOf("menu");
-  return useLoaded<readonly Product[]>("/products?size=1000", {
-    read: async (path, end) => [...rowsOf<Product>(await read(publicPath(path), end))].sort(byPosition),
-    after: { stream: publicPath(stream), when },
-  });
-}
-
-interface Drink {
+export interface Drink {
   /** The API's `productName`. */
   readonly product: string;
   readonly en: string;
@@ -32,7 +14,7 @@ interface Drink {
   readonly cold?: boolean;
 }
 
-const drinks: readonly Drink[] = [
+export const drinks: readonly [Drink, ...Drink[]] = [
   { product: "coffee", en: "Coffee", ko: "커피", price: 500, liquid: "#5b3420" },
   { product: "latte", en: "Latte", ko: "카페라테", price: 700, liquid: "#b98258", foam: "#f4e6d4" },
   { product: "mocha", en: "Mocha", ko: "카페모카", price: 800, liquid: "#7a4630", foam: "#fbf3ea" },
@@ -41,16 +23,9 @@ const drinks: readonly Drink[] = [
   { product: "lemonade", en: "Lemonade", ko: "레모네이드", price: 600, liquid: "#f2cf4a", cold: true },
 ];
 
-export const samples: readonly Product[] = drinks.map(({ product, price }, id) => ({
-  id,
-  productName: product,
-  price,
-  soldOut: false,
-}));
-
 const drinkOf = (product: string): Drink | undefined => drinks.find(drink => drink.product === product.toLowerCase());
 
-/** The localized name of a sample drink. Other products keep the name in the order. */
+/** The localized name of a drink on the menu. Other products keep the name in the order. */
 export const nameOf = (product: string): string => drinkOf(product)?.[language.value] ?? product;
 
 const plain = { liquid: "#8a6a50", foam: undefined, cold: false };

@@ -4,7 +4,6 @@ import { href } from "crema-web/core/router";
 import { List } from "crema-web/parts/lists";
 import { Me } from "crema-web/parts/me";
 import { Empty } from "crema-web/parts/shown";
-import { inShop } from "./in_shop";
 import { OrderCard, useOrders } from "./orders";
 import { say } from "./texts";
 
@@ -29,11 +28,13 @@ function Orders({ phone }: { phone: string }) {
   );
 }
 
-export default inShop(() => (
-  <>
-    <h1>{say("myOrders")}</h1>
-    <Me field="phoneNumber" label={say("ordersOf")} kind="phone">
-      {phone => <Orders key={phone} phone={phone} />}
-    </Me>
-  </>
-));
+export default function MyOrders() {
+  return (
+    <>
+      <h1>{say("myOrders")}</h1>
+      <Me field="phoneNumber" label={say("ordersOf")} kind="phone">
+        {phone => <Orders key={phone} phone={phone} />}
+      </Me>
+    </>
+  );
+}

@@ -2,6 +2,7 @@
 
 import { type Signal, useSignal } from "@preact/signals";
 import type { NodeEvent } from "crema-web/core/events";
+import { dayInShop, money } from "crema-web/core/format";
 import { type Options, useLoaded } from "crema-web/core/live";
 import { type Numbered, rowsOf } from "crema-web/core/rows";
 import { hasRole } from "crema-web/core/session";
@@ -12,7 +13,6 @@ import { me } from "crema-web/parts/me";
 import { Empty } from "crema-web/parts/shown";
 import { type Column, Table } from "crema-web/parts/table";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { inShop, money, today } from "./in_shop";
 import { nameOf } from "./menu";
 import { lastMonths, monthName } from "./months";
 import { mayBeOf, phoneField } from "./orders";
@@ -53,7 +53,7 @@ function Month({ phone, month, sums }: { phone: string; month: string; sums: Sig
 
 function Months({ phone }: { phone: string }) {
   const sums = useSignal<Sums>({});
-  const months = useMemo(() => lastMonths(today(), MONTHS), []);
+  const months = useMemo(() => lastMonths(dayInShop(), MONTHS), []);
   return (
     <section class="card">
       <h2>{say("months")}</h2>
@@ -95,7 +95,7 @@ function Ledger({ phone }: { phone: string }) {
   );
 }
 
-export default inShop(() => {
+export default function Sales() {
   const [phone, setPhone] = useState(me("phoneNumber"));
   const show = async (values: Values) => setPhone(String(values.phoneNumber).trim());
   const seesAll = hasRole("manager");
@@ -117,4 +117,4 @@ export default inShop(() => {
       )}
     </>
   );
-});
+}

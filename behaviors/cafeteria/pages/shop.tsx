@@ -1,110 +1,104 @@
-// The café as its guests see it: the menu, and a basket that is always in reach. A shop without a name shows sample_shop.tsx.
+// The shop: choose one drink, order it with a phone number, and see it being made.
 
-import { notify } from "crema-web/parts/notices";
+import { money } from "crema-web/core/format";
+import { href } from "crema-web/core/router";
+import { create } from "crema-web/core/rows";
+import { own } from "crema-web/core/session";
+import { type Field, Form, type Values } from "crema-web/parts/form";
+import { me, setMe } from "crema-web/parts/me";
+import { explained, notify } from "crema-web/parts/notices";
+import { Quantity } from "crema-web/parts/quantity";
 import { Empty, Shown } from "crema-web/parts/shown";
-import { useEffect, useRef, useState } from "preact/hooks";
-import { type Basket, corrected, countOf, merged, type Product, totalOf, withProduct } from "./basket";
-import { MenuGrid, OptionChips } from "./basket_parts";
-import { Checkout, Corrections, useDraft } from "./checkout";
-import { openAttempt, recentOrders } from "./guest_orders";
-import { say } from "./guest_texts";
-import { inShop, isCafe, money, setUp } from "./in_shop";
-import { useMenu } from "./menu";
-import { OpeningStatus } from "./opening_status";
-import { OrderLinks } from "./order_links";
-import { SampleShop } from "./sample_shop";
+import { useState } from "preact/hooks";
+import { Cup, type Drink, drinks, nameOf } from "./menu";
+import { type LiveOrders, type Order, OrderCard, phoneField, useOrders } from "./orders";
+import { say } from "./texts";
 import "./shop.css";
 
-const OPEN_ORDERS_MAX = 3;
+const QTY_MAX = 20; // for one customer at the counter; the node takes more
+const SHOWN = 4;
 
-function CloseButton({ onClick }: { onClick: () => void }) {
+function Menu({ chosen, onChoose }: { chosen: Drink; onChoose: (drink: Drink) => void }) {
   return (
-    <button type="button" class="quiet dismiss" aria-label={say("close")} onClick={onClick}>
-      ×
-    </button>
+    <fieldset class="menu-card">
+      <legend>{say("whatToDrink")}</legend>
+      {drinks.map(drink => (
+        <label key={drink.product}>
+          <input type="radio" name="drink" checked={drink === chosen} onChange={() => onChoose(drink)} />
+          <Cup product={drink.product} size={64} />
+          <span>{nameOf(drink.product)}</span>
+          <small>{money(drink.price)}</small>
+        </label>
+      ))}
+    </fieldset>
   );
 }
 
-function Ordering({ menu, readMenu }: { menu: readonly Product[]; readMenu: () => void }) {
-  const [draft, change] = useDraft();
-  const [isChoosing, setChoosing] = useState(false); // the options of the last line
-  const [isOpen, setOpen] = useState(() => openAttempt() !== undefined);
-  const sheet = useRef<HTMLDialogElement>(null);
-  useEffect(() => (isOpen ? sheet.current?.showModal() : sheet.current?.close()), [isOpen]);
+// Customers who have signed in order for themselves.
+function phoneFields(): readonly Field[] {
+  if (own("phoneNumber")) return [];
+  return [{ ...phoneField(me("phoneNumber")), hint: say("phoneHint") }];
+}
 
-  // The draft keeps the prices that the guest has seen, until she accepts the corrections or changes the basket.
-  const { basket, corrections } = corrected(draft.basket, menu);
-  const onChange = (next: Basket) => change({ basket: next });
-  const add = (product: Product) => {
-    const next = withProduct(basket, product);
-    if (next === basket) return notify(say("fullBasket"), "not-done");
-    onChange(next);
-    setChoosing(Boolean(product.options?.length));
+function Counter({ live }: { live: LiveOrders }) {
+  const [drink, choose] = useState(drinks[0]);
+  const [qty, setQty] = useState(1);
+  const amt = drink.price * qty;
+  const order = async (values: Values) => {
+    const phoneNumber = own("phoneNumber") || String(values.phoneNumber).trim();
+    const body = { phoneNumber, productName: drink.product, qty, amt };
+    const isShown = phoneNumber === me("phoneNumber");
+    if (!isShown) setMe("phoneNumber", phoneNumber); // first: a reload meanwhile finds the order
+    const ordered = await explained(create<Order>("/orders", body), { overloaded: say("tryLater") });
+    if (isShown) live.put(ordered);
+    setQty(1);
+    notify(say("ordered", { id: ordered.id, name: nameOf(drink.product), qty }));
   };
-  const review = () => {
-    onChange(merged(draft.basket));
-    setChoosing(false);
-    setOpen(true);
-  };
-  const last = isChoosing && corrections.length === 0 ? basket.at(-1) : undefined;
+  return (
+    <section class="card counter">
+      <Menu chosen={drink} onChoose={choose} />
+      <div class="how-many-drinks">
+        <span aria-hidden="true">{say("howMany")}</span>
+        <Quantity label={say("howMany")} value={qty} max={QTY_MAX} onChange={setQty} />
+      </div>
+      <Form fields={phoneFields()} send={say("order", { amt: money(amt) })} onSend={order} />
+    </section>
+  );
+}
+
+function Latest({ live }: { live: LiveOrders }) {
+  const { rows } = live;
+  return (
+    <section>
+      <h2>{say("latest")}</h2>
+      {rows.length > 0 && (
+        <ul class="orders">
+          {rows.slice(0, SHOWN).map(order => (
+            <OrderCard key={order.id} order={order} live={live} />
+          ))}
+        </ul>
+      )}
+      {rows.length > SHOWN && <a href={href("my-orders")}>{say("allOrders")}</a>}
+      {me("phoneNumber") ? (
+        <Shown of={live.newest} onRetry={live.reload}>
+          {() => rows.length === 0 && <Empty>{say("noOrders")}</Empty>}
+        </Shown>
+      ) : (
+        <Empty>{say("noOrders")}</Empty>
+      )}
+    </section>
+  );
+}
+
+export default function Shop() {
+  const live = useOrders(me("phoneNumber"));
   return (
     <>
-      <MenuGrid menu={menu} basket={basket} onChoose={add} />
-      <div class="basket-dock">
-        {!isOpen && <Corrections of={corrections} onAccept={() => onChange(basket)} />}
-        {last && (
-          <div class="chosen">
-            <strong role="status">{say("added", { name: last.productName })}</strong>
-            <CloseButton onClick={() => setChoosing(false)} />
-            <OptionChips menu={menu} basket={basket} index={basket.length - 1} onChange={onChange} />
-          </div>
-        )}
-        <button type="button" class={basket.length > 0 ? "main wide-button" : "wide-button"} onClick={review}>
-          {basket.length > 0 && <span class="basket-count">{countOf(basket)}</span>}
-          {say("viewBasket")}
-          <span class="amount">{money(totalOf(basket))}</span>
-        </button>
+      <h1>{say("shop")}</h1>
+      <div class="split shop">
+        <Counter live={live} />
+        <Latest live={live} />
       </div>
-      <dialog class="basket-sheet" ref={sheet} aria-label={say("basket")} closedby="any" onClose={() => setOpen(false)}>
-        <div class="row">
-          <h2>{say("basket")}</h2>
-          <CloseButton onClick={() => setOpen(false)} />
-        </div>
-        <Checkout
-          isShown={isOpen}
-          menu={menu}
-          draft={draft}
-          onChange={change}
-          onRefused={() => {
-            readMenu();
-            setOpen(true);
-          }}
-        />
-      </dialog>
     </>
   );
 }
-
-function Cafe() {
-  const [menu, readMenu] = useMenu();
-  // "Back" on the provider's page may restore this one as it was left, in the middle of ordering.
-  const [visit, setVisit] = useState(0);
-  useEffect(() => {
-    const onShow = ({ persisted }: PageTransitionEvent) => persisted && setVisit(before => before + 1);
-    addEventListener("pageshow", onShow);
-    return () => removeEventListener("pageshow", onShow);
-  }, []);
-  return (
-    <div class="storefront" key={visit}>
-      <h1>{say("welcome")}</h1>
-      {setUp.value?.address && <p class="muted">{setUp.value.address}</p>}
-      <OpeningStatus />
-      <OrderLinks of={recentOrders().slice(0, OPEN_ORDERS_MAX)} onlyUnderWay />
-      <Shown of={menu} onRetry={readMenu}>
-        {all => (all.length > 0 ? <Ordering menu={all} readMenu={readMenu} /> : <Empty>{say("noMenu")}</Empty>)}
-      </Shown>
-    </div>
-  );
-}
-
-export default inShop(() => (isCafe() ? <Cafe /> : <SampleShop />));

@@ -88,29 +88,6 @@ TEST_CASE("cafeteria: the customer is told of every step, and of a cancel that c
   check_order(node, id, drink_status::made, mypage_status::made);
 }
 
-TEST_CASE("cafeteria: given a drink was started by mistake, when it is put back, then the customer sees it, and can cancel") {
-  test_node node(cafeteria());
-  const auto id = node.create(coffee);
-  node.send(id, receipt_drink{});
-  node.send(id, cancel_order{});  // too late
-  node.send(id, put_back_drink{});
-  CHECK(node.row<mypage>(id).status == mypage_status::ordered);
-  CHECK(texts_to_customer(node).back() == "Your Order is Ordered again\nIt was not started yet");
-  node.send(id, cancel_order{});
-  check_order(node, id, drink_status::drink_canceled, mypage_status::order_canceled);
-}
-
-TEST_CASE("cafeteria: given a drink was handed over, then its order cannot be canceled") {
-  test_node node(cafeteria());
-  const auto id = node.create(coffee);
-  node.send(id, receipt_drink{});
-  node.send(id, finish_drink{});
-  node.send(id, hand_over_drink{});
-  CHECK(texts_to_customer(node).back() == "Your Order is HandedOver\nEnjoy it!");
-  node.send(id, cancel_order{});
-  check_order(node, id, drink_status::handed_over, mypage_status::handed_over);
-}
-
 TEST_CASE("cafeteria: a cancel in time takes back drink, payment and the sale of the month in which it was counted") {
   test_node node(cafeteria());
   const auto id = node.create(coffee);

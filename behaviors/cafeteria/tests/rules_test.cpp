@@ -28,9 +28,8 @@ const auto was_ordered = compose<ordered>(two_coffees, create_time{default_time}
 const auto was_canceled = compose<order_canceled>(was_ordered, status{order_status::order_canceled}, cancel_attempt{1});
 const auto was_reverted = compose<order_cancel_reverted>(was_ordered);
 
-const auto pay = compose<approve_payment>(order_id{11}, two_coffees, has_checkout{false});
-const auto was_paid =
-    compose<payment_approved>(pay, yyyymm{"202102"}, day_of_month{25}, create_time{default_time}, status{payment_status::payment_approved});
+const auto pay = compose<approve_payment>(order_id{11}, two_coffees);
+const auto was_paid = compose<payment_approved>(pay, yyyymm{"202102"}, create_time{default_time}, status{payment_status::payment_approved});
 const auto was_refunded = compose<payment_canceled>(was_paid, status{payment_status::payment_canceled}, voided{false});
 const auto was_voided = compose<payment_canceled>(was_refunded, voided{true});
 
@@ -39,8 +38,6 @@ const auto stop_it = compose<cancel_drink>(pay, cancel_attempt{1});
 const auto was_queued = compose<drink_ordered>(brew, create_time{default_time}, status{drink_status::payment_approved});
 const auto was_receipted = compose<receipted>(was_queued, status{drink_status::receipted});
 const auto was_made = compose<made>(was_queued, status{drink_status::made});
-const auto was_put_back = compose<put_back>(was_queued);
-const auto was_handed_over = compose<handed_over>(was_queued, status{drink_status::handed_over});
 const auto was_stopped = compose<drink_canceled>(was_queued, status{drink_status::drink_canceled}, was_known{true});
 const auto was_too_late = compose<cancel_failed>(was_receipted, cancel_attempt{1});
 
@@ -254,47 +251,7 @@ TEST_CASE("drink: PaymentApproved → Receipted → Made, and the same status tw
   drinks::of(was_queued, first, second).when(finish_drink{}).then_nothing();
 }
 
-TEST_CASE("drink: given it was started by mistake, when put back, then it waits to be started as if it never had been") {
-  const auto past = drinks::of(was_queued, was_receipted);
-  const auto e = only<put_back>(past.when(put_back_drink{}));
-  CHECK(e.create_time == was_queued.create_time);
-  auto after = past;
-  after.take(e);
-  CHECK(after.state.status == drink_status::payment_approved);
-  after.when(put_back_drink{}).then_nothing();
-  CHECK(only<receipted>(after.when(receipt_drink{})).order_id == 11);
-  CHECK(only<drink_canceled>(after.when(stop_it)).was_known);
-}
-
-TEST_CASE("drink: given a cancel came too late, when the drink is put back, then that cancel stays refused, and a new one is in time") {
-  const auto past = drinks::of(was_queued, was_receipted, was_too_late, was_put_back);
-  REQUIRE(past.state.status == drink_status::payment_approved);
-  past.when(stop_it).then_nothing();
-  auto again = stop_it;
-  again.cancel_attempt = 2;
-  CHECK(only<drink_canceled>(past.when(again)).was_known);
-}
-
-TEST_CASE("drink: given a made drink, when handed over, then nothing is left to do with it, and its order cannot be canceled") {
-  const auto past = drinks::of(was_queued, was_receipted, was_made);
-  const auto e = only<handed_over>(past.when(hand_over_drink{}));
-  auto after = past;
-  after.take(e);
-  CHECK(after.state.status == drink_status::handed_over);
-  after.when(hand_over_drink{}).then_nothing();
-  after.when(receipt_drink{}).then_rejected(rejection_kind::conflict);
-  after.when(finish_drink{}).then_rejected(rejection_kind::conflict);
-  after.when(put_back_drink{}).then_rejected(rejection_kind::conflict);
-  CHECK(only<cancel_failed>(after.when(stop_it)).status == drink_status::handed_over);
-}
-
 TEST_CASE("drink: every other step of the barista is refused with a sentence") {
-  drinks::of(was_queued, was_receipted, was_made).when(put_back_drink{}).then_rejected(rejection_kind::conflict);
-  drinks::of(was_queued, was_stopped).when(put_back_drink{}).then_rejected(rejection_kind::conflict);
-  drinks{}.when(put_back_drink{}).then_rejected(rejection_kind::not_found);
-  for (const auto& past : {drinks::of(was_queued), drinks::of(was_queued, was_receipted), drinks::of(was_queued, was_stopped)})
-    past.when(hand_over_drink{}).then_rejected(rejection_kind::conflict);
-  drinks{}.when(hand_over_drink{}).then_rejected(rejection_kind::not_found);
   drinks::of(was_queued).when(finish_drink{}).then_rejected(rejection_kind::conflict);
   drinks::of(was_queued, was_receipted, was_made).when(receipt_drink{}).then_rejected(rejection_kind::conflict);
   drinks::of(was_queued, was_stopped).when(receipt_drink{}).then_rejected(rejection_kind::conflict);
@@ -393,45 +350,24 @@ TEST_CASE("sale: two pairs of phone and month never share a key") {
   CHECK(sale_key("202102", "1|2") != sale_key("202102", "12"));
 }
 
-TEST_CASE("cafeteria: the declaration is sound, and its numbering begins as what is on disk") {
+TEST_CASE("cafeteria: it has the contexts and views of the original") {
   const auto system = crema::cafeteria::cafeteria();
   REQUIRE_NOTHROW(system.check());
   std::vector<std::string> contexts, views;
-  for (const auto& c : system.contexts) contexts.push_back(c.name);
+  for (const auto& c : system.contexts)
+    if (c.name != "kakaotalk") contexts.push_back(c.name);
   for (const auto& v : system.views) views.push_back(v.resource.collection);
-  const std::vector<std::string> first_contexts{"order", "payment", "drink", "sale", "customercenter"};
-  const std::vector<std::string> first_views{"mypages", "orderinfos", "salePages"};
-  contexts.resize(first_contexts.size());
-  views.resize(first_views.size());
-  CHECK(contexts == first_contexts);
-  CHECK(views == first_views);
-  CHECK(system.contexts[2].resource->verbs.size() == 4);
+  CHECK(contexts == std::vector<std::string>{"order", "payment", "drink", "sale", "customercenter"});
+  CHECK(views == std::vector<std::string>{"mypages", "orderinfos", "salePages"});
+  CHECK(system.contexts[2].resource->verbs.size() == 2);
   CHECK(system.contexts[3].resource->verbs.empty());  // PUT /sumAmt is internal
 }
 
 TEST_CASE("cafeteria: event and row names are what is on disk") {
   const auto types = crema::cafeteria::cafeteria().catalog();
-  for (const auto* name : {"Ordered",
-                           "OrderCanceled",
-                           "OrderCancelReverted",
-                           "PaymentApproved",
-                           "PaymentCanceled",
-                           "DrinkOrdered",
-                           "Receipted",
-                           "Made",
-                           "PutBack",
-                           "HandedOver",
-                           "DrinkCanceled",
-                           "CancelFailed",
-                           "SaleCounted",
-                           "SaleUncounted",
-                           "order",
-                           "payment",
-                           "drink",
-                           "sale",
-                           "mypage",
-                           "orderinfo",
-                           "salePage"}) {
+  for (const auto* name : {"Ordered", "OrderCanceled", "OrderCancelReverted", "PaymentApproved", "PaymentCanceled", "DrinkOrdered",
+                           "Receipted", "Made", "DrinkCanceled", "CancelFailed", "SaleCounted", "SaleUncounted", "order", "payment",
+                           "drink", "sale", "mypage", "orderinfo", "salePage"}) {
     INFO(name);
     CHECK(types.by_stored_name.contains(name));
   }
@@ -454,14 +390,10 @@ TEST_CASE("cafeteria: every record comes back from its bytes") {
   comes_back(brew);
   comes_back(receipt_drink{});
   comes_back(finish_drink{});
-  comes_back(put_back_drink{});
-  comes_back(hand_over_drink{});
   comes_back(stop_it);
   comes_back(was_queued);
   comes_back(was_receipted);
   comes_back(was_made);
-  comes_back(was_put_back);
-  comes_back(was_handed_over);
   comes_back(was_stopped);
   comes_back(was_too_late);
   comes_back(drinks::of(was_queued, was_receipted, was_too_late).state);

@@ -8,7 +8,7 @@ from crema import drink_of, id_of, place, set_status, wait_until
 from people import People, sign_in
 from playwright.sync_api import expect
 
-PAGES = ["shop", "barista", "my-orders", "sales", "report"]
+PAGES = ["shop", "barista", "my-orders", "sales"]
 
 
 def order(page, phone, drink="Latte"):

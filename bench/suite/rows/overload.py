@@ -16,7 +16,7 @@ from suite.open_loop import offer
 from suite.pairs import measure_in_turn
 from suite.rows.before import orders
 from suite.rows.build import program_of
-from suite.rows.paid import paying
+from suite.rows.paid import BASKET, cafe, paying
 from suite.servers import allow_open_files, node, processor_s
 
 BEFORE = "36bbb7b7a03dd53d81f924579f0f806f71e36c35"
@@ -35,20 +35,29 @@ def started(bench, binary, name, settings):
     return node(bench.directory / f"overload-{name}", {**settings, **bench.settings}, make=functools.partial(crema.Node, binary=binary))
 
 
+def started_cafe(bench, binary, name, settings):
+    return cafe(bench.directory / f"overload-{name}", {**settings, **bench.settings}, binary.with_name("cafe"))
+
+
 def curve(bench, kind, binary, seed, seconds):
     """Returns {load: (goodput / capacity, share refused, p99 of the time to a refusal in s)}. Each load has its own node, all at once.
     Goodput is counted in the second half of the run. A call counts if its payment page arrives within 10 s."""
     seconds *= STRETCH
     with contextlib.ExitStack() as stack:
         settings, headers, proof = SLOW_PAYMENT, "", b""
+        start, basket = started, None
         if kind == "call":
             provider = stack.enter_context(Sandbox(bench.directory / "sandbox"))
             provider.faults(delayMs=1000)
             settings, headers, proof = {**paying(provider), "stripe.bulkhead.maxConcurrent": CAPACITY}, "Prefer: wait=10\r\n", b'"paymentUrl":"http'
-        nodes = {share: stack.enter_context(started(bench, binary, share, settings)) for share in LOADS}
+            if binary.with_name("cafe").exists():
+                start, basket = started_cafe, BASKET
+            else:  # at BEFORE, the cafeteria took payments
+                settings["shop.currency"] = "KRW"
+        nodes = {share: stack.enter_context(start(bench, binary, share, settings)) for share in LOADS}
 
         async def offer_all():
-            return await asyncio.gather(*(offer(n.port, share * CAPACITY, seconds, seed, headers) for share, n in nodes.items()))
+            return await asyncio.gather(*(offer(n.port, share * CAPACITY, seconds, seed, headers, basket) for share, n in nodes.items()))
 
         runs = asyncio.run(offer_all())
     figures = {}

@@ -1,4 +1,4 @@
-"""Ten thousand calls that wait for a slow provider: their threads and memory, and their effect on hotel bookings in the same process."""
+"""Ten thousand calls that wait for a slow provider: their threads and memory, and their effect on cash sales in the same café."""
 
 import dataclasses
 import functools
@@ -10,8 +10,8 @@ from sandbox import Sandbox
 from suite import load
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_least, at_most
 from suite.pairs import measure_in_turn
-from suite.rows.paid import paying
-from suite.servers import allow_open_files, node
+from suite.rows.paid import BASKET, cafe, paying
+from suite.servers import allow_open_files
 
 CALLS = 10_000
 DELAY_MS = 2000
@@ -25,7 +25,7 @@ OTHER_FILES = 1000
 class Round:
     more_threads: int
     more_mb: float
-    bookings_per_second: float
+    sales_per_second: float
 
 
 def threads(of):
@@ -33,23 +33,22 @@ def threads(of):
 
 
 def calls_waiting(of):
-    return of.get("/cafeteria/actuator/calls?service=stripe").json()["services"][0]["waiting"]
+    return of.get("/actuator/calls?service=stripe").json()["services"][0]["waiting"]
 
 
 def measure_once(bench, orders, delay_ms, settings, holds, seed, seconds):
-    """A new node takes the orders. `holds(node, provider)` must become true, and still be true after the bookings."""
+    """A new node takes the orders. `holds(node, provider)` must become true, and still be true after the sales."""
     with Sandbox(bench.directory / "sandbox") as provider:
         provider.faults(delayMs=delay_ms)
-        named = {name if name.startswith("shop.") else f"cafeteria.{name}": value for name, value in {**paying(provider), **settings}.items()}
-        with node(bench.directory / "waiting", {**named, **bench.settings}, make=functools.partial(crema.Node, system="--all")) as own:
+        with cafe(bench.directory / "waiting", {**paying(provider), **settings, **bench.settings}) as own:
             threads_before, bytes_before = threads(own), own.resident_bytes()
-            load.measure(own.port, "orders", "/cafeteria/orders", orders, seed=seed, seconds=60)
+            load.measure(own.port, "orders", "/orders", orders, seed=seed, seconds=60, order=BASKET)
             crema.wait_until(lambda: holds(own, provider), 60, "the expected number of calls", pause_s=0.1)
             more = threads(own) - threads_before, (own.resident_bytes() - bytes_before) / 1e6
-            bookings = load.measure(own.port, "book", "/hotel/books", seed=seed, seconds=seconds)
+            sales = load.measure(own.port, "post", seed=seed, seconds=seconds, order={**BASKET, "paymentMethod": "Cash"})
             if not holds(own, provider):
-                raise MeasuredWrongly("too few calls were still waiting after the bookings")
-            return Round(*more, bookings.per_second)
+                raise MeasuredWrongly("too few calls were still waiting after the sales")
+            return Round(*more, sales.per_second)
 
 
 def measure(bench):
@@ -69,10 +68,10 @@ def measure(bench):
         metrics += [
             Metric(f"{name}: more threads", "", [r[at].more_threads for r in rounds], at_most(0)),
             Metric(f"{name}: more memory", "MB", [r[at].more_mb for r in rounds], at_most(100)),
-            Metric(f"{name}: bookings / with none waiting", "", [r[at].bookings_per_second / r[0].bookings_per_second for r in rounds], at_least(0.8)),
+            Metric(f"{name}: cash sales / with none waiting", "", [r[at].sales_per_second / r[0].sales_per_second for r in rounds], at_least(0.8)),
         ]
     return RowResult("waiting", [
         *metrics,
         Metric("none waiting: more memory", "MB", [r[0].more_mb for r in rounds]),
-        Metric("none waiting: bookings", "/s", [r[0].bookings_per_second for r in rounds]),
+        Metric("none waiting: cash sales", "/s", [r[0].sales_per_second for r in rounds]),
     ])

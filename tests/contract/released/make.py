@@ -36,7 +36,6 @@ def write_data(system, directory):
     node = Node(directory, {**SETTINGS, **SMALL, **SYSTEMS[system].settings}, system=system).start()
     try:
         sample = Sample(node)
-        assert system != "cafeteria" or node.post("/orders/3/pay", json={"paymentMethod": "Cash", "amt": 1000}).ok  # ends its timer
         nothing_under_way(node)
         rows = {name: [{field: row[field] for field in row if field != "_links"} for row in sample.rows(name)] for name in sample.collections}
         (directory / "expected.json").write_text(json.dumps({"events": all_events(node), "rows": rows}))

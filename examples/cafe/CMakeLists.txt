@@ -1,0 +1,16 @@
+cmake_minimum_required(VERSION 3.25)
+set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug or RelWithDebInfo")
+project(cafe LANGUAGES CXX)
+
+if(PROJECT_IS_TOP_LEVEL)
+  find_package(Crema 0.1.0 REQUIRED)
+endif()
+
+file(GLOB sources CONFIGURE_DEPENDS src/*.cpp)
+add_library(cafe_domain STATIC ${sources})
+target_include_directories(cafe_domain PUBLIC src)
+target_link_libraries(cafe_domain PUBLIC Crema::crema)
+set_target_properties(cafe_domain PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)  # the files share most of their templates
+
+crema_add_program(cafe SOURCES main.cpp PAGES pages)
+target_link_libraries(cafe PRIVATE cafe_domain)

@@ -1,0 +1,170 @@
+// The last step of a guest's order: the lines, a note, and the button. A rejection preserves the input.
+
+import { waiting } from "crema-web/core/intents";
+import { asProblem, type Problem } from "crema-web/core/node";
+import { language } from "crema-web/core/preferences";
+import { go } from "crema-web/core/router";
+import { own, signInNeeded } from "crema-web/core/session";
+import { useOnce } from "crema-web/parts/act";
+import { AIMED_MS } from "crema-web/parts/places";
+import { Empty } from "crema-web/parts/shown";
+import { useEffect, useState } from "preact/hooks";
+import { type Basket, type Correction, corrected, type Product, requestOf, totalOf } from "./basket";
+import { BasketLines, wordsOf } from "./basket_parts";
+import { openAttempt, pageOf, placeOrder } from "./guest_orders";
+import { say } from "./guest_texts";
+import { currency, money, setUp } from "./in_shop";
+
+interface Draft {
+  readonly basket: Basket;
+  readonly note: string;
+  readonly email: string;
+}
+
+const STORED_AS = "crema.draft";
+const EMPTY: Draft = { basket: [], note: "", email: "" };
+
+/** The guest's basket and input. It survives a reload of the tab. */
+export function useDraft(): [Draft, (changes: Partial<Draft>) => void] {
+  const [draft, setDraft] = useState<Draft>(() => JSON.parse(sessionStorage.getItem(STORED_AS) ?? "null") ?? EMPTY);
+  const change = (changes: Partial<Draft>) => {
+    const next = { ...draft, ...changes };
+    sessionStorage.setItem(STORED_AS, JSON.stringify(next));
+    setDraft(next);
+  };
+  return [draft, change];
+}
+
+export function Corrections({ of, onAccept }: { of: readonly Correction[]; onAccept: () => void }) {
+  if (of.length === 0) return null;
+  return (
+    <div class="basket-alert" role="alert">
+      <ul>
+        {[...new Set(of.map(wordsOf))].map(words => (
+          <li key={words}>{words}</li>
+        ))}
+      </ul>
+      <button type="button" onClick={onAccept}>
+        {say("understood")}
+      </button>
+    </div>
+  );
+}
+
+/** The shop's rules answer in the guest's language. All other answers are written for programmers. */
+function reasonFor({ outcome, status, field, message }: Problem): string {
+  if (outcome === "unknown") return say("notConfirmed");
+  if (field === "email") return say("badEmail");
+  if (field === "note") return say("badNote");
+  return status === 409 || status === 422 ? message : say("tryLater");
+}
+
+function bodyOf({ basket, note, email }: Draft) {
+  const phoneNumber = signInNeeded.value ? "" : own("phoneNumber");
+  return {
+    ...requestOf(basket, currency()),
+    language: language.value,
+    ...(note.trim() && { note: note.trim() }),
+    ...(email && setUp.value?.asksForEmail && { email }),
+    ...(phoneNumber && { phoneNumber }),
+  };
+}
+
+interface Props {
+  readonly isShown: boolean;
+  readonly menu: readonly Product[];
+  readonly draft: Draft;
+  readonly onChange: (changes: Partial<Draft>) => void;
+  readonly onRefused: () => void;
+}
+
+export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
+  const { basket, corrections } = corrected(draft.basket, menu);
+  const { isBusy, isReady, run } = useOnce();
+  const [refusal, setRefusal] = useState<Problem>();
+  const [isPlaced, setPlaced] = useState(false); // the provider's page may take seconds to come
+  useEffect(() => setRefusal(undefined), [draft]);
+
+  const send = (body: object) =>
+    run(async () => {
+      setRefusal(undefined);
+      try {
+        const { link, paymentUrl } = await placeOrder(body);
+        sessionStorage.removeItem(STORED_AS);
+        setPlaced(true);
+        if (paymentUrl) location.assign(paymentUrl);
+        else go(pageOf(link));
+      } catch (why) {
+        setRefusal(asProblem(why));
+        onRefused();
+      }
+    });
+  useEffect(() => {
+    const attempt = openAttempt();
+    if (attempt && waiting.peek().length === 0) void send(attempt.body);
+  }, []);
+
+  // The button appears where the one that opens the basket was: a double tap must not order.
+  const [wasSeen, setWasSeen] = useState(false);
+  useEffect(() => {
+    const seen = setTimeout(setWasSeen, isShown ? AIMED_MS : 0, isShown);
+    return () => clearTimeout(seen);
+  }, [isShown]);
+
+  const canOrder = wasSeen && basket.length > 0 && corrections.length === 0 && !isPlaced;
+  const submit = (event: Event) => {
+    event.preventDefault();
+    if (canOrder) void send(bodyOf(draft));
+  };
+  return (
+    <form onSubmit={submit}>
+      <div class="contents">
+        {basket.length === 0 && <Empty>{say("emptyBasket")}</Empty>}
+        <fieldset disabled={isBusy || isPlaced} hidden={basket.length === 0}>
+          <BasketLines menu={menu} basket={basket} opensLast={false} onChange={next => onChange({ basket: next })} />
+          <label class="field">
+            {say("note")}
+            <input
+              maxLength={200}
+              value={draft.note}
+              onInput={event => onChange({ note: event.currentTarget.value })}
+            />
+          </label>
+          {setUp.value?.asksForEmail && (
+            <label class="field">
+              {say("email")}
+              <input
+                type="email"
+                autocomplete="email"
+                maxLength={254}
+                value={draft.email}
+                aria-invalid={refusal?.field === "email"}
+                onInput={event => onChange({ email: event.currentTarget.value })}
+              />
+            </label>
+          )}
+        </fieldset>
+      </div>
+      <Corrections of={corrections} onAccept={() => onChange({ basket })} />
+      {refusal && corrections.length === 0 && (
+        <p class="basket-alert" role="alert">
+          {reasonFor(refusal)}
+        </p>
+      )}
+      {waiting.value.length > 0 && (
+        <p class="basket-alert" role="alert">
+          {say("stillSending")}
+        </p>
+      )}
+      <button
+        type="submit"
+        class="main wide-button"
+        aria-disabled={!canOrder || !isReady}
+        aria-busy={isBusy || isPlaced}
+      >
+        {say("placeOrder")}
+        <span class="amount">{money(totalOf(basket))}</span>
+      </button>
+    </form>
+  );
+}

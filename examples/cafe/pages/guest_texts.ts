@@ -1,0 +1,113 @@
+import { texts } from "crema-web/core/texts";
+
+export const say = texts({
+  welcome: ["What would you like?", "무엇을 드시겠어요?"],
+  openUntil: ["Open until {time}", "영업 중 · {time}까지"],
+  closed: ["Closed now", "지금은 영업 시간이 아니에요"],
+  closedUntil: ["Closed · opens {weekday} {time}", "영업 종료 · {weekday} {time} 오픈"],
+  dayOff: ["Closed", "휴무"],
+
+  basket: ["Basket", "장바구니"],
+  viewBasket: ["View basket", "장바구니 보기"],
+  emptyBasket: ["Your basket is empty. Choose something from the menu.", "장바구니가 비어 있어요. 메뉴를 골라 주세요."],
+  fullBasket: ["Your basket is full. Please order this first.", "장바구니가 가득 찼어요. 먼저 주문해 주세요."],
+  added: ["{name} added", "{name} 담았어요"],
+  close: ["Close", "닫기"],
+  note: ["Note for the barista (optional)", "요청 사항 (선택)"],
+  email: ["E-mail for the receipt (optional)", "영수증 받을 이메일 (선택)"],
+  badEmail: ["Please check your e-mail address, or leave it empty.", "이메일 주소를 확인하거나 비워 주세요."],
+  badNote: ["Please write a shorter note, in plain text.", "요청 사항을 더 짧게, 일반 문자로 적어 주세요."],
+  total: ["Total", "합계"],
+  placeOrder: ["Place order", "주문하기"],
+  understood: ["OK", "확인"],
+  tryLater: [
+    "We cannot take your order right now. Nothing was charged. Please try again, or order at the counter.",
+    "지금은 주문을 받을 수 없어요. 청구된 금액은 없습니다. 다시 시도하거나 카운터에서 주문해 주세요.",
+  ],
+  stillSending: [
+    "The connection is slow. We keep trying, and your order is placed only once.",
+    "연결이 원활하지 않아 다시 시도하고 있어요. 주문은 한 번만 접수됩니다.",
+  ],
+  notConfirmed: [
+    "We could not confirm your order. Nothing was charged. Please try again.",
+    "주문을 확인하지 못했어요. 청구된 금액은 없습니다. 다시 시도해 주세요.",
+  ],
+
+  AwaitingPayment: ["Waiting for payment", "결제를 기다리고 있어요"],
+  Ordered: ["We have your order", "주문이 접수되었어요"],
+  Receipted: ["We are making it", "만들고 있어요"],
+  Made: ["Ready for pickup", "준비되었어요"],
+  HandedOver: ["Picked up", "픽업 완료"],
+  OrderCanceled: ["Order canceled", "주문이 취소되었어요"],
+  Expired: ["Order expired", "결제 시간이 지났어요"],
+  PaymentFailed: ["Payment failed", "결제에 실패했어요"],
+  pickupNumber: ["Pickup number", "픽업 번호"],
+  orderNumber: ["Order number", "주문 번호"],
+  orderOf: ["Order #{id}", "주문 #{id}"],
+  refunded: ["Refunded", "환불"],
+  cancel: ["Cancel order", "주문 취소"],
+  cancelIt: ["Yes, cancel it", "네, 취소할게요"],
+  keepIt: ["Keep it", "주문 유지"],
+  cannotCancel: [
+    "This order cannot be canceled here any more. Please ask at the counter.",
+    "이 주문은 여기서 취소할 수 없어요. 카운터에 문의해 주세요.",
+  ],
+  receipts: ["Receipts", "영수증"],
+  keepLink: ["Keep this order", "주문 링크 보관"],
+  keepLinkHint: [
+    "Anybody who has this link can see and cancel this order.",
+    "이 링크가 있으면 누구나 이 주문을 보고 취소할 수 있어요.",
+  ],
+  toMenu: ["Back to the menu", "메뉴로 돌아가기"],
+  recent: ["Recent orders", "최근 주문"],
+  noOrders: ["You have not ordered in this browser yet.", "이 브라우저에서 주문한 내역이 없어요."],
+  askCounter: [
+    "If you have just paid, the counter has the result and your pickup number. To see an order here, open its whole link.",
+    "방금 결제하셨다면 결제 결과와 픽업 번호는 카운터에서 확인해 주세요. 여기서 주문을 보려면 주문 링크 전체를 열어 주세요.",
+  ],
+
+  stepOrdered: ["Ordered", "주문됨"],
+  stepReceipted: ["Being made", "만드는 중"],
+  stepMade: ["Ready", "준비 완료"],
+  stepCanceled: ["Canceled", "취소됨"],
+  takeIt: ["Come and take it!", "음료를 찾아가세요!"],
+  taken: ["You have it. Enjoy!", "음료를 받으셨어요. 맛있게 드세요!"],
+  canceled: ["Canceled. You pay nothing.", "취소되었어요. 결제 금액은 청구되지 않습니다."],
+  tooLate: [
+    "Too late to cancel: your drink was already started. It stays ordered.",
+    "이미 음료를 만들기 시작해서 취소할 수 없어요. 주문은 그대로 유지됩니다.",
+  ],
+
+  stepChosen: ["Chosen", "선택 완료"],
+  stepPayment: ["Payment", "결제"],
+  stepExpired: ["Expired", "결제 시간 만료"],
+  stepPaymentFailed: ["Not paid", "결제 실패"],
+  payAtCounter: [
+    "Show this number at the counter and pay {amt}. Then we make your order.",
+    "카운터에서 이 번호를 보여 주고 {amt}을 결제해 주세요. 결제 후 만들어 드려요.",
+  ],
+  preparingPayment: ["The payment page is being prepared.", "결제 페이지를 준비하고 있어요."],
+  notPaidYet: [
+    "We have no payment yet. If you have just paid, wait here: do not pay again.",
+    "아직 결제가 확인되지 않았어요. 방금 결제하셨다면 다시 결제하지 말고 기다려 주세요.",
+  ],
+  continueToPay: ["Continue to pay {amt}", "{amt} 결제 계속하기"],
+  expired: [
+    "This order was not paid in time. If a payment still arrives, we give it back.",
+    "시간 안에 결제되지 않아 주문이 만료되었어요. 뒤늦게 결제되면 환불해 드려요.",
+  ],
+  paymentFailed: [
+    "The payment did not work, and nothing was charged. Please order again.",
+    "결제되지 않았고 청구된 금액은 없어요. 다시 주문해 주세요.",
+  ],
+  paidLate: ["Your payment came after the order had ended.", "주문이 종료된 뒤에 결제되었어요."],
+  refundPending: ["We are giving you {amt} back.", "{amt} 환불을 진행하고 있어요."],
+  refundDone: [
+    "We have given you {amt} back. Your bank may take some days to show it.",
+    "{amt} 환불이 완료되었어요. 카드사에 따라 며칠 걸릴 수 있습니다.",
+  ],
+  refundFailed: [
+    "The refund of {amt} failed. Please show order #{id} at the counter to get it back.",
+    "{amt} 환불에 실패했어요. 매장에 {id}번 주문을 보여 주시면 돌려드릴게요.",
+  ],
+});

@@ -1,0 +1,133 @@
+// Receipts by day, pickup number and amount, the newest first. Each leads to its order, to print it again or to refund it.
+
+import { parseTime } from "crema-web/core/format";
+import { anyEventOf, useLoaded } from "crema-web/core/live";
+import { place, setQuery } from "crema-web/core/router";
+import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { hasRole } from "crema-web/core/session";
+import { List, useRows } from "crema-web/parts/lists";
+import { Empty, Shown } from "crema-web/parts/shown";
+import { AmountInput, amountIn } from "./amount_input";
+import { businessDay, clockTime } from "./counting";
+import { FailedRefunds } from "./failed_refunds";
+import { inShop, money, setUp, timeZone } from "./in_shop";
+import { rangeName } from "./months";
+import { OrderPanel } from "./order_panel";
+import { Detail, Panes } from "./panes";
+import type { components } from "./schema";
+import { say } from "./staff_texts";
+
+type Row = components["schemas"]["receipt"] & Numbered;
+
+const asked = (name: string) => place.value.query.get(name) ?? "";
+
+const Entry = ({
+  row: { orderId, pickupNumber, lines, issuedAt, paymentMethod, receiptNumber, kind, amt, day },
+  showsDay,
+}: {
+  row: Row;
+  showsDay: boolean;
+}) => (
+  <button
+    type="button"
+    class="entry"
+    aria-current={String(orderId) === asked("order")}
+    onClick={() => setQuery({ order: String(orderId) })}
+  >
+    <b class="entry-number">{pickupNumber}</b>
+    <span class="grows">
+      <span class="one-line">{lines.map(({ productName }) => productName).join(", ")}</span>
+      <small class="one-line">
+        {showsDay && day && `${rangeName({ from: day, to: day })} `}
+        {clockTime(parseTime(issuedAt), timeZone())} · {say(paymentMethod)} · {say(kind, { number: receiptNumber })}
+      </small>
+    </span>
+    <b class={kind === "Refund" ? "bad" : ""}>{money(amt)}</b>
+  </button>
+);
+
+function OfDay({ day }: { day: string }) {
+  const pickup = asked("pickup");
+  const amount = amountIn(asked("amount"));
+  const onAllDays = amount !== undefined && asked("days") === "all";
+  const filter = new URLSearchParams({
+    ...(!onAllDays && { day }),
+    ...(Number(pickup) > 0 && { pickupNumber: `${Number(pickup)}` }),
+    ...(amount !== undefined && { amount: `${amount}` }),
+  });
+  const path = amount === undefined ? "/receipts" : "/receipts/search/findByAmount";
+  const found = useRows<Row>(`${path}?${filter}`, { after: anyEventOf("order") });
+  return (
+    <>
+      <search class="receipt-search">
+        <label class="field">
+          {say("day")}
+          <input
+            type="date"
+            value={onAllDays ? "" : day}
+            disabled={onAllDays}
+            onChange={({ currentTarget: { value } }) => value && setQuery({ day: value })}
+          />
+        </label>
+        <label class="field">
+          {say("pickupNumber")}
+          <input
+            type="search"
+            inputMode="numeric"
+            maxLength={6}
+            value={pickup}
+            onInput={({ currentTarget: { value } }) => setQuery({ pickup: value.replace(/\D/g, "") })}
+          />
+        </label>
+        <AmountInput
+          label={say("soughtAmount")}
+          typed={asked("amount")}
+          onType={typed => setQuery({ amount: typed })}
+        />
+        {amount !== undefined && (
+          <label class="row">
+            <input
+              type="checkbox"
+              checked={onAllDays}
+              onChange={() => setQuery({ days: onAllDays ? undefined : "all" })}
+            />
+            {say("onAllDays")}
+          </label>
+        )}
+      </search>
+      <List of={found} empty={<Empty>{say(pickup || amount !== undefined ? "noSuchReceipt" : "noReceipts")}</Empty>}>
+        <ul class="card entries">
+          {found.rows.map(row => (
+            <li key={row.id}>
+              <Entry row={row} showsDay={onAllDays} />
+            </li>
+          ))}
+        </ul>
+      </List>
+    </>
+  );
+}
+
+export default inShop(() => {
+  // After the day was closed, receipts have a future date.
+  const [newest, again] = useLoaded("/receipts?sort=created,desc&size=1", { after: anyEventOf("order") });
+  const dayOf = (answer: unknown) =>
+    rowsOf<Row>(answer)[0]?.day ?? businessDay(new Date(), timeZone(), setUp.value?.dayEndsAt);
+  const id = Number(asked("order"));
+  const detail = id > 0 && (
+    <Detail key={id} title={say("orderNumber", { id })} onClose={() => setQuery({ order: undefined })}>
+      <OrderPanel id={id} showsReceipts />
+    </Detail>
+  );
+  return (
+    <div class="office stack">
+      {hasRole("manager") && <FailedRefunds />}
+      <Panes hint={say("chooseReceipt")} detail={detail}>
+        <h1>{say("receipts")}</h1>
+        <Shown of={newest} onRetry={again}>
+          {answer => <OfDay day={asked("day") || dayOf(answer)} />}
+        </Shown>
+      </Panes>
+    </div>
+  );
+});

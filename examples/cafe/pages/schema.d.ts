@@ -1,0 +1,1752 @@
+// Made by `npm run types` from the node's OpenAPI document.
+export type paths = Record<string, never>;
+export type webhooks = Record<string, never>;
+export type components = {
+    schemas: {
+        /** checkout */
+        checkout: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /**
+             * @description With the provider's records.
+             * @enum {string}
+             */
+            readonly comparison: "None" | "Due" | "Equal" | "Different";
+            /** @description The text shown on the provider's page. */
+            readonly description: string;
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly expiresAt: string;
+            /** Format: int64 */
+            readonly id?: number;
+            /** @description The provider's payment page. */
+            readonly pageUrl: string;
+            /** @description Stripe's PaymentIntent, Toss's paymentKey. */
+            readonly paymentId: string;
+            readonly price: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @description stripe or toss. */
+            readonly provider: string;
+            readonly reason: string;
+            /** @description The checkout's name at the provider: its number and a random token. */
+            readonly reference: string;
+            /**
+             * Format: int64
+             * @description The total of all refunds, due or completed.
+             */
+            readonly refundDue: number;
+            /**
+             * @description Failed: a manager has to retry or waive what is due.
+             * @enum {string}
+             */
+            readonly refundStatus: "None" | "Pending" | "Unknown" | "Failed" | "Succeeded";
+            /**
+             * Format: int64
+             * @description The sum of the refunds that have succeeded.
+             */
+            readonly refunded: number;
+            readonly refunds: {
+                /** Format: int64 */
+                amount: number;
+                /** @enum {string} */
+                cause: "Cancel" | "Request" | "Provider";
+                key: string;
+                providerId: string;
+                /** @example 2021-02-25T04:28:24.716+0000 */
+                requestedAt: string;
+                /** @enum {string} */
+                status: "Requested" | "Unknown" | "Pending" | "Succeeded" | "Failed";
+            }[];
+            /** @description Stripe's Checkout Session, Toss's paymentKey. */
+            readonly sessionId: string;
+            /** @enum {string} */
+            readonly status: "Opening" | "Open" | "Expiring" | "Paid" | "Expired" | "Canceled" | "Failed";
+            /**
+             * Format: int64
+             * @description The amount of failed refunds that the shop has returned in another way.
+             */
+            readonly waived: number;
+        };
+        /** closedDay */
+        closedDay: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            readonly byMethod: {
+                /** @enum {string} */
+                paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter";
+                refunds: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                sales: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+            }[];
+            /** @description Null if the cash was not counted. */
+            readonly cashCounted: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
+            /** @description Negative: cash is missing. */
+            readonly cashDifference: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
+            /** @description The float, plus cash sales, less cash refunds. */
+            readonly cashExpected: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            readonly cashFloat: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly closedAt: string;
+            /** Format: date */
+            readonly day: string | null;
+            /**
+             * Format: int64
+             * @description 0: the day has none.
+             */
+            readonly firstReceipt: number;
+            /** Format: int64 */
+            readonly id?: number;
+            /** Format: int64 */
+            readonly lastReceipt: number;
+            readonly note: string;
+            /** @description Refunded on this day, regardless of the day of sale. */
+            readonly refunds: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            readonly sales: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @description Of sales less refunds. */
+            readonly tax: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            readonly taxes: {
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /** Format: double */
+                taxRate: number;
+            }[];
+            /**
+             * Format: int64
+             * @description Older open orders that did not fit in the lists.
+             */
+            readonly unlisted: number;
+            readonly unmade: {
+                /** @description The order total. */
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /**
+                 * Format: date
+                 * @description The business day of the sale.
+                 */
+                day?: string | null;
+                /**
+                 * Format: int64
+                 * @description The number of the order.
+                 * @example 1
+                 */
+                orderId: number;
+                /**
+                 * Format: int64
+                 * @description It begins at 1 on each business day.
+                 */
+                pickupNumber?: number | null;
+                /**
+                 * @description The name of the product.
+                 * @example coffee
+                 */
+                productName: string;
+            }[];
+            readonly unpaid: {
+                /** @description The order total. */
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /**
+                 * Format: date
+                 * @description The business day of the sale.
+                 */
+                day?: string | null;
+                /**
+                 * Format: int64
+                 * @description The number of the order.
+                 * @example 1
+                 */
+                orderId: number;
+                /**
+                 * Format: int64
+                 * @description It begins at 1 on each business day.
+                 */
+                pickupNumber?: number | null;
+                /**
+                 * @description The name of the product.
+                 * @example coffee
+                 */
+                productName: string;
+            }[];
+            /** @example 202102 */
+            readonly yyyymm: string;
+        };
+        /** dailySale */
+        dailySale: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /**
+             * Format: int64
+             * @description Refunded orders.
+             */
+            readonly cancels: number;
+            /**
+             * Format: date
+             * @description The business day.
+             */
+            readonly day: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            /**
+             * Format: int64
+             * @description Paid orders, less cancellations. An order counts under the first product of its receipt.
+             */
+            readonly orders: number;
+            readonly productName: string | null;
+            /**
+             * Format: int64
+             * @description Drinks of these orders.
+             */
+            readonly qty: number;
+            /** @description The refunded amount. */
+            readonly refunds: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @description Sales less refunds. */
+            readonly sumAmt: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @description Included in sumAmt. */
+            readonly tax: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+        };
+        /** device */
+        device: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** Format: int64 */
+            readonly id?: number;
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly linkExpiresAt: string;
+            /** @example Tablet */
+            name: string;
+            /**
+             * @description One of the setting devices.roles.
+             * @example manager
+             */
+            role: string;
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly signedInAt: string | null;
+            /** @enum {string} */
+            readonly status: "Invited" | "Active" | "Revoked";
+        };
+        /** drink */
+        drink: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /**
+             * @description The creation time.
+             * @example 2021-02-25T04:28:24.716+0000
+             */
+            readonly createTime: string;
+            /**
+             * Format: date
+             * @description The business day of the sale.
+             */
+            readonly day?: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            readonly lines: {
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                options: {
+                    /** @description Options of one group exclude each other. */
+                    group?: string | null;
+                    /** @example iced */
+                    name: string;
+                    /** @description The surcharge per unit. */
+                    price: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                }[];
+                /** Format: int64 */
+                productId: number;
+                productName: string;
+                /** Format: int64 */
+                qty: number;
+                /** Format: int64 */
+                refundedQty: number;
+                /** @description Included in amt. */
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /**
+                 * Format: double
+                 * @description In percent.
+                 */
+                taxRate: number;
+                /** @description Including options. */
+                unitPrice: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+            }[];
+            /** @description For the barista. */
+            readonly note?: string | null;
+            /**
+             * Format: int64
+             * @description The number of the order.
+             * @example 1
+             */
+            readonly orderId: number;
+            /**
+             * @description The customer's phone number, also used for notifications. Any common format is accepted.
+             * @example 01012345678
+             */
+            readonly phoneNumber: string;
+            /**
+             * Format: int64
+             * @description It begins at 1 on each business day.
+             */
+            readonly pickupNumber?: number | null;
+            /**
+             * @description The name of the product.
+             * @example coffee
+             */
+            readonly productName: string;
+            /**
+             * Format: int64
+             * @description The units of all lines.
+             */
+            readonly qty: number;
+            /** @enum {string} */
+            status: "PaymentApproved" | "Receipted" | "Made" | "DrinkCanceled" | "HandedOver";
+        };
+        /** guestQuota */
+        guestQuota: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** Format: int64 */
+            readonly id?: number;
+            readonly unpaid: {
+                /**
+                 * Format: int64
+                 * @description The number of the order.
+                 * @example 1
+                 */
+                orderId: number;
+            }[];
+        };
+        /** mypage */
+        mypage: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @description The order total. */
+            readonly amt: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @description Before change was given. */
+            readonly cashReceived?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
+            /**
+             * Format: date
+             * @description The business day of the sale.
+             */
+            readonly day?: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            readonly lines: {
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                options: {
+                    /** @description Options of one group exclude each other. */
+                    group?: string | null;
+                    /** @example iced */
+                    name: string;
+                    /** @description The surcharge per unit. */
+                    price: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                }[];
+                /** Format: int64 */
+                productId: number;
+                productName: string;
+                /** Format: int64 */
+                qty: number;
+                /** Format: int64 */
+                refundedQty: number;
+                /** @description Included in amt. */
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /**
+                 * Format: double
+                 * @description In percent.
+                 */
+                taxRate: number;
+                /** @description Including options. */
+                unitPrice: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+            }[];
+            /** @description For the barista. */
+            readonly note?: string | null;
+            /**
+             * Format: int64
+             * @description The number of the order.
+             * @example 1
+             */
+            readonly orderId: number;
+            /** @enum {string|null} */
+            readonly paymentMethod?: "Cash" | "Terminal" | "Provider" | "Counter" | null;
+            /** @description The provider's page, while the order waits for its payment. */
+            readonly paymentUrl?: string | null;
+            /**
+             * @description The customer's phone number, also used for notifications. Any common format is accepted.
+             * @example 01012345678
+             */
+            readonly phoneNumber: string;
+            /**
+             * Format: int64
+             * @description It begins at 1 on each business day.
+             */
+            readonly pickupNumber?: number | null;
+            /**
+             * @description The name of the product.
+             * @example coffee
+             */
+            readonly productName: string;
+            /**
+             * Format: int64
+             * @description The units of all lines.
+             */
+            readonly qty: number;
+            readonly receipts: {
+                /** @description Negative in a refund. */
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                cashReceived?: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                } | null;
+                /**
+                 * Format: date
+                 * @description The business day on which it counts.
+                 */
+                day: string | null;
+                /** @example 2021-02-25T04:28:24.716+0000 */
+                issuedAt: string;
+                /** @enum {string} */
+                kind: "Sale" | "Refund";
+                lines: {
+                    amt: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                    options: {
+                        /** @description Options of one group exclude each other. */
+                        group?: string | null;
+                        /** @example iced */
+                        name: string;
+                        /** @description The surcharge per unit. */
+                        price: {
+                            /**
+                             * Format: int64
+                             * @description In minor units of the currency: 1250 is 12.50 EUR.
+                             * @example 1250
+                             */
+                            amount: number;
+                            /** @example EUR */
+                            currency: string;
+                        };
+                    }[];
+                    /** Format: int64 */
+                    productId: number;
+                    productName: string;
+                    /** Format: int64 */
+                    qty: number;
+                    /** Format: int64 */
+                    refundedQty: number;
+                    /** @description Included in amt. */
+                    tax: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                    /**
+                     * Format: double
+                     * @description In percent.
+                     */
+                    taxRate: number;
+                    /** @description Including options. */
+                    unitPrice: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                }[];
+                /** Format: int64 */
+                orderId: number;
+                /** @enum {string} */
+                paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter";
+                /** Format: int64 */
+                pickupNumber: number;
+                /** @description The reason for a refund. */
+                reason: string;
+                /**
+                 * Format: int64
+                 * @description 1, 2, 3 and so on, without gaps.
+                 */
+                receiptNumber: number;
+                seller: {
+                    address: string;
+                    name: string;
+                    taxId: string;
+                };
+                /** @description Included in amt. */
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                taxes: {
+                    amt: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                    tax: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                    /** Format: double */
+                    taxRate: number;
+                }[];
+                /** @example 202102 */
+                yyyymm: string;
+            }[];
+            /**
+             * @description The status of refunds due from the provider.
+             * @enum {string|null}
+             */
+            readonly refund?: "Pending" | "Refunded" | "Failed" | null;
+            /** @description The part of amt returned by refunds or a cancellation. */
+            readonly refunded?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
+            /** @enum {string} */
+            readonly status: "Ordered" | "Receipted" | "Made" | "OrderCanceled" | "HandedOver" | "AwaitingPayment" | "Expired" | "PaymentFailed";
+        };
+        /** order */
+        order: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @description The order total. */
+            amt: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @description Before change was given. */
+            cashReceived?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
+            /**
+             * @description The creation time.
+             * @example 2021-02-25T04:28:24.716+0000
+             */
+            readonly createTime: string;
+            /**
+             * Format: date
+             * @description The business day of the sale.
+             */
+            readonly day?: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            lines: {
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                options: {
+                    /** @description Options of one group exclude each other. */
+                    group?: string | null;
+                    /** @example iced */
+                    name: string;
+                    /** @description The surcharge per unit. */
+                    price: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                }[];
+                /** Format: int64 */
+                productId: number;
+                productName: string;
+                /** Format: int64 */
+                qty: number;
+                /** Format: int64 */
+                refundedQty: number;
+                /** @description Included in amt. */
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /**
+                 * Format: double
+                 * @description In percent.
+                 */
+                taxRate: number;
+                /** @description Including options. */
+                unitPrice: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+            }[];
+            /** @description For the barista. */
+            note?: string | null;
+            /** @enum {string|null} */
+            paymentMethod?: "Cash" | "Terminal" | "Provider" | "Counter" | null;
+            /** @description The provider's page, while the order waits for its payment. */
+            readonly paymentUrl?: string | null;
+            /**
+             * @description The customer's phone number, also used for notifications. Any common format is accepted.
+             * @example 01012345678
+             */
+            phoneNumber: string;
+            /**
+             * Format: int64
+             * @description It begins at 1 on each business day.
+             */
+            readonly pickupNumber?: number | null;
+            /**
+             * @description The name of the product.
+             * @example coffee
+             */
+            readonly productName: string;
+            /**
+             * Format: int64
+             * @description The units of all lines.
+             */
+            readonly qty: number;
+            readonly receipts: {
+                /** @description Negative in a refund. */
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                cashReceived?: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                } | null;
+                /**
+                 * Format: date
+                 * @description The business day on which it counts.
+                 */
+                day: string | null;
+                /** @example 2021-02-25T04:28:24.716+0000 */
+                issuedAt: string;
+                /** @enum {string} */
+                kind: "Sale" | "Refund";
+                lines: {
+                    amt: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                    options: {
+                        /** @description Options of one group exclude each other. */
+                        group?: string | null;
+                        /** @example iced */
+                        name: string;
+                        /** @description The surcharge per unit. */
+                        price: {
+                            /**
+                             * Format: int64
+                             * @description In minor units of the currency: 1250 is 12.50 EUR.
+                             * @example 1250
+                             */
+                            amount: number;
+                            /** @example EUR */
+                            currency: string;
+                        };
+                    }[];
+                    /** Format: int64 */
+                    productId: number;
+                    productName: string;
+                    /** Format: int64 */
+                    qty: number;
+                    /** Format: int64 */
+                    refundedQty: number;
+                    /** @description Included in amt. */
+                    tax: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                    /**
+                     * Format: double
+                     * @description In percent.
+                     */
+                    taxRate: number;
+                    /** @description Including options. */
+                    unitPrice: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                }[];
+                /** Format: int64 */
+                orderId: number;
+                /** @enum {string} */
+                paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter";
+                /** Format: int64 */
+                pickupNumber: number;
+                /** @description The reason for a refund. */
+                reason: string;
+                /**
+                 * Format: int64
+                 * @description 1, 2, 3 and so on, without gaps.
+                 */
+                receiptNumber: number;
+                seller: {
+                    address: string;
+                    name: string;
+                    taxId: string;
+                };
+                /** @description Included in amt. */
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                taxes: {
+                    amt: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                    tax: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                    /** Format: double */
+                    taxRate: number;
+                }[];
+                /** @example 202102 */
+                yyyymm: string;
+            }[];
+            /**
+             * @description The status of refunds due from the provider.
+             * @enum {string|null}
+             */
+            readonly refund?: "Pending" | "Refunded" | "Failed" | null;
+            /** @description The part of amt returned by refunds or a cancellation. */
+            readonly refunded?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
+            /** @enum {string} */
+            status: "Ordered" | "OrderCanceled" | "AwaitingPayment" | "Expired" | "PaymentFailed";
+        };
+        /** pickup */
+        pickup: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /**
+             * @description The creation time.
+             * @example 2021-02-25T04:28:24.716+0000
+             */
+            readonly createTime: string;
+            /**
+             * Format: date
+             * @description The business day of the sale.
+             */
+            readonly day?: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            /**
+             * Format: int64
+             * @description It begins at 1 on each business day.
+             */
+            readonly pickupNumber?: number | null;
+            /** @enum {string} */
+            readonly status: "PaymentApproved" | "Receipted" | "Made" | "DrinkCanceled" | "HandedOver";
+        };
+        /** picture */
+        picture: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @example data:image/png;base64,iVBORw0KGgo= */
+            dataUrl: string;
+            /** Format: int64 */
+            readonly id?: number;
+        };
+        /** product */
+        product: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @description Empty: none. */
+            category?: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            options?: {
+                /** @description Options of one group exclude each other. */
+                group?: string | null;
+                /** @example iced */
+                name: string;
+                /** @description The surcharge per unit. */
+                price: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+            }[] | null;
+            /**
+             * Format: int64
+             * @description In /pictures. 0: none.
+             */
+            pictureId?: number | null;
+            /**
+             * Format: int64
+             * @description The sort position in the menu, lowest first.
+             */
+            position?: number | null;
+            /** @description The unit price, in the shop's currency. */
+            price: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /**
+             * @description The name of the product.
+             * @example coffee
+             */
+            productName: string;
+            /** @description A sold-out product is shown, but cannot be ordered. */
+            soldOut: boolean;
+            /**
+             * Format: double
+             * @description In percent, included in the price. The default is the shop's.
+             * @example 10
+             */
+            taxRate?: number | null;
+        };
+        /** receipt */
+        receipt: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @description Negative in a refund. */
+            readonly amt: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            readonly cashReceived?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
+            /**
+             * Format: date
+             * @description The business day on which it counts.
+             */
+            readonly day: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly issuedAt: string;
+            /** @enum {string} */
+            readonly kind: "Sale" | "Refund";
+            readonly lines: {
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                options: {
+                    /** @description Options of one group exclude each other. */
+                    group?: string | null;
+                    /** @example iced */
+                    name: string;
+                    /** @description The surcharge per unit. */
+                    price: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                }[];
+                /** Format: int64 */
+                productId: number;
+                productName: string;
+                /** Format: int64 */
+                qty: number;
+                /** Format: int64 */
+                refundedQty: number;
+                /** @description Included in amt. */
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /**
+                 * Format: double
+                 * @description In percent.
+                 */
+                taxRate: number;
+                /** @description Including options. */
+                unitPrice: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+            }[];
+            /** Format: int64 */
+            readonly orderId: number;
+            /** @enum {string} */
+            readonly paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter";
+            /** Format: int64 */
+            readonly pickupNumber: number;
+            /** @description The reason for a refund. */
+            readonly reason: string;
+            /**
+             * Format: int64
+             * @description 1, 2, 3 and so on, without gaps.
+             */
+            readonly receiptNumber: number;
+            readonly seller: {
+                address: string;
+                name: string;
+                taxId: string;
+            };
+            /** @description Included in amt. */
+            readonly tax: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            readonly taxes: {
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /** Format: double */
+                taxRate: number;
+            }[];
+            /** @example 202102 */
+            readonly yyyymm: string;
+        };
+        /** reconciliation */
+        reconciliation: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly beganAt: string;
+            /** Format: int64 */
+            readonly id?: number;
+            /**
+             * Format: int64
+             * @description Payments and refunds of this run that have a reference of Crema's form.
+             */
+            readonly listed: number;
+            /** @description stripe or toss. */
+            readonly provider: string;
+            readonly reason: string;
+            /**
+             * Format: int64
+             * @description Counts the reconciliations.
+             */
+            readonly run: number;
+            /**
+             * @description Payments from this time on are listed.
+             * @example 2021-02-25T04:28:24.716+0000
+             */
+            since: string;
+            /** @enum {string} */
+            readonly status: "Running" | "Completed" | "Failed";
+        };
+        /** shop */
+        shop: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            address?: string | null;
+            /** @description Whether the shop's page has a field for an e-mail address. */
+            asksForEmail: boolean;
+            /** @description The cash in the drawer at the start of a day. */
+            cashFloat?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
+            /**
+             * @description The currency of all prices and amounts (ISO 4217). It cannot be changed after the first order.
+             * @example EUR
+             */
+            currency: string;
+            /**
+             * @description Sales before this time count toward the previous day.
+             * @example 08:30
+             */
+            dayEndsAt?: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            /** @example Dal */
+            name: string;
+            /** @description Default: always open. */
+            openingHours?: {
+                /**
+                 * @description If it is not after 'opens', it is on the next day.
+                 * @example 08:30
+                 */
+                closes: string;
+                /** @example 08:30 */
+                opens: string;
+                /** @enum {string} */
+                weekday: "Monday" | "Tuesday" | "Wednesday" | "Thursday" | "Friday" | "Saturday" | "Sunday";
+            }[] | null;
+            /** @description The business registration number, for receipts. */
+            taxId?: string | null;
+            /**
+             * Format: double
+             * @description In percent, included in prices. The default is 0.
+             * @example 10
+             */
+            taxRate?: number | null;
+            /**
+             * @description The IANA time zone that defines days and opening hours. Default: the node's.
+             * @example Europe/Berlin
+             */
+            timeZone: string | null;
+        };
+        /** till */
+        till: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            readonly byMethod: {
+                /** @enum {string} */
+                paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter";
+                refunds: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                sales: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+            }[];
+            /** @description The float, plus cash sales, less cash refunds. */
+            readonly cashExpected: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            readonly cashFloat: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** Format: date */
+            day: string | null;
+            /**
+             * Format: int64
+             * @description 0: the day has none.
+             */
+            readonly firstReceipt: number;
+            /** Format: int64 */
+            readonly id?: number;
+            /** Format: int64 */
+            readonly lastReceipt: number;
+            /** @description Refunded on this day, regardless of the day of sale. */
+            readonly refunds: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            readonly sales: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @description Of sales less refunds. */
+            readonly tax: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            readonly taxes: {
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /** Format: double */
+                taxRate: number;
+            }[];
+            /**
+             * Format: int64
+             * @description Older open orders that did not fit in the lists.
+             */
+            readonly unlisted: number;
+            readonly unmade: {
+                /** @description The order total. */
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /**
+                 * Format: date
+                 * @description The business day of the sale.
+                 */
+                day?: string | null;
+                /**
+                 * Format: int64
+                 * @description The number of the order.
+                 * @example 1
+                 */
+                orderId: number;
+                /**
+                 * Format: int64
+                 * @description It begins at 1 on each business day.
+                 */
+                pickupNumber?: number | null;
+                /**
+                 * @description The name of the product.
+                 * @example coffee
+                 */
+                productName: string;
+            }[];
+            readonly unpaid: {
+                /** @description The order total. */
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /**
+                 * Format: date
+                 * @description The business day of the sale.
+                 */
+                day?: string | null;
+                /**
+                 * Format: int64
+                 * @description The number of the order.
+                 * @example 1
+                 */
+                orderId: number;
+                /**
+                 * Format: int64
+                 * @description It begins at 1 on each business day.
+                 */
+                pickupNumber?: number | null;
+                /**
+                 * @description The name of the product.
+                 * @example coffee
+                 */
+                productName: string;
+            }[];
+            /** @example 202102 */
+            readonly yyyymm: string;
+        };
+        /** unmatchedPayment */
+        unmatchedPayment: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** Format: int64 */
+            readonly id?: number;
+            /** @description Stripe's PaymentIntent, Toss's paymentKey. */
+            readonly paymentId: string;
+            readonly price: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @description stripe or toss. */
+            readonly provider: string;
+            readonly reason: string;
+            /** @description The checkout's name at the provider: its number and a random token. */
+            readonly reference: string;
+            readonly refunds: {
+                /** Format: int64 */
+                amount: number;
+                /** @enum {string} */
+                cause: "Cancel" | "Request" | "Provider";
+                key: string;
+                providerId: string;
+                /** @example 2021-02-25T04:28:24.716+0000 */
+                requestedAt: string;
+                /** @enum {string} */
+                status: "Requested" | "Unknown" | "Pending" | "Succeeded" | "Failed";
+            }[];
+            /** @description Stripe's Checkout Session, Toss's paymentKey. */
+            readonly sessionId: string;
+            /** @enum {string} */
+            readonly status: "Unmatched" | "Refunding" | "Refunded" | "Accepted";
+        };
+    };
+    responses: never;
+    parameters: never;
+    requestBodies: never;
+    headers: never;
+    pathItems: never;
+};
+export type $defs = Record<string, never>;
+export type operations = Record<string, never>;

@@ -1,0 +1,110 @@
+// The shop's settings.
+
+import type { Edit } from "crema-web/core/edits";
+import { Problem, read, request } from "crema-web/core/node";
+import { language } from "crema-web/core/preferences";
+import { href } from "crema-web/core/router";
+import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { session } from "crema-web/core/session";
+import { currencyCodes, shopZone } from "crema-web/core/site";
+import { type Field, Form, type Values } from "crema-web/parts/form";
+import { explained, notify } from "crema-web/parts/notices";
+import { useState } from "preact/hooks";
+import { amountField, percent, withEdits } from "./forms";
+import { HoursInput, hoursAsValue, hoursIn, hoursInWords } from "./hours_input";
+import { currency, inShop, likelyTimeZone, type SetUp, setUp } from "./in_shop";
+import { fromMajor } from "./money";
+import { say } from "./owner_texts";
+import { useProvider } from "./provider";
+import "./staff.css";
+import "./manager.css";
+
+/** `code`: the currency that is chosen in the form. */
+function fieldsOf(shop: SetUp | undefined, code: string): readonly Field[] {
+  const names = new Intl.DisplayNames(language.value, { type: "currency" });
+  const choices = currencyCodes.map(value => ({ value, label: `${value} · ${names.of(value)}` }));
+  const field = (name: "name" | "address" | "taxId" | "currency" | "timeZone" | "taxRate" | "dayEndsAt") =>
+    ({ name, label: say(name), hint: say(`${name}Hint`), kind: "text", value: shop?.[name] }) as const;
+  return [
+    { ...field("name"), maxLength: 100, required: true },
+    { ...field("address"), maxLength: 200 },
+    { ...field("taxId"), maxLength: 40 },
+    { ...field("taxRate"), ...percent },
+    { ...field("currency"), kind: "choice", choices },
+    {
+      ...field("timeZone"),
+      required: true,
+      value: shop ? (shop.timeZone ?? shopZone) : likelyTimeZone(),
+      suggestions: Intl.supportedValuesOf("timeZone"),
+    },
+    { ...field("dayEndsAt"), kind: "time", required: true, value: shop?.dayEndsAt ?? "00:00" },
+    { ...amountField("cashFloat", say("cashFloat"), shop?.cashFloat ?? undefined, code), hint: say("cashFloatHint") },
+    {
+      name: "openingHours",
+      label: say("openingHours"),
+      hint: say("openingHoursHint"),
+      kind: "text",
+      value: hoursAsValue(shop?.openingHours),
+      control: <HoursInput />,
+      inWords: hoursInWords,
+    },
+    { name: "asksForEmail", label: say("asksForEmail"), kind: "yesNo", value: shop?.asksForEmail ?? false },
+  ];
+}
+
+// A POST replaces all settings, so unedited fields are sent with their current values.
+async function save(typed: Values, edits: readonly Edit[]): Promise<void> {
+  const code = String(typed.currency ?? "");
+  if (!code) throw new Problem(422, say("needsCurrency"), "currency");
+  const [now] = rowsOf<SetUp & Numbered>(await read("/shops"));
+  const values = withEdits(fieldsOf(now, code), edits);
+  const all = {
+    ...values,
+    openingHours: hoursIn(values.openingHours),
+    cashFloat: values.cashFloat === null ? null : fromMajor(values.cashFloat, code),
+  };
+  const body = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null));
+  const reasons = code === currency() ? {} : { conflict: say("currencyIsFixed") };
+  setUp.value = await explained(request<SetUp>("POST", "/shops", { body }), reasons);
+  notify(say("saved"));
+}
+
+const steps = ["products", "poster", "devices", "counter"] as const;
+
+export default inShop(() => {
+  const [chosen, choose] = useState<string>();
+  const provider = useProvider();
+  const noteCurrency = ({ target }: Event) => {
+    if (target instanceof HTMLSelectElement) choose(target.value);
+  };
+  return (
+    <div class="office">
+      <h1>{say(setUp.value ? "settings" : "openYourCafe")}</h1>
+      <div class="split set-up">
+        <div class="card" onInput={noteCurrency}>
+          <Form fields={fieldsOf(setUp.value, chosen ?? currency())} send={say("save")} onSend={save} />
+        </div>
+        <div class="stack">
+          <section class="card">
+            <h2>{say("nextSteps")}</h2>
+            <ol class="next-steps">
+              {steps
+                .filter(path => path !== "devices" || session.value?.deviceRoles)
+                .map(path => (
+                  <li key={path}>
+                    <a href={href(path)}>{say(`${path}Step`)}</a>
+                  </li>
+                ))}
+            </ol>
+          </section>
+          {provider !== undefined && (
+            <section class="card">
+              <h2>{say("onlinePayments")}</h2>
+              <p class="muted">{provider ? say("paysAt", { provider }) : say("noProvider")}</p>
+            </section>
+          )}
+        </div>
+      </div>
+    </div>
+  );
+});

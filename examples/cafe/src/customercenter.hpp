@@ -1,0 +1,56 @@
+// Views: the customer's page and the wall screen.
+//
+// Each view is built from the event stream in its order, and never sees a chain that failed: an order's own event comes before
+// anything of its drink. Rows have the order's number.
+#pragma once
+
+#include <crema/declaration.hpp>
+#include "drink.hpp"
+#include "order.hpp"
+
+namespace cafe {
+
+enum class mypage_status : std::uint8_t {
+  ordered,
+  receipted,
+  made,
+  order_canceled,
+  handed_over,
+  awaiting_payment,
+  expired,
+  payment_failed
+};
+constexpr auto texts(mypage_status) {
+  return one_of("Ordered", "Receipted", "Made", "OrderCanceled", "HandedOver", "AwaitingPayment", "Expired", "PaymentFailed");
+}
+
+/// The status without the cancellation. It is shown again if the cancel fails.
+struct progress {
+  mypage_status progress{};
+  static field_list fields() { return {field<&progress::progress>("progress").hide()}; }
+};
+
+struct mypage : row<"mypage", order_id, phone_number, product_name, qty, amt, status<mypage_status>, progress, payment_url, refund,
+                    order_details, receipts> {};
+
+void apply(rows<mypage>&, const ordered&, const event_meta&);
+void apply(rows<mypage>&, const order_canceled&, const event_meta&);
+void apply(rows<mypage>&, const order_cancel_reverted&, const event_meta&);
+void apply(rows<mypage>&, const payment_requested&, const event_meta&);
+void apply(rows<mypage>&, const payment_page_ready&, const event_meta&);
+void apply(rows<mypage>&, const order_closed&, const event_meta&);
+void apply(rows<mypage>&, const refund_changed&, const event_meta&);
+void apply(rows<mypage>&, const unpaid_order_amended&, const event_meta&);
+void apply(rows<mypage>&, const return_facts&, const event_meta&);
+void apply(rows<mypage>&, const receipt_attached&, const event_meta&);
+void apply(rows<mypage>&, const receipted&, const event_meta&);
+void apply(rows<mypage>&, const made&, const event_meta&);
+void apply(rows<mypage>&, const put_back&, const event_meta&);
+void apply(rows<mypage>&, const handed_over&, const event_meta&);
+
+/// The public data of a drink that awaits pickup, for the wall screen.
+struct pickup_row : row<"pickup", pickup, create_time, status<drink_status>> {};
+
+void apply(rows<pickup_row>&, const drink_facts&, const event_meta&);
+
+}  // namespace cafe

@@ -1,0 +1,37 @@
+// The unpaid orders of all guests. There is one quota; a guest's order takes a slot in it until it is paid or has ended. Pure.
+#pragma once
+
+#include <crema/decider.hpp>
+#include <crema/guest.hpp>
+#include "fields.hpp"
+
+namespace cafe {
+
+inline constexpr std::int64_t quota_places_max = 2000;
+
+using quota_place = facts<order_id, guest_network>;
+
+struct quota_places {
+  std::vector<quota_place> places{};
+  static field_list fields() { return {field<&quota_places::places>("unpaid").items(0, quota_places_max)}; }
+};
+
+struct quota_taken : event<"GuestQuotaTaken", quota_place> {};
+struct quota_released : event<"GuestQuotaReleased", order_id> {};
+
+struct guest_quota : state<"guestQuota", quota_places> {};
+
+void evolve(guest_quota&, const quota_taken&);
+void evolve(guest_quota&, const quota_released&);
+inline bool archived(const guest_quota& s) { return s.places.empty(); }
+
+struct take_quota : command<"take_quota", quota_place, language> {};
+struct release_quota : command<"release_quota", order_id> {};
+/// Releases the slot after a minute. Otherwise a guest could bypass the limit by ordering and canceling repeatedly.
+struct release_quota_later : command<"release_quota_later", order_id> {};
+
+result<outcome> decide(const guest_quota&, const take_quota&, const given&);           // below both limits → quota_taken
+result<outcome> decide(const guest_quota&, const release_quota&, const given&);        // → quota_released
+result<outcome> decide(const guest_quota&, const release_quota_later&, const given&);  // sets a timer
+
+}  // namespace cafe

@@ -1,0 +1,94 @@
+// A line of an order, with name, price and tax as they were when it was sold. Prices include tax. An order's lines have one currency.
+//
+// Tax is rounded once for each rate, half up, and then shared among lines and units by running totals. So lines add up to their rate, and
+// refunds to their line, in whatever portions they are made. Pure.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "fields.hpp"
+
+namespace cafe {
+
+inline constexpr std::size_t lines_max = 30, options_max = 20, tax_rates_max = 1000;
+
+struct option {
+  std::string name{};
+  money price{};
+  std::optional<std::string> group{};
+  static field_list fields() {
+    return {field<&option::name>("name").mandatory().length(1, 30).with_example("\"iced\""),
+            money_field<&option::price>("price").mandatory().described_as("The surcharge per unit."),
+            field<&option::group>("group").length(1, 30).omitted_if_null().described_as("Options of one group exclude each other.")};
+  }
+  friend bool operator==(const option&, const option&) = default;
+};
+
+/// On the receipt of a refund, qty, amt and tax are negative.
+struct line {
+  std::int64_t product_id = 0;
+  std::string product_name{};
+  std::vector<option> options{};
+  std::int64_t qty = 0;
+  money unit_price{}, amt{};
+  decimal tax_rate{};
+  money tax{};
+  std::int64_t refunded_qty = 0;
+  static field_list fields() {
+    return {field<&line::product_id>("productId"),
+            field<&line::product_name>("productName"),
+            field<&line::options>("options").items(0, options_max),
+            field<&line::qty>("qty"),
+            field<&line::unit_price>("unitPrice").described_as("Including options."),
+            field<&line::amt>("amt"),
+            field<&line::tax_rate>("taxRate").described_as("In percent."),
+            field<&line::tax>("tax").described_as("Included in amt."),
+            field<&line::refunded_qty>("refundedQty")};
+  }
+};
+using line_list = std::vector<line>;
+
+/// The total of one tax rate.
+struct tax_total {
+  decimal tax_rate{};
+  money amt{}, tax{};
+  static field_list fields() {
+    return {field<&tax_total::tax_rate>("taxRate"), field<&tax_total::amt>("amt"), field<&tax_total::tax>("tax")};
+  }
+};
+
+struct lines {
+  line_list lines{};
+  static field_list fields() { return {field<&lines::lines>("lines").items(0, lines_max)}; }
+};
+
+/// What the barista and the customer see of an order.
+using ticket = facts<lines, note, pickup, shop_name>;
+
+template <class T>
+T total_of(const line_list& all, T line::*member) {
+  T sum{};
+  for (const auto& l : all) sum += l.*member;
+  return sum;
+}
+inline money total_of(const line_list& all) { return total_of(all, &line::amt); }
+/// Whether a line is not wholly refunded.
+inline bool has_units_left(const line_list& all) { return total_of(all, &line::refunded_qty) < total_of(all, &line::qty); }
+
+/// For lists of orders: "Latte +2" stands for three lines.
+facts<product_name, qty, amt> summary_of(const line_list&);
+/// "Latte (iced, large) × 2".
+std::string to_text(const line&);
+
+/// Sets each line's tax from its amt and rate.
+line_list with_tax(line_list);
+/// Keeps `totals` in the order of their rates.
+void add_taxes(std::vector<tax_total>& totals, const line_list&);
+
+/// Marks `units` more units of the line as refunded, and returns them as a negative line. That many must be left.
+line take_back(line& sold, std::int64_t units);
+/// Refunds all remaining units of all lines. Returns an empty list if none remain.
+line_list take_back_rest(line_list& sold);
+
+}  // namespace cafe

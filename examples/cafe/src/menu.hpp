@@ -1,0 +1,89 @@
+// The menu: the shop's products and prices. A product's price and surcharges have one currency.
+//
+// Pure; called by the product's entity, one message at a time.
+#pragma once
+
+#include <crema/decider.hpp>
+#include "line.hpp"
+
+namespace cafe {
+
+struct price {
+  money price{};
+  static field_list fields() {
+    return {money_field<&price::price>("price").mandatory().described_as("The unit price, in the shop's currency.")};
+  }
+};
+
+struct sold_out {
+  bool sold_out = false;
+  static field_list fields() {
+    return {field<&sold_out::sold_out>("soldOut").described_as("A sold-out product is shown, but cannot be ordered.")};
+  }
+};
+
+struct off_menu {
+  bool off_menu = false;
+  static field_list fields() { return {field<&off_menu::off_menu>("offMenu").hide()}; }
+};
+
+struct product_details {
+  std::optional<std::string> category{};
+  std::optional<std::int64_t> position{}, picture_id{};
+  std::optional<decimal> tax_rate{};
+  std::optional<std::vector<option>> options{};
+  static field_list fields() {
+    using d = product_details;
+    return {field<&d::category>("category").length(0, 50).omitted_if_null().described_as("Empty: none."),
+            field<&d::position>("position")
+                .at_least(-1'000'000)
+                .at_most(1'000'000)
+                .omitted_if_null()
+                .described_as("The sort position in the menu, lowest first."),
+            field<&d::picture_id>("pictureId").at_least(0).omitted_if_null().described_as("In /pictures. 0: none."),
+            tax_rate_field<&d::tax_rate>().described_as("In percent, included in the price. The default is the shop's."),
+            field<&d::options>("options").items(0, options_max).omitted_if_null()};
+  }
+  friend bool operator==(const product_details&, const product_details&) = default;
+};
+
+struct product_changes {
+  std::optional<money> price{};
+  std::optional<bool> sold_out{};
+  std::optional<std::string> product_name{};
+  static field_list fields() {
+    return {money_field<&product_changes::price>("price"), field<&product_changes::sold_out>("soldOut"),
+            field<&product_changes::product_name>("productName").length(1, name_length_max)};
+  }
+};
+
+using product_facts = facts<product_name, price, sold_out>;
+
+struct product_added : event<"ProductAdded", product_facts, product_details> {};
+struct product_changed : event<"ProductChanged", product_facts, product_details> {};
+struct product_removed : event<"ProductRemoved", product_facts, off_menu> {};
+
+struct product : state<"product", product_facts, off_menu, product_details> {};
+
+inline bool archived(const product& s) { return s.off_menu; }
+
+struct add_product : command<"add_product", product_facts, product_details> {};
+/// Omitted fields stay unchanged.
+struct change_product : command<"change_product", product_changes, product_details> {
+  static field_list fields() {
+    auto all = parts::fields();
+    for (auto& f : all) f.omittable = true;
+    return all;
+  }
+};
+struct set_availability : command<"set_availability", sold_out> {
+  static field_list fields() { return {std::move(parts::fields().front()).mandatory().with_example("true")}; }
+};
+struct remove_product : command<"remove_product"> {};
+
+result<outcome> decide(const product&, const add_product&, const given&);       // a new name → product_added
+result<outcome> decide(const product&, const change_product&, const given&);    // → product_changed
+result<outcome> decide(const product&, const set_availability&, const given&);  // → product_changed
+result<outcome> decide(const product&, const remove_product&, const given&);    // → product_removed, and archived
+
+}  // namespace cafe

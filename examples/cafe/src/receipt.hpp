@@ -1,0 +1,71 @@
+// A receipt: one sale or one refund, as the till has numbered it. It never changes.
+#pragma once
+
+#include "line.hpp"
+
+namespace cafe {
+
+enum class receipt_kind : std::uint8_t { sale, refund };
+constexpr auto texts(receipt_kind) { return one_of("Sale", "Refund"); }
+
+struct seller {
+  std::string name{}, address{}, tax_id{};
+  static field_list fields() { return {field<&seller::name>("name"), field<&seller::address>("address"), field<&seller::tax_id>("taxId")}; }
+};
+
+struct receipt {
+  std::int64_t number = 0;
+  receipt_kind kind{};
+  std::int64_t order_id = 0;
+  calendar_date day{};
+  std::string yyyymm{};
+  std::int64_t pickup_number = 0;
+  timestamp issued_at{}, local_time{};
+  seller sold_by{};
+  payment_method method{};
+  money amt{}, tax{};
+  std::optional<money> cash_received{};
+  std::string reason{};
+  line_list lines{};
+  std::vector<tax_total> taxes{};
+
+  static field_list fields() {
+    return {field<&receipt::number>("receiptNumber").described_as("1, 2, 3 and so on, without gaps."),
+            field<&receipt::kind>("kind"),
+            field<&receipt::order_id>("orderId"),
+            field<&receipt::day>("day").described_as("The business day on which it counts."),
+            field<&receipt::yyyymm>("yyyymm").length(6, 6).with_example("\"202102\""),
+            field<&receipt::pickup_number>("pickupNumber"),
+            field<&receipt::issued_at>("issuedAt"),
+            field<&receipt::local_time>("localTime").hide(),
+            field<&receipt::sold_by>("seller"),
+            field<&receipt::method>("paymentMethod"),
+            field<&receipt::amt>("amt").described_as("Negative in a refund."),
+            field<&receipt::tax>("tax").described_as("Included in amt."),
+            field<&receipt::cash_received>("cashReceived").omitted_if_null(),
+            field<&receipt::reason>("reason").described_as("The reason for a refund."),
+            field<&receipt::lines>("lines").items(0, lines_max),
+            field<&receipt::taxes>("taxes").items(0, lines_max)};
+  }
+};
+
+/// As one field of an event or a command.
+struct issued_receipt {
+  receipt issued{};
+  static field_list fields() { return {field<&issued_receipt::issued>("receipt")}; }
+};
+
+/// 1: the receipt is its order's sale. -1: a refund that leaves nothing of the order. 0: any other refund.
+struct order_count {
+  std::int64_t order_count = 0;
+  static field_list fields() { return {field<&order_count::order_count>("orderCount").hide()}; }
+};
+
+inline constexpr std::size_t receipts_max = 40;  ///< of one order
+
+struct receipts {
+  std::vector<receipt> receipts{};
+  static field_list fields() { return {field<&receipts::receipts>("receipts").items(0, receipts_max)}; }
+};
+
+}  // namespace cafe

@@ -1,0 +1,48 @@
+// Views of the till: receipts, closed days, and sales by day and product. Sales count by their receipts, so a closed day never changes.
+#pragma once
+
+#include <crema/declaration.hpp>
+#include "till.hpp"
+
+namespace cafe {
+
+inline constexpr std::string_view daily_sale_finder = "findByDayAndProductName";
+
+struct takings {
+  // Null in a sum that is not grouped by them.
+  std::optional<calendar_date> day{};
+  std::optional<std::string> product_name{};
+
+  std::int64_t orders = 0, qty = 0, cancels = 0;
+  money sum_amt{}, refunds{}, tax{};
+
+  static field_list fields() {
+    return {field<&takings::day>("day").described_as("The business day."),
+            field<&takings::product_name>("productName").length(1, 100),
+            field<&takings::orders>("orders").described_as(
+                "Paid orders, less cancellations. An order counts under the first product of its receipt."),
+            field<&takings::qty>("qty").described_as("Drinks of these orders."),
+            field<&takings::sum_amt>("sumAmt").described_as("Sales less refunds."),
+            field<&takings::cancels>("cancels").described_as("Refunded orders."),
+            field<&takings::refunds>("refunds").described_as("The refunded amount."),
+            field<&takings::tax>("tax").described_as("Included in sumAmt.")};
+  }
+};
+
+/// A finder returns a row without its number, so the row stores it.
+struct row_number {
+  std::int64_t row_number = 0;
+  static field_list fields() { return {field<&row_number::row_number>("rowNumber").hide()}; }
+};
+
+struct daily_sale : row<"dailySale", takings, row_number> {};
+
+void apply(rows<daily_sale>&, const receipt_issued&, const event_meta&);
+
+struct receipt_row : row<"receipt", receipt> {};
+struct closed_day : row<"closedDay", day_totals, closing, open_orders> {};
+
+inline void apply(rows<receipt_row>& all, const receipt_issued& e, const event_meta&) { all.append(compose<receipt_row>(e.issued)); }
+inline void apply(rows<closed_day>& all, const day_closed& e, const event_meta&) { all.append(compose<closed_day>(e)); }
+
+}  // namespace cafe

@@ -1,0 +1,9 @@
+#pragma once
+
+#include <crema/declaration.hpp>
+
+namespace cafe {
+
+crema::system_declaration declare();
+
+}  // namespace cafe

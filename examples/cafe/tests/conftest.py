@@ -1,0 +1,13 @@
+"""Fixtures for the café's HTTP and browser tests, which run the real program."""
+
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "tests" / "support"))
+
+from fixtures import make_node, node, paying_node, phone, rng, sandbox  # noqa: E402, F401
+from page_fixtures import browser, check_accessibility, pytest_configure, visit  # noqa: E402, F401
+
+
+def pytest_addoption(parser):
+    parser.addoption("--orders", type=int, default=60, help="how many orders are paid in test_proof.py, with each provider")

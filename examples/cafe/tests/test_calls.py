@@ -1,0 +1,126 @@
+"""docs/operations.md, "External services": inspecting and managing calls, with the sandbox as the provider."""
+
+import json
+
+import jsonschema
+
+from cafe import create, open_cafe
+from cluster import Cluster, shards_led
+from crema import CAFE, run, wait_until
+
+SYSTEM = "cafe"
+SLOW_RETRIES = {"stripe.retryMinMs": 60000, "stripe.retryMaxMs": 60000, "stripe.bulkhead.failureRatePercent": 100}
+
+
+def failing_calls(node, count):
+    def listed():
+        calls = [call for call in node.get("/actuator/calls").json().get("calls", []) if call["state"] == "failing"]
+        return len(calls) == count and calls
+
+    return wait_until(listed, 30, f"{count} failing calls")
+
+
+def payment_url(node, number):
+    return wait_until(lambda: node.get(f"/orders/{number}").json().get("paymentUrl"), what="the payment page")
+
+
+def operate(node, *arguments):
+    done = run(*arguments, "--url", node.base, "--token", node.settings.get("http.managementToken", "none"), binary=CAFE)
+    assert done.returncode == 0, done.stderr
+    return done.stdout
+
+
+def check_against_openapi(node, path, **values):
+    told = node.get("/openapi.json").json()
+    schema = told["paths"][path]["get"]["responses"]["200"]["content"]["application/json"]["schema"]
+    jsonschema.Draft202012Validator({**schema, "components": told["components"]}).validate(node.get(path.format(**values)).json())
+
+
+def test_without_a_provider_operators_see_nothing_of_payments(node):
+    assert node.get("/actuator/calls").json() == {"services": [], "calls": [], "more": 0}
+    for report in ("health", "contexts", "supervisors", "circuitbreakers", "books", "schedules"):
+        text = node.get(f"/actuator/{report}", headers=node.as_manager).text
+        assert not [word for word in ("stripe", "toss", "checkout", "reconciliation", "provider") if word in text], report
+    assert {"stripe", "checkout"} <= set(node.get("/actuator/info").json()["unused"])
+
+
+def test_a_refused_key_is_named_and_the_node_stays_ready(paying_node, sandbox):
+    node = paying_node("stripe", {"stripe.apiKeyFile": sandbox.secret_file("sk_test_revoked")})
+    create(node, "/orders", open_cafe(node))
+    failing_calls(node, 1)
+    for told in (operate(node, "health"), operate(node, "calls", "list")):
+        assert "refuses the credentials of stripe.apiKeyFile" in told and "sk_test_revoked" not in told
+    for path in ("/actuator/health", "/actuator/calls", "/actuator/outbox", "/actuator/schedules"):
+        check_against_openapi(node, path)
+    assert "reconciliation" in operate(node, "schedules")
+
+
+def test_a_lost_response_is_retried_by_hand_and_traced_to_its_webhook(paying_node, sandbox):
+    node = paying_node("stripe", {**SLOW_RETRIES, "stripe.bulkhead.callTimeoutMs": 4000, "faults.enabled": "true", "http.managementToken": "t"})
+    operate(node, "fault", "add", "stripe/responses", "--kind", "drop", "--count", 1)
+    number = create(node, "/orders", open_cafe(node))
+    [call] = failing_calls(node, 1)
+    assert call["key"] in operate(node, "calls", "list", "--service", "stripe")
+    assert node.post(f"/actuator/calls/{call['id']}/retry", json={}).status_code == 401
+    operate(node, "calls", "retry", call["id"])
+    sandbox.pay(payment_url(node, number), returns=False)
+    wait_until(lambda: node.get(f"/orders/{number}").json()["status"] == "Ordered", what="the paid order")
+    assert len(sandbox.payments()) == 1
+    trace = operate(node, "trace", f"order/{number}")
+    for step in (f"stripe  call {call['call']}", "try: no response", "try: 200", f"checkout/{number}  result ", f"checkout/{number}  webhook "):
+        assert step in trace, trace
+    check_against_openapi(node, "/orders/{id}/trace", id=number)
+    audit = (node.data / "logs" / "audit.log").read_text()
+    assert f"/actuator/calls/{call['id']}/retry" in audit
+
+
+def test_any_node_lists_retries_and_resolves_the_calls_of_all_shards(tmp_path, sandbox):
+    cluster = Cluster(tmp_path, SYSTEM, settings={**sandbox.settings("stripe"), **SLOW_RETRIES, "cluster.shards": 3})
+    try:
+        first, second, third = cluster.start().nodes.values()
+        wait_until(lambda: [shards_led(node) for node in (first, second, third)] == [{0}, {1}, {2}], 60, "each node leads its shard", pause_s=0.2)
+        sandbox.faults(fail=1)
+        coffees, numbers = open_cafe(first), []
+        while len({n % 3 for n in numbers}) < 3:
+            numbers.append(create(first, "/orders", coffees | {"phoneNumber": f"010{len(numbers):08}"}))
+        calls = {int(call["aggregate"].split("/")[1]): call for call in failing_calls(second, len(numbers))}
+        [service] = third.get("/actuator/calls").json()["services"]
+        assert (service["name"], service["waiting"]) == ("stripe", len(numbers))
+
+        refused = tmp_path / "response.json"
+        refused.write_text(json.dumps({"error": {"type": "invalid_request_error", "message": "No."}}))
+        resolved = list({n % 3: n for n in numbers}.values())[:2]
+        for number, node in zip(resolved, (second, third)):
+            operate(node, "calls", "resolve", calls[number]["id"], "--status", 400, "--body-file", refused)
+            wait_until(lambda: first.get(f"/orders/{number}").json()["status"] == "PaymentFailed", what="the result")
+
+        sandbox.faults()
+        operate(third, "calls", "retry")
+        for number in set(numbers) - set(resolved):
+            payment_url(first, number)
+        assert len(sandbox.payments()) == len(numbers) - len(resolved)
+    finally:
+        cluster.end()
+
+
+def test_every_node_of_a_cluster_names_the_key_that_it_lacks(tmp_path):
+    cluster = Cluster(tmp_path, SYSTEM, settings={"payment.provider": "stripe"})
+    try:
+        for node in cluster.start().nodes.values():
+            wait_until(node.is_ready_or_dead, 30, "readiness")
+            assert "stripe.apiKeyFile" in operate(node, "health")
+    finally:
+        cluster.end()
+
+
+def test_an_operator_resumes_calls_that_a_restore_has_paused(paying_node, sandbox, tmp_path):
+    before = paying_node("stripe")
+    operate(before, "backup", tmp_path / "backup")
+    before.stop()
+    assert run("restore", tmp_path / "backup", "--data", tmp_path / "restored" / "data", binary=CAFE).returncode == 0
+    sandbox.faults(fail=1)  # so the reconciliation does not resume them
+    node = paying_node("stripe", name="restored")
+    assert "stripe: calls are paused after a restore" in operate(node, "health")
+    operate(node, "calls", "resume")
+    wait_until(lambda: node.get("/actuator/calls").json()["services"][0]["state"] == "running", what="resumed calls")
+    assert "paused" not in operate(node, "health")

@@ -1,0 +1,152 @@
+"""Browsers that sign in by one-time links: docs/access.md."""
+
+import json
+import secrets
+
+import pytest
+
+from browser import Browser
+from cafe import SHOP, basket, won
+from cluster import Cluster, answered
+from crema import CAFE, embedded, id_of, run, wait_until
+from devices import DEVICES, owner_link, printed_links
+
+SYSTEM = "cafe"
+
+
+def use(browser, link):
+    return answered(lambda: browser.post("/session", json={"link": link.split("#")[-1]}))
+
+
+def joined(node, link):
+    browser = Browser(node.base)
+    answer = use(browser, link)
+    assert answer.status_code == 200, answer.text
+    return browser
+
+
+def change(browser, method, path, **options):
+    headers = {"Idempotency-Key": secrets.token_hex(8)}
+    return wait_until(lambda: [a] if (a := browser.request(method, path, headers=headers, **options)).status_code < 503 else None, 60)[0]
+
+
+def link_for(owner, role="barista"):
+    key = secrets.token_hex(16)
+    answer = change(owner, "POST", "/devices", json={"name": "Tablet", "role": role, "key": key})
+    assert answer.status_code == 201, answer.text
+    return f"{id_of(answer.headers['Location'])}.{key}"
+
+
+def revoke(owner, link):
+    assert change(owner, "DELETE", "/devices/" + link.split(".")[0]).status_code == 204
+
+
+def statuses(owner):
+    return [row["status"] for row in embedded(answered(lambda: owner.get("/devices")), "devices")]
+
+
+def follow_drinks(browser, node):
+    stream = answered(lambda: browser.get(node.base + "/events?context=drink&follow=true&from=end", stream=True))
+    assert stream.status_code == 200
+    return stream.iter_lines(chunk_size=1)
+
+
+def test_a_link_works_once_for_its_role_and_no_key_is_stored(make_node):
+    node = make_node(DEVICES)
+    assert node.get("/orders").status_code == 401
+    owner = joined(node, owner_link(node))
+    link = link_for(owner)
+    assert node.get("/drinks", headers={"Cookie": f"crema-session=device.{link}"}).status_code == 401
+    tablet = Browser(node.base)
+    assert use(owner, link).status_code == 409
+    assert tablet.post("/session", json={"link": link}, headers={"Origin": "https://evil.example"}).status_code == 403
+    assert use(tablet, link).headers["Set-Cookie"].endswith("Secure; HttpOnly; SameSite=Strict; Max-Age=34560000")
+    for wrong in (link, owner_link(node), "", "999." + "0" * 32, tablet.cookie().removeprefix("device.")):
+        assert use(Browser(node.base), wrong).status_code == 401
+    assert node.get("/drinks", headers={"Cookie": f"crema-session=device.{link}"}).status_code == 401
+    assert [tablet.get(path).status_code for path in ("/drinks", "/devices", "/actuator/settings")] == [200, 403, 403]
+    assert tablet.get("/drinks", headers={"Cookie": ""}).status_code == 401  # on the same connection
+    assert tablet.post("/devices", json={"name": "Mine", "role": "manager", "key": "0" * 32}).status_code == 403
+    assert owner.post("/devices", json={"name": "Weak", "role": "manager", "key": "1234"}).json()["field"] == "key"
+    examples = owner.get("/openapi.json").json()["paths"]["/devices"]["post"]["requestBody"]["content"]["application/json"]["examples"]
+    assert "published example" in owner.post("/devices", json=examples["invite_device"]["value"]).json()["detail"]
+    assert owner.post("/shops", json=SHOP, headers={"Crema-Page": None}).status_code == 403
+
+    node.restart()
+    assert tablet.who()["roles"] == ["barista"]
+    cookie = tablet.cookie()
+    assert tablet.request("DELETE", "/session").status_code == 204
+    assert node.get("/drinks", headers={"Cookie": f"crema-session={cookie}"}).status_code == 401
+    node.stop()
+    assert len(printed_links(node)) == 1
+    stored = b"".join(file.read_bytes() for file in node.data.rglob("*") if file.is_file())
+    assert not [text for text in (link, cookie, owner.cookie(), owner_link(node)) if text.split(".")[-1].encode() in stored]
+
+
+def test_a_revocation_ends_streams_and_is_audited(make_node):
+    node = make_node(DEVICES)
+    owner = joined(node, owner_link(node))
+    tablet = joined(node, link := link_for(owner))
+    assert owner.post("/shops", json=SHOP).ok and owner.post("/products", json={"productName": "coffee", "price": won(500)}).ok
+    lines = follow_drinks(tablet, node)
+    assert owner.post("/orders", json=basket(paymentMethod="Cash")).ok
+    assert b"DrinkOrdered" in next(lines)
+    revoke(owner, link)
+    assert owner.post("/orders", json=basket(paymentMethod="Cash")).ok
+    assert next(lines, None) is None
+    assert tablet.get("/drinks").status_code == 401
+    node.stop()
+    audit = [json.loads(line) for line in (node.data / "logs" / "audit.log").read_text().splitlines()]
+    assert sorted((line["who"], line["method"], line["target"]) for line in audit if line["status"] < 300) == [
+        ("device 1 (Owner)", "DELETE", "/devices/2"), ("device 1 (Owner)", "POST", "/devices"), ("device 1 (Owner)", "POST", "/session"),
+        ("device 2 (Tablet)", "POST", "/session")]
+
+
+def test_an_owner_who_has_lost_every_device_gets_back_in(make_node):
+    node = make_node(DEVICES)
+    joined(node, owner_link(node))
+    node.settings["security.ownerLink"] = "true"
+    assert statuses(joined(node.restart(), owner_link(node, 1))) == ["Active", "Active"]
+
+
+def test_a_restore_brings_no_revoked_device_back(make_node, tmp_path):
+    node = make_node(DEVICES)
+    owner = joined(node, owner_link(node))
+    tablet, unused = joined(node, link := link_for(owner)), link_for(owner)
+    assert node.post("/actuator/backup", json={"directory": str(tmp_path / "backup")}, headers=node.as_manager).ok
+    revoke(owner, link)
+    revoke(owner, unused)
+    node.stop()
+    node.data = tmp_path / "restored"
+    assert run("restore", tmp_path / "backup", "--data", node.data, binary=CAFE).returncode == 0
+    node.start()
+    assert tablet.get("/drinks").status_code == use(tablet, unused).status_code == 401
+    assert use(owner, owner_link(node, 1)).ok
+    wait_until(lambda: statuses(owner).count("Active") == 1)
+
+
+def test_devices_need_the_setting_and_the_declaration(make_node, tmp_path):
+    assert make_node().post("/devices", json={"name": "Early", "role": "manager", "key": "0" * 32}).status_code == 409
+    for system, why in (("hotel", "declares no devices"), ("--all", "instead of --all")):
+        refused = run("serve", system, "--data", tmp_path / system, "--listen", "127.0.0.1:0", "--set", "security.devices=true")
+        assert refused.returncode != 0 and why in refused.stderr
+
+
+@pytest.mark.parametrize("copies", [3, 1])
+def test_every_node_knows_a_device_and_its_revocation(tmp_path, copies):
+    cluster = Cluster(tmp_path, SYSTEM, settings={**DEVICES, "cluster.shards": 3, "cluster.replicas": copies})
+    try:
+        nodes = list(cluster.start().nodes.values())
+        links = [owner_link(node) for node in nodes]
+        owner = joined(nodes[1], links[0])
+        wait_until(lambda: statuses(owner) == ["Active"], 60, "the links of the other nodes are revoked")
+        tablet = joined(nodes[0], link := link_for(owner))
+        if copies == 3:
+            nodes.pop(0).kill9()
+        streams = [follow_drinks(tablet, node) for node in nodes]
+        revoke(owner, link)
+        for node, lines in zip(nodes, streams):
+            assert answered(lambda: tablet.get(node.base + "/drinks", headers={"Crema-Read": "local"})).status_code == 401
+            assert next(lines, None) is None
+    finally:
+        cluster.end()

@@ -1,0 +1,99 @@
+"""Guests on real connections: their orders, their streams, and their limits behind a proxy."""
+
+import json
+import secrets
+
+import pytest
+
+from cafe import SHOP, open_cafe, sell
+from cluster import Cluster, answered
+from crema import drink_of, id_of, set_status, wait_until
+from people import People
+
+SYSTEM = "cafe"
+
+
+def guest(address="192.0.2.1"):
+    return {"Crema-Guest-Key": secrets.token_hex(16), "X-Forwarded-For": address}
+
+
+@pytest.fixture
+def serve(make_node, tmp_path):
+    """A node with tokens and one order, whose page all guests may read. Requests without a guest's key are a manager's."""
+    def start(settings):
+        people, permissions = People(tmp_path), tmp_path / "permissions.json"
+        permissions.write_text(json.dumps({name: [{"role": "anonymous", "may": ["read"]}] for name in ("mypages", "products")}))
+        node = make_node({**people.settings, "security.permissionsFile": permissions, **settings})
+        node.session.headers["Authorization"] = "Bearer " + people.token("manager")
+        drink_of(node, sell(node, open_cafe(node)))
+        wait_until(lambda: node.get("/mypages/1").json().get("receipts"))
+        return node
+
+    return start
+
+
+def test_a_guest_follows_the_row_of_a_view_and_her_key_is_not_logged(serve):
+    node, hers = serve({"log.level": "debug", "http.sseHeartbeatMs": 600000}), guest()
+    rows = map(json.loads, node.lines("/mypages/1/events?follow=true", headers={**hers, "Authorization": None}))
+    assert next(rows)["status"] == "Ordered"
+    assert set_status(node, f"/drinks/{drink_of(node, 1)}", "Receipted").ok
+    assert next(rows)["status"] == "Receipted"
+    for path in ("/orders", "/events?context=menu&group=mine"):
+        assert node.get(path, headers=hers).status_code == 403
+    assert {"guest": []} in node.get("/openapi.json").json()["paths"]["/mypages/{id}/events"]["get"]["security"]
+    node.stop()
+    logged = "".join(file.read_text() for file in (node.output, *(node.data / "logs").iterdir()))
+    assert '"who":"anonymous"' in logged and hers["Crema-Guest-Key"] not in logged
+
+
+@pytest.mark.parametrize("proxy, expected", [("127.0.0.1", [200, 200, 429, 200, 503, 200]), ("10.0.0.1", [200, 200, 429, 429, 429, 200])])
+def test_streams_count_by_address_and_leave_room_for_staff(serve, proxy, expected):
+    node = serve({"security.guestInFlightMax": 2, "http.eventStreamsMax": 4, "http.trustedProxies": proxy})
+    senders = [guest(), guest(), guest(), guest("192.0.2.2"), guest("192.0.2.3"), {}]
+    streams = [node.get("/mypages/1/events?follow=true", headers=headers, stream=True) for headers in senders]
+    assert [stream.status_code for stream in streams] == expected
+
+
+@pytest.mark.parametrize("has_tokens", [True, False])
+def test_a_guest_orders_and_sees_only_her_order(make_node, tmp_path, has_tokens):
+    people = People(tmp_path)
+    node = make_node({**(people.settings if has_tokens else {}), "http.trustedProxies": "127.0.0.1", "guests.unpaidPerAddressMax": 1})
+    node.session.headers["Authorization"] = "Bearer " + people.token("manager")
+    hers, his, basket = guest(), guest(), open_cafe(node)
+    assert node.get("/products", headers=hers).ok
+    for of_staff in ({"paymentMethod": "Cash"}, {"phoneNumber": "01012345678"}):
+        assert node.post("/orders", json=basket | of_staff, headers=hers).status_code == 422, of_staff
+
+    once = {"Idempotency-Key": "once"}
+    number = id_of(node.post("/orders", json=basket, headers=hers | once).headers["Location"])
+    again = node.post("/orders", json=basket, headers=hers | once | {"X-Forwarded-For": "192.0.2.9"})
+    assert (id_of(again.headers["Location"]), again.headers["Idempotency-Replayed"]) == (number, "true")
+    assert node.post("/orders", json=basket, headers=his | once).status_code == 409
+    assert node.post("/orders", json=basket, headers=guest("192.0.2.2")).status_code == 201
+
+    wait_until(lambda: node.get(f"/mypages/{number}").ok)
+    for path in (f"/{collection}/{number}{end}" for collection in ("orders", "mypages") for end in ("", "/events")):
+        assert [node.get(path, headers=who).status_code for who in (hers, his)] == [200, 404], path
+    for path in ("/orders/search/findByStatus?status=AwaitingPayment", "/drinks", "/receipts", "/events?context=order", f"/orders/{number}/trace"):
+        assert node.get(path, headers=hers).status_code == 403, path
+    assert node.post(f"/orders/{number}/pay", json={"paymentMethod": "Cash", "amt": basket["amt"]}, headers=hers).status_code == 403
+    assert [set_status(node, f"/orders/{number}", "OrderCanceled", headers=who).status_code for who in (his, hers)] == [404, 200]
+    assert node.post("/shops", json={**SHOP, "openingHours": []}).ok
+    assert node.post("/orders", json=basket | {"ignoreOpeningHours": True}, headers=guest("192.0.2.3")).status_code == 409
+
+
+def test_a_guest_is_known_to_nodes_without_a_copy_of_her_order(tmp_path):
+    cluster = Cluster(tmp_path, SYSTEM, settings={"cluster.shards": 3, "cluster.replicas": 1})
+    try:
+        nodes = list(cluster.start().nodes.values())
+        basket = open_cafe(nodes[0])
+        for node in nodes:
+            hers = guest()
+            number = id_of(answered(lambda: node.post("/orders", json=basket, headers=hers)).headers["Location"])
+            wait_until(lambda: node.get(f"/mypages/{number}", headers=hers).ok)
+            rows = map(json.loads, filter(None, node.lines(f"/mypages/{number}/events?follow=true", headers=hers)))
+            assert next(rows)["status"] == "AwaitingPayment"
+            assert [set_status(node, f"/orders/{number}", "OrderCanceled", headers=who).status_code for who in (guest(), hers)] == [404, 200]
+            assert any(row["status"] == "OrderCanceled" for row in rows)
+    finally:
+        cluster.end()

@@ -1,0 +1,106 @@
+"""Notifications by e-mail, against a third-party mail server (aiosmtpd)."""
+
+import email
+import email.policy
+import ssl
+
+import pytest
+from aiosmtpd.controller import Controller
+from aiosmtpd.smtp import AuthResult
+
+from cafe import basket, open_cafe, sell, sell_to_a_guest
+from certificates import make_certificate
+from crema import free_port, nothing_under_way, run, set_status, wait_until
+
+SYSTEM = "cafe"
+
+
+class Mailbox:
+    """`replies`: the SMTP replies to the next e-mails, which are recorded regardless."""
+
+    def __init__(self):
+        self.mails, self.replies = [], []
+
+    async def handle_RCPT(self, server, session, envelope, address, options):
+        envelope.rcpt_tos.append(address)
+        return "550 No such mailbox" if address.startswith("nobody") else "250 OK"
+
+    async def handle_DATA(self, server, session, envelope):
+        self.mails.append(email.message_from_bytes(envelope.content, policy=email.policy.strict))
+        return self.replies.pop(0) if self.replies else "250 OK"
+
+
+@pytest.fixture
+def post_office(make_node, request):
+    def start(settings=None, scheme="smtp", **options):
+        server = Controller(Mailbox(), hostname="127.0.0.1", port=free_port(), ready_timeout=30, **options)
+        server.start()
+        request.addfinalizer(server.stop)
+        node = make_node({"notify.adapter": "smtp", "notify.smtp.url": f"{scheme}://127.0.0.1:{server.port}",
+                          "notify.smtp.from": "cafe@example.com", "notify.retryMinMs": 20, **(settings or {})})
+        open_cafe(node)
+        return server.handler, node
+    return start
+
+
+def order(node, address, **more):
+    return node.post("/orders", json=basket(paymentMethod="Cash", email=address, **more))
+
+
+def logged(node, text):
+    wait_until(lambda: any(text in file.read_text() for file in (node.data / "logs").iterdir()), what=f"'{text}' in the log")
+
+
+def test_a_guest_gets_her_receipt_and_ready_in_her_language_and_nobody_reads_her_address(post_office):
+    box, node = post_office()
+    number = sell_to_a_guest(node, basket(), email="kim@example.com", language="ko")
+    for status in ("Receipted", "Made", "HandedOver"):
+        assert set_status(node, f"/drinks/{number}", status).ok
+    nothing_under_way(node)
+    wait_until(lambda: len(box.mails) >= 2, what="two e-mails")
+    assert sorted(mail["Subject"] for mail in box.mails) == ["#1 영수증입니다", "#1 음료가 준비되었습니다"]
+    for mail in box.mails:
+        assert (mail["To"], mail["From"]) == ("kim@example.com", "cafe@example.com") and mail["Date"].datetime
+        assert "coffee × 2: 1,000원" in mail.get_content()
+    assert not any("kim@" in node.get(path).text for path in ("/orders", "/drinks", "/events", "/orders/1/trace"))
+    sell(node, basket(), phoneNumber="01044445555")
+    logged(node, "01044445555")  # this customer gave no address
+
+
+def test_a_busy_server_gets_the_same_mail_again_and_an_unknown_mailbox_is_a_dead_letter(post_office):
+    box, node = post_office()
+    box.replies.append("451 Not now")
+    order(node, "kim@example.com")
+    wait_until(lambda: len(box.mails) == 2, what="a second try")
+    assert box.mails[0]["Message-ID"] == box.mails[1]["Message-ID"]
+    order(node, "nobody@example.com")
+    [letter] = wait_until(lambda: node.get("/actuator/deadletters").json(), what="a dead letter")
+    assert "550" in letter["error"]
+    for address in ("kim", "kim@", "Kim <kim@example.com>", "kim@example.com\n"):
+        assert order(node, address).json()["field"] == "email"
+
+
+@pytest.mark.parametrize("scheme", ["smtp", "smtps"])
+def test_it_signs_in_over_tls(post_office, tmp_path, scheme):
+    certificate, key = make_certificate(tmp_path)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(certificate, key)
+    signed_in = []
+    how = {"tls_context": tls, "require_starttls": True} if scheme == "smtp" else {"ssl_context": tls, "auth_require_tls": False}
+    box, node = post_office({"notify.smtp.caFile": certificate, "notify.smtp.user": "cafe", "notify.smtp.password": "beans"}, scheme,
+                            authenticator=lambda *told: signed_in.append(tuple(told[-1])) or AuthResult(success=True), **how)
+    order(node, "kim@example.com")
+    wait_until(lambda: box.mails, what="an e-mail")
+    assert signed_in == [(b"cafe", b"beans")]
+
+
+def test_a_server_without_tls_gets_nothing_where_tls_is_expected(post_office, tmp_path):
+    box, node = post_office({"notify.smtp.caFile": make_certificate(tmp_path)[0]})
+    order(node, "kim@example.com")
+    logged(node, "STARTTLS")
+    assert box.mails == []
+
+
+def test_the_start_says_what_is_missing(tmp_path):
+    refused = run("serve", "--data", tmp_path, "--set", "notify.adapter=smtp", "--set", "notify.smtp.url=smtp://localhost")
+    assert refused.returncode == 2 and "notify.smtp.from" in refused.stderr

@@ -1,0 +1,44 @@
+"""The café with a payment provider, as a client sees it (examples/cafe/docs/api.md)."""
+
+import pytest
+
+from cafe import WAIT, create, open_cafe
+from crema import books_balance, drink_of, id_of, mypages, set_status, total, wait_until
+from people import People
+from sandbox import PROVIDERS
+
+SYSTEM = "cafe"
+
+
+@pytest.mark.parametrize("provider", PROVIDERS)
+def test_an_order_is_paid_then_canceled_and_refunded(paying_node, sandbox, provider, phone):
+    node = paying_node(provider)
+    answer = node.post("/orders", json=open_cafe(node) | {"phoneNumber": phone}, headers=WAIT)
+    assert (answer.status_code, answer.json()["status"]) == (201, "AwaitingPayment")
+    number = id_of(answer.headers["Location"])
+    assert total(node, "receipts") == total(node, "drinks") == 0
+    sandbox.pay(answer.json()["paymentUrl"])
+    drink_of(node, number)
+    paid = node.get(f"/orders/{number}").json()
+    assert paid["status"] == "Ordered" and "paymentUrl" not in paid and "refund" not in paid
+    assert books_balance(node)["money"]["right"]["sum"] == 1000
+
+    assert set_status(node, f"/orders/{number}", "OrderCanceled").ok
+    wait_until(lambda: mypages(node, phone)[0].get("refund") == "Refunded", what="the refund")
+    assert (sandbox.ledger()["charges"], sandbox.ledger()["net"]) == (1, 0)
+    assert books_balance(node)["money"]["right"]["sum"] == 0
+
+
+def test_a_customer_sees_her_own_payment_page_and_no_checkout(paying_node, tmp_path, phone):
+    people = People(tmp_path)
+    node = paying_node("stripe", people.settings)
+    hers, his = ({"Authorization": "Bearer " + people.token("customer", phoneNumber=own)} for own in (phone, "01000000000"))
+    node.session.headers["Authorization"] = "Bearer " + people.token("manager")
+    number = create(node, "/orders", open_cafe(node) | {"phoneNumber": phone}, {**hers, **WAIT})
+    assert "paymentUrl" in node.get(f"/orders/{number}", headers=hers).json()
+    assert node.get(f"/orders/{number}", headers={**his, **WAIT}).status_code in (403, 404)
+    assert set_status(node, f"/orders/{number}", "OrderCanceled", headers=his).status_code in (403, 404)
+    assert node.get(f"/checkouts/{number}", headers=hers).status_code == 404
+    assert node.post(f"/checkouts/{number}/refund", json={}, headers=hers).status_code == 404
+    assert set_status(node, f"/orders/{number}", "Ordered", headers=hers).status_code in (403, 422)
+    assert node.get(f"/orders/{number}", headers=hers).json()["status"] == "AwaitingPayment"

@@ -1,0 +1,286 @@
+"""Three nodes with three shards take payments while nodes are killed and the provider misbehaves. A point-in-time restore follows.
+
+After each phase, all money charged at the provider belongs to exactly one valid order, or has been refunded.
+
+    pytest examples/cafe/tests/test_proof.py --orders 10000 -s
+"""
+
+import collections
+import concurrent.futures
+import datetime
+import random
+import threading
+import time
+
+import pytest
+import requests
+
+from cafe import Vouchers, won
+from cluster import Cluster, back_up
+from crema import CAFE, all_rows, books_balance, id_of, run, wait_until
+from paying_shop import quick
+from sandbox import PROVIDERS, Sandbox
+
+SYSTEM = "cafe"
+CUSTOMERS = 24
+EXPIRY_MS = 6000
+CALL_TIMEOUT_MS = 2000
+REPEATABLE_MS = 2000
+FAULTS = {
+    "loseAnswers": 0.08, "store500": 0.05, "fail": 0.02, "conflict": 0.02, "rateLimit": 0.02, "failRefunds": 0.05,
+    "dropWebhooks": 0.05, "duplicateWebhooks": 0.2, "shuffleWebhooksMs": 1000,
+    "lateMs": EXPIRY_MS, "confirmTimeMs": EXPIRY_MS,
+    "keyLifetimeMs": REPEATABLE_MS + CALL_TIMEOUT_MS,  # the shortest lifetime that covers a request sent at the last moment
+}
+# Customer behaviors, used in rotation. All but the last one pay.
+PLANS = ["pay"] * 9 + ["close the tab"] * 3 + ["cancel"] * 3 + ["cancel while paying", "refund a part", "decline first", "pay late", "walk away"]
+PART = 300
+DEADLINE_S = 120
+
+
+class Shop:
+    """The cluster behind a load balancer, and the responses that its customers received."""
+
+    def __init__(self, directory, sandbox, provider, vouchers=None):
+        settings = {**sandbox.settings(provider), **quick(provider), "cluster.shards": 3, "log.access": "false", "payment.pollMs": 1000,
+                    "payment.expiryMs": EXPIRY_MS, f"{provider}.bulkhead.callTimeoutMs": CALL_TIMEOUT_MS, f"{provider}.bulkhead.openMs": 500,
+                    f"{provider}.repeatableForMaxMs": REPEATABLE_MS}
+        self.sandbox, self.cluster = sandbox, Cluster(directory, SYSTEM, settings=settings)
+        self.nodes = list(self.cluster.nodes.values())
+        sandbox.send_webhooks_to(provider, *self.nodes)
+        self.vouchers = vouchers
+        self.amounts = {}  # of each acknowledged order
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.cluster.end()
+
+    def restore(self, backup, moment):
+        done = run("restore", backup, "--data", self.nodes[0].data, "--to", moment, binary=CAFE, timeout=300)
+        assert done.returncode == 0, done.stderr
+        del self.nodes[0].settings["cluster.join"]
+
+    def start(self):
+        for node in self.nodes:
+            node.launch()
+        self.cluster.wait_for_members(self.cluster.nodes, DEADLINE_S)
+        self.vouchers = self.vouchers or Vouchers(self.nodes[0])
+
+    def ask(self, method, path, **options):
+        """Sends the request to any node, until a response does not mean "try again"."""
+        def answered():
+            try:
+                answer = random.choice(self.nodes).request(method, path, **options)
+            except requests.RequestException:
+                return None
+            is_passing = answer.status_code in (503, 504) or answer.status_code == 409 and "Retry-After" in answer.headers
+            return None if is_passing or "Crema-Missing-Shards" in answer.headers else [answer]
+
+        return wait_until(answered, DEADLINE_S, f"an answer to {method} {path}", pause_s=0.05)[0]
+
+    def order_when(self, number, condition):
+        def found():
+            order = self.ask("GET", f"/orders/{number}", headers={"Prefer": "wait=5"}).json()
+            return (order["status"] != "AwaitingPayment" or condition(order)) and order
+
+        return wait_until(found, DEADLINE_S, f"order {number} goes on", pause_s=0.2)
+
+    def cancel(self, number):
+        answer = self.ask("PATCH", f"/orders/{number}", json={"status": "OrderCanceled"})
+        assert answer.status_code in (200, 409), answer.text
+
+    def choose(self, page, outcome, returns=True):
+        """Returns whether the payment page was still open."""
+        answer = self.sandbox.session.post(page, data={"outcome": outcome}, allow_redirects=False, timeout=DEADLINE_S)
+        if answer.is_redirect and returns:
+            try:
+                self.sandbox.session.get(answer.headers["Location"], allow_redirects=False, timeout=5)
+            except requests.RequestException:
+                pass  # that node is down
+        return answer.status_code != 409
+
+    def visit(self, customer, key):
+        """One order. Returns whether the customer's plan was carried out: the order may have ended before it could be paid."""
+        plan, amount = PLANS[customer % len(PLANS)], 1000 + customer
+        body = self.vouchers.basket(amount, phoneNumber=f"010{customer % 997:08}")
+        placed = self.ask("POST", "/orders", json=body, headers={"Idempotency-Key": key, "Prefer": "wait=5"})
+        assert placed.status_code == 201, placed.text
+        number = id_of(placed.headers["Location"])
+        assert self.amounts.setdefault(number, amount) == amount, f"order {number} was given out twice"
+        page = placed.json().get("paymentUrl") or self.order_when(number, lambda order: "paymentUrl" in order).get("paymentUrl")
+        if plan == "decline first" and page and self.choose(page, "decline") and "/pay/cs_" not in page:  # Toss needs a new page
+            page = self.order_when(number, lambda order: order.get("paymentUrl") not in (page, None)).get("paymentUrl")
+        if plan == "walk away":
+            return True
+        if not page or not self.choose(page, "late" if plan == "pay late" else "pay", returns=plan != "close the tab"):
+            return False
+        if plan in ("cancel while paying", "pay late"):
+            if plan == "cancel while paying":
+                self.cancel(number)
+            return True
+        if plan == "close the tab":
+            return True
+        if self.order_when(number, lambda order: False)["status"] != "Ordered":
+            return False
+        if plan == "cancel":
+            self.cancel(number)
+        elif plan == "refund a part":
+            refunded = self.ask("POST", f"/checkouts/{number}/refund", json={"amount": PART}, headers={"Idempotency-Key": f"{key}-part"})
+            assert refunded.ok, refunded.text
+        return True
+
+    def serve(self, customer):
+        assert any(self.visit(customer, f"{customer}-{attempt}") for attempt in range(20)), f"customer {customer} could not pay"
+
+    def rows(self, collection):
+        def read():
+            try:
+                return [dict(all_rows(self.nodes[0], collection))]
+            except KeyError:  # a 503 while a shard's leader changes
+                return None
+
+        return wait_until(read, DEADLINE_S, f"the list of {collection}")[0]
+
+    def come_to_rest(self):
+        """Waits until nothing is in flight. Retries failed refunds as a manager."""
+        def is_at_rest():
+            if self.sandbox.health()["pending"]:
+                return False
+            failed = self.ask("GET", "/checkouts/search/findByRefundStatus?refundStatus=Failed").json()["_embedded"]["checkouts"]
+            for checkout in failed:
+                self.ask("POST", f"/checkouts/{id_of(checkout['_links']['self']['href'])}/retry-refund", json={})
+            if failed or any(service["waiting"] for service in self.ask("GET", "/actuator/calls").json()["services"]):
+                return False
+            return not any(c["status"] in ("Opening", "Open", "Expiring") or c["refundStatus"] in ("Pending", "Failed") for c in self.rows("checkouts").values())
+
+        wait_until(is_at_rest, DEADLINE_S, "rest", pause_s=0.25)
+
+    def cancel_refunded_orders(self):
+        """Cancels the refunded orders whose cancellation was lost in a restore."""
+        checkouts = self.rows("checkouts")
+        for number, order in self.rows("orders").items():
+            if order["status"] == "Ordered" and checkouts[number]["refunded"] == order["amt"]["amount"]:
+                self.cancel(number)
+
+    def reconcile(self):
+        self.ask("POST", "/reconciliations", json={})
+        self.wait_for_reconciliation()
+
+    def wait_for_reconciliation(self):
+        def ended():
+            return [r["status"] for r in self.rows("reconciliations").values() if r["status"] != "Running"]
+
+        assert wait_until(ended, 5 * DEADLINE_S, "the end of the reconciliation", pause_s=0.1) == ["Completed"]
+
+
+def differences(shop):
+    """The differences between the sandbox's ledger and Crema, order by order."""
+    ledger = shop.sandbox.ledger()
+    unexplained = dict(ledger["references"])
+    orders, checkouts = shop.rows("orders"), shop.rows("checkouts")
+    drinks = {drink["orderId"] for drink in shop.rows("drinks").values() if drink["status"] != "DrinkCanceled"}
+    found, kept = [], 0
+    for number, checkout in checkouts.items():
+        theirs = unexplained.pop(checkout["reference"], {"charges": 0, "charged": 0, "refunded": 0, "net": 0})
+        order = orders.get(number, {})
+        stands = order.get("status") == "Ordered"
+        part = PART if stands and PLANS[(order["amt"]["amount"] - 1000) % len(PLANS)] == "refund a part" else 0
+        ours = {"charges": int(bool(checkout["paymentId"])), "charged": checkout["price"]["amount"] if checkout["paymentId"] else 0,
+                "refunded": checkout["refunded"], "net": order["amt"]["amount"] - part if stands else 0}
+        if theirs != ours or stands != (number in drinks):
+            found.append(f"order {number}: the provider has {theirs}, not {ours}; {order}; {checkout}")
+        kept += order["amt"]["amount"] if stands else 0
+    found += [f"order {number} has no checkout" for number in orders.keys() - checkouts.keys()]
+    found += [f"order {number} is lost or changed" for number, amount in shop.amounts.items() if orders.get(number, {}).get("amt") != won(amount)]
+    found += [f"{reference} belongs to no order: {theirs}" for reference, theirs in unexplained.items() if theirs["net"]]
+    if (sales := sum(receipt["amt"]["amount"] for receipt in shop.rows("receipts").values())) != kept:
+        found.append(f"sales are {sales}, and the orders that stand are worth {kept}")
+    return found
+
+
+def assert_agreement(shop, when):
+    shop.come_to_rest()
+    shop.reconcile()  # it finds the refunds that failed later, and whose webhooks were dropped
+    shop.come_to_rest()
+    books_balance(shop.nodes[0], DEADLINE_S)
+    found = differences(shop)
+    assert not found, f"{len(found)} differences {when}:\n" + "\n".join(found[:5])
+    assert shop.ask("GET", "/actuator/deadletters").json() == []
+    statuses = collections.Counter(order["status"] for order in shop.rows("orders").values())
+    print(f"{when}: {dict(statuses)}; the provider: {shop.sandbox.get('/sandbox/ledger?totals').json()}")
+    return statuses
+
+
+def serve_while_nodes_are_killed(shop, orders, rng):
+    """Serves customers until the provider has `orders` charges. Returns a time near the end of the load."""
+    kills, is_over, customers = 2 + orders // 500, threading.Event(), iter(range(10 * orders))
+
+    def serve():
+        while not is_over.is_set():
+            shop.serve(next(customers))
+
+    with concurrent.futures.ThreadPoolExecutor(min(CUSTOMERS, orders // 8)) as pool:
+        crowd = [pool.submit(serve) for _ in range(min(CUSTOMERS, orders // 8))]
+
+        def wait_for_charges(share):
+            def reached():
+                for one in crowd:
+                    assert not one.done(), one.result()
+                return shop.sandbox.get("/sandbox/ledger?totals").json()["charges"] >= share * orders
+
+            wait_until(reached, 2 * DEADLINE_S, f"{share:.0%} of the charges", pause_s=0.05)
+
+        try:
+            for kill in range(kills):
+                wait_for_charges((kill + 0.5) / (kills + 1))
+                node = rng.choice(shop.nodes)
+                node.kill9()
+                is_over.wait(rng.uniform(0, 1 if kill % 4 < 3 else FAULTS["keyLifetimeMs"] / 1000))  # the downtime; not a wait for a result
+                moment = datetime.datetime.now(datetime.UTC)
+                node.start()
+                shop.cluster.wait_for_members(shop.cluster.nodes, DEADLINE_S)
+            charges = shop.sandbox.get("/sandbox/ledger?totals").json()["charges"]
+            wait_for_charges(max(1, (charges + len(PLANS)) / orders))
+        finally:
+            is_over.set()
+    for one in crowd:
+        one.result()
+    print(f"{kills} nodes killed")
+    return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
+@pytest.mark.parametrize("provider", PROVIDERS)
+def test_the_ledger_and_the_books_agree_to_the_won(tmp_path, rng, request, provider):
+    orders, began = request.config.getoption("--orders"), time.monotonic()
+    with Sandbox(tmp_path / "sandbox", "--seed", rng.randrange(2**31)) as sandbox:
+        with Shop(tmp_path / "first", sandbox, provider) as shop:
+            shop.start()
+            sandbox.faults(**FAULTS)
+            moment = serve_while_nodes_are_killed(shop, orders, rng)
+            sandbox.faults(keyLifetimeMs=FAULTS["keyLifetimeMs"], lateMs=1000)
+            statuses = assert_agreement(shop, "after the faults")
+            assert statuses["Ordered"] > orders / 2 and statuses["OrderCanceled"] and statuses["Expired"]
+            back_up(shop.nodes[0], tmp_path / "backup")
+
+        with Shop(tmp_path / "restored", sandbox, provider, shop.vouchers) as shop:
+            shop.restore(tmp_path / "backup", moment)
+            shop.start()
+            shop.wait_for_reconciliation()
+            wait_until(lambda: all(s["state"] == "running" for s in shop.ask("GET", "/actuator/calls").json()["services"]), DEADLINE_S, "calls resume")
+            shop.serve(0)  # reuses the number of a lost order
+            shop.come_to_rest()
+            lost = shop.rows("unmatchedPayments")
+            assert lost, "the restore has lost no paid order"
+            for number, payment in lost.items():
+                if payment["status"] == "Unmatched":
+                    assert shop.ask("POST", f"/unmatchedPayments/{number}/refund", json={}).ok
+            wait_until(lambda: all(p["status"] == "Refunded" for p in shop.rows("unmatchedPayments").values()), DEADLINE_S, "their refunds", pause_s=0.2)
+            shop.cancel_refunded_orders()
+            assert_agreement(shop, f"after the restore, which lost {len(lost)} payments")
+
+        health = sandbox.health()
+        print(f"{time.monotonic() - began:.0f} s; the sandbox: {health}")
+        assert health["injected"].keys() >= {"loseAnswers", "store500", "duplicateWebhooks"}
+        assert health["forgottenKeys"] == 0, "a request was sent again after the provider had forgotten its key"

@@ -1,0 +1,149 @@
+"""The guarantees to customers and managers with each provider: the real binary against the sandbox."""
+
+import pytest
+
+from crema import all_rows, books_balance, by_order, drink_of, total, wait_until
+from paying_shop import PayingShop, quick
+from sandbox import PROVIDERS
+
+SYSTEM = "cafe"
+
+
+@pytest.fixture(params=PROVIDERS)
+def provider(request):
+    return request.param
+
+
+@pytest.fixture
+def open_shop(paying_node, sandbox, provider):
+    return lambda settings=None: PayingShop(paying_node(provider, {**quick(provider), **(settings or {})}), sandbox)
+
+
+def test_only_a_paid_order_makes_a_drink(open_shop, sandbox):
+    shop = open_shop({"payment.pollMs": 60_000})
+    number, page = shop.order(4500)
+    assert sandbox.pay(page, "back").status_code == 303
+    assert shop.node.get(f"/orders/{number}").json()["status"] == "AwaitingPayment"
+    assert by_order(shop.node, "drinks", number) == [] and shop.money(number) == (0, 0)
+
+    returned = sandbox.pay(page)
+    assert returned.status_code == 303 and returned.headers["Location"].startswith(shop.node.base + "/ui/")
+    assert "paymentUrl" not in shop.wait_for(f"/orders/{number}", status="Ordered")
+    drink_of(shop.node, number)
+    assert shop.money(number) == (4500, 0)
+    books_balance(shop.node)
+
+
+def test_a_closed_tab_and_lost_webhooks_lose_no_payment(open_shop, sandbox):
+    shop = open_shop()
+    sandbox.faults(dropWebhooks=1)
+    number, page = shop.order()
+    sandbox.pay(page, returns=False)
+    shop.wait_for(f"/orders/{number}", status="Ordered")
+    assert shop.money(number) == (1000, 0)
+
+
+def test_a_payment_waits_while_the_orders_are_stopped(open_shop, sandbox):
+    shop = open_shop()
+    number, page = shop.order()
+    shop.node.context("order").stop()
+    sandbox.pay(page)
+    shop.wait_for(f"/checkouts/{number}", status="Paid")
+    shop.node.context("order").start()
+    shop.wait_for(f"/orders/{number}", status="Ordered")
+    assert shop.money(number) == (1000, 0)
+
+
+def test_after_a_decline_the_customer_can_try_again(open_shop, sandbox):
+    shop = open_shop()
+    number, page = shop.order()
+    sandbox.pay(page, "decline")
+    again = wait_until(lambda: (payment := shop.at_provider(number))["status"] == "open" and payment["url"], what="an open page")
+    shop.wait_for(f"/orders/{number}", status="AwaitingPayment", paymentUrl=again)
+    sandbox.pay(again)
+    shop.wait_for(f"/orders/{number}", status="Ordered")
+    assert sandbox.ledger()["charges"] == 1
+
+
+def test_an_unpaid_order_expires_and_a_late_payment_is_given_back(open_shop, sandbox, provider):
+    # Toss's late payment is a slow confirmation. The order waits for that until its result is unknown.
+    shop = open_shop({"payment.expiryMs": 2500, "toss.repeatableForMaxMs": 1000, "toss.unknownAfterMs": 1000})
+    late, page = shop.order(2000)
+    sandbox.pay(page, "late")
+    unpaid, _ = shop.order()
+    shop.wait_for(f"/orders/{unpaid}", status="Expired")
+    shop.wait_for(f"/orders/{late}", status="Expired")
+    if provider == "stripe":  # Toss cannot close a page, but charges nothing without a confirmation
+        assert shop.at_provider(unpaid)["status"] == "expired"
+
+    sandbox.settle()
+    shop.wait_for(f"/orders/{late}", status="Expired", refund="Refunded")
+    assert shop.money(late) == (2000, 2000) and shop.money(unpaid) == (0, 0)
+    assert total(shop.node, "drinks") == 0
+    books_balance(shop.node)
+
+
+def test_a_refund_in_part_and_then_a_cancel_return_the_price_once(open_shop):
+    shop = open_shop()
+    number = shop.paid_order(3000)
+    assert shop.refund(number, amount=1000).ok
+    shop.wait_for(f"/checkouts/{number}", refunded=1000)
+    assert shop.money(number) == (3000, 1000)
+    assert shop.refund(number, amount=2001).status_code in (409, 422)
+
+    shop.cancel(number)
+    shop.wait_for(f"/orders/{number}", status="OrderCanceled", refund="Refunded")
+    assert [refund["amount"] for refund in shop.at_provider(number)["refunds"]] == [1000, 2000]
+    books_balance(shop.node)
+
+
+def test_a_refund_that_fails_stays_due_until_a_manager_retries_it(open_shop, sandbox, provider):
+    shop = open_shop()
+    number = shop.paid_order()
+    sandbox.faults(failRefunds=1)
+    shop.cancel(number)
+    if provider == "stripe":  # Toss refuses at once
+        shop.wait_for(f"/orders/{number}", refund="Refunded")
+        sandbox.settle()
+    shop.wait_for(f"/orders/{number}", refund="Failed")
+    assert shop.money(number) == (1000, 0)
+
+    sandbox.faults()
+    assert shop.node.post(f"/checkouts/{number}/retry-refund", json={}).ok
+    shop.wait_for(f"/orders/{number}", refund="Refunded")
+    assert shop.money(number) == (1000, 1000)
+    books_balance(shop.node)
+
+
+def test_an_amount_outside_the_providers_limits_is_refused_before_anything_is_recorded(open_shop, sandbox, provider):
+    shop = open_shop()
+    for amount in [99, 100_000_000] if provider == "stripe" else [99]:
+        refused = shop.node.post("/orders", json=shop.vouchers.basket(amount))
+        assert refused.status_code == 422 and "amt" in refused.text, refused.text
+    assert total(shop.node, "orders") == total(shop.node, "checkouts") == 0 and sandbox.payments() == []
+    for amount in (100, 99_999_999):
+        assert shop.money(shop.paid_order(amount)) == (amount, 0)
+
+
+def test_a_reconciliation_names_each_difference(open_shop, sandbox, provider):
+    shop = open_shop()
+    _, altered = shop.paid_order(), shop.paid_order()
+    shop.reconcile()
+    books_balance(shop.node)
+
+    removed = shop.paid_order()
+    sandbox.wait_until_idle()
+    sandbox.patch(f"/sandbox/payments/{shop.at_provider(altered)['id']}", json={"amount": 900})
+    sandbox.delete(f"/sandbox/payments/{shop.at_provider(removed)['id']}")
+    stranger = "999-" + "ab" * 16
+    sandbox.post("/sandbox/payments", json={"provider": provider, "reference": stranger, "amount": 7000, "metadata": {"crema_reference": stranger}})
+    shop.reconcile()
+
+    def differences():
+        books = {book["name"]: book for book in shop.node.get("/actuator/books").json()["books"]}
+        return books["provider-payments"].get("differences", [])
+
+    wait_until(lambda: len(differences()) == 2, what="two differences")
+    assert {difference["of"] for difference in differences()} == {f"checkout/{altered}", f"checkout/{removed}"}
+    [(_, unmatched)] = wait_until(lambda: all_rows(shop.node, "unmatchedPayments"), what="the unmatched payment")
+    assert (unmatched["reference"], unmatched["price"]["amount"]) == (stranger, 7000)
