@@ -175,14 +175,9 @@ void node::start() {
   guarded_ = std::make_unique<guarded_clock>(*given_.time, settings_.clock_jump_min, settings_.clock_settle);
   given_.time = guarded_.get();
   storage::prepare(*given_.store, *given_.system, settings_.partitions, random_source(settings_.seed).next(), settings_.place);
-  storage::keep_currency(*given_.store, settings_.currency);
+  storage::check_fixed_settings(*given_.store->read(), *given_.system);
+  storage::store_fixed_settings(*given_.store, given_.system->formats.settings);
   storage::begin_serving(*given_.store, *given_.system, settings_.system, given_.time->wall());
-  if (const auto country = storage::country_of(*given_.store->read());
-      country && given_.system->formats.parse && *country != given_.system->formats.country)
-    telemetry::log(telemetry::level::info, "shop.country has changed; all stored phone numbers are checked before the node becomes ready");
-  if (const auto old = storage::record_spellings(*given_.store, *given_.system); old > 0)
-    telemetry::log(telemetry::level::info, "phone numbers in other spellings were found; searches include them",
-                   {{"spellings", std::to_string(old)}});
   journal_ = std::make_unique<journal>(*given_.store, *given_.system, settings_, *given_.time, *given_.metrics);
   const auto give_up = [this](const std::string& why) {
     if (given_.on_failure) given_.on_failure(why);

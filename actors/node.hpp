@@ -29,8 +29,8 @@
 #include "core/ports/service_transport.hpp"
 #include "core/ports/system_facade.hpp"
 #include "core/ports/view_copy.hpp"
-#include "storage/faulty/commit_fault.hpp"
 #include "storage/journal/record.hpp"
+#include "storage/kv/faulty/commit_fault.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/shard_map.hpp"
 

@@ -95,8 +95,7 @@ struct runtime_settings {
   std::size_t books_open_max = 10000;                ///< differences tracked individually per book; the rest are grouped
   bool faults_enabled = false;                       ///< whether faults can be injected
   std::map<std::string, context_settings> contexts;  ///< by context name; absent: defaults
-  std::string currency;                              ///< the setting shop.currency, for the rules
-  std::string time_zone = "UTC";                     ///< the setting shop.timeZone, for schedules
+  std::string time_zone = "UTC";                     ///< the setting node.timeZone, for schedules
   system_settings system;                            ///< the system's own settings
   /// Makes given::random_token() and the keys of calls; thread-safe. Empty: they come from `seed`, which is right only for tests.
   std::function<std::string()> random_token;

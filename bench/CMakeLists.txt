@@ -13,7 +13,7 @@ crema_bench(bulk_load behaviors actors)
 
 # A crema binary for perf, which cannot unwind binaries linked by mold: their code has different offsets in the file and in memory. The flag
 # is passed as a library, so that it follows the default linker flag.
-crema_add_program(crema_profiled SOURCES ${PROJECT_SOURCE_DIR}/app/main.cpp)
+crema_add_program(crema_profiled SOURCES ${PROJECT_SOURCE_DIR}/app/main.cpp MODULES ${modules_of_crema})
 set_target_properties(crema_profiled PROPERTIES EXCLUDE_FROM_ALL ON)
 target_link_libraries(crema_profiled PRIVATE ${crema_parts} -fuse-ld=bfd)
 

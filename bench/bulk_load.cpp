@@ -110,11 +110,7 @@ class loader {
     if (is_year_) time_.begin_day(0);
     node_.start();
   }
-  // The phone numbers are canonical. Without their country, the first node to serve them would check every row before it is ready.
-  ~loader() {
-    node_.stop();
-    storage::record_country(*disk_, "KR");
-  }
+  ~loader() { node_.stop(); }
   loader(const loader&) = delete;
   loader& operator=(const loader&) = delete;
 

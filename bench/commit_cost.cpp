@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/lmdb/lmdb_store.hpp"
+#include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace {

@@ -4,9 +4,9 @@
 #include <stdexcept>
 #include <utility>
 
-#include "storage/directory/data_directory.hpp"
-#include "storage/directory/durable_file.hpp"
-#include "storage/logged/logged_store.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/logged/logged_store.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/write_set.hpp"

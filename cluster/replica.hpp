@@ -26,7 +26,7 @@
 #include <crema/time.hpp>
 #include "cluster/byte_layout.hpp"
 #include "cluster/consensus.hpp"
-#include "storage/logged/logged_store.hpp"
+#include "storage/kv/logged/logged_store.hpp"
 
 namespace crema::cluster {
 

@@ -9,6 +9,8 @@
 #include <numeric>
 #include <stdexcept>
 
+#include "config/text_formats.hpp"
+
 namespace crema::config {
 
 namespace {
@@ -89,6 +91,13 @@ declaration list(std::string_view form, declaration::predicate accepts) {
   return {.type = kind::list, .max = list_items_max, .form = std::string(form), .accepts = std::move(accepts)};
 }
 
+declaration http_url() { return text("an http:// or https:// URL", is_http_url); }
+
+declaration authenticating(declaration d) {
+  d.enables_authentication = true;
+  return d;
+}
+
 void registry::add(const std::string& name, declaration d, std::string_view meaning, setting by_default) {
   if (find(name) != nullptr) throw std::logic_error("the setting " + name + " is declared twice");
   if (!in_bounds(d, by_default)) throw std::logic_error("the default of the setting " + name + " must be " + bounds_text(d));
@@ -96,11 +105,6 @@ void registry::add(const std::string& name, declaration d, std::string_view mean
   d.meaning = meaning;
   d.default_value = std::move(by_default);
   all_.push_back(std::move(d));
-}
-
-void registry::add_choice(std::string_view name, const std::string& choice) {
-  for (auto& d : all_)
-    if (d.name == name && std::ranges::count(d.choices, choice) == 0) d.choices.push_back(choice);
 }
 
 void registry::mark_essential(const std::vector<std::string>& names) {

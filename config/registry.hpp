@@ -49,6 +49,7 @@ struct declaration {
   bool secret = false;             ///< never printed; `<name>File` names a file that holds it
   bool fixed_at_creation = false;  ///< cannot change after the data directory is created
   bool power_of_two = false;
+  bool enables_authentication = false;         ///< if it differs from its default
   bool essential = false;                      ///< listed first: most deployments need it
   std::vector<standard_variable> also_from{};  ///< the first one that is set applies; the file overrides it
 
@@ -58,6 +59,9 @@ struct declaration {
   }
 };
 
+inline constexpr std::int64_t kib = 1024, mib = 1024 * kib, gib = 1024 * mib, tib = 1024 * gib;
+inline constexpr std::int64_t second_ms = 1000, minute_ms = 60 * second_ms, hour_ms = 60 * minute_ms;
+
 // Value constraints. registry::add supplies the name, description and default.
 declaration boolean();
 declaration integer(std::int64_t min, std::int64_t max, std::string_view unit = {});
@@ -65,6 +69,9 @@ declaration decimal(std::int64_t min, std::int64_t max, std::string_view unit = 
 declaration text(std::string_view form = {}, declaration::predicate accepts = {});
 declaration list(std::string_view form = {}, declaration::predicate accepts = {});
 declaration secret();
+declaration http_url();
+/// Sets declaration::enables_authentication.
+declaration authenticating(declaration d);
 declaration choice_of(std::vector<std::string> choices);
 
 /// Validates a combination of settings. An error message must start with the name of the setting to change.
@@ -74,8 +81,6 @@ class registry {
  public:
   /// Throws std::logic_error if the name is a duplicate or the default is out of bounds.
   void add(const std::string& name, declaration d, std::string_view meaning, setting by_default);
-  /// Adds an allowed value to a setting of kind `choice`.
-  void add_choice(std::string_view name, const std::string& choice);
   /// Moves these settings to the front, in this order. Throws std::logic_error for an unknown name.
   void mark_essential(const std::vector<std::string>& names);
   void require(check c) { checks_.push_back(std::move(c)); }

@@ -1,6 +1,6 @@
-// Declares every setting: its name, target member, bounds and description. The member's initializer is the default. Tuning members that
-// are not bound here are constant in the program; only tests and benchmarks change them.
-// Setting names appear in operators' files, so they are FROZEN once released.
+// Declares the engine's settings. Each has its name, target member, bounds and description. The member's initializer is the default. Tuning
+// members that are not bound here are constant in the program; only tests and benchmarks change them. Setting names appear in operators'
+// files, so they are FROZEN once released.
 #include "config/settings.hpp"
 
 #include <algorithm>
@@ -15,11 +15,6 @@
 namespace crema::config {
 
 namespace {
-
-constexpr std::int64_t kib = 1024, mib = 1024 * kib, gib = 1024 * mib, tib = 1024 * gib;
-constexpr std::int64_t second_ms = 1000, minute_ms = 60 * second_ms, hour_ms = 60 * minute_ms;
-
-declaration http_url() { return text("an http:// or https:// URL", is_http_url); }
 
 void bind_data(const binder& bind, node_settings& s) {
   bind(s.runtime.partitions, "node.partitions", {.min = 1, .max = 1024, .fixed_at_creation = true, .power_of_two = true},
@@ -114,41 +109,6 @@ void bind_books(const binder& bind, actors::runtime_settings& s) {
        "reported as broken.");
 }
 
-void bind_notifications(const binder& bind, node_settings& s) {
-  const auto is_smtp_url = [](std::string_view url) { return url.empty() || url.starts_with("smtp://") || url.starts_with("smtps://"); };
-  const auto is_sender = [](std::string_view address) { return address.empty() || is_email_address(address); };
-  bind(s.notify_by, "notify.adapter", choice_of({"log", "webhook", "smtp"}),
-       "Delivery channel for notifications: the log, a JSON POST to notify.webhookUrl, e-mail through notify.smtp.url, or the named "
-       "external service. Systems without that service use the log.");
-  bind(s.webhook.url, "notify.webhookUrl", http_url(), "URL to which the webhook adapter posts notifications.");
-  bind(s.webhook.ca_file, "notify.webhookCaFile", text(),
-       "PEM file of CA certificates to trust for notify.webhookUrl, in addition to the system trust store.");
-  bind(s.webhook.keys, "notify.webhookSecret", secret(),
-       "Signing key in the Standard Webhooks format: whsec_ followed by Base64. To rotate keys, give two, separated by a comma; each "
-       "request then has both signatures. If unset, requests are not signed.");
-  bind(s.webhook.timeout, "notify.webhookTimeoutMs", integer(10, 10 * minute_ms, "ms"), "Timeout for one webhook request.");
-  bind(s.smtp.url, "notify.smtp.url", text("an smtp:// or smtps:// URL", is_smtp_url),
-       "URL of the mail server: smtps://mail.example.com, or smtp://mail.example.com:587 for STARTTLS. TLS is required unless the server "
-       "is on this machine.");
-  bind(s.smtp.from, "notify.smtp.from", text("an address such as cafe@example.com", is_sender), "Sender address of e-mails.");
-  bind(s.smtp.user, "notify.smtp.user", text(), "User name for the mail server. If empty, the node does not authenticate.");
-  bind(s.smtp.password, "notify.smtp.password", secret(), "Password for notify.smtp.user.");
-  bind(s.smtp.ca_file, "notify.smtp.caFile", text(),
-       "PEM file of CA certificates to trust for the mail server, in addition to the system trust store.");
-  bind(s.smtp.timeout, "notify.smtp.timeoutMs", integer(10, 10 * minute_ms, "ms"), "Timeout for sending one e-mail.");
-  bind(s.runtime.notify_retry_min, "notify.retryMinMs", integer(1, hour_ms, "ms"),
-       "Initial delay before a failed delivery is retried. The delay doubles with each failure.");
-  bind(s.runtime.notify_retry_max, "notify.retryMaxMs", integer(1, 24 * hour_ms, "ms"),
-       "Maximum delay between delivery attempts, unless the receiver requests a longer one (Retry-After).");
-  bind(s.runtime.notify_tries_max, "notify.attemptsMax", integer(1, 1000000),
-       "Number of failed attempts after which a notification becomes a dead letter. A permanent rejection is not retried.");
-  bind(s.runtime.notify_age_max, "notify.ageMaxMs", integer(second_ms, 30 * (24 * hour_ms), "ms"),
-       "Age after which a notification becomes a dead letter at its next failed attempt.");
-  bind(s.runtime.notify_concurrent_max, "notify.maxConcurrent", integer(1, 1000),
-       "Maximum number of concurrent deliveries per context. Receivers that failed before use at most half of them.");
-  bind.require_ordered("notify.retryMinMs", "notify.retryMaxMs");
-}
-
 void bind_traces(const binder& bind, node_settings& s) {
   bind(s.traces.spans_max, "trace.bufferSpans", integer(0, 10000000),
        "Number of recent spans kept in memory for /actuator/traces. As many spans about failures are kept in addition.");
@@ -156,17 +116,6 @@ void bind_traces(const binder& bind, node_settings& s) {
        "Percentage of requests to sample. The sampling decision in a traceparent header takes precedence.");
   bind(s.http.trace_samples_per_s, "trace.samplesPerSecond", integer(0, 10000000),
        "Maximum number of requests per second that trace.samplePercent samples. 0 disables the limit.");
-  bind(s.otlp.url, "trace.otlp.url",
-       http_url().also_by({{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", ""}, {"OTEL_EXPORTER_OTLP_ENDPOINT", "/v1/traces"}}),
-       "OTLP/HTTP endpoint for spans, such as http://127.0.0.1:4318/v1/traces. If empty, spans are not exported.");
-  bind(s.otlp.service_name, "trace.serviceName", text().also_by({{"OTEL_SERVICE_NAME", ""}}),
-       "The service.name of exported spans. If empty, it is taken from trace.resourceAttributes and defaults to crema.");
-  bind(s.otlp.resource_attributes, "trace.resourceAttributes", list("key=value", is_assignment).also_by({{"OTEL_RESOURCE_ATTRIBUTES", ""}}),
-       "Additional resource attributes of exported spans. Values are percent-encoded.");
-  bind(s.otlp.ca_file, "trace.otlp.caFile", text(),
-       "PEM file of CA certificates to trust for trace.otlp.url, in addition to the system trust store.");
-  bind(s.otlp.interval, "trace.otlp.intervalMs", integer(10, hour_ms, "ms"), "Interval between span exports.");
-  bind(s.otlp.timeout, "trace.otlp.timeoutMs", integer(10, 10 * minute_ms, "ms"), "Timeout for one export request.");
   bind(s.traces.slow, "trace.slowMs", integer(0, hour_ms, "ms"),
        "Minimum duration of spans that are kept even if their request is not sampled. 0 disables this rule. Failed spans are always kept.");
 }
@@ -245,7 +194,7 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.compress_bytes_min, "http.compressBytesMin", integer(0, gib, "bytes"),
        "Minimum size of responses to compress (zstd or gzip, according to Accept-Encoding). Event streams are never compressed. 0 disables "
        "compression.");
-  bind(s.cors_origins, "http.corsOrigins", list("origins (https://shop.example) or *", is_origin),
+  bind(s.cors_origins, "http.corsOrigins", list("origins (https://app.example) or *", is_origin),
        "Origins allowed to make cross-origin requests (CORS). * allows any origin, without credentials. If empty, none are allowed.");
   bind(s.cors_credentials, "http.corsCredentials", boolean(),
        "Allows cookies and client certificates in cross-origin requests. Cannot be combined with the origin *.");
@@ -262,10 +211,10 @@ void bind_http(const binder& bind, http::server_settings& s) {
        "rejected (429). 0 disables the limit.");
   bind(s.event_heartbeat_ms, "http.sseHeartbeatMs", integer(100, 10 * minute_ms, "ms"),
        "Interval between heartbeats on an idle event stream. A heartbeat is a comment in SSE and an empty line in NDJSON.");
-  bind(s.tokens.keys_file, "security.keysFile", text(),
+  bind(s.tokens.keys_file, "security.keysFile", authenticating(text()),
        "JSON Web Key Set file with the token issuer's public keys. Enables authentication. Reloaded on SIGHUP. Without any authentication, "
        "every client that can connect has full access, except to management endpoints.");
-  bind(s.tokens.keys_url, "security.keysUrl", http_url(),
+  bind(s.tokens.keys_url, "security.keysUrl", authenticating(http_url()),
        "URL of the issuer's JSON Web Key Set (jwks_uri), as an alternative to security.keysFile. The last fetched keys stay in use while "
        "the URL is unavailable.");
   bind(s.tokens.keys_every, "security.keysRefreshSeconds", integer(1, 86400, "s"), "Interval at which security.keysUrl is fetched.");
@@ -278,7 +227,7 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.sign_in.client_secret, "security.clientSecret", secret(),
        "Client secret for security.clientId. Omit it if the issuer requires none.");
   bind(s.sign_in.scopes, "security.scopes", text(), "OAuth scopes to request, separated by spaces, such as 'openid profile'.");
-  bind(s.machines_file, "security.machinesFile", text(),
+  bind(s.machines_file, "security.machinesFile", authenticating(text()),
        with_program_name(
            "File that lists the clients with an API key or a client certificate. It is written by 'crema key' and reloaded on SIGHUP."));
   bind(s.permissions_file, "security.permissionsFile", text(),
@@ -287,17 +236,6 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.role_limits, "security.rateLimits", list("roles with a number above 0 (customer=5)", is_rate_of_role),
        "Maximum requests per second for each user, by role, such as customer=5,barista=100. The highest limit among a user's roles "
        "applies. Users without a listed role are not limited. http.rateLimitBurst also applies.");
-  bind(s.guest_requests_per_s, "security.guestRatePerSecond", integer(0, 1000000),
-       "Maximum requests per second from all guests at one address, with bursts of ten times as many. Excess requests are rejected (429). "
-       "0 disables the limit.");
-  bind(s.guest_open_max, "security.guestInFlightMax", integer(0, 1000000),
-       "Maximum number of concurrent requests and event streams from all guests at one address. Further requests are rejected (429). 0 "
-       "disables the limit.");
-  bind(s.devices, "security.devices", boolean(),
-       "Enables browser sign-in with one-time links. Only guests then have access without signing in. Until a manager has a device, the "
-       "node prints a manager's sign-in link at every startup.");
-  bind(s.owner_link, "security.ownerLink", boolean(),
-       "Always prints a manager's sign-in link at startup. Use it to recover access after losing all devices, then remove it.");
   bind(s.insecure, "security.insecure", boolean(),
        "Allows listening on a non-loopback address without authentication or TLS. Use it only behind a proxy that provides both.");
   bind(s.management_token, "http.managementToken", secret(),
@@ -316,37 +254,6 @@ void bind_feed(const binder& bind, feed::feed_settings& s) {
        "Time after which an unacknowledged batch from GET /events?group= is redelivered.");
   bind(s.groups_max, "feed.groupsMax", integer(1, 100000),
        "Maximum number of consumer groups. Further groups are rejected (409 or POLICY_VIOLATION).");
-  bind(s.aliases, "kafka.aliases", list("NAME=TOPIC", is_assignment),
-       "Additional topic names, such as orders=shop.order. The suffix /1, /2, /4 or /16 sets the alias's number of partitions per shard "
-       "(default 8).");
-  bind(s.members_max, "kafka.membersMax", integer(1, 1000),
-       "Maximum number of members per consumer group. Further members are rejected (GROUP_MAX_SIZE_REACHED).");
-  bind(s.member_bytes_max, "kafka.memberBytesMax", integer(kib, mib, "bytes"),
-       "Maximum total size of a member's names and subscriptions, and maximum size of its assignment. Larger ones are rejected "
-       "(POLICY_VIOLATION).");
-  bind(s.groups_bytes_max, "kafka.groupsBytesMax", integer(kib, 1024 * mib, "bytes"),
-       "Maximum memory for the members, assignments and offset metadata of all groups. Requests that need more are rejected "
-       "(POLICY_VIOLATION).");
-  bind(s.join_delay_ms, "kafka.joinDelayMs", integer(0, minute_ms, "ms"),
-       "Time that an empty group waits for more members before its first rebalance.");
-}
-
-void bind_kafka(const binder& bind, kafka::listener_settings& s) {
-  const auto is_address = [](std::string_view given) { return given.empty() || is_host_and_port(given); };
-  bind(s.listen, "kafka.listen", text("HOST:PORT", is_address),
-       "Address on which the node serves Kafka clients, such as 127.0.0.1:9092. It uses the same TLS settings, tokens and API keys as "
-       "HTTP. If empty, the listener is disabled.");
-  bind(s.advertise, "kafka.advertise", text("HOST:PORT", is_address),
-       "Address advertised to Kafka clients. If empty, kafka.listen is used.");
-  bind.choice(s.compressed_by, "kafka.compression",
-              {{"none", kafka::compression::none}, {"gzip", kafka::compression::gzip}, {"zstd", kafka::compression::zstd}},
-              "Compression of events sent to Kafka clients. Some clients need an additional library for zstd.");
-  bind(s.connections_max, "kafka.connectionsMax", integer(1, 100000),
-       "Maximum number of open Kafka connections. Further connections are closed immediately.");
-  bind(s.request_bytes_max, "kafka.requestBytesMax", integer(kib, 16 * mib, "bytes"),
-       "Maximum size of a Kafka request. A larger request closes the connection.");
-  bind(s.request_entries_max, "kafka.requestEntriesMax", integer(16, 100000),
-       "Maximum total number of topics, partitions, groups and members in a request. A larger request closes the connection.");
 }
 
 void bind_cluster(const binder& bind, cluster::node_settings& s) {
@@ -461,8 +368,6 @@ void bind_service(const binder& bind, const context_declaration& c, const std::s
   bind_bulkhead(bind, section, own.bulkhead);
 }
 
-bool takes_notifications(const context_declaration& c) { return c.service && c.service->call_of(type_of<notification>()) != nullptr; }
-
 // Only asks pass through a bulkhead, so its settings have no effect on other contexts.
 bool receives_asks(const system_declaration& system, const context_declaration& c) {
   return std::ranges::any_of(system.contexts, [&](const context_declaration& caller) {
@@ -497,38 +402,16 @@ std::optional<declaration> schedule_form(const system_declaration& system, const
   return std::nullopt;
 }
 
-void bind_postgresql(const binder& bind, outbound::postgresql_settings& s) {
-  bind(s.url, "postgresql.url", text("a postgresql:// URL", is_postgresql_url),
-       "PostgreSQL database to which all views and events are copied, such as postgresql://crema@db.example:5432/shop?sslmode=verify-full. "
-       "If empty, nothing is copied.");
-  bind(s.password, "postgresql.password", secret(), "Password for postgresql.url.");
-  bind(s.remembered_max, "postgresql.cachedRowsMax", integer(1, 1'000'000'000),
-       "Maximum number of rows per view that are cached in memory to avoid reading them before an update.");
-}
-
-void bind_shop(const binder& bind, node_settings& n) {
-  bind(n.time_zone, "shop.timeZone", text("an IANA time zone such as Asia/Seoul (requires the tzdata package)", is_time_zone),
-       "Time zone in which the shop's days and months begin, such as Asia/Seoul. A change does not move recorded sales to another month. "
+void bind_time_zone(const binder& bind, node_settings& n) {
+  bind(n.time_zone, "node.timeZone", text("an IANA time zone such as Asia/Seoul (requires the tzdata package)", is_time_zone),
+       "Time zone in which days and months begin, such as Asia/Seoul. A change does not move recorded events to another month. "
        "It must be the same on all nodes.");
-  bind.also(n.http.time_zone, "shop.timeZone");
-  bind(n.http.currency, "shop.currency", text("a current ISO 4217 currency code, such as KRW", is_currency),
-       "Currency of amounts, such as KRW. If empty, the web UI shows plain numbers. It cannot be changed once data has been recorded with "
-       "it.");
-  bind.also(n.runtime.currency, "shop.currency");
-  bind(n.country, "shop.country", text("an ISO 3166 country code, such as KR", is_country),
-       "Country assumed for phone numbers without a country code. Set it before the first order, and to the same value on all nodes. If "
-       "empty, phone numbers are not validated or normalized.");
+  bind.also(n.http.time_zone, "node.timeZone");
 }
 
 // Describes the first conflict between settings, if there is one.
 std::optional<std::string> contradiction_in(const values& v) {
   const auto has = [&](std::string_view name) { return !v.get_text(name).empty(); };
-  if (v.get_text("notify.adapter") == "webhook" && !has("notify.webhookUrl"))
-    return "notify.adapter is webhook, but notify.webhookUrl is not set";
-  for (const std::string needed : {"notify.smtp.url", "notify.smtp.from"})
-    if (v.get_text("notify.adapter") == "smtp" && !has(needed)) return "notify.adapter is smtp, but " + needed + " is not set";
-  if (has("notify.smtp.url") && !has("notify.smtp.from")) return "notify.smtp.url is set, but notify.smtp.from is not";
-
   const auto& origins = v.get_list("http.corsOrigins");
   if (v.get_bool("http.corsCredentials") && std::find(origins.begin(), origins.end(), "*") != origins.end())
     return "http.corsCredentials is true, and http.corsOrigins contains *: name the origins that may send credentials";
@@ -542,33 +425,12 @@ std::optional<std::string> contradiction_in(const values& v) {
     return "security.clientId is set, but security.issuer is not a URL: set it to the OpenID provider's https:// URL";
   if (has("security.clientId") && !has_keys)
     return "security.clientId is set, but neither security.keysUrl nor security.keysFile is: set one of them to verify tokens";
-  if (v.get_bool("security.ownerLink") && !v.get_bool("security.devices"))
-    return "security.ownerLink is true, but security.devices is not: set both";
-  const bool authenticates = has_keys || has("security.machinesFile") || v.get_bool("security.devices");
-  for (const std::string setting : {"http.listen", "kafka.listen"}) {
-    const auto& listen = v.get_text(setting);
-    if (listen.empty() || is_loopback(listen) || v.get_bool("security.insecure")) continue;
-    if (authenticates && has("http.certificateFile")) continue;
-    return setting + " is " + listen + ", which is not a loopback address, and " +
-           (authenticates ? "http.certificateFile" : "security.keysFile") +
-           " is not set: configure authentication and TLS (docs/access.md), or set security.insecure=true if a proxy provides both";
-  }
+  if (auto exposed = protected_listener("http.listen")(v)) return exposed;
 
-  const std::string advertised = has("kafka.advertise") ? "kafka.advertise" : "kafka.listen";
-  if (const auto& address = v.get_text(advertised); address.starts_with("0.0.0.0:") || address.starts_with("[::]:"))
-    return advertised + " is " + address + ", to which no client can connect: set kafka.advertise to the HOST:PORT that clients use";
-  if (has_password(v.get_text("postgresql.url")))
-    return "postgresql.url contains a password, which would be displayed: move the password to a file and set postgresql.passwordFile";
   if (!v.get_list("cluster.join").empty() && !has("cluster.node"))
     return "cluster.join is set, but cluster.node is not: name this node with --node";
   if (v.get_int("cluster.replicas") != 0 && v.get_int("cluster.shards") <= 1)
     return "cluster.replicas is set, but there is only one shard, so additional nodes would be idle: set cluster.shards to 2 or more";
-  // A CA file shows that the operator expects TLS, so plain HTTP is an error.
-  const std::pair<std::string, std::string> ca_files[] = {{"notify.webhookCaFile", "notify.webhookUrl"},
-                                                          {"trace.otlp.caFile", "trace.otlp.url"}};
-  for (const auto& [ca_file, url] : ca_files)
-    if (has(ca_file) && !v.get_text(url).starts_with("https://"))
-      return ca_file + " is set, but " + url + " is not an https:// URL; use https:// or remove the CA file setting";
   if (v.get_bool("faults.enabled") && !has("http.managementToken") && !is_loopback(v.get_text("http.listen")))
     return "faults.enabled is true, and http.listen is not a loopback address: set http.managementToken to restrict fault injection";
   return std::nullopt;
@@ -577,21 +439,18 @@ std::optional<std::string> contradiction_in(const values& v) {
 }  // namespace
 
 void bind_settings(const binder& bind, node_settings& n) {
-  bind_shop(bind, n);
+  bind_time_zone(bind, n);
   bind_data(bind, n);
   bind_journal(bind, n.runtime);
   bind_runtime(bind, n.runtime, n.http);
   bind.also(n.http.sum_rows_max, "runtime.sortRowsMax");
   bind_books(bind, n.runtime);
-  bind_notifications(bind, n);
-  bind_postgresql(bind, n.postgresql);
   bind_traces(bind, n);
   bind_log(bind, n.log);
   bind_faults(bind, n);
   bind_http(bind, n.http);
   bind_cluster(bind, n.cluster);
   bind_feed(bind, n.feed);
-  bind_kafka(bind, n.kafka);
 }
 
 void bind_system(const binder& bind, const system_declaration& system, const std::string& system_prefix, node_settings& n) {
@@ -612,7 +471,6 @@ void bind_system(const binder& bind, const system_declaration& system, const std
     }
     bind_slowness(bind, system_prefix + c.name, own);
   }
-  if (n.http.devices) s.system.emplace("security.devices", true);  // read by used_when of the device context
   for (const auto& declared : system.settings) {
     auto& value = s.system.emplace(declared.name, declared.default_value).first->second;
     if (auto form = schedule_form(system, declared.name))
@@ -632,15 +490,34 @@ node_settings settings_of(const values& v) {
 node_settings settings_of(const values& v, const system_declaration& system, const std::string& system_prefix) {
   auto n = settings_of(v);
   bind_system(binder(v), system, system_prefix, n);
-  if (const auto* const named = system.find_context(n.notify_by); named != nullptr && takes_notifications(*named)) {
-    n.runtime.notification_service = named->name;
-    n.runtime.system["notify.adapter"] = named->name;
-  }
-  for (const auto& c : system.contexts) {
-    if (!c.service || !c.service->check_settings || !c.is_used(n.runtime.system)) continue;
-    if (const auto wrong = c.service->check_settings(n.runtime.system); !wrong.empty()) throw config_error(system_prefix + wrong);
-  }
   return n;
+}
+
+void check_services(const system_declaration& system, const system_settings& settings, const std::string& system_prefix) {
+  for (const auto& c : system.contexts) {
+    if (!c.service || !c.service->check_settings || !c.is_used(settings)) continue;
+    if (const auto wrong = c.service->check_settings(settings); !wrong.empty()) throw config_error(system_prefix + wrong);
+  }
+}
+
+check protected_listener(std::string listen) {
+  return [listen = std::move(listen)](const values& v) -> std::optional<std::string> {
+    const auto& address = v.get_text(listen);
+    if (address.empty() || is_loopback(address) || v.get_bool("security.insecure")) return std::nullopt;
+    const bool authenticates = std::ranges::any_of(
+        v.declared().all(), [&](const auto& d) { return d.enables_authentication && v.get(d.name) != d.default_value; });
+    if (authenticates && !v.get_text("http.certificateFile").empty()) return std::nullopt;
+    return listen + " is " + address + ", which is not a loopback address, and " +
+           (authenticates ? "http.certificateFile" : "security.keysFile") +
+           " is not set: configure authentication and TLS (docs/access.md), or set security.insecure=true if a proxy provides both";
+  };
+}
+
+check ca_file_needs_https(std::string ca_file, std::string url) {
+  return [ca_file = std::move(ca_file), url = std::move(url)](const values& v) -> std::optional<std::string> {
+    if (v.get_text(ca_file).empty() || v.get_text(url).starts_with("https://")) return std::nullopt;
+    return ca_file + " is set, but " + url + " is not an https:// URL; use https:// or remove the CA file setting";
+  };
 }
 
 registry runtime_settings() {
@@ -648,7 +525,7 @@ registry runtime_settings() {
   node_settings defaults;
   bind_settings(binder(r), defaults);
   r.mark_essential({"data.directory", "http.listen", "http.certificateFile", "http.keyFile", "http.trustedProxies", "http.managementToken",
-                    "security.keysFile", "shop.timeZone", "log.level", "cluster.node", "cluster.listen", "cluster.join"});
+                    "security.keysFile", "node.timeZone", "log.level", "cluster.node", "cluster.listen", "cluster.join"});
   r.require(contradiction_in);
   return r;
 }
@@ -656,8 +533,6 @@ registry runtime_settings() {
 void add_system(registry& to, const system_declaration& system, const std::string& system_prefix) {
   node_settings defaults;
   bind_system(binder(to), system, system_prefix, defaults);
-  for (const auto& c : system.contexts)
-    if (takes_notifications(c)) to.add_choice("notify.adapter", c.name);
 }
 
 }  // namespace crema::config

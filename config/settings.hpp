@@ -21,7 +21,6 @@
 #include "base/telemetry/trace.hpp"
 #include "cluster/settings.hpp"
 #include "config/registry.hpp"
-#include "feed/kafka/settings.hpp"
 #include "feed/settings.hpp"
 #include "http/settings.hpp"
 #include "storage/node_store.hpp"
@@ -66,6 +65,9 @@ class binder {
     if (setting_of(member, d) != d.default_value) throw std::logic_error("two members that " + name + " fills have different defaults");
   }
 
+  void require(check c) const {
+    if (registry_ != nullptr) registry_->require(std::move(c));
+  }
   void require_ordered(const std::string& lower, const std::string& upper) const {
     if (registry_ != nullptr) registry_->require_ordered(lower, upper);
   }
@@ -116,32 +118,27 @@ class binder {
 struct node_settings {
   std::string data_directory = "./data";
   std::string time_zone = "UTC";
-  std::string country = "KR";
   storage::node_store_options store;
   actors::runtime_settings runtime;
-  std::string notify_by = "log";
   std::map<std::string, outbound::endpoint_settings> endpoints;  ///< by the service's name
-  outbound::webhook_settings webhook;
-  outbound::smtp_settings smtp;
   telemetry::trace_settings traces;
-  outbound::otlp_settings otlp;
-  outbound::postgresql_settings postgresql;
   telemetry::log_settings log;
   http::server_settings http;
   cluster::node_settings cluster;
   feed::feed_settings feed;
-  kafka::listener_settings kafka;
-
-  bool posts_notifications() const { return notify_by == "webhook" || sends_mail(); }
-  /// If the adapter is an external service, e-mail is used for notifications without `to`.
-  bool sends_mail() const { return notify_by != "log" && notify_by != "webhook" && !smtp.url.empty(); }
 };
 
 /// Returns the settings that all systems of a process share.
 node_settings settings_of(const values& v);
 /// Also fills `runtime.contexts`, `runtime.system` and `endpoints` for one system, given its system prefix.
-/// Throws config_error if an enabled service rejects the settings.
 node_settings settings_of(const values& v, const system_declaration& system, const std::string& system_prefix = {});
+/// Throws config_error if an external service that is in use rejects the system's settings.
+void check_services(const system_declaration& system, const system_settings& settings, const std::string& system_prefix = {});
+
+/// Requires authentication and TLS if other machines can reach the address in the setting `listen`.
+check protected_listener(std::string listen);
+/// A CA file shows that the operator expects TLS, so the setting `url` must not name plain HTTP.
+check ca_file_needs_https(std::string ca_file, std::string url);
 
 /// The bindings of the shared settings and of one system's settings, used both to declare and to fill them.
 void bind_settings(const binder& bind, node_settings& n);

@@ -1,4 +1,4 @@
-// The currencies in which a shop can sell: ISO 4217's list of current ones as of 2026, without funds, metals and the codes for tests and
+// The currencies of money: ISO 4217's list of current ones as of 2026, without funds, metals and the codes for tests and
 // for "no currency". The table is fixed, so that all nodes and pages take the same codes, whatever their libraries know.
 #pragma once
 

@@ -107,25 +107,12 @@ void check_action(const resource_declaration& r, const verb_declaration& v) {
   }
 }
 
-void check_create(const resource_declaration& r, const verb_declaration& v) {
-  const auto form = "on_create<" + std::string(v.command->name) + "> of '" + r.collection + "' ";
-  const auto& first = *std::ranges::find(r.verbs, verb::create, &verb_declaration::on);
-  if (!first.member.empty()) mistake(form + "names a member; declare the plain form before it");
-  if (&v == &first) return;
-  for (const auto* other = &first; other != &v; ++other)
-    if (other->on == verb::create && (other->member == v.member || other->command->find(v.member) != nullptr))
-      mistake(form + "cannot be distinguished from '" + std::string(other->command->name) + "'; name a member that only its command has");
-  if (const auto* const f = v.command->find(v.member); f == nullptr || f->hidden || !f->required)
-    mistake(form + "names '" + v.member + "', which its command does not require; name a field that has .mandatory()");
-}
-
 void check_resource(const resource_declaration& r, std::set<std::string>& collections) {
   if (!collections.insert(r.collection).second) mistake("two collections are called '" + r.collection + "'");
   if (r.row->find("id") != nullptr) mistake("a member of '" + r.collection + "' is called 'id', which is reserved for the row's number");
-  for (const auto& v : r.verbs) {
-    if (v.on == verb::create) check_create(r, v);
+  if (std::ranges::count(r.verbs, verb::create, &verb_declaration::on) > 1) mistake("'" + r.collection + "' has on_create twice; keep one");
+  for (const auto& v : r.verbs)
     if (v.on == verb::action) check_action(r, v);
-  }
   std::set<std::string> finders;
   for (const auto& f : r.finders) {
     if (!finders.insert(f.name).second) mistake("'" + r.collection + "' has two finders called '" + f.name + "'");
@@ -144,7 +131,7 @@ scalar sample_of(const field_spec& f, bool other) {
   switch (f.kind) {
     case field_kind::boolean: return other;
     case field_kind::decimal: return decimal{other ? 2 : 1};
-    case field_kind::text: return std::string_view(f.format == text_format::currency ? (other ? "USD" : "EUR") : (other ? "b" : "a"));
+    case field_kind::text: return std::string_view(f.format == &text_format::currency ? (other ? "USD" : "EUR") : (other ? "b" : "a"));
     case field_kind::literal: return static_cast<std::int64_t>(other ? f.literals.size() - 1 : 0);
     case field_kind::date: return std::int64_t{other ? 20210226 : 20210225};
     case field_kind::record:
@@ -160,7 +147,7 @@ void set_sample(const field_spec& f, void* object, bool other, std::size_t items
   if (!f.has_parts()) return f.set(object, sample_of(f, other));
   void* const parts = f.reset(object);
   if (f.kind == field_kind::record)
-    for (const auto& part : f.parts) set_sample(part, parts, other && part.format != text_format::currency, items);
+    for (const auto& part : f.parts) set_sample(part, parts, other && part.format != &text_format::currency, items);
   for (std::size_t i = 0; f.kind == field_kind::list && i < std::max(items, f.min_items); ++i)
     set_sample(f.parts.front(), f.append(parts), other, items);
 }
@@ -313,8 +300,8 @@ void check_books(const system_declaration& system) {
 
 std::optional<std::string> text_formats::canonicalized(const field_spec& f, const scalar& s) const {
   const auto* const text = std::get_if<std::string_view>(&s);
-  if (!parse || f.format == text_format::any || text == nullptr) return std::nullopt;
-  auto parsed = parse(f.format, *text);
+  if (f.format == nullptr || text == nullptr || !parsers.contains(f.format)) return std::nullopt;
+  auto parsed = parsers.at(f.format)(*text);
   return parsed && *parsed != *text ? std::optional(std::move(*parsed)) : std::nullopt;
 }
 
@@ -325,13 +312,13 @@ bool text_formats::same(const field_spec& f, const scalar& a, const scalar& b) c
 }
 
 result<value> text_formats::canonical(value command) const {
-  if (!parse) return command;
+  if (parsers.empty()) return command;
   std::optional<rejection> refused;
   replace_values(command, [&](const field_place& at, const scalar& sent) -> std::optional<replacement> {
     const auto* const text = std::get_if<std::string_view>(&sent);
     const bool is_of_money = at.outer != nullptr && at.outer->field.is_money;  // checked when it was read, or not sent
-    if (refused || text == nullptr || at.field.format == text_format::any || is_of_money) return std::nullopt;
-    auto parsed = parse(at.field.format, *text);
+    if (refused || text == nullptr || is_of_money || !parsers.contains(at.field.format)) return std::nullopt;
+    auto parsed = parsers.at(at.field.format)(*text);
     if (!parsed) refused = rejection::invalid(at.path(), "Field " + in_quotes(at.path()) + " must " + parsed.why().detail + ".");
     return parsed && *parsed != *text ? std::optional(replacement{std::move(*parsed)}) : std::nullopt;
   });
@@ -506,6 +493,15 @@ void system_declaration::identify() {
   give_free_ids(of_views);
 }
 
+std::vector<const text_format*> system_declaration::used_formats() const {
+  std::vector<const text_format*> used;
+  for (const auto* const type : all_types())
+    for_each_field(type->fields, [&](const field_spec& f) {
+      if (f.format != nullptr && std::ranges::count(used, f.format) == 0) used.push_back(f.format);
+    });
+  return used;
+}
+
 void system_declaration::check() const {
   std::set<std::string> names, collections;
   for (const auto& c : contexts) {
@@ -648,7 +644,7 @@ schedule_builder system_builder::add_schedule(schedule_declaration schedule, std
   if (schedule.has_calendar) {
     const auto it = "the schedule '" + schedule.name + "'";
     setting({schedule.cron_setting(), std::move(cron), "When " + it + " fires: a cron expression. Empty: never.", 0, 200});
-    setting({schedule.time_zone_setting(), std::move(time_zone), "The time zone of " + it + ". Empty: shop.timeZone.", 0, 64});
+    setting({schedule.time_zone_setting(), std::move(time_zone), "The time zone of " + it + ". Empty: node.timeZone.", 0, 64});
   }
   return schedule_builder(system_.schedules.emplace_back(std::move(schedule)));
 }

@@ -271,7 +271,7 @@ enum class origin : std::uint8_t {
 };
 
 std::optional<rejection> set_scalar(const field_spec& f, void* object, const json& sent, origin from) {
-  const bool is_trusted = from == origin::stored || (from == origin::sent_back && f.format == text_format::currency);
+  const bool is_trusted = from == origin::stored || (from == origin::sent_back && f.format == &text_format::currency);
   if (is_trusted && f.kind == field_kind::text && sent.is_string()) {
     f.set(object, std::string_view(sent.get_ref<const std::string&>()));
     return std::nullopt;
@@ -515,6 +515,7 @@ json json_schema(const field_spec& f) {
   if (is_number && f.min != lowest) schema["minimum"] = f.min;
   if (is_number && f.max != highest) schema["maximum"] = f.max;
   if (f.kind == field_kind::text && f.min_length > 0) schema["minLength"] = f.min_length;
+  if (f.format != nullptr) schema["x-format"] = f.format->name;
   if (f.is_money) schema["x-money"] = {{"digits0", currencies_with_0_digits}, {"digits3", currencies_with_3_digits}};
   if (f.min_items > 0) schema["minItems"] = f.min_items;
   if (f.nullable && !f.omittable) {  // a partial update rejects null; an absent member means "not sent"

@@ -52,12 +52,6 @@ const field_spec* find_field(const field_list& fields, std::string_view name) no
   return nullptr;
 }
 
-bool has_format(const record_type& type, text_format format) {
-  bool found = false;
-  for_each_field(type.fields, [&](const field_spec& f) { found = found || f.format == format; });
-  return found;
-}
-
 bool replace_values(value& v, const std::function<std::optional<replacement>(const field_place&, const scalar&)>& choose) {
   std::map<std::size_t, replacement> chosen;
   walk_to_replace(v.type(), v.data(), [&](const field_place& at, const void*, const scalar& s, std::size_t number) {

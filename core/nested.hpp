@@ -35,8 +35,6 @@ void for_each_field(const field_list& fields, const Visit& visit) {
   }
 }
 
-bool has_format(const record_type& type, text_format format);
-
 /// Calls visit(const field_place&, const scalar&) for the value, and then for all that it contains.
 template <class Visit>
 void for_each_value(const field_place& at, const scalar& s, const Visit& visit) {

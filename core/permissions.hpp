@@ -10,7 +10,7 @@ namespace crema {
 /// Returns "" if every grant names an operation that the collection has.
 std::string validate_grants(const resource_declaration& r);
 
-/// Each collection with its grants: {"orders": [{"role": "customer", "own": "phoneNumber", "may": ["read", "create"]}]}.
+/// Each collection with its grants: {"orders": [{"role": "customer", "own": "customerId", "may": ["read", "create"]}]}.
 nlohmann::json permissions_of(const system_declaration& system);
 /// Reads grants in the same format (docs/access.md). They replace the grants of the named collections only. Throws std::invalid_argument
 /// with the collection and the error.

@@ -35,9 +35,13 @@ std::string listed(const Range& all, std::string_view between, Show show) {
 
 schema_json describe_fields(const field_list& fields, std::span<const std::string_view> removed);
 
+// Built-in formats only validate. That of a module may have several spellings, and searches find only the canonical one.
+bool is_canonicalized(const field_spec& f) { return f.format != nullptr && !f.format->module_name.empty(); }
+
 schema_json describe_kind(const field_spec& f) {
   schema_json j{{"kind", stored_kind(f)}, {"nullable", f.nullable}};
   if (f.kind == field_kind::integer) j["range"] = {f.member_min, f.member_max};
+  if (is_canonicalized(f)) j["format"] = f.format->name;
   if (f.kind == field_kind::record) j["fields"] = describe_fields(f.parts, f.removed_parts);
   if (f.kind == field_kind::list) j["item"] = describe_kind(f.parts.front());
   for (const auto& l : f.stored_literals) j["values"][std::string(l.name)] = f.stored_literals[static_cast<std::size_t>(l.value)].name;
@@ -322,6 +326,7 @@ class schema_comparison {
     if (stored.at("kind") != stored_kind(f) || (stored.at("nullable") == true && !f.nullable)) return false;
     switch (f.kind) {
       case field_kind::integer: return stored.at("range").at(0) >= f.member_min && stored.at("range").at(1) <= f.member_max;
+      case field_kind::text: return !is_canonicalized(f) || stored.value("format", "") == f.format->name;
       case field_kind::list: return reads(path + "[]", f.parts.front(), stored.at("item"), f.append(f.reset(scratch)));
       case field_kind::record: compare_fields(path, f.parts, f.removed_parts, stored.at("fields"), f.reset(scratch)); break;
       case field_kind::literal: compare_literals(path, f, stored.at("values")); break;

@@ -69,14 +69,14 @@ void event_feed::post(task work) {
 
 std::function<void(event_feed::task)> event_feed::poster() const { return std::bind_front(&mailbox::add, mailbox_); }
 
-std::string event_feed::kafka_address() const {
+std::string event_feed::listener_address() const {
   const std::lock_guard lock(mailbox_->mutex);
-  return mailbox_->kafka_address;
+  return mailbox_->listener_address;
 }
 
-void event_feed::set_kafka_address(std::string address) {
+void event_feed::set_listener_address(std::string address) {
   const std::lock_guard lock(mailbox_->mutex);
-  mailbox_->kafka_address = std::move(address);
+  mailbox_->listener_address = std::move(address);
 }
 
 void event_feed::end_waits() {

@@ -1,4 +1,4 @@
-// The events of a process as topics with partitions, and the groups that read them. Start here. Kafka's protocol (feed/kafka/) and GET
+// The events of a process as topics with partitions, and the groups that read them. Start here. Kafka's protocol (modules/kafka/) and GET
 // /events?group= (batches.hpp) both use it.
 //
 // One thread does all the work, in short tasks, and may block on the disk. So consumers use at most one core, and no locks are needed. The
@@ -75,9 +75,9 @@ class event_feed {
   void post(task work);
   /// The same, for callbacks that may outlive the feed.
   std::function<void(task)> poster() const;
-  /// Where Kafka's clients reach this node: "shop.example:9092". Empty: nowhere.
-  std::string kafka_address() const;
-  void set_kafka_address(std::string address);
+  /// Where consumers reach this node other than by HTTP: "app.example:9092". Empty: nowhere.
+  std::string listener_address() const;
+  void set_listener_address(std::string address);
   /// For shutdown: requests no longer wait for events.
   void end_waits();
   /// Ends the thread. Not from that thread.
@@ -104,7 +104,7 @@ class event_feed {
     std::vector<task> tasks;
     bool has_events = true;  // that are not counted
     bool ends_waits = false, stops = false;
-    std::string kafka_address;
+    std::string listener_address;
 
     void add(task work);
     void notify_of_events();

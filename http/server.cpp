@@ -109,7 +109,7 @@ engine::engine(server_settings s, const std::vector<mounted>& served, telemetry:
       cross_origin(settings),
       limiter(settings.rate_requests_per_s, settings.rate_burst),
       open(settings.open_per_client_max),
-      open_of_guests(settings.guest_open_max),
+      open_anonymous(settings.anonymous ? settings.anonymous->open_max() : 0),
       audit(settings.audit_file.empty() ? nullptr : std::make_unique<identity::audit_log>(settings.audit_file)),
       recorder(settings, systems, trusted, audit.get(), m),
       seed_(process::random_number()),

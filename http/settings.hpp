@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -12,6 +13,10 @@
 #include "http/page_file.hpp"
 
 namespace crema::http {
+
+class anonymous_access;
+class api_extension;
+class session_store;
 
 struct server_settings {
   std::string listen = "127.0.0.1:8080";     ///< a numeric address or localhost; port 0: any free one, which server::port() tells
@@ -29,8 +34,6 @@ struct server_settings {
   std::filesystem::path machines_file;  ///< clients with an API key or certificate; empty: none
   std::string permissions_file;         ///< replaces the declared grants; empty: they apply
   std::filesystem::path audit_file;     ///< empty: no audit log
-  bool devices = false;                 ///< browsers sign in by one-time links
-  bool owner_link = false;              ///< the start prints such a link, though a manager has a device
   bool insecure = false;                ///< deliberately allows everything without authentication
 
   std::size_t connections_max = 10000;    ///< beyond: 503 and closed
@@ -53,12 +56,11 @@ struct server_settings {
 
   std::size_t compress_bytes_min = 1024;  ///< a shorter answer is never compressed; 0: none is
 
-  std::vector<std::string> cors_origins;  ///< "https://shop.example"; "*": any; none: off
+  std::vector<std::string> cors_origins;  ///< "https://app.example"; "*": any; none: off
   bool cors_credentials = false;          ///< not together with "*"
   std::uint32_t cors_max_age_s = 600;
 
   std::string time_zone = "UTC";  ///< by which the pages tell days and months
-  std::string currency;           ///< in which they show money
   std::uint32_t sum_rows_max = 100000;
   std::span<const page_file> pages;  ///< what browsers are shown; none: the build left them out
 
@@ -77,13 +79,17 @@ struct server_settings {
 
   double rate_requests_per_s = 0;  ///< 0: off
   std::uint32_t rate_burst = 100;
-  std::vector<std::string> role_limits;      ///< "customer=5": requests per second and principal; the highest of its roles applies
-  std::uint32_t guest_requests_per_s = 200;  ///< of all guests at one address; 0: no limit
-  std::size_t guest_open_max = 300;          ///< in place of open_per_client_max, for all guests at one address
+  std::vector<std::string> role_limits;  ///< "customer=5": requests per second and principal; the highest of its roles applies
 
   std::string management_token;  ///< empty: management endpoints are for clients of this machine only
   bool faults_enabled = false;   ///< whether /isHealthy and /makeZombie exist
   std::string explained;         ///< all settings with values and origins, as JSON without any secret
+
+  // From the program's modules.
+  std::string module_names;  ///< separated by spaces; the web UI shows the pages of these only
+  std::vector<std::shared_ptr<const api_extension>> extensions;
+  std::shared_ptr<const anonymous_access> anonymous;  ///< null: no request is anonymous
+  std::shared_ptr<const session_store> sessions;      ///< if set, authentication is on
 };
 
 }  // namespace crema::http

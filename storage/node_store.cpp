@@ -3,10 +3,20 @@
 #include <utility>
 
 #include "storage/filtered/filtered_store.hpp"
-#include "storage/lmdb/page_check.hpp"
-#include "storage/packed/packed_store.hpp"
+#include "storage/kv/packed/packed_store.hpp"
+#include "storage/maintenance/page_damage.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
+
+namespace {
+
+std::unique_ptr<store> open_data_file(const std::filesystem::path& directory, lmdb_options options) {
+  options.name_entry = describe_entry;
+  return open_lmdb(directory, options);
+}
+
+}  // namespace
 
 logged_options log_options_of(const node_store_options& options) {
   auto o = options.log;
@@ -17,7 +27,7 @@ logged_options log_options_of(const node_store_options& options) {
   o.open_copy = [of = options.state](const std::filesystem::path& copy) mutable {
     of.preallocate_bytes = 0;
     of.must_exist = true;
-    return make_packed_store(open_lmdb(copy, of));
+    return make_packed_store(open_data_file(copy, of));
   };
   return o;
 }
@@ -30,7 +40,7 @@ std::unique_ptr<store> compose_node_store(std::shared_ptr<store> state, const st
 }
 
 std::unique_ptr<store> open_state_store(const std::filesystem::path& directory, const node_store_options& options) {
-  return make_packed_store(open_lmdb(directory, options.state));
+  return make_packed_store(open_data_file(directory, options.state));
 }
 
 void accept_copy(store& copy, const std::filesystem::path& directory) {
@@ -41,7 +51,7 @@ void accept_copy(store& copy, const std::filesystem::path& directory) {
 }
 
 std::unique_ptr<store> open_node_store(const std::filesystem::path& directory, node_store_options options) {
-  auto state = open_lmdb(directory, options.state);
+  auto state = open_data_file(directory, options.state);
   if (const auto integrity_warning = state->integrity_warning(); !integrity_warning.empty())
     require_intact_pages(directory, integrity_warning);  // before anything reads them
   return compose_node_store(std::move(state), directory, std::move(options));

@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
-#include "storage/lmdb/lmdb_store.hpp"
-#include "storage/logged/logged_store.hpp"
+#include "storage/kv/lmdb/lmdb_store.hpp"
+#include "storage/kv/logged/logged_store.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {

@@ -1,7 +1,7 @@
 // The storage port: ordered tables of bytes with one writer and many readers at a committed state. Nothing above it knows LMDB.
 //
-// Implementations: logged/ (a log in front of a state store, as nodes use), lmdb/ (on disk), memory/ (for simulation), faulty/ (injects
-// failures). Layout of keys and values: storage/tables/layout.hpp and docs/formats/.
+// Implementations are in kv/: logged/ (a log in front of a state store, as nodes use), lmdb/ (on disk), memory/ (for simulation), faulty/
+// (injects failures). Layout of keys and values: storage/tables/layout.hpp and docs/formats/.
 //
 // Thread-safety: read() from any thread; write() from one thread at a time. A snapshot belongs to the thread that took it, is short, and is
 // never held across messages. Views returned by a snapshot or cursor are valid until it is destroyed or the cursor moves.
@@ -24,7 +24,11 @@ namespace crema::storage {
 /// Order and names are FROZEN: they are the databases on disk.
 enum class table : std::uint8_t { journal, state, index, views, outbox, timers, idempotency, deadletters, meta, applied, schemas };
 inline constexpr std::size_t table_count = 11;
-std::string_view name_of(table t) noexcept;
+inline std::string_view name_of(table t) noexcept {
+  constexpr std::string_view names[table_count] = {"journal",     "state",       "index", "views",   "outbox", "timers",
+                                                   "idempotency", "deadletters", "meta",  "applied", "schemas"};
+  return static_cast<std::size_t>(t) < table_count ? names[static_cast<std::size_t>(t)] : "unknown";
+}
 
 enum class storage_errc : std::uint8_t {
   full,         ///< no space left on the disk, or the map's limit is reached

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/codec.hpp"
+#include "core/wire.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {

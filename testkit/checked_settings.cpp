@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <crema/money.hpp>
 #include <crema/testing/expect.hpp>
 #include "config/text_formats.hpp"
 
@@ -32,7 +33,7 @@ void check_secrets(const context_declaration& service, const service_secrets& se
 }
 
 void check_currency(const std::string& code) {
-  if (!config::is_currency(code)) throw failure("'" + code + "' is not a currency; use a code of ISO 4217, such as \"EUR\".");
+  if (!code.empty() && !is_currency_code(code)) throw failure("'" + code + "' is not a currency; use a code of ISO 4217, such as \"EUR\".");
 }
 
 }  // namespace crema::testing

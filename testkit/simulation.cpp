@@ -168,7 +168,7 @@ class generated_campaign {
     s.system = system_.name;
     s.declare = [this] {
       auto system = options_.declare();
-      system.formats = config::formats_of(system, "");
+      system.formats = config::built_in_formats();
       return system;
     };
     s.configure_system = [this](system_settings& settings, rng& random) {
@@ -182,7 +182,6 @@ class generated_campaign {
         } catch (const std::exception& e) { found.add("the invariant '", name, "' does not hold: ", e.what()); }
       }
     };
-    s.currency = options_.currency;
     s.timers_run_for = options_.timers_run_for;
     s.refusal_may_be_one_event = true;
     s.services = options_.services;

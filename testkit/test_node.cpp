@@ -5,7 +5,7 @@
 
 #include <crema/testing/given_when_then.hpp>
 #include "config/text_formats.hpp"
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "testkit/checked_settings.hpp"
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/checks.hpp"
@@ -27,10 +27,8 @@ actors::runtime_settings runtime_settings_for(const system_declaration& system, 
     check_setting(system, name, is);
     settings.system[name] = is;
   }
-  check_currency(options.currency);
-  settings.currency = options.currency;
   settings.partitions = 2;  // each has actors to start
-  if (!config::is_time_zone(options.time_zone)) throw failure("Unknown time zone '" + options.time_zone + "'.");
+  if (!is_time_zone(options.time_zone)) throw failure("Unknown time zone '" + options.time_zone + "'.");
   settings.time_zone = options.time_zone;
   settings.local_time = config::local_time_in(options.time_zone);
   settings.local_time_in = [](timestamp t, const std::string& zone) { return config::local_time_in(zone)(t); };
@@ -38,7 +36,7 @@ actors::runtime_settings runtime_settings_for(const system_declaration& system, 
 }
 
 system_declaration with_formats(system_declaration system) {
-  system.formats = config::formats_of(system, "");
+  system.formats = config::built_in_formats();
   return system;
 }
 

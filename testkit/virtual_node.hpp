@@ -13,7 +13,7 @@
 #include "actors/node.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/ports/notification_sink.hpp"
-#include "storage/faulty/faulty_store.hpp"
+#include "storage/kv/faulty/faulty_store.hpp"
 
 namespace crema::testing {
 

@@ -7,6 +7,7 @@ A folder without a rule must contain no C++. Run by ctest and `ninja check`; the
 
 import pathlib
 import re
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -42,8 +43,8 @@ LIBRARIES = {
 }
 SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
 SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "storage/node_store.hpp",
-            "base/telemetry/log.hpp", "base/telemetry/trace.hpp", "feed/kafka/settings.hpp", "feed/settings.hpp")
-STORES = ("storage/lmdb/", "storage/memory/", "storage/faulty/faulty_store")
+            "base/telemetry/log.hpp", "base/telemetry/trace.hpp", "feed/settings.hpp")
+STORES = ("storage/kv/lmdb/", "storage/kv/memory/", "storage/kv/faulty/faulty_store")
 CORE = ("core", "base/text", "base/telemetry/trace_context.hpp")
 
 
@@ -60,13 +61,26 @@ class Rule:
         self.beside = beside  # may include files in the same folder by name
 
 
+def module(name, folders=(), *rest, **more):
+    """No module includes another one."""
+    return {f"modules/{name}": Rule([f"modules/{name}", "app/module/node_module.hpp", *folders], *rest, **more)}
+
+
 RULES = {
+    # These two are written as an adopter would write a provider: against the public headers.
+    **module("payments", [], ["nlohmann/json"], posix=False),
+    **module("kakaotalk", [], ["nlohmann/json"], posix=False),
+    **module("devices", [*CORE, "base", "config", "http"]),
+    **module("guests", ["config", "http"]),
+    **module("kafka", [*CORE, "base", "config", "feed", "http"], ["nlohmann/json"], only={"Boost": lambda path: path == "modules/kafka/listener.cpp"}),
+    **module("notifications", [*CORE, "app/outbound", "base", "config"], ["OpenSSL"]),
+    **module("otlp", [*CORE, "app/outbound", "base", "config"], ["nlohmann/json"]),
+    **module("phone_numbers", ["config"], ["libphonenumber"]),
+    **module("postgresql", [*CORE, "config"], ["nlohmann/json", "libpq"]),
     "include": Rule([], posix=False),
     # A system may use only the public headers and its own files, like a system in another repository.
     "behaviors": Rule([], posix=False, beside=True),
     "examples": Rule([], posix=False, beside=True),
-    "devices": Rule(["devices"], posix=False),
-    "kakaotalk": Rule([], ["nlohmann/json"], posix=False),
     "base/text": Rule(["base/text"], posix=False, public=False, only={"ICU": lambda path: path.endswith(".cpp")}),
     "base/calendar": Rule(["base/calendar"], ["cctz"], posix=False, public=False),
     "base/process": Rule(["base/process"], ["Abseil", "libsystemd"], public=False),
@@ -74,40 +88,44 @@ RULES = {
     "base/telemetry": Rule(["base/text", "base/telemetry"], public=False,
                            only={"spdlog": lambda path: path == "base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
     "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"OpenSSL": lambda path: path == "core/signature.cpp", "cctz": lambda path: path == "core/json.cpp"}),
-    # Written as an adopter would write a provider: against the public headers.
-    "payments": Rule(["payments"], ["nlohmann/json"], posix=False),
-    "storage": Rule([*CORE, "base/process", "storage"], ["xxHash", "Zstandard", "hash tables"], only={"LMDB": lambda path: path.startswith("storage/lmdb/")}),
+    "storage": Rule([*CORE, "base/process", "storage"], ["xxHash", "Zstandard", "hash tables"]),
+    "storage/kv": Rule(["base/text", "base/process", "core/wire.hpp", "storage/store.hpp", "storage/write_set.hpp", "storage/kv"], ["xxHash", "Zstandard", "hash tables"],
+                       public=False, only={"LMDB": lambda path: path.startswith("storage/kv/lmdb/")}),
     "http/identity": Rule([*CORE, "http/identity", "base/process", "storage"], ["cjose", "nlohmann/json", "OpenSSL"]),
-    "feed": Rule([*CORE, "base/process", "base/telemetry", "feed"], ["nlohmann/json"], not_folders=["feed/kafka/"]),
-    "feed/kafka": Rule([*CORE, "base/process", "base/telemetry", "http", "feed"], ["nlohmann/json"], only={"Boost": lambda path: path == "feed/kafka/listener.cpp"}),
+    "feed": Rule([*CORE, "base/process", "base/telemetry", "feed"], ["nlohmann/json"]),
     # Each component's settings struct is filled where the settings are declared.
-    "config": Rule([*CORE, "base/calendar", "config"], ["nlohmann/json", "libphonenumber"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
+    "config": Rule([*CORE, "base/calendar", "config"], ["nlohmann/json"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
     "app/cli": Rule([*CORE, "config", "app/outbound", "app/cli"], ["nlohmann/json", "CLI11"]),
     # Ports only: the composition root chooses the store.
     "actors": Rule([*CORE, "base/calendar", "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
     "cluster": Rule([*CORE, "base", "storage", "actors", "cluster"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
                     only={"Boost": lambda path: path.startswith("cluster/transport/")}, not_folders=STORES),
-    "http": Rule([*CORE, "base", "devices", "feed", "http"], ["Boost", "nlohmann/json", "xxHash"], not_folders=["feed/kafka/"],
+    "http": Rule([*CORE, "base", "feed", "http"], ["Boost", "nlohmann/json", "xxHash"],
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
     "app/drill": Rule(["app/drill", "app/outbound", "base/process"], ["nlohmann/json"], beside=True),
     "app/new": Rule(["app/new"], posix=False, beside=True),
-    "app/serve": Rule([*CORE, "app/cli", "app/commands", "app/outbound", "base", "config", "feed", "http", "storage"], ["nlohmann/json"]),
+    "app/serve": Rule([*CORE, "app/cli", "app/commands", "app/module", "app/outbound", "base", "config", "feed", "http", "storage"], ["nlohmann/json"]),
     # The commands that app/serve runs. They assemble the components, and use no library directly.
-    "app/commands": Rule([*CORE, "actors", "app/cli", "app/commands", "app/outbound", "base", "cluster", "config", "devices", "feed", "http", "storage"]),
-    "app/outbound": Rule([*CORE, "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path in ("app/outbound/client.cpp", "app/outbound/notifications.cpp"), "libpq": lambda path: path == "app/outbound/postgresql_copy.cpp"}),
+    "app/commands": Rule([*CORE, "actors", "app/cli", "app/commands", "app/module", "app/outbound", "base", "cluster", "config", "feed", "http", "storage"]),
+    "app/outbound": Rule([*CORE, "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path == "app/outbound/client.cpp"}),
+    "app/module": Rule([*CORE, "app/module", "config"]),
     # Assembles nodes for tests, as app/ does. It depends on no system and no test framework.
-    "testkit": Rule([*CORE, "actors", "base", "cluster", "config", "feed", "http", "payments", "storage", "testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
+    "testkit": Rule([*CORE, "actors", "base", "cluster", "config", "feed", "http", "modules/payments", "storage", "testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
     # A test of pure rules links no node.
     "testkit/rules": Rule([*CORE, "testkit/rules"], posix=False),
 }
 FREE = ("tests", "bench")
 PROGRAM = ("app/main.cpp", "app/systems.hpp")  # the program `crema`, which names its systems
 
+ENGINE = re.compile(r"(actors|app(?!/drill/)|base|cluster|config|core|feed|http|include|storage|testkit|web)/")
+MODULE_HEADERS = {"/".join(path.relative_to(ROOT).parts[3:]) for path in ROOT.glob("modules/*/include/**/*.hpp")}
+WORDS_OF_A_TRADE = re.compile(r"[Ss]hop|[Pp]hone")
+
 # The order of folders and files within a layer, lowest first. Each may include itself and earlier entries. An unlisted file ranks above all
 # of them.
 ROOMS = {
     "actors": ["settings", "runtime", "messaging", "calls", "entity", "background", "supervision", "reports"],
-    "http": ["identity", "page_file", "settings", "message", "access", "resources", "openapi", "handlers", "connection", "server"],
+    "http": ["identity", "page_file", "settings", "message", "extension", "access", "resources", "openapi", "handlers", "connection", "server"],
 }
 
 
@@ -116,6 +134,8 @@ def library_of(name):
 
 
 def judge_angle(path, rule, name):
+    if name in MODULE_HEADERS and ENGINE.match(path) and not path.startswith("testkit/"):  # it simulates payment providers
+        return "the engine includes no module"
     if name.startswith("crema/"):
         return None if rule.public else "the public headers stand above this layer"
     library = library_of(name)
@@ -149,7 +169,7 @@ def judge_quoted(path, rule, name):
         return "only app/ may choose it"
     if (layer := path.split("/")[0]) in ROOMS and name.startswith(f"{layer}/") and height(name) > height(path):
         return f"it stands higher in {layer}/"
-    if path.startswith("storage/") and name.startswith("storage/lmdb/") and not path.startswith(("storage/lmdb/", "storage/node_store.")):
+    if path.startswith("storage/") and name.startswith("storage/kv/lmdb/") and not path.startswith(("storage/kv/lmdb/", "storage/node_store.", "storage/maintenance/page_damage.")):
         return "LMDB stays behind the port"
     return None
 
@@ -161,7 +181,7 @@ def violations(root):
             continue
         path = source.relative_to(root).as_posix()
         folder, room = (*path.split("/"), "")[:2]
-        if "/" not in path or folder in FREE or folder == "build" or folder.startswith(".") or path in PROGRAM or re.match(r"(behaviors|examples)/\w+/(tests|build)/", path):
+        if "/" not in path or folder in FREE or folder == "build" or folder.startswith(".") or path in PROGRAM or re.match(r"(behaviors|examples|modules)/\w+/(tests|build)/", path):
             continue
         layer = next((name for name in (f"{folder}/{room}", folder) if name in RULES), None)
         if layer is None:
@@ -187,6 +207,12 @@ class Layering(unittest.TestCase):
         self.assertTrue(pages)
         self.assertEqual([page for page in pages if '"../' in page.read_text(encoding="utf-8")], [])
 
+    def test_the_engine_knows_no_trade(self):
+        tracked = subprocess.run(["git", "ls-files"], cwd=ROOT, capture_output=True, text=True, check=True).stdout.splitlines()
+        found = {name for name in tracked if WORDS_OF_A_TRADE.search(name + (ROOT / name).read_text(errors="ignore"))}
+        self.assertIn("modules/phone_numbers/module.cpp", found)
+        self.assertEqual(sorted(filter(ENGINE.match, found)), [])
+
     def test_there_is_something_to_look_at(self):
         self.assertTrue((ROOT / "include" / "crema" / "record.hpp").is_file())
 
@@ -210,24 +236,29 @@ class Canaries(unittest.TestCase):
             ("core/json.cpp", '"behaviors/cafeteria/order.hpp"'),
             ("behaviors/cafeteria/order.hpp", '"core/json.hpp"'),
             ("behaviors/cafeteria/order.hpp", "<nlohmann/json.hpp>"),
-            ("examples/cafe/src/order.cpp", '"payments/checkout.hpp"'),
-            ("payments/stripe.cpp", '"core/json.hpp"'),
+            ("examples/cafe/src/order.cpp", '"modules/payments/checkout.hpp"'),
+            ("modules/payments/stripe.cpp", '"core/json.hpp"'),
             ("include/crema/record.hpp", '"core/codec.hpp"'),
             ("include/crema/record.hpp", "<boost/asio.hpp>"),
             ("base/telemetry/log.cpp", "<crema/record.hpp>"),
             ("base/tls/certificates.cpp", '"storage/store.hpp"'),
             ("app/commands/served_system.cpp", '"behaviors/cafeteria/cafeteria.hpp"'),
-            ("http/server.cpp", '"feed/kafka/listener.hpp"'),
+            ("http/server.cpp", '"modules/kafka/listener.hpp"'),
+            ("http/server.cpp", "<crema/guests.hpp>"),
+            ("app/serve/serve.cpp", '"modules/otlp/exporter.hpp"'),
+            ("modules/guests/module.cpp", '"modules/devices/device.hpp"'),
             ("testkit/virtual_node.hpp", "<catch2/catch.hpp>"),
             ("testkit/sim/simulated_clients.cpp", '"tests/support/hand_clock.hpp"'),
             ("testkit/rules/expect.cpp", '"actors/node.hpp"'),
             ("actors/node.cpp", '"testkit/rng.hpp"'),
-            ("storage/memory/store.cpp", "<lmdb.h>"),
-            ("storage/lmdb/store.cpp", "<caf/all.hpp>"),
-            ("storage/memory/store.cpp", '"storage/lmdb/store.hpp"'),
-            ("storage/store.hpp", '"storage/lmdb/store.hpp"'),
+            ("storage/kv/memory/store.cpp", "<lmdb.h>"),
+            ("storage/kv/lmdb/store.cpp", "<caf/all.hpp>"),
+            ("storage/kv/memory/store.cpp", '"storage/kv/lmdb/store.hpp"'),
+            ("storage/store.hpp", '"storage/kv/lmdb/store.hpp"'),
+            ("storage/kv/lmdb/store.cpp", '"storage/tables/layout.hpp"'),
+            ("storage/kv/log/segment.cpp", "<crema/record.hpp>"),
             ("storage/store.hpp", '"behaviors/cafeteria/order.hpp"'),
-            ("actors/node.cpp", '"storage/lmdb/store.hpp"'),
+            ("actors/node.cpp", '"storage/kv/lmdb/store.hpp"'),
             ("actors/node.cpp", "<boost/asio.hpp>"),
             ("actors/runtime/services.hpp", '"actors/entity/entity.hpp"'),
             ("actors/supervision/supervisor.cpp", '"actors/node.hpp"'),
@@ -252,8 +283,8 @@ class Canaries(unittest.TestCase):
             ("app/cli/cli.cpp", "<curl/curl.h>"),
             ("http/connection/session.cpp", "<curl/curl.h>"),
             ("http/connection/session.cpp", '"app/outbound/client.hpp"'),
-            ("app/outbound/notifications.cpp", '"http/connection/session.hpp"'),
-            ("app/outbound/otlp_exporter.cpp", "<openssl/ssl.h>"),
+            ("app/outbound/client.cpp", '"http/connection/session.hpp"'),
+            ("modules/otlp/exporter.cpp", "<openssl/ssl.h>"),
             ("app/cli/cli.cpp", '"cli.hpp"'),
             ("gadgets/one.cpp", "<vector>"),
         ]:
@@ -268,8 +299,8 @@ class Canaries(unittest.TestCase):
             ("behaviors/cafeteria/order.hpp", "<crema/decider.hpp>"),
             ("core/json.hpp", "<nlohmann/json_fwd.hpp>"),
             ("behaviors/cafeteria/order.cpp", '"order.hpp"'),
-            ("storage/lmdb/store.cpp", "<lmdb.h>"),
-            ("storage/lmdb/store.cpp", "<sys/statvfs.h>"),
+            ("storage/kv/lmdb/store.cpp", "<lmdb.h>"),
+            ("storage/kv/lmdb/store.cpp", "<sys/statvfs.h>"),
             ("actors/node.cpp", '"storage/store.hpp"'),
             ("actors/node.cpp", "<caf/all.hpp>"),
             ("actors/node.cpp", '"actors/supervision/supervisor.hpp"'),
@@ -284,7 +315,7 @@ class Canaries(unittest.TestCase):
             ("config/settings.hpp", '"actors/settings.hpp"'),
             ("app/commands/served_system.cpp", '"actors/node.hpp"'),
             ("bench/bare.cpp", "<boost/beast.hpp>"),
-            ("tests/actors/node_test.cpp", '"storage/memory/store.hpp"'),
+            ("tests/actors/node_test.cpp", '"storage/kv/memory/store.hpp"'),
         ]:
             with self.subTest(path=path, include=include):
                 self.assertEqual(self.found(path, include), [])

@@ -8,8 +8,15 @@ import { applyPreferences } from "./core/preferences";
 import { place, startRouter } from "./core/router";
 import { awaitSession, identityOf, session, signInNeeded, watchSession } from "./core/session";
 import { systemName } from "./core/site";
-import { devicePages } from "./devices/pages";
-import { findPage, type Page, type PageProps, pagesOfSystem, type Storefront, useStorefront } from "./pages";
+import {
+  findPage,
+  type Page,
+  type PageProps,
+  pagesOfModules,
+  pagesOfSystem,
+  type Storefront,
+  useStorefront,
+} from "./pages";
 import { Frame } from "./parts/frame";
 import { Empty, Loading, Redirect } from "./parts/shown";
 import { say } from "./parts/texts";
@@ -27,7 +34,7 @@ const signIn: Page = {
   },
 };
 const menus = [
-  { title: systemName, pages: [welcome, ...pagesOfSystem, ...devicePages, signIn] },
+  { title: systemName, pages: [welcome, ...pagesOfSystem, ...pagesOfModules, signIn] },
   { title: say("console"), pages: consolePages },
 ];
 const pages = menus.flatMap(menu => menu.pages);

@@ -4,8 +4,9 @@ import ofSystems from "pages of systems";
 import type { ComponentType } from "preact";
 import type { AnyRow } from "./core/rows";
 import { hasRole } from "./core/session";
-import { systemName } from "./core/site";
+import { moduleNames, systemName } from "./core/site";
 import { declaredInKorean } from "./core/texts";
+import { filledSlots, type Slots } from "./parts/slot";
 
 export interface PageProps {
   /** The part of the URL after the page's own path: "order/11" of console/trace/order/11. */
@@ -52,17 +53,24 @@ export interface FirstOrder {
 export interface SystemPages {
   /** The system that has these pages. If absent, every system of the program. */
   readonly system?: string;
+  /** The module that has these pages. A program without it does not show them. */
+  readonly moduleName?: string;
   readonly pages: readonly Page[];
+  readonly slots?: Slots;
+  /** Whether the header leaves out the button for signing out. */
+  readonly hidesSignOut?: () => boolean;
   /** A hook. It reads nothing unless `isNeeded`. Undefined: there is no storefront. */
   readonly useStorefront?: (isNeeded: boolean) => Storefront | "loading" | undefined;
-  /** What the Devices page calls the system's roles. */
+  /** What pages call the system's roles. */
   readonly roleNames?: Readonly<Record<string, () => string>>;
   readonly firstOrder?: FirstOrder;
   /** For the Books page: the sentences and sides of the system's books, keyed by their English text. */
   readonly booksInKorean?: Readonly<Record<string, string>>;
 }
 
-const own = ofSystems.filter(({ system = systemName }) => system === systemName);
+const own = ofSystems.filter(
+  ({ system = systemName, moduleName }) => system === systemName && (!moduleName || moduleNames.includes(moduleName)),
+);
 
 /** The export of this name. Only one directory of a system may have it. */
 function exported<Name extends keyof SystemPages>(name: Name): SystemPages[Name] | undefined {
@@ -72,13 +80,20 @@ function exported<Name extends keyof SystemPages>(name: Name): SystemPages[Name]
 }
 
 /** A system without pages of its own has the console's Data page. */
-export const pagesOfSystem: readonly Page[] = own.flatMap(({ pages }) => pages);
+export const pagesOfSystem: readonly Page[] = own.flatMap(({ pages, moduleName }) => (moduleName ? [] : pages));
+
+export const pagesOfModules: readonly Page[] = own.flatMap(({ pages, moduleName }) => (moduleName ? pages : []));
+
+export const hidesSignOut = () => own.some(exports => exports.hidesSignOut?.());
 
 export const roleNames = exported("roleNames") ?? {};
 
 export const firstOrder = exported("firstOrder");
 
-Object.assign(declaredInKorean, exported("booksInKorean"));
+for (const { booksInKorean, slots } of own) {
+  Object.assign(declaredInKorean, booksInKorean);
+  if (slots) filledSlots.push(slots);
+}
 
 export const useStorefront = exported("useStorefront") ?? (() => undefined);
 

@@ -88,7 +88,7 @@ struct call_attempt {
 
   bool is_notification() const { return message->payload.as<notification>() != nullptr; }
 
-  // The unit of backoff: the notifications to one person, or else one group. An empty `to` is shared by all guests.
+  // The unit of backoff: the notifications to one person, or else one group. An empty `to` names no person.
   std::string receiver() const {
     const auto* n = message->payload.as<notification>();
     return n != nullptr && !n->to.empty() ? n->to : std::to_string(state->group);
@@ -120,11 +120,11 @@ class call_dispatcher : public base_actor {
                     dispatch();
                   },
                   [this](const notified& m) {
-                    on_notified(finish_request(m.ref), m.report);
+                    on_report(finish_request(m.ref), m.report);
                     dispatch();
                   },
                   [this](const exchanged& m) {
-                    on_exchanged(finish_request(m.ref), m.report);
+                    on_report(finish_request(m.ref), m.report);
                     dispatch();
                     if (!is_saturated()) admission_.on_idle();
                   },
@@ -226,8 +226,6 @@ class call_dispatcher : public base_actor {
       auto& next = ready_.front();
       if (next.state->is_resolved)
         end_resolved(next);
-      else if (!next.message->call)
-        notify(std::move(next));
       else if (!try_call(next))
         break;
       ready_.pop_front();
@@ -365,7 +363,7 @@ class call_dispatcher : public base_actor {
     return milliseconds(std::max(now_ms - *c.state->recorded_ms, call ? wall_ms - call->recorded_at.ms : 0));
   }
 
-  void notify(call_attempt c) {
+  void send_to_sink(call_attempt c) {
     const auto& sent = start_request(std::move(c));
     const auto& m = *sent.message;
     const auto& id = m.external_id();
@@ -379,24 +377,11 @@ class call_dispatcher : public base_actor {
     });
   }
 
-  void on_notified(call_attempt c, const delivery_report& report) {
-    const bool delivered = report.is == delivery_report::verdict::delivered;
-    record_span(c, "notify", !delivered, report.reason, report.http);
-    (delivered ? succeeded_counter_ : retried_counter_).add();
-    if (delivered) {
-      delivered_.push_back(c.state->ref);
-      c.state->move_to(call_phase::ending);
-      calls_.release_successors(*c.state, c.receiver());
-      return consume_delivered();
-    }
-    ++c.state->tries;
-    const auto& s = shared_.settings;
-    const auto time_left = s.notify_age_max - age_of(c);
-    if (report.is == delivery_report::verdict::refused) return end(c, call_verdict::unknown(report.reason));
-    if (c.state->tries < s.notify_tries_max && time_left.count() > 0) return retry(c, report.reason, report.retry_after, time_left);
-    const auto why = c.state->tries >= s.notify_tries_max ? "tried " + std::to_string(c.state->tries) + " times (notify.attemptsMax)"
-                                                          : std::string("older than notify.ageMaxMs");
-    give_up(c, why + "; last error: " + report.reason, report.retry_after);
+  void on_report(call_attempt c, const delivery_report& report) {
+    using enum delivery_report::verdict;
+    record_span(c, "notify", report.is != delivered, report.reason, report.http);
+    const auto kind = report.is == delivered ? verdict_kind::succeeded : report.is == refused ? verdict_kind::failed : verdict_kind::retry;
+    conclude(c, {kind, {}, report.reason}, report.retry_after);
   }
 
   const call_declaration& declared(const call_attempt& c) const { return *context_.service->call_of(c.message->payload.type()); }
@@ -428,6 +413,10 @@ class call_dispatcher : public base_actor {
 
   // Returns false, leaving `c` unchanged, if the circuit or the rate limit blocks the call.
   bool try_call(call_attempt& c) {
+    if (!c.message->call) {
+      send_to_sink(std::move(c));
+      return true;
+    }
     if (context_.service->call_of(c.message->payload.type()) == nullptr) {
       end(c, call_verdict::unknown("'" + context_.name + "' no longer declares this call"));
       return true;
@@ -520,7 +509,7 @@ class call_dispatcher : public base_actor {
                      {{"service", context_.name}, {"reason", v.reason}});
   }
 
-  void on_exchanged(call_attempt c, const exchange_report& report) {
+  void on_report(call_attempt c, const exchange_report& report) {
     auto v = verdict_of(c, report);
     const auto& call = declared(c);
     const bool has_answered = v.is == verdict_kind::succeeded || v.is == verdict_kind::failed || v.is == verdict_kind::follow;
@@ -533,25 +522,36 @@ class call_dispatcher : public base_actor {
       c.state->move_to(call_phase::ready);
       return ready_.push_front(std::move(c));
     }
-    ++c.state->tries;
     if (v.is == verdict_kind::follow)
       v = call_verdict::unknown("its lookup needs more requests than " + context_.name + ".lookupRequestsMax");
+    conclude(c, std::move(v), report.retry_after);
+  }
+
+  // After every attempt, by whichever transport: ends the call, or retries it.
+  void conclude(call_attempt& c, call_verdict v, std::optional<milliseconds> requested_delay) {
+    ++c.state->tries;
     if (v.is == verdict_kind::succeeded || v.is == verdict_kind::failed || v.is == verdict_kind::unknown) return end(c, std::move(v));
     retried_counter_.add();
-    if (v.is != verdict_kind::unauthorized && c.state->tries >= tries_before_unknown &&
-        age_of(c) >= repeatable_for(c) + settings_.unknown_after)
-      return end(c, call_verdict::unknown("not settled within " + context_.name + ".unknownAfterMs; last error: " + v.reason));
-    retry(c, v.reason, report.retry_after, settings_.unknown_after);
+    if (const auto limit = v.is == verdict_kind::unauthorized ? std::nullopt : reached_limit(c))
+      return give_up(c, *limit + "; last error: " + v.reason, requested_delay);
+    const auto pause_max = c.message->call ? settings_.unknown_after : shared_.settings.notify_age_max - age_of(c);
+    postpone(c, v.reason, std::min(pause_after_failure(c.receiver(), requested_delay), pause_max));
+  }
+
+  std::optional<std::string> reached_limit(call_attempt& c) const {
+    const auto tries = c.state->tries;
+    if (c.message->call) {
+      if (tries < tries_before_unknown || age_of(c) < repeatable_for(c) + settings_.unknown_after) return std::nullopt;
+      return "not settled within " + context_.name + ".unknownAfterMs";
+    }
+    if (tries >= shared_.settings.notify_tries_max) return "tried " + std::to_string(tries) + " times (notify.attemptsMax)";
+    if (age_of(c) >= shared_.settings.notify_age_max) return "older than notify.ageMaxMs";
+    return std::nullopt;
   }
 
   milliseconds pause_after_failure(const std::string& receiver, std::optional<milliseconds> requested_delay) {
     const auto pause = backoff(calls_.count_failure(receiver), settings_.retry_min, settings_.retry_max, shared_.random.next());
     return std::max(pause, requested_delay.value_or(pause));
-  }
-
-  // `at_most` caps the delay that the receiver requested.
-  void retry(const call_attempt& c, const std::string& reason, std::optional<milliseconds> requested_delay, milliseconds at_most) {
-    postpone(c, reason, std::min(pause_after_failure(c.receiver(), requested_delay), at_most));
   }
 
   void postpone(const call_attempt& c, const std::string& reason, milliseconds pause) {
@@ -561,7 +561,8 @@ class call_dispatcher : public base_actor {
   }
 
   void give_up(const call_attempt& c, const std::string& reason, std::optional<milliseconds> requested_delay) {
-    const auto receiver = c.receiver();
+    if (c.message->call) return end(c, call_verdict::unknown(reason));
+    const auto receiver = c.receiver();  // its other notifications keep backing off
     const auto pause = pause_after_failure(receiver, requested_delay);
     c.state->move_to(call_phase::ending);
     record_result(c, call_verdict::unknown(reason), [to = reply_to_, ref = c.state->ref] { to->tell(result_on_disk{ref}); });
@@ -571,6 +572,7 @@ class call_dispatcher : public base_actor {
   // The group's next call is sent only once this result is durable. Otherwise a crash could resend this call after the next one.
   void end(const call_attempt& c, call_verdict v) {
     c.state->move_to(call_phase::ending);
+    if (!c.message->call && v.is == verdict_kind::succeeded) return acknowledge(c);
     record_result(c, std::move(v), [to = reply_to_, m = result_on_disk{c.state->ref, c.receiver()}] { to->tell(m); });
   }
 
@@ -644,6 +646,14 @@ class call_dispatcher : public base_actor {
     calls_.end_backoff(wanted.id, shared_.time.steady_ms());
     calls_.release_paused();
     return std::nullopt;
+  }
+
+  // Nobody needs the result of a notification, and its receiver recognizes a repetition by the id. So it needs no record of its own.
+  void acknowledge(const call_attempt& c) {
+    succeeded_counter_.add();
+    delivered_.push_back(c.state->ref);
+    calls_.release_successors(*c.state, c.receiver());
+    consume_delivered();
   }
 
   // One record consumes all notifications that were delivered since the last.

@@ -267,7 +267,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
 given entity::decision_inputs(std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const {
   const auto now = shared_.records.now();
   const auto& s = shared_.settings;
-  return {now, s.local_time(now), id, is_there, &s.system, replies, &look_up, s.currency};
+  return {now, s.local_time(now), id, is_there, &s.system, replies, &look_up};
 }
 
 void entity::report_failure(delivery_ptr d, const std::string& error, bool counts) {

@@ -25,7 +25,7 @@ namespace crema::actors {
 
 struct services;
 
-/// "order/11". Only the context if there is no number yet, since the key may be a phone number.
+/// "order/11". Only the context if there is no number yet, since the key may be personal data.
 inline std::string aggregate_name(std::string_view context, std::uint64_t id) {
   return id == 0 ? std::string(context) : std::string(context) + "/" + std::to_string(id);
 }

@@ -40,7 +40,7 @@ struct restore_options {
   std::optional<std::uint64_t> to_sequence;  ///< the last event to keep; at most one of these two is set
   std::optional<timestamp> to_time;
   bool dry_run = false;             ///< says what would be restored, and writes nothing
-  std::vector<std::string> forget;  ///< subjects: "phoneNumber=01012345678", "customer/1"
+  std::vector<std::string> forget;  ///< subjects: "email=kim@example.com", "customer/1"
   std::uint32_t shards = 0;         ///< the new shard count; 0: unchanged
   bool replay = false;              ///< also where the backup could be copied
 };

@@ -10,7 +10,7 @@
 
 #include "base/telemetry/log.hpp"
 #include "http/identity/tokens.hpp"
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::commands {
 

@@ -8,6 +8,7 @@
 #include "actors/runtime/clock.hpp"
 #include "app/commands/recovery.hpp"
 #include "app/commands/served_system.hpp"
+#include "app/module/module_list.hpp"
 #include "base/process/process.hpp"
 #include "base/text/program_name.hpp"
 #include "cluster/member/member.hpp"
@@ -17,10 +18,10 @@
 #include "http/identity/audit_log.hpp"
 #include "http/identity/development_tokens.hpp"
 #include "http/identity/machines.hpp"
-#include "storage/directory/data_directory.hpp"
-#include "storage/lmdb/page_check.hpp"
-#include "storage/logged/log_loss.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/maintenance/log_loss.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/maintenance/page_damage.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/format.hpp"
@@ -81,12 +82,13 @@ system_declaration system_to_restore(const system_catalog& systems, const std::s
   return system;
 }
 
-// A country is never guessed: with a wrong one, --forget could erase another person.
-text_formats formats_to_restore(const system_declaration& system, const config::values& v, const storage::store& from) {
-  auto as_set = config::formats_of(system, v.get_text("shop.country"));
-  if (as_set.country.empty() || v.origin("shop.country") != "default") return as_set;
-  if (const auto noted = storage::country_of(*from.read())) return config::formats_of(system, *noted);
-  return {};
+// By the settings of the data. With others, --forget could erase another person.
+void add_formats_of_source(system_declaration& system, module_list modules, const config::values& v, const storage::store& from) {
+  modules.require_for(system);
+  config::node_settings unused;
+  modules.bind_settings(config::binder(v), unused, {&system, 1});
+  system.formats.settings = storage::read_fixed_settings(*from.read());
+  for (const auto& m : modules) m->add_formats(system);
 }
 
 bool lacks_replica(const std::filesystem::path& shard) { return std::filesystem::exists(shard / storage::no_replica_file_name); }
@@ -211,7 +213,7 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
     from.push_back(all.open_source(from.size(), to_read(options.settings)));
   }
   auto system = system_to_restore(systems, options.system, *from.front()->read());
-  system.formats = formats_to_restore(system, options.settings, *from.front());
+  add_formats_of_source(system, module_list(systems.modules()), options.settings, *from.front());
   const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
   if (const auto why = then > 1 ? system.sharding_error() : ""; !why.empty()) storage::throw_format_error("--shards: " + why);
   const storage::data_source source(from);

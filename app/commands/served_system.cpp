@@ -12,12 +12,9 @@
 #include <thread>
 
 #include <crema/declaration.hpp>
-#include "actors/messaging/log_sink.hpp"
 #include "actors/node.hpp"
 #include "actors/stored_feed.hpp"
 #include "app/cli/cli.hpp"
-#include "app/outbound/notifications.hpp"
-#include "app/outbound/postgresql_copy.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
@@ -132,17 +129,8 @@ telemetry::trace_settings trace_settings_of(const config::node_settings& s) {
   return t;
 }
 
-std::shared_ptr<notification_sink> sink_of(const config::node_settings& s, const shared_dependencies& shared) {
-  if (s.notify_by == "webhook") return std::make_shared<outbound::webhook_sink>(shared.client, s.webhook);
-  const auto log = std::make_shared<actors::log_sink>();
-  if (s.sends_mail()) return std::make_shared<outbound::smtp_sink>(shared.client, s.smtp, log);
-  return log;
-}
-
 actors::runtime_settings runtime_settings_of(const config::node_settings& s) {
   auto r = s.runtime;
-  // Lines of the log go together; a receiver takes them one by one.
-  if (!s.posts_notifications()) r.notify_concurrent_max = actors::log_sink::lines_max;
   r.seed = process::random_number();
   r.random_token = process::random_token;
   r.time_zone = s.time_zone;
@@ -152,8 +140,7 @@ actors::runtime_settings runtime_settings_of(const config::node_settings& s) {
 }
 
 // Replaces the declared permissions by the operator's, if any.
-system_declaration system_of(const config::values& v, system_declaration system, const std::string& system_prefix) {
-  system.formats = config::formats_of(system, v.get_text("shop.country"));
+system_declaration with_permissions(const config::values& v, system_declaration system, const std::string& system_prefix) {
   const auto& file = v.get_text("security.permissionsFile");
   if (file.empty()) return system;
   if (!system_prefix.empty())
@@ -164,6 +151,22 @@ system_declaration system_of(const config::values& v, system_declaration system,
     set_permissions(system, {std::istreambuf_iterator<char>(in), {}});
   } catch (const std::invalid_argument& e) { throw config::config_error("security.permissionsFile: " + file + ": " + e.what()); }
   return system;
+}
+
+system_declaration with_formats(system_declaration system, const module_list& modules) {
+  modules.require_for(system);
+  system.formats = config::built_in_formats();
+  for (const auto& m : modules) m->add_formats(system);
+  return system;
+}
+
+config::node_settings configure(const config::values& v, const system_declaration& system, const std::string& section,
+                                const shared_dependencies& shared, system_adapters& adapters) {
+  auto settings = config::settings_of(v, system, section);
+  shared.modules.bind_settings(config::binder(v), settings, {&system, 1});
+  for (const auto& m : shared.modules) m->add_adapters(system, settings.runtime, adapters, shared.client);
+  config::check_services(system, settings.runtime.system, section);
+  return settings;
 }
 
 class single_node final : public deployment {
@@ -187,7 +190,6 @@ class single_node final : public deployment {
 
 std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_prefix, bool must_exist, const shared_dependencies& shared) {
   const auto& settings = s.settings;
-  const auto make_copy = [&s](shard_position in) { return outbound::make_postgresql_copy(s.system, s.settings.postgresql, in); };
   const auto directory = directory_of(settings, system_prefix);
   const auto runtime = runtime_settings_of(settings);
   actors::node_dependencies node;
@@ -196,9 +198,9 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
   node.time = &shared.time;
   node.metrics = &s.metrics;
   node.traces = &s.traces;
-  node.sink = sink_of(settings, shared);
+  node.sink = s.adapters.sink;
   node.transport = s.services;
-  node.copy = make_copy({});
+  if (s.adapters.make_copy) node.copy = s.adapters.make_copy({});
   if (s.disk_faults) node.install_commit_hook = [plan = s.disk_faults](storage::commit_fault_hook ask) { plan->advise(std::move(ask)); };
   node.kill_process = kill_this_process;
   node.on_failure = [name = s.system.name](const std::string& why) { end_process(name, why); };
@@ -212,7 +214,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
     return cluster::start_actor_threads(std::move(state), std::move(parts), of_shard);
   };
   return cluster::make_member({cluster::make_system_environment(), settings.cluster, directory, store, runtime, node, CREMA_VERSION,
-                               storage::declaration_digest(s.system), start_actors, make_copy});
+                               storage::declaration_digest(s.system), start_actors, s.adapters.make_copy});
 }
 
 // Verifies suspect data before they are served.
@@ -233,9 +235,9 @@ void check_before_serving(served_system& s, const process::signals& signals) {
 
 served_system::served_system(const config::values& v, system_declaration declared, const std::string& system_prefix, bool must_exist,
                              const shared_dependencies& shared)
-    : system(system_of(v, std::move(declared), system_prefix)),
+    : system(with_formats(with_permissions(v, std::move(declared), system_prefix), shared.modules)),
       prefix(system_prefix.empty() ? "" : "/" + system_prefix),
-      settings(config::settings_of(v, system, system_prefix.empty() ? "" : system_prefix + ".")),
+      settings(configure(v, system, system_prefix.empty() ? "" : system_prefix + ".", shared, adapters)),
       services(std::make_shared<outbound::service_client>(system, settings.endpoints)),
       disk_faults(settings.cluster.node.empty() ? disk_faults_of(settings) : nullptr),
       store(settings.cluster.node.empty() ? open_store(settings, system.name, system_prefix, must_exist, disk_faults) : nullptr),
@@ -245,20 +247,19 @@ served_system::served_system(const config::values& v, system_declaration declare
   runs = deploy(*this, system_prefix, must_exist, shared);
 }
 
-served_systems::served_systems(const system_catalog& catalog, const std::string& system, const config::values& v,
+served_systems::served_systems(std::vector<system_declaration> systems, bool with_prefixes, const config::values& v,
                                const shared_dependencies& shared, const process::signals& signals) {
-  if (system.empty() && !v.get_text("cluster.node").empty())
+  if (with_prefixes && !v.get_text("cluster.node").empty())
     throw config::config_error("cluster.node is set, and a cluster serves one system: name it instead of --all");
-  if (system.empty() && v.get_bool("security.devices"))
-    throw config::config_error("security.devices is set, and devices belong to one system: name it instead of --all");
   const std::filesystem::path root = v.get_text("data.directory");
-  if (system.empty())
+  if (with_prefixes)
     directory.emplace(root);
   else
     storage::require_one_system(root);
-  for (const auto& name : directory ? catalog.names() : std::vector{system})
-    check_before_serving(all.emplace_back(v, catalog.find(name), directory ? name : "", directory && directory->has(name), shared),
-                         signals);
+  for (auto& system : systems) {
+    const auto name = system.name;
+    check_before_serving(all.emplace_back(v, std::move(system), directory ? name : "", directory && directory->has(name), shared), signals);
+  }
 }
 
 void served_systems::start() {

@@ -13,8 +13,7 @@
 
 #include <crema/declaration.hpp>
 #include "actors/runtime/clock.hpp"
-#include "app/commands/system_catalog.hpp"
-#include "app/outbound/client.hpp"
+#include "app/module/module_list.hpp"
 #include "app/outbound/service_client.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/metrics.hpp"
@@ -22,8 +21,8 @@
 #include "base/telemetry/trace.hpp"
 #include "config/settings.hpp"
 #include "core/ports/deployment.hpp"
-#include "storage/directory/data_directory.hpp"
-#include "storage/faulty/faulty_store.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/faulty/faulty_store.hpp"
 
 namespace crema::commands {
 
@@ -31,7 +30,8 @@ namespace crema::commands {
 struct shared_dependencies {
   const actors::clock& time;
   telemetry::metrics& metrics;
-  std::shared_ptr<outbound::client> client;  ///< for outbound requests; null if none are configured
+  module_list& modules;  ///< with their settings filled
+  client_source client;
 };
 
 struct served_system {
@@ -41,6 +41,7 @@ struct served_system {
 
   const system_declaration system;
   const std::string prefix;
+  system_adapters adapters;  ///< filled while `settings` is initialized
   const config::node_settings settings;
   const std::shared_ptr<outbound::service_client> services;
   const std::shared_ptr<storage::fault_plan> disk_faults;  ///< of `store`; absent where faults are not enabled
@@ -52,9 +53,9 @@ struct served_system {
 };
 
 struct served_systems {
-  /// `system`: empty for all. Locks their directories and verifies suspect data, which may take long; a signal aborts it. Throws
+  /// `with_prefixes`: as for --all. Locks their directories and verifies suspect data, which may take long; a signal aborts it. Throws
   /// storage::storage_error.
-  served_systems(const system_catalog& catalog, const std::string& system, const config::values& v, const shared_dependencies& shared,
+  served_systems(std::vector<system_declaration> systems, bool with_prefixes, const config::values& v, const shared_dependencies& shared,
                  const process::signals& signals);
 
   void start();

@@ -1,4 +1,4 @@
-// The systems that a program can run, by name.
+// The systems that a program can run, by name, and its modules.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,8 @@ namespace crema::commands {
 class system_catalog {
  public:
   /// Builds each declaration once. Throws std::logic_error if one is wrong, if there is none, or if two have the same name.
-  explicit system_catalog(std::vector<declare_system> systems) : systems_(std::move(systems)) {
+  explicit system_catalog(std::vector<declare_system> systems, std::vector<detail::linked_module> modules = {})
+      : systems_(std::move(systems)), modules_(std::move(modules)) {
     if (systems_.empty()) throw std::invalid_argument("program.systems is empty; give crema::serve at least one system");
     for (const auto declare : systems_) {
       auto name = declare().name;
@@ -33,9 +34,18 @@ class system_catalog {
     if (at == names_.end()) throw std::out_of_range("this program has no system called '" + std::string(name) + "'");
     return systems_[static_cast<std::size_t>(at - names_.begin())]();
   }
+  /// The named system, or all systems if the name is empty.
+  std::vector<system_declaration> select(std::string_view name) const {
+    std::vector<system_declaration> chosen;
+    for (const auto& one : name.empty() ? names_ : std::vector{std::string(name)}) chosen.push_back(find(one));
+    return chosen;
+  }
+
+  const std::vector<detail::linked_module>& modules() const noexcept { return modules_; }
 
  private:
   std::vector<declare_system> systems_;
+  std::vector<detail::linked_module> modules_;
   std::vector<std::string> names_;
 };
 

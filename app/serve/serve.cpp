@@ -22,10 +22,9 @@
 #include "app/cli/terminal.hpp"
 #include "app/commands/issuer.hpp"
 #include "app/commands/offline.hpp"
-#include "app/commands/owner_link.hpp"
 #include "app/commands/served_system.hpp"
 #include "app/commands/system_catalog.hpp"
-#include "app/outbound/otlp_exporter.hpp"
+#include "app/outbound/client.hpp"
 #include "base/process/crash_report.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
@@ -35,10 +34,9 @@
 #include "config/settings.hpp"
 #include "core/json.hpp"
 #include "feed/event_feed.hpp"
-#include "feed/kafka/listener.hpp"
 #include "http/handlers/router.hpp"
 #include "http/server.hpp"
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 
 // Read by jemalloc at startup. Returns freed memory to the OS after a second, even when idle. Requests huge pages, because queued work and
 // active aggregates span more memory than the TLB covers with small pages.
@@ -83,21 +81,20 @@ http::server_settings facade_settings_of(const config::values& v, const config::
   return settings;
 }
 
-std::unique_ptr<outbound::otlp_exporter> exporter_of(outbound::otlp_settings settings, const std::string& node,
-                                                     const commands::shared_dependencies& shared, served_systems& systems) {
-  if (settings.url.empty()) return nullptr;
-  settings.seed = process::random_number();
-  auto& attributes = settings.resource_attributes;  // a later one wins, so the operator's do
-  if (!node.empty()) attributes.insert(attributes.begin(), {"service.instance.id=" + node, "crema.node=" + node});
-  std::vector<outbound::span_source> sources;
-  for (auto& s : systems.all) sources.push_back({s.system.name, &s.traces});
-  return std::make_unique<outbound::otlp_exporter>(shared.client, settings, sources, shared.metrics);
+using task_list = std::vector<std::unique_ptr<module_task>>;
+
+task_list tasks_of(const module_list& modules, const process_parts& parts) {
+  task_list tasks;
+  for (const auto& m : modules)
+    if (auto task = m->make_task(parts)) tasks.push_back(std::move(task));
+  return tasks;
 }
 
 // Beside connections: the store, logs, sockets to receivers and collectors, and what the libraries have open for themselves.
-void warn_of_few_descriptors(const config::node_settings& s, std::uint64_t to_services, std::uint64_t allowed) {
+void warn_of_few_descriptors(const config::node_settings& s, std::uint64_t to_services, const task_list& tasks, std::uint64_t allowed) {
   constexpr std::uint64_t others = 64;
-  const auto wanted = s.http.connections_max + (s.kafka.listen.empty() ? 0 : s.kafka.connections_max) + to_services + others;
+  auto wanted = s.http.connections_max + to_services + others;
+  for (const auto& task : tasks) wanted += task->descriptors_max();
   if (allowed >= wanted) return;
   telemetry::log(level::warn,
                  "the file descriptor limit is too low for http.connectionsMax plus the bulkhead.maxConcurrent of external services: "
@@ -252,13 +249,18 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   const std::filesystem::path directory = settings.data_directory;
   const actors::system_clock time;
   telemetry::metrics metrics;
-  const bool posts = settings.posts_notifications() || !settings.otlp.url.empty();  // else no client, nor its thread
-  const commands::shared_dependencies shared{time, metrics, posts ? std::make_shared<outbound::client>() : nullptr};
+  auto declared = catalog.select(options.system);
+  module_list modules(catalog.modules());
+  modules.bind_settings(config::binder(options.settings), settings, declared);
+  settings.http.module_names = modules.names();
+  for (const auto& m : modules) m->extend_api(settings.http, declared);
+  std::shared_ptr<outbound::client> client;
+  const commands::shared_dependencies shared{time, metrics, modules,
+                                             [&client] { return client ? client : client = std::make_shared<outbound::client>(); }};
 
-  served_systems systems(catalog, options.system, options.settings, shared, signals);
+  served_systems systems(std::move(declared), options.system.empty(), options.settings, shared, signals);
   settings.log.directory = directory / "logs";
   telemetry::start_logging(settings.log);  // only now: another process's directory has its own log files
-  warn_of_few_descriptors(settings, connections_to_services(systems), descriptors);
   log_missing_settings(systems);
   if (settings.http.insecure)
     telemetry::log(level::warn,
@@ -277,25 +279,22 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   http::server server(facade_settings_of(options.settings, settings, keys.get()), mounts, metrics,
                       issuer ? issuer->to_issuer() : http::issuer_transport());
   const auto refreshes = keys ? keys->refresh_periodically(tokens.keys_every, [&server] { server.reload_keys(); }) : std::jthread();
-  const auto exporter = exporter_of(settings.otlp, settings.cluster.node, shared, systems);  // after the server: spans name its routes
-  const auto for_kafka =
-      settings.kafka.listen.empty() ? nullptr : std::make_unique<kafka::listener>(settings.kafka, topics, server, metrics);
+  process_parts parts{settings, {}, server, topics, metrics, shared.client};
+  for (auto& s : systems.all) parts.systems.push_back({&s.runs->facade(), &s.traces});
+  const auto tasks = tasks_of(modules, parts);
+  warn_of_few_descriptors(settings, connections_to_services(systems), tasks, descriptors);
   systems.start();
   auto sampler = start_metrics_sampler(systems, shared);
 
   if (const auto socket = process::inherited_socket(); !socket || await_readiness(systems, signals)) {
     server.start(socket);  // health is answered at once; readiness is DOWN until recovery is complete
-    if (for_kafka) for_kafka->start();
     const auto status = what_is_served(settings, options.system, server.port());
     std::cout << version << ' ' << status << std::endl;
-    if (for_kafka) std::cout << "Kafka clients read its events at " << topics.kafka_address() << std::endl;
-    std::jthread owner_link;
-    if (const auto& s = settings.http; s.devices)
-      owner_link = commands::start_printing_owner_link(*mounts.front().facade, url_for_browsers(s, server.port()), s.owner_link);
+    for (const auto& task : tasks) task->on_listening(url_for_browsers(settings.http, server.port()) + mounts.front().prefix);
     process::notify_service_manager(process::phase::ready, status);
     while (await_request(signals, systems) == process::request::reload) {
       process::notify_service_manager(process::phase::reloading, status);
-      reload(options, server, systems, shared.client.get());
+      reload(options, server, systems, client.get());
       process::notify_service_manager(process::phase::ready, status);
     }
     process::notify_service_manager(process::phase::stopping, "requests in flight finish");
@@ -305,13 +304,13 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
 
   telemetry::log(level::info, "stopping: no new connections, requests in flight finish");
   for (auto& s : systems.all) s.runs->cancel_backups();
-  if (for_kafka) for_kafka->stop();
+  for (const auto& task : tasks) task->on_draining();
   topics.end_waits();
   drain(server);
   topics.stop();
   sampler = {};
   for (auto& s : systems.all) s.runs->stop();
-  if (exporter) exporter->stop();
+  for (const auto& task : tasks) task->on_stopped();
   telemetry::log(level::info, "stopped; everything is on disk");
 }
 
@@ -331,10 +330,14 @@ int run_node(const commands::system_catalog& catalog, const std::string& version
 
 config::registry settings_for(const commands::system_catalog& catalog, const std::string& system) {
   auto all = config::runtime_settings();
-  if (!system.empty())
-    config::add_system(all, catalog.find(system));
-  else
-    for (const auto& name : catalog.names()) config::add_system(all, catalog.find(name), name + ".");
+  const auto declared = catalog.select(system);
+  module_list modules(catalog.modules());
+  config::node_settings defaults;
+  modules.bind_settings(config::binder(all), defaults, declared);
+  for (const auto& one : declared) {
+    modules.require_for(one);
+    config::add_system(all, one, system.empty() ? one.name + "." : "");
+  }
   return all;
 }
 
@@ -374,7 +377,7 @@ int serve(int argc, const char* const* argv, const program& p) {
   try {
     if (p.name.empty()) throw std::invalid_argument("program.name is empty; give crema::serve the name of the executable");
     set_program_name(p.name);
-    const commands::system_catalog catalog(p.systems);
+    const commands::system_catalog catalog(p.systems, detail::linked_modules());
     return cli::run(argc, argv, actions_of(p, catalog, callers_umask), std::cout, std::cerr);
   } catch (const std::exception& e) {
     std::cerr << program_name() << ": " << e.what() << '\n';

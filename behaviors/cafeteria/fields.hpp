@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include <crema/phone_numbers.hpp>
 #include <crema/record.hpp>
 
 namespace crema::cafeteria {
@@ -24,7 +25,7 @@ struct phone_number {
     return {field<&phone_number::phone_number>("phoneNumber")
                 .mandatory()
                 .length(1, 32)
-                .with_format(text_format::phone_number)
+                .with_format(phone_numbers::format)
                 .is_personal()
                 .described_as("The customer's phone number, also used for notifications. Any common format is accepted.")
                 .with_example("\"01012345678\"")};

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "bench/micro/orders.hpp"
-#include "storage/packed/packed_store.hpp"
+#include "storage/kv/packed/packed_store.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace {

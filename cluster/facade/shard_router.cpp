@@ -13,7 +13,7 @@
 #include "cluster/facade/merged_page.hpp"
 #include "cluster/host/cluster_status.hpp"
 #include "core/row_order.hpp"
-#include "storage/directory/data_directory.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/reference_part.hpp"
 

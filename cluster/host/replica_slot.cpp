@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
-#include "storage/directory/data_directory.hpp"
-#include "storage/directory/durable_file.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::cluster {

@@ -5,8 +5,8 @@
 
 #include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
-#include "storage/directory/data_directory.hpp"
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::cluster {
 

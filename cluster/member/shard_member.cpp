@@ -25,7 +25,8 @@ shard_member::shard_member(parts p)
       facade_(facade_dependencies_of()) {}
 
 void shard_member::start() {
-  storage::check_currency(*host_.state().read(), parts_.runtime.currency);  // a follower serves pages, and may lead at any time
+  // A follower parses commands, and may lead at any time.
+  storage::check_fixed_settings(*host_.state().read(), *parts_.node.system);
   host_.start({facade_.forwarder(), facade_.requests(), facade_.faults_between_nodes(), reader_}, *parts_.node.metrics);
 }
 

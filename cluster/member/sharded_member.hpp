@@ -9,8 +9,8 @@
 #include "cluster/facade/shard_router.hpp"
 #include "cluster/member/backup_cut.hpp"
 #include "cluster/member/shard_member.hpp"
-#include "storage/directory/data_directory.hpp"
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::cluster {
 

@@ -12,7 +12,7 @@
 #include <stdexcept>
 
 #include "base/process/c_deleter.hpp"
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::cluster {
 

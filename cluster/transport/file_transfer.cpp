@@ -14,7 +14,7 @@
 #include "cluster/transport/connection.hpp"
 #include "cluster/transport/frame.hpp"
 #include "core/codec.hpp"
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 #include "storage/store.hpp"
 
 namespace crema::cluster {

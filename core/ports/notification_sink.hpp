@@ -1,4 +1,4 @@
-// The port through which notifications leave the node. Adapters: log (actors/messaging/log_sink.hpp), webhook and smtp (app/outbound/).
+// The port through which notifications leave the node. Its adapters are in modules/notifications/.
 #pragma once
 
 #include <chrono>

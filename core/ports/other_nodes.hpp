@@ -12,7 +12,7 @@ namespace crema {
 /// An operator's HTTP request, authorised by the node that received it.
 struct node_request {
   std::string method, target, body;
-  std::string base;  ///< "https://shop.example": the base URL of links in the response
+  std::string base;  ///< "https://app.example": the base URL of links in the response
 };
 struct node_response {
   unsigned status = 0;

@@ -1,4 +1,4 @@
-// The port through which a system's views and events are copied to a SQL database. Adapter: app/outbound/postgresql_copy.*.
+// The port through which a system's views and events are copied to a SQL database. Adapter: modules/postgresql/postgresql_copy.*.
 #pragma once
 
 #include <cstdint>

@@ -12,5 +12,5 @@ target_include_directories(cafe_domain PUBLIC src)
 target_link_libraries(cafe_domain PUBLIC Crema::crema)
 set_target_properties(cafe_domain PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)  # the files share most of their templates
 
-crema_add_program(cafe SOURCES main.cpp PAGES pages)
+crema_add_program(cafe SOURCES main.cpp MODULES devices guests kafka notifications otlp payments phone_numbers postgresql PAGES pages)
 target_link_libraries(cafe PRIVATE cafe_domain)

@@ -9,7 +9,7 @@ add_library(tickets_domain STATIC ${sources})
 target_include_directories(tickets_domain PUBLIC src)
 target_link_libraries(tickets_domain PUBLIC Crema::crema)
 
-crema_add_program(tickets SOURCES main.cpp)
+crema_add_program(tickets SOURCES main.cpp MODULES payments)
 target_link_libraries(tickets PRIVATE tickets_domain)
 
 add_executable(tickets_tests tests/tests.cpp)

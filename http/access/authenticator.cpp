@@ -2,14 +2,12 @@
 
 #include <algorithm>
 #include <exception>
-#include <limits>
 #include <stdexcept>
 #include <utility>
 
-#include <crema/guest.hpp>
 #include "base/text/text.hpp"
-#include "http/access/device_list.hpp"
-#include "http/identity/digest.hpp"
+#include "http/extension/anonymous_access.hpp"
+#include "http/extension/session_store.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/message/representation.hpp"
 
@@ -28,7 +26,7 @@ std::optional<std::string> cookie_line(std::string_view name, std::string_view v
   return line.append("\r\n");
 }
 
-// "https://shop.example:81/api" → "shop.example:81"; empty: there is none.
+// "https://app.example:81/api" → "app.example:81"; empty: there is none.
 std::string_view authority_in(std::string_view url) noexcept {
   const auto scheme_end = url.find("://");
   if (scheme_end == std::string_view::npos) return {};
@@ -44,8 +42,7 @@ bool is_from_foreign_page(const request& r) {
 
 constexpr std::string_view cors_methods = "GET, HEAD, POST, PUT, PATCH, DELETE";
 constexpr std::string_view cors_request_headers =
-    "Accept, Authorization, Content-Type, Crema-Guest-Key, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Prefer, traceparent, "
-    "tracestate";
+    "Accept, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Prefer, traceparent, tracestate";
 constexpr std::string_view cors_answer_headers =
     "Accept-Patch, Allow, Crema-From, Crema-History, Crema-Receipt, ETag, Idempotency-Replayed, Link, Location, Preference-Applied, "
     "RateLimit-Limit, "
@@ -118,7 +115,7 @@ std::optional<std::string> begin_session(std::string_view token, std::string_vie
   return cookie_line(session_cookie, token, path, "Strict", {});
 }
 
-std::string begin_device_session(std::string_view token, std::string_view path) {
+std::string begin_lasting_session(std::string_view token, std::string_view path) {
   constexpr std::int64_t longest_kept_s = std::int64_t{400} * 86400;  // by browsers
   return *cookie_line(session_cookie, token, path, "Strict", longest_kept_s);
 }
@@ -148,7 +145,9 @@ std::optional<response> cross_origin::preflight(const request& r) const {
   if (r.verb != method::options || r.access_control_request_method.empty() || !allows(r.origin)) return std::nullopt;
   response answer{204};
   answer.header("Access-Control-Allow-Methods", cors_methods);
-  answer.header("Access-Control-Allow-Headers", cors_request_headers);
+  std::string headers(cors_request_headers);
+  if (settings_.anonymous) headers.append(", ").append(settings_.anonymous->header());
+  answer.header("Access-Control-Allow-Headers", headers);
   answer.header("Access-Control-Max-Age", std::to_string(settings_.cors_max_age_s));
   return answer;
 }
@@ -196,18 +195,9 @@ std::optional<problem> management_guard::refuse(const request& r) const {
   return std::nullopt;
 }
 
-std::variant<principal_ptr, problem> admit_guest(const request& r) {
-  const auto& key = r.guest_key;
-  if (key.size() < 32 || key.size() > 128 || key.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
-    return bad_parameter("Crema-Guest-Key", "32 to 128 random hexadecimal digits are expected.");
-  const nlohmann::json claims{{guest_digest::field_name, identity::digest_of(key)}};
-  return std::make_shared<const identity::principal>(
-      identity::principal{{}, {anonymous_role}, claims, std::numeric_limits<std::int64_t>::max()});
-}
-
 authenticator::authenticator(const server_settings& s, issuer_transport to_issuer)
     : management(s.management_token),
-      has_devices_(s.devices),
+      sessions_(s.sessions),
       verifier_(s.tokens.keys_file.empty() ? nullptr : std::make_unique<identity::token_verifier>(s.tokens)),
       machines_(s.machines_file.empty() ? nullptr : std::make_unique<identity::machine_list>(s.machines_file)),
       issuer_(verifier_ && to_issuer ? std::make_shared<const issuer_client>(s.tokens.issuer, s.sign_in, std::move(to_issuer)) : nullptr) {}
@@ -217,9 +207,8 @@ std::variant<principal_ptr, problem> authenticator::admit(const request& r) cons
   const auto sent = token_of(r);
   if (!sent.empty() && bearer_token(r).empty())
     if (auto refused = check_csrf(r)) return std::move(*refused);
-  if (r.device) return r.device;
-  if (has_devices_ && sent.starts_with(device_key::token_prefix))
-    return admitted({nullptr, "This device is signed out. Ask a manager for a new link."});
+  if (r.session_principal) return r.session_principal;
+  if (sessions_ && sessions_->parse(sent)) return admitted({nullptr, sessions_->signed_out_text()});
   // A gateway's certificate does not identify the clients behind it.
   const bool shows_own = machines_ && !r.certificate_name.empty() && !was_forwarded(r);
   if (sent.empty() && !shows_own) return unauthorized("Send a token or an API key: 'Authorization: Bearer …'.");

@@ -39,8 +39,8 @@ bool presents_credentials(const request& r) noexcept;
 
 /// The Set-Cookie line that starts a session, or nullopt if the token is too long for a cookie. `path`: the cookie's Path.
 std::optional<std::string> begin_session(std::string_view token, std::string_view path);
-/// The same for a device, whose cookie outlasts the browser's process.
-std::string begin_device_session(std::string_view token, std::string_view path);
+/// The same for a stored session, whose cookie outlasts the browser's process.
+std::string begin_lasting_session(std::string_view token, std::string_view path);
 std::string end_session(std::string_view path);
 /// The Set-Cookie line for a sign-in attempt at the issuer. A lifetime of 0 deletes the cookie. Returns nullopt if it is too long.
 std::optional<std::string> attempt_line(std::string_view text, std::string_view path, std::int64_t lasts_s);
@@ -98,16 +98,13 @@ class management_guard {
 
 using principal_ptr = std::shared_ptr<const identity::principal>;  ///< null: authentication is off
 
-/// The guest that the request's key identifies, or why the key is invalid.
-std::variant<principal_ptr, problem> admit_guest(const request& r);
-
 /// The authenticator, shared by all systems of a server.
 class authenticator {
  public:
   /// Throws std::invalid_argument, which names the setting.
   explicit authenticator(const server_settings& settings, issuer_transport to_issuer = {});
 
-  bool asks() const noexcept { return verifier_ != nullptr || machines_ != nullptr || has_devices_; }
+  bool asks() const noexcept { return verifier_ != nullptr || machines_ != nullptr || sessions_ != nullptr; }
   /// Returns the request's principal, or why authentication failed.
   std::variant<principal_ptr, problem> admit(const request& r) const;
   /// Returns the principal of a non-empty token or API key, or why it is invalid. Requires authentication to be on.
@@ -135,7 +132,7 @@ class authenticator {
   management_guard management;
 
  private:
-  const bool has_devices_;
+  const std::shared_ptr<const session_store> sessions_;
   const std::unique_ptr<identity::token_verifier> verifier_;  // null: tokens are not accepted
   const std::unique_ptr<identity::machine_list> machines_;    // null: there are none
   const std::shared_ptr<const issuer_client> issuer_;

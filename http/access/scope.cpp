@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <crema/guest.hpp>
+#include <crema/sender.hpp>
 #include "core/json.hpp"
 
 namespace crema::http {
@@ -21,7 +21,7 @@ scope scope_of(const identity::principal& requester, const resource_declaration&
   return r;
 }
 
-bool has_guests(const resource_declaration& resource) {
+bool has_anonymous_grants(const resource_declaration& resource) {
   return std::ranges::any_of(resource.grants, [](const auto& g) { return g.role == anonymous_role; });
 }
 

@@ -22,7 +22,7 @@ struct scope {
 scope scope_of(const identity::principal& requester, const resource_declaration& into, std::string_view what);
 
 /// Whether the role `anonymous` has a grant here.
-bool has_guests(const resource_declaration& resource);
+bool has_anonymous_grants(const resource_declaration& resource);
 
 /// A context with events that the principal may not read: the named one, or any if none is named. nullptr if there is none.
 const context_declaration* unreadable_context(const identity::principal& requester, const system_declaration& system,

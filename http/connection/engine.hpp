@@ -99,7 +99,7 @@ class engine : public std::enable_shared_from_this<engine> {
   address_list trusted;
   http::cross_origin cross_origin;
   rate_limiter limiter;
-  open_requests open, open_of_guests;
+  open_requests open, open_anonymous;
   pending_rows pending;
   const std::unique_ptr<identity::audit_log> audit;  ///< null: there is none
   request_telemetry recorder;

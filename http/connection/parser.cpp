@@ -44,7 +44,6 @@ constexpr named_field named_fields[] = {{"idempotency-key", &request::idempotenc
                                         {"sec-fetch-site", &request::sec_fetch_site},
                                         {"crema-read", &request::crema_read},
                                         {"crema-page", &request::crema_page},
-                                        {"crema-guest-key", &request::guest_key},
                                         {"prefer", &request::prefer}};
 
 std::string request::*member_of(beast::http::field f, std::string_view name) noexcept {
@@ -103,7 +102,7 @@ std::optional<problem> check_host(const request& r) {
   return std::nullopt;
 }
 
-// "http://shop.example:81/orders?page=1" → its path and query; the authority goes into `host`.
+// "http://app.example:81/orders?page=1" → its path and query; the authority goes into `host`.
 std::optional<problem> take_authority(request& r) {
   const auto scheme_end = r.target.find("://");
   const auto scheme = std::string_view(r.target).substr(0, scheme_end);
@@ -167,15 +166,17 @@ void request_parser::on_request_impl(beast::http::verb v, string_view, string_vi
 void request_parser::on_field_impl(beast::http::field f, string_view name, string_view text, error_code& ec) {
   ec = {};
   if (header_done_) return;
-  if (is_for_webhook_) r_.all_headers.push_back({{name.data(), name.size()}, {text.data(), text.size()}});
-  const auto member = member_of(f, {name.data(), name.size()});
+  const std::string_view header(name.data(), name.size());
+  const auto member = member_of(f, header);
+  constexpr std::string_view own = "crema-";
+  if (is_for_webhook_ || (member == nullptr && equal_ignoring_case(header.substr(0, own.size()), own)))
+    r_.all_headers.push_back({std::string(header), {text.data(), text.size()}});
   if (member == nullptr) return;
   auto& into = r_.*member;
   const bool repeats = !into.empty();
   if (f == beast::http::field::host) ++r_.host_count;
   if (f == beast::http::field::transfer_encoding) r_.has_transfer_encoding = true;
   if (member == &request::idempotency_key) r_.idempotency_key_repeats = std::exchange(r_.has_idempotency_key, true);
-  if (member == &request::guest_key) r_.has_guest_key = true;
   if (repeats) into.append(", ");  // RFC 9110, 5.3: a list
   into.append(text.data(), text.size());
 }

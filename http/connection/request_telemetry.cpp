@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <crema/guest.hpp>
+#include <crema/sender.hpp>
 #include "base/telemetry/log.hpp"
 
 namespace crema::http {
@@ -21,15 +21,15 @@ std::uint64_t next_random(std::uint64_t& state) noexcept {
 
 std::int64_t micros(std::chrono::steady_clock::duration d) { return std::chrono::duration_cast<std::chrono::microseconds>(d).count(); }
 
-bool changes_devices(const answered_request& a) {
-  if (a.at == nullptr || !a.at->devices || (a.r.verb != method::post && a.r.verb != method::remove)) return false;
-  const auto& entry = *a.at->table.find(resource_of(a.at->facade.system(), a.at->devices->rows()).collection);
+bool changes_sessions(const answered_request& a) {
+  if (a.at == nullptr || !a.at->settings.sessions || (a.r.verb != method::post && a.r.verb != method::remove)) return false;
+  const auto& entry = *a.at->table.find(resource_of(a.at->facade.system(), a.at->settings.sessions->rows()).collection);
   return a.route == a.at->first_route + entry.collection_route || a.route == a.at->first_route + entry.item_route;
 }
 
 std::string audited_sender(const answered_request& a) {
   if (a.at == nullptr) return {};
-  return a.at->is_from_guest(a.r) ? anonymous_role : a.at->auth.name_of_caller(a.r);
+  return a.at->is_anonymous(a.r) ? anonymous_role : a.at->auth.name_of_caller(a.r);
 }
 
 }  // namespace
@@ -161,12 +161,12 @@ void request_telemetry::count(route_id route, method m, unsigned status, double 
   r.seconds.observe(seconds);
 }
 
-// Audits changes to the node or its devices, sign-ins, sign-outs and denied requests.
+// Audits changes to the node or its stored sessions, sign-ins, sign-outs and denied requests.
 void request_telemetry::record_for_audit(const answered_request& a, const std::optional<std::string>& signed_in_or_out) const {
   const auto traits = systems_.traits_of(a.route);
   const bool changes_node = has(traits, path_trait::changes_by_get) ||
                             (has(traits, path_trait::is_operation) && !is_reading(a.r.verb) && a.r.verb != method::options);
-  if (!changes_node && !changes_devices(a) && !signed_in_or_out && a.status != 401 && a.status != 403) return;
+  if (!changes_node && !changes_sessions(a) && !signed_in_or_out && a.status != 401 && a.status != 403) return;
   const auto trace = trace_id_text(a.r.trace);
   const auto requester = signed_in_or_out ? *signed_in_or_out : audited_sender(a);
   std::string room;

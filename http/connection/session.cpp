@@ -271,29 +271,29 @@ void session::handle() {
   at_ = engine_->systems.find(request_.target);
   if (const auto refused = check_rate_limit()) return write(render(*refused, request_));
   if (auto allowed = engine_->cross_origin.preflight(request_)) return write(std::move(*allowed));
-  if (request_.has_guest_key) request_.network = client_at(client_address(request_, engine_->trusted));
-  if (const auto key = at_ != nullptr ? at_->device_key_in(request_) : std::nullopt) return look_up_device(*key);
+  if (at_ != nullptr && at_->is_anonymous(request_)) request_.network = client_at(client_address(request_, engine_->trusted));
+  if (const auto key = at_ != nullptr ? at_->stored_session_in(request_) : std::nullopt) return look_up_session(*key);
   dispatch();
 }
 
-// A linearizable read, also with Crema-Read: local. So no node accepts a device after its revocation was acknowledged.
-void session::look_up_device(const device_key& key) {
+// A linearizable read, also with Crema-Read: local.
+void session::look_up_session(const stored_session& key) {
   begin_waiting();
   set_deadline_ms(engine_->settings.request_time_limit_ms);
   const auto go_on = [this](const auto& find) {
     if (at_->facade.history().empty()) return answer_waiting(render(rejection::stopped("This node is starting; try again."), request_));
     try {
-      request_.device = find();
+      request_.session_principal = find();
     } catch (const std::exception& e) { return answer_waiting(failed(e)); }
     dispatch();
   };
   if (at_->facade.queries_wait(key.id))
-    return at_->facade.fetch(at_->devices->rows(), key.id, back_on_loop([this, key, go_on](const result<std::optional<stored_row>>& row) {
-                               row ? go_on([&] { return at_->devices->principal_of(key, *row); })
-                                   : answer_waiting(render(row.why(), request_));
-                             }));
+    return at_->facade.fetch(
+        at_->settings.sessions->rows(), key.id, back_on_loop([this, key, go_on](const result<std::optional<stored_row>>& row) {
+          row ? go_on([&] { return at_->settings.sessions->principal_of(*at_, key, *row); }) : answer_waiting(render(row.why(), request_));
+        }));
   at_->facade.await_linearizable_of(key.id, back_on_loop([this, key, go_on](const std::optional<rejection>& why) {
-                                      why ? answer_waiting(render(*why, request_)) : go_on([&] { return at_->devices->get(key); });
+                                      why ? answer_waiting(render(*why, request_)) : go_on([&] { return at_->principal_of(key); });
                                     }));
 }
 
@@ -320,7 +320,7 @@ std::optional<problem> session::check_rate_limit() {
 // The leader decides commands, but this node checks the row's visibility and preconditions.
 bool session::reads_rows() const {
   const bool looks_first = !request_.if_match.empty() || !request_.if_none_match.empty() || !request_.certificate_name.empty() ||
-                           presents_credentials(request_) || at_->is_from_guest(request_);
+                           presents_credentials(request_) || at_->is_anonymous(request_);
   const auto changes_row = [&] {
     return request_.verb == method::post ? at_->item_in(request_).has_value() : request_.verb != method::options;
   };
@@ -383,7 +383,7 @@ void session::execute_action(action a) {
   if (const auto* plan = std::get_if<ask_plan>(&a.what); plan != nullptr && plan->command.is_external_fact) {
     engine_->limiter.charge(address, -1, request_.ticks_ms);  // a service sends all its authentic webhooks from a few addresses
   } else {
-    auto& open = at_ != nullptr && at_->is_from_guest(request_) ? engine_->open_of_guests : engine_->open;
+    auto& open = at_ != nullptr && at_->is_anonymous(request_) ? engine_->open_anonymous : engine_->open;
     auto place = open.enter(a.client != 0 ? a.client : client_at(address));
     if (!place) return write(render(too_many_open(open.per_client_max()), request_));
     place_ = std::move(*place);

@@ -65,7 +65,7 @@ class session : public std::enable_shared_from_this<session> {
   void begin_request();
   void handle();
   std::optional<problem> check_rate_limit();
-  void look_up_device(const device_key& key);
+  void look_up_session(const stored_session& key);
   void dispatch();
   bool reads_rows() const;
   void await_linearizable();
@@ -155,7 +155,7 @@ class session : public std::enable_shared_from_this<session> {
     bool ends = false;  // the reader may see nothing more
   };
   std::optional<stream_update> read_update(const event_query& query, const decltype(stream_plan::read_row)& read_row,
-                                           const std::optional<device_key>& device) const;
+                                           const std::optional<stored_session>& stored) const;
   void stream_page(std::optional<stream_update> next_update);
   void send_heartbeat();
   void confirm_state();
@@ -214,7 +214,7 @@ class session : public std::enable_shared_from_this<session> {
 
   struct stream_state {
     stream_plan plan;
-    std::optional<device_key> device;        // of the reader
+    std::optional<stored_session> stored;    // of the reader
     std::string row;                         // as it was last sent
     std::shared_ptr<chunk_producer> pieces;  // set: these are sent, and no events
     std::unique_ptr<subscription> wakes;

@@ -31,7 +31,7 @@ bool session::begin_stream(const response& head, bool ends_connection) {
     return false;
   }
   const auto streams_max = engine_->settings.event_streams_max;
-  const auto reserved = at_->is_from_guest(request_) ? streams_max / 4 : 0;  // for those who have signed in
+  const auto reserved = at_->is_anonymous(request_) ? streams_max / 4 : 0;  // for those who have signed in
   if (!try_enter(engine_->streams, streams_max - reserved)) {
     write(render(problem{problem_code::overloaded, "Too many streams are open.", {}, 5000}, request_));
     return false;
@@ -55,7 +55,7 @@ void session::start_stream(stream_plan plan) {
   if (plan.sends_start_position) head.header("Crema-From", place_of(at_->facade, plan.query.from));
   if (!begin_stream(head, plan.follow)) return;
   stream_->plan = std::move(plan);
-  if (request_.device) stream_->device = at_->device_key_in(request_);
+  if (request_.session_principal) stream_->stored = at_->stored_session_in(request_);
   // Before the first read: what is committed in between must wake us.
   if (stream_->plan.follow || !at_->facade.shards().empty()) stream_->wakes = at_->facade.subscribe(waker());
   if (stream_->plan.follow) watch_peer();
@@ -124,17 +124,17 @@ void session::stream_step() {
   phase_ = phase::streaming;
   request_.now = wall_clock();
   // A subscriber may continue only while its token is valid and it has not signed out.
-  const auto is_out = [&] { return !at_->is_from_guest(request_) && std::holds_alternative<problem>(at_->auth.admit(request_)); };
+  const auto is_out = [&] { return !at_->is_anonymous(request_) && std::holds_alternative<problem>(at_->auth.admit(request_)); };
   if (stream_->plan.follow && (engine_->draining() || is_out())) return write_chunk(true);
   stream_->woken->store(false);
   auto query = stream_->plan.query;
   const bool takes_time = (chooses(query) && stream_->behind) || at_->facade.queries_wait(query.context ? query.id : std::nullopt) ||
-                          (stream_->device && at_->facade.queries_wait(stream_->device->id));
+                          (stream_->stored && at_->facade.queries_wait(stream_->stored->id));
   if (chooses(query)) query.scan_limit = takes_time ? looked_at_a_turn : looked_at_once;
-  if (!takes_time) return stream_page(read_update(query, stream_->plan.read_row, stream_->device));
+  if (!takes_time) return stream_page(read_update(query, stream_->plan.read_row, stream_->stored));
   no_deadline();
-  auto work = [this, query = std::move(query), read_row = stream_->plan.read_row, device = stream_->device] {
-    return read_update(query, read_row, device);
+  auto work = [this, query = std::move(query), read_row = stream_->plan.read_row, stored = stream_->stored] {
+    return read_update(query, read_row, stored);
   };
   off_loop(engine_->pool_for(at_->facade), std::move(work),
            [this](std::optional<stream_update> next_update) { stream_page(std::move(next_update)); });
@@ -142,7 +142,7 @@ void session::stream_step() {
 
 // On any thread. Nothing: it failed, and was logged.
 std::optional<session::stream_update> session::read_update(const event_query& query, const decltype(stream_plan::read_row)& read_row,
-                                                           const std::optional<device_key>& device) const {
+                                                           const std::optional<stored_session>& stored) const {
   try {
     stream_update next_update;
     if (read_row) {
@@ -152,7 +152,7 @@ std::optional<session::stream_update> session::read_update(const event_query& qu
     } else {
       next_update.page = at_->facade.events(query);
     }
-    if (device && !at_->devices->get(*device)) next_update.ends = true;  // last, so that what follows a revocation is not sent
+    if (stored && !at_->principal_of(*stored)) next_update.ends = true;  // last, so that what follows a revocation is not sent
     return next_update;
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "an event stream failed", {{"what", e.what()}, {"trace", trace_id_text(request_.trace)}});
@@ -197,7 +197,7 @@ void session::confirm_state() {
     wake_up();
   };
   const auto& query = stream_->plan.query;
-  if (query.context && query.id && !stream_->device)  // a device may live in another shard
+  if (query.context && query.id && !stream_->stored)  // a session may live in another shard
     at_->facade.await_linearizable_of(*query.id, std::move(go));
   else
     at_->facade.await_linearizable(std::move(go));

@@ -66,13 +66,6 @@ std::variant<const verb_declaration*, problem> choose_patch(const resource_entry
   return invalid_field("status", "this resource is changed by setting its status, which the body lacks.");
 }
 
-// A member that is null counts as left out: some clients send every member of the resource.
-const verb_declaration* choose_create(const resource_entry& entry, const json& body) {
-  for (const auto& v : entry.declared->verbs)
-    if (!v.member.empty() && body.contains(v.member) && !body.at(v.member).is_null()) return &v;
-  return entry.find(verb::create);
-}
-
 verb verb_of(method m) noexcept {
   switch (m) {
     case method::put: return verb::replace;
@@ -218,7 +211,6 @@ std::optional<problem> take_body(const site& s, const resource_entry& entry, con
   if (auto* p = std::get_if<problem>(&parsed)) return std::move(*p);
   const auto& body = std::get<json>(parsed);
   const auto* chosen = named != nullptr ? named : entry.find(verb_of(r.verb));
-  if (chosen != nullptr && chosen->on == verb::create) chosen = choose_create(entry, body);
   std::vector<std::string_view> ignored{"_links", "_embedded"};  // what was read can be written back
   if (r.verb == method::patch) {
     auto choice = choose_patch(entry, body);

@@ -224,7 +224,7 @@ std::optional<problem> read_batch_request(const site& s, const call& c, feed::ba
 
 action handle_batch(const site& s, const call_ptr& c) {
   if (s.topics == nullptr) return not_found(c->r);
-  if (const auto p = authorize_guest(s, *c)) return render(*p, c->r);
+  if (const auto p = refuse_anonymous(s, *c)) return render(*p, c->r);
   feed::batch_request wanted;
   if (const auto p = read_batch_request(s, *c, wanted)) return render(*p, c->r);
   // Between nodes a request has no headers, so what Accept says of times goes as a parameter.
@@ -312,7 +312,7 @@ action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry
   if (entry.context == nullptr) return not_found(c->r, "A view's rows have no trace; ask for the trace of the aggregate that they show.");
   if (auto refused = reject_method(c->r, read_only)) return std::move(*refused);
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
-  if (const auto p = authorize_guest(s, *c)) return render(*p, c->r);
+  if (const auto p = refuse_anonymous(s, *c)) return render(*p, c->r);
   // The trace of a shared aggregate includes other users' orders, so it needs permission to read all events.
   if (may_read_all(*c, entry))
     if (const auto refused = authorize_events(s, *c, {})) return render(*refused, c->r);
@@ -326,7 +326,7 @@ action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry
 
 action acknowledge_batch(const site& s, const call_ptr& c) {
   if (s.topics == nullptr) return not_found(c->r);
-  if (const auto p = authorize_guest(s, *c)) return render(*p, c->r);
+  if (const auto p = refuse_anonymous(s, *c)) return render(*p, c->r);
   const auto parsed = parse_body(c->r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
   const auto name = identity::text_at(std::get<json>(parsed), "group");
@@ -355,20 +355,6 @@ action delete_group(const site& s, const call_ptr& c) {
   return at_coordinator(s, c->r, [&of = *s.topics, system = system_in_feed(s), name = (*c)[2]](const feed_answer_ptr& answer) {
     feed::remove_group(of, system, name, without_content(answer));
   });
-}
-
-// Nodes ask each other for this, too: feed/kafka/requests.cpp.
-action handle_kafka(const site& s, const call_ptr&) {
-  json told{{"address", ""}, {"node", ""}, {"leads", json::array()}, {"topics", json::array()}};
-  if (s.facade.others() != nullptr) told["node"] = s.facade.shard(0).cluster_status().at("node");
-  if (s.topics != nullptr) {
-    const auto system = system_in_feed(s);
-    told["address"] = s.topics->kafka_address();
-    told["leads"] = s.topics->systems()[system].led_shards();
-    for (const auto& t : s.topics->topics().all())
-      if (t.system == system) told["topics"].push_back({{"name", t.name}, {"partitions", t.partitions()}});
-  }
-  return json_document(told);
 }
 
 }  // namespace crema::http

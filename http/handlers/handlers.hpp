@@ -68,12 +68,14 @@ std::optional<problem> authorize_read(const site& s, const call& c, const resour
 /// `context`: whose events are asked for; nothing: those of all.
 std::optional<problem> authorize_events(const site& s, const call& c, std::optional<std::uint16_t> context);
 /// For endpoints that show more than single rows or keep state on the node: traces and consumer groups.
-std::optional<problem> authorize_guest(const site& s, const call& c);
-/// Refuses the command, or fills in the fields that the body cannot set: `sender`, `guest_digest` and `guest_network`.
+std::optional<problem> refuse_anonymous(const site& s, const call& c);
+/// Refuses the command, or fills in the fields that the body cannot set: `sender`, and those of modules.
 std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command);
+/// Sets the hidden field of this name, if the command has one.
+void fill_hidden(value& command, std::string_view name, const scalar& with);
 
 // paths.cpp
-std::span<const fixed_path> fixed_paths() noexcept;
+std::vector<fixed_path> fixed_paths(const server_settings& settings);
 /// `slug`: of one kind; nullptr: all of them.
 response describe_problems(const request& r, const std::string* slug);
 
@@ -101,11 +103,12 @@ action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry
 action acknowledge_batch(const site& s, const call_ptr& c);
 action handle_groups(const site& s, const call_ptr& c);
 action delete_group(const site& s, const call_ptr& c);
-action handle_kafka(const site& s, const call_ptr& c);
 /// Sets the context that the parameter `context` names, if it is there. The problem if there is no such context.
 std::optional<problem> read_context(const system_declaration& system, const uri& target, std::optional<std::uint16_t>& context);
 
 // sign_in.cpp
+/// The body of a response of /session. `requester` is null if nobody has signed in.
+nlohmann::json session_document(const site& s, const identity::principal* requester);
 action handle_session(const site& s, const call_ptr& c);
 action begin_oidc_sign_in(const site& s, const call_ptr& c);
 action complete_oidc_sign_in(const site& s, const call_ptr& c);

@@ -80,7 +80,7 @@ pages::pages(const server_settings& settings, std::string_view system) : compres
       index_ = with_value(std::string(f.plain), "data-system=\"", system);
       index_ = with_value(index_, "data-program=\"", program_name());
       index_ = with_value(index_, "data-time-zone=\"", settings.time_zone);
-      index_ = with_value(index_, "data-currency=\"", settings.currency);
+      index_ = with_value(index_, "data-modules=\"", settings.module_names);
       index_ = with_value(index_, "data-heartbeat-ms=\"", std::to_string(settings.event_heartbeat_ms));
       index_ = with_value(index_, "data-currencies=\"", currency_codes);
     }

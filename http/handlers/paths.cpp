@@ -56,7 +56,7 @@ action handle_openapi(const site& s, const call_ptr& c) {
   if (!times) return render(unknown_times(), c->r);
   return background_plan{[&s, ahead = std::string(forwarded_prefix(c->r)), times = *times] {
     const auto make = [&] {
-      return dump_json(openapi_document(fixed_paths(), s.facade.system(), s.settings, ahead + s.prefix, times, &s.webhooks.settings()));
+      return dump_json(openapi_document(s.paths, s.facade.system(), s.settings, ahead + s.prefix, times, &s.webhooks.settings()));
     };
     if (!ahead.empty() || times != time_format::basic) return json_response(200, make());
     std::call_once(s.openapi_is_made, [&] { s.openapi = make(); });
@@ -304,7 +304,6 @@ constexpr std::array all{
     fixed_path{"/actuator/traces/{id}", is_operation, read_only, handle_traces, "The spans of one trace", "spans"},
     fixed_path{"/actuator/cluster", is_operation, read_only, handle_cluster, "The nodes of the cluster", "cluster"},
     fixed_path{"/actuator/groups", is_operation, read_only, handle_groups, "Consumer groups, with their members and their lag", "consumerGroup[]"},
-    fixed_path{"/actuator/kafka", is_operation, read_only, handle_kafka, "This node's Kafka address and topics", "kafkaListener"},
 
     fixed_path{"/actuator/cluster/{node}", managed_by_leader, "DELETE, OPTIONS", change_node},
     fixed_path{"/actuator/cluster/{node}/{change}", managed_by_leader, "POST, OPTIONS", change_node},
@@ -328,7 +327,11 @@ constexpr std::array all{
 
 }  // namespace rows
 
-std::span<const fixed_path> fixed_paths() noexcept { return rows::all; }
+std::vector<fixed_path> fixed_paths(const server_settings& settings) {
+  std::vector<fixed_path> paths(rows::all.begin(), rows::all.end());
+  for (const auto& extension : settings.extensions) extension->add_paths(paths);
+  return paths;
+}
 
 response describe_problems(const request& r, const std::string* slug) {
   const auto known = problem_kinds();

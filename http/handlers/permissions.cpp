@@ -1,11 +1,9 @@
 // Authorization: all role-based rules for paths, rows, events and commands. The router calls admit_request() before any handler; handlers
 // call the other functions before they show or change anything. An unreadable row returns 404, which hides its existence. With
-// authentication off, everything is allowed and only management_guard protects the node, but guests are still limited to their grants.
+// authentication off, everything is allowed and only management_guard protects the node, but anonymous clients have only their grants.
 #include <algorithm>
 
-#include <crema/guest.hpp>
 #include <crema/sender.hpp>
-#include "devices/device.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/access/limits.hpp"
 #include "http/access/scope.hpp"
@@ -41,26 +39,16 @@ std::optional<problem> identify(const site& s, call& c) {
   return verdict ? reject_over_limit(*verdict, c.limits) : std::nullopt;
 }
 
-// A new key costs nothing, so limits count by address.
-std::optional<problem> identify_guest(const site& s, call& c) {
-  if (s.guest_limits.on())
-    if (auto refused = reject_over_limit(s.guest_limits.take(c.r.network, c.r.ticks_ms), c.limits)) return refused;
-  auto admitted = admit_guest(c.r);
-  if (auto* const p = std::get_if<problem>(&admitted)) return std::move(*p);
-  c.requester = std::get<principal_ptr>(std::move(admitted));
-  return std::nullopt;
-}
+}  // namespace
 
 void fill_hidden(value& command, std::string_view name, const scalar& with) {
   if (const auto* const field = command.type().find(name); field != nullptr && field->hidden) command = command.with(*field, with);
 }
 
-}  // namespace
-
 std::optional<problem> admit_request(const site& s, call& c, path_trait traits) {
   if (c.r.from_node || c.r.verb == method::options || has(traits, path_trait::public_access)) return std::nullopt;
   const bool is_operation = has(traits, path_trait::is_operation);
-  if (s.is_from_guest(c.r)) return is_operation ? authorize_guest(s, c) : identify_guest(s, c);
+  if (s.is_anonymous(c.r)) return is_operation ? refuse_anonymous(s, c) : s.settings.anonymous->identify(c);
   if (!s.auth.asks()) return std::nullopt;
   if (is_operation && s.auth.management.knows(c.r)) return std::nullopt;
   if (auto refused = identify(s, c)) return refused;
@@ -69,9 +57,10 @@ std::optional<problem> admit_request(const site& s, call& c, path_trait traits) 
   return not_allowed("Only an operator may access this endpoint.");
 }
 
-std::optional<problem> authorize_guest(const site& s, const call& c) {
-  if (!s.is_from_guest(c.r)) return std::nullopt;
-  return not_allowed("A guest may not do this. Sign in, and leave out the header Crema-Guest-Key.");
+std::optional<problem> refuse_anonymous(const site& s, const call& c) {
+  if (!s.is_anonymous(c.r)) return std::nullopt;
+  return not_allowed("An anonymous client may not do this. Sign in, and leave out the header " +
+                     std::string(s.settings.anonymous->header()) + ".");
 }
 
 std::optional<problem> authorize_operator(const site& s, const request& r) {
@@ -131,14 +120,8 @@ std::optional<problem> authorize_events(const site& s, const call& c, std::optio
 // A new resource must belong to the principal. An existing one was already found to be visible, and is checked against its row.
 std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command) {
   if (!c.requester) return std::nullopt;
-  if (s.devices && command.command.as<devices::invite_device>() != nullptr)
-    fill_hidden(command.command, devices::data_history::field_name, s.facade.history());
+  for (const auto& extension : s.settings.extensions) extension->complete_command(s, c, command.command);
   if (c.requester->has(identity::manager)) return std::nullopt;
-  if (s.is_from_guest(c.r)) {
-    const auto& digest = c.requester->claims.at(std::string(guest_digest::field_name)).get_ref<const std::string&>();
-    fill_hidden(command.command, guest_digest::field_name, std::string_view(digest));
-    fill_hidden(command.command, guest_network::field_name, static_cast<std::int64_t>(c.r.network % guest_network::count));
-  }
   const auto& type = command.command.type();
   const auto is_own = [&](std::size_t field) {
     const auto subject = command.id ? s.facade.get(entry.ref, *command.id).value_or(stored_row{}).row : command.command;

@@ -1,6 +1,7 @@
 // Reading collections: pages, single rows and finders.
 #include <algorithm>
 
+#include "base/calendar/utc_offset.hpp"
 #include "base/text/text.hpp"
 #include "core/json.hpp"
 #include "core/row_order.hpp"
@@ -27,17 +28,12 @@ problem not_among(const field_spec& field, const finder_declaration& finder) {
   return {problem_code::bad_parameter, "Field '" + name + "' must be one of " + those + ": " + finder.name + " finds no others.", name};
 }
 
-// It may wait for other nodes.
-result<csv_format> csv_format_of(const site& s, shard_mask missing, time_format times) {
-  csv_format format{s.settings.currency, s.settings.time_zone, times};
-  const auto& locale = s.facade.system().locale;
-  if (!locale) return format;
-  const auto found = s.facade.list({false, locale->context}, {.limit = 1, .sort = {}, .without_shards = missing});
-  if (!found) return found.why();
-  for (const auto& shop : found->rows)
-    for (const auto& [at, setting] : {std::pair(locale->currency, &format.currency), {locale->time_zone, &format.time_zone}})
-      if (auto text = to_text(shop.row.type().fields[at], shop.row.data(), times); !text.empty()) *setting = std::move(text);
-  return format;
+// Unlike other preferences, an unknown zone is not ignored: the times in a file do not show their zone.
+result<csv_format> csv_format_of(const site& s, const request& r) {
+  const auto zone = preference_in(r.prefer, "timezone");
+  if (zone && !is_time_zone(*zone))
+    return rejection::invalid("Prefer", "The preference 'timezone' must be a time zone of the IANA database, such as \"Asia/Seoul\".");
+  return csv_format{std::string(zone.value_or(s.settings.time_zone)), requested_time_format(r.accept)};
 }
 
 response show_item(const site& s, const request& r, const resource_entry& entry, const stored_row& row) {
@@ -94,7 +90,9 @@ result<page> read_rows(const list_call& l, const page_request& wanted) {
 }
 
 // As a file for a spreadsheet: the page that was asked for, or else all rows.
-chunked_plan rows_as_csv(list_call l) {
+action rows_as_csv(list_call l) {
+  const auto format = csv_format_of(l.s, l.c->r);
+  if (!format) return render(as_parameter(format.why()), l.c->r);
   const auto& target = l.c->target;
   const bool one_page = target.parameter("page") || target.parameter("size") || target.parameter("cursor");
   auto wanted = l.paged.to_request();
@@ -105,17 +103,14 @@ chunked_plan rows_as_csv(list_call l) {
   }
   response head{200, content::csv};
   head.header("Content-Disposition", "attachment; filename=\"" + l.entry.declared->collection + ".csv\"");
-  result<csv_format> format = csv_format();
-  return {std::move(head), [=, is_first = true](std::string& out) mutable -> result<bool> {
-            if (is_first) format = csv_format_of(l.s, l.c->r.missing_shards, requested_time_format(l.c->r.accept));
-            if (!format) return format.why();
-            const auto found = read_rows(l, wanted);
-            if (!found) return found.why();
-            if (std::exchange(is_first, false)) csv_format::append_names(out, *l.entry.declared->row);
-            for (const auto& row : found->rows) format->append_row(out, row);
-            wanted.after = found->end;
-            return !one_page && found->has_more;
-          }};
+  return chunked_plan{std::move(head), [=, is_first = true](std::string& out) mutable -> result<bool> {
+                        const auto found = read_rows(l, wanted);
+                        if (!found) return found.why();
+                        if (std::exchange(is_first, false)) csv_format::append_names(out, *l.entry.declared->row);
+                        for (const auto& row : found->rows) format->append_row(out, row);
+                        wanted.after = found->end;
+                        return !one_page && found->has_more;
+                      }};
 }
 
 response list_answer(const list_call& l, const result<page>& found) {

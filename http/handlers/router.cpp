@@ -13,8 +13,6 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::uint32_t guest_burst_s = 10;
-
 bool is_plain_prefix(std::string_view prefix) {
   return prefix.size() > 1 && prefix.front() == '/' && prefix.find_first_of("/?%#", 1) == std::string_view::npos;
 }
@@ -91,24 +89,33 @@ site::site(const server_settings& its_settings, const mounted& m, authenticator&
       prefix(m.prefix),
       depth(static_cast<std::size_t>(std::ranges::count(prefix, '/'))),
       first_route(its_first_route),
-      table(facade.system(), fixed_paths()),
+      paths(fixed_paths(settings)),
+      table(facade.system(), paths),
       webhooks(facade.system(), m.webhooks),
       files(settings, facade.system().name),
       role_limits(settings.role_limits, settings.rate_burst),
-      takes_guests(std::ranges::any_of(table.resources(), [](const auto& entry) { return has_guests(*entry.declared); })),
-      guest_limits(settings.guest_requests_per_s, settings.guest_requests_per_s * guest_burst_s),
-      devices(settings.devices ? std::optional(device_list(facade)) : std::nullopt) {
+      takes_anonymous(settings.anonymous &&
+                      std::ranges::any_of(table.resources(), [](const auto& entry) { return has_anonymous_grants(*entry.declared); })) {
   for (auto* const shard : facade.shards())
     shards.push_back(std::make_unique<site>(settings, mounted{prefix, shard, nullptr, recent_metrics}, auth));
 }
 
-// What needs no identity is answered also while the device's shard is unavailable.
-std::optional<device_key> site::device_key_in(const request& r) const {
-  if (!devices) return std::nullopt;
+bool site::is_anonymous(const request& r) const noexcept {
+  const auto marks_it = [this](const http_header& h) { return equal_ignoring_case(h.name, settings.anonymous->header()); };
+  return takes_anonymous && std::ranges::any_of(r.all_headers, marks_it);
+}
+
+principal_ptr site::principal_of(const stored_session& session) const {
+  return settings.sessions->principal_of(*this, session, facade.get(settings.sessions->rows(), session.id));
+}
+
+// What needs no identity is answered also while the session's shard is unavailable.
+std::optional<stored_session> site::stored_session_in(const request& r) const {
+  if (!settings.sessions) return std::nullopt;
   const auto path = r.path().substr(prefix.size());
   const bool is_public = path == "/" || path.starts_with("/ui/") || path.starts_with("/actuator/health/");
-  if (is_public || (is_from_guest(r) && path != "/session")) return std::nullopt;
-  return device_key::of_token(token_of(r));
+  if (is_public || (is_anonymous(r) && path != "/session")) return std::nullopt;
+  return settings.sessions->parse(token_of(r));
 }
 
 bool site::reads_data(const request& r) const {
@@ -157,7 +164,7 @@ router::router(const server_settings& settings, const std::vector<mounted>& all,
   for (const auto& m : all) {
     if (several && !is_plain_prefix(m.prefix))
       throw std::invalid_argument("'" + m.prefix + "' is not the prefix of a system: a slash and a name");
-    const auto above = several ? fixed_paths().size() : 0;
+    const auto above = several ? fixed_paths(settings).size() : 0;
     const auto& added = all_.emplace_back(settings, m, auth, static_cast<route_id>(std::max(above, templates_.size())));
     const auto& table = added.table;
     if (templates_.empty()) add(table, {}, above);

@@ -25,9 +25,11 @@
 #include "core/json.hpp"
 #include "core/ports/system_facade.hpp"
 #include "http/access/authenticator.hpp"
-#include "http/access/device_list.hpp"
 #include "http/access/issuer.hpp"
 #include "http/access/limits.hpp"
+#include "http/extension/anonymous_access.hpp"
+#include "http/extension/api_extension.hpp"
+#include "http/extension/session_store.hpp"
 #include "http/handlers/pages.hpp"
 #include "http/handlers/webhooks.hpp"
 #include "http/message/forwarded.hpp"
@@ -126,13 +128,12 @@ struct site {
   const std::string prefix;
   const std::size_t depth;     ///< of paths: the segments of the prefix
   const route_id first_route;  ///< its routes' numbers count from here in router::templates()
+  const std::vector<fixed_path> paths;
   const route_table table;
   const webhook_handler webhooks;
   const pages files;
   const role_rate_limits role_limits;
-  const bool takes_guests;
-  mutable rate_limiter guest_limits;                ///< by address
-  const std::optional<device_list> devices;         ///< nothing: security.devices is off
+  const bool takes_anonymous;
   std::vector<std::unique_ptr<const site>> shards;  ///< for what only the leader of each knows; empty: there is one
   std::atomic<bool> is_draining = false;
   mutable std::once_flag openapi_is_made;  // when it is first asked for: it takes some milliseconds
@@ -141,10 +142,11 @@ struct site {
   /// For the handlers of paths that a leader answers: they are given the site of one shard.
   shard_operations& shard() const noexcept { return facade.shard(0); }
   bool ready() const noexcept { return facade.ready() && !is_draining; }
-  /// A guest key takes precedence over any cookie or token.
-  bool is_from_guest(const request& r) const noexcept { return r.has_guest_key && takes_guests; }
-  /// The session of a device that has to be looked up before the request is routed.
-  std::optional<device_key> device_key_in(const request& r) const;
+  bool is_anonymous(const request& r) const noexcept;
+  /// The session that has to be looked up before the request is routed.
+  std::optional<stored_session> stored_session_in(const request& r) const;
+  /// As far as this node knows; null: the session has ended. Blocks and throws as query_port::get does.
+  principal_ptr principal_of(const stored_session& session) const;
   /// The base URL of links, as this client sees the system.
   std::string base(const request& r) const { return base_url(r, prefix); }
   /// The same without scheme and host.

@@ -1,14 +1,11 @@
-// How a browser signs in and out: with a token or the link of a device by /session, or at the issuer by /session/sign-in and back by
-// /session/callback.
+// How a browser signs in and out: with a token by /session, or at the issuer by /session/sign-in and back by /session/callback.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "devices/device.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/access/issuer.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
-#include "http/identity/digest.hpp"
 #include "http/identity/principal.hpp"
 #include "http/identity/tokens.hpp"
 
@@ -55,79 +52,11 @@ json own_values(const identity::principal& requester, const std::vector<resource
   return own;
 }
 
-response describe_session(const site& s, const identity::principal* requester, std::optional<std::uint64_t> device = {}) {
-  json said{{"asks", s.auth.asks()}};
-  if (s.devices) said["deviceRoles"] = devices::roles_in(s.webhooks.settings());
-  if (device) said["device"] = *device;
-  if (requester != nullptr) {
-    said.update({{"signedIn", true},
-                 {"name", shown_name(*requester)},
-                 {"roles", requester->roles},
-                 {"own", own_values(*requester, s.table.resources())}});
-    if (requester->until_s <= last_timestamp_ms / 1000) said["until"] = utc_text({requester->until_s * 1000});  // else: for ever
-  } else if (s.auth.asks()) {
-    said.update({{"signedIn", false}, {"issuer", s.auth.issuer() != nullptr}});
-    if (s.devices) said["tokens"] = !s.settings.tokens.keys_file.empty() || !s.settings.machines_file.empty();
-  }
-  return json_document(said);
-}
-
-ask_plan ask_device(const site& s, const request& r, std::uint64_t id, value command, decltype(ask_plan::respond) respond) {
-  ask_plan plan;
-  plan.command.context = s.devices->rows().index;
-  plan.command.id = id;
-  plan.command.command = std::move(command);
-  plan.command.trace = r.trace;
-  plan.command.time_limit = std::chrono::milliseconds(s.settings.request_time_limit_ms);
-  plan.respond = std::move(respond);
-  return plan;
-}
-
-problem unusable_link() { return unauthorized("This link is incomplete, used, expired or revoked. Ask a manager for a new one."); }
-
-// The session gets a key of its own, so a link that stays in a chat or in a browser's history is worth nothing.
-action sign_in_by_link(const site& s, const request& r, const std::string& text) {
-  const auto link = s.devices ? device_key::of_link(text) : std::nullopt;
-  if (!link) return render(unusable_link(), r);
-  // Otherwise a manager who tries out a sign-in link would lose the current session.
-  if (r.device) return render(problem{problem_code::conflict, "This browser is signed in as a device. Sign out first.", "link"}, r);
-  const std::string history(s.facade.history());
-  if (history.empty()) return render(rejection::stopped("This node is starting; try again."), r);
-  const auto token = std::string(device_key::token_prefix) + std::to_string(link->id) + "." + identity::random_secret("for a device");
-  const auto key = device_key::of_token(token).value();
-  const auto command =
-      compose<devices::sign_in_device>(devices::link_key{link->digest}, devices::key_digest{key.digest}, devices::data_history{history});
-  return ask_device(s, r, key.id, value::of(command), [&s, token, key](const request& now, const command_response& done) {
-    if (done.refused && done.refused->kind != rejection_kind::not_found) return render(*done.refused, now);
-    const auto requester = done.refused ? nullptr : s.devices->principal_of(key, done.resource);
-    if (!requester) return render(unusable_link(), now);
-    auto answer = describe_session(s, requester.get(), key.id);
-    answer.headers += begin_device_session(token, s.base_path(now));
-    answer.signed_in_or_out = identity::name_of(*requester);
-    return answer;
-  });
-}
-
-action sign_out_device(const site& s, const request& r, std::uint64_t id) {
-  return ask_device(s, r, id, value::of(devices::revoke_device{}), [&s](const request& now, const command_response& done) {
-    if (done.refused && done.refused->kind != rejection_kind::not_found) return render(*done.refused, now);
-    response answer{204, {}, {}, end_session(s.base_path(now))};
-    answer.signed_in_or_out = identity::name_of(*now.device);
-    return answer;
-  });
-}
-
-// Renews the cookie, so that a device that is in use stays signed in.
-response describe_device(const site& s, const request& r, std::uint64_t id) {
-  auto answer = describe_session(s, r.device.get(), id);
-  if (bearer_token(r).empty()) answer.headers += begin_device_session(token_of(r), s.base_path(r));
-  return answer;
-}
+response describe_session(const site& s, const identity::principal* requester) { return json_document(session_document(s, requester)); }
 
 action sign_in(const site& s, const request& r) {
   const auto parsed = parse_body(r, s.settings.json_depth_max);
   if (const auto* const p = std::get_if<problem>(&parsed)) return render(*p, r);
-  if (const auto& body = std::get<json>(parsed); body.contains("link")) return sign_in_by_link(s, r, identity::text_at(body, "link"));
   const auto token = pasted(identity::text_at(std::get<json>(parsed), "token"));
   if (token.empty()) return render(invalid_field("token", "the text of a token is expected: visible characters of ASCII."), r);
   if (!s.auth.asks()) return describe_session(s, nullptr);
@@ -191,12 +120,27 @@ response take_issued(const site& s, const request& r, const std::variant<issuer_
 
 }  // namespace
 
+json session_document(const site& s, const identity::principal* requester) {
+  json said{{"asks", s.auth.asks()}};
+  if (requester != nullptr) {
+    said.update({{"signedIn", true},
+                 {"name", shown_name(*requester)},
+                 {"roles", requester->roles},
+                 {"own", own_values(*requester, s.table.resources())}});
+    if (requester->until_s <= last_timestamp_ms / 1000) said["until"] = utc_text({requester->until_s * 1000});  // else: for ever
+  } else if (s.auth.asks()) {
+    said.update({{"signedIn", false}, {"issuer", s.auth.issuer() != nullptr}});
+    if (s.settings.sessions) said["tokens"] = !s.settings.tokens.keys_file.empty() || !s.settings.machines_file.empty();
+  }
+  if (s.settings.sessions) s.settings.sessions->describe_session(s, said);
+  return said;
+}
+
 action handle_session(const site& s, const call_ptr& c) {
   const auto& r = c->r;
   if (const auto refused = check_csrf(r)) return render(*refused, r);
+  if (auto of_store = s.settings.sessions ? s.settings.sessions->handle(s, r) : std::nullopt) return std::move(*of_store);
   if (r.verb == method::post) return sign_in(s, r);
-  if (const auto key = r.device ? s.device_key_in(r) : std::nullopt)
-    return r.verb == method::remove ? sign_out_device(s, r, key->id) : describe_device(s, r, key->id);
   if (r.verb == method::remove) return sign_out(s, r);
   const auto admitted = s.auth.admit(r);
   const auto* const requester = std::get_if<principal_ptr>(&admitted);

@@ -12,7 +12,7 @@
 #include "core/json.hpp"
 #include "http/identity/digest.hpp"
 #include "http/identity/settings.hpp"
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::identity {
 

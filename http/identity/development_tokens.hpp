@@ -11,7 +11,7 @@ namespace crema::identity {
 
 struct development_claims {
   std::vector<std::string> roles;
-  std::vector<std::pair<std::string, std::string>> more;  ///< claims of ownership: "phoneNumber", "01012345678"
+  std::vector<std::pair<std::string, std::string>> more;  ///< claims of ownership: "customerId", "11"
   std::int64_t from_s = 0, until_s = 0;                   ///< since 1970
 };
 

@@ -9,7 +9,7 @@
 #include "base/text/program_name.hpp"
 #include "core/json.hpp"
 #include "http/identity/digest.hpp"
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::identity {
 

@@ -35,16 +35,16 @@ class address_list {
   std::vector<block> blocks_;
 };
 
-/// A host, with a port or without: "shop.example:8080", "[::1]:8080". Refuses whatever could not be one.
+/// A host, with a port or without: "app.example:8080", "[::1]:8080". Refuses whatever could not be one.
 bool is_authority(std::string_view text) noexcept;
 
-/// "https://shop.example/api": what absolute links begin with. `own_prefix` as in the settings.
+/// "https://app.example/api": what absolute links begin with. `own_prefix` as in the settings.
 std::string base_url(const request& r, std::string_view own_prefix);
 
 /// Whether a proxy forwarded the request.
 bool was_forwarded(const request& r) noexcept;
 
-/// The path that the proxy in front takes off ("/shop"), or "".
+/// The path that the proxy in front takes off ("/api"), or "".
 std::string_view forwarded_prefix(const request& r) noexcept;
 
 /// If no X-Forwarded-* header was sent, fills their fields from the Forwarded element that the outermost trusted proxy added. Call once per

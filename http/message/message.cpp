@@ -14,15 +14,15 @@ void request::clear() {
   verb = method::get;
   version = 11;
   fetched.reset();
-  device.reset();
+  session_principal.reset();
   missing_shards.reset();
   const auto clear_all = [](auto&... text) { (text.clear(), ...); };
   clear_all(target, body, host, accept, content_type, content_encoding, expect, authorization, if_match, if_none_match, idempotency_key,
             traceparent, tracestate, last_event_id, user_agent, x_forwarded_for, x_forwarded_proto, x_forwarded_host, x_forwarded_port,
             x_forwarded_prefix, forwarded, transfer_encoding, accept_encoding, origin, access_control_request_method, sec_fetch_site,
-            crema_read, cookie, crema_page, prefer, guest_key, all_headers);
+            crema_read, cookie, crema_page, prefer, all_headers);
   host_count = 0;
-  client_has_gone = has_guest_key = has_idempotency_key = idempotency_key_repeats = has_transfer_encoding = false;
+  client_has_gone = has_idempotency_key = idempotency_key_repeats = has_transfer_encoding = false;
 }
 
 std::string_view take(std::string_view& rest, char separator) noexcept {
@@ -83,13 +83,18 @@ std::optional<std::uint64_t> parse_id(std::string_view text) noexcept {
   return parse_number(text);
 }
 
-std::optional<std::uint64_t> preferred_wait_s(std::string_view prefer) noexcept {
+std::optional<std::string_view> preference_in(std::string_view prefer, std::string_view name) noexcept {
   while (!prefer.empty()) {
     auto preference = take(prefer, ',');
     auto pair = take(preference, ';');
-    if (equal_ignoring_case(take(pair, '='), "wait")) return parse_number(unquoted(trimmed(pair)));  // only the first counts
+    if (equal_ignoring_case(take(pair, '='), name)) return unquoted(trimmed(pair));
   }
   return std::nullopt;
+}
+
+std::optional<std::uint64_t> preferred_wait_s(std::string_view prefer) noexcept {
+  const auto seconds = preference_in(prefer, "wait");
+  return seconds ? parse_number(*seconds) : std::nullopt;
 }
 
 bool prefers_partial(std::string_view prefer) noexcept {

@@ -40,12 +40,11 @@ struct request {
   std::string if_match, if_none_match, idempotency_key, traceparent, tracestate, last_event_id, user_agent;
   std::string x_forwarded_for, x_forwarded_proto, x_forwarded_host, x_forwarded_port, x_forwarded_prefix;
   std::string forwarded, transfer_encoding, accept_encoding, origin, access_control_request_method, sec_fetch_site, crema_read;
-  std::string cookie, crema_page, prefer, guest_key;
-  std::vector<http_header> all_headers;  ///< only of a request for a webhook
+  std::string cookie, crema_page, prefer;
+  std::vector<http_header> all_headers;  ///< of a request for a webhook; else only the other Crema-* headers, which modules read
   unsigned host_count = 0;
   bool has_idempotency_key = false;
   bool idempotency_key_repeats = false;  ///< there are several; which one is meant cannot be told
-  bool has_guest_key = false;
   bool has_transfer_encoding = false;
 
   // Set by the session.
@@ -57,9 +56,9 @@ struct request {
   bool client_has_gone = false;  ///< the peer had disconnected when an operation_plan ended
   trace_context trace;
   timestamp now;
-  std::int64_t ticks_ms = 0;                          ///< monotonic, for time-based limits
-  std::uint64_t network = 0;                          ///< only with a guest's key: a hash of the client's address, as client_at() has it
-  std::shared_ptr<const identity::principal> device;  ///< from the session; null: none, or invalid
+  std::int64_t ticks_ms = 0;  ///< monotonic, for time-based limits
+  std::uint64_t network = 0;  ///< only if it is anonymous: a hash of the client's address, as client_at() has it
+  std::shared_ptr<const identity::principal> session_principal;  ///< of a stored session; null: none, or invalid
   /// The row that a GET names, or that there is none, where the session has fetched it from another node.
   std::optional<std::optional<stored_row>> fetched;
   shard_mask missing_shards;  ///< are unavailable: their rows are left out, or read from a copy (site::fallback_for)
@@ -172,6 +171,8 @@ bool equal_ignoring_case(std::string_view a, std::string_view b) noexcept;
 std::string_view take(std::string_view& rest, char separator) noexcept;
 std::string_view unquoted(std::string_view text) noexcept;
 
+/// The value of the first preference of this name in a Prefer header.
+std::optional<std::string_view> preference_in(std::string_view prefer, std::string_view name) noexcept;
 /// The seconds of the preference `wait` in a Prefer header (RFC 7240). Nothing: there is none, or it is no number.
 std::optional<std::uint64_t> preferred_wait_s(std::string_view prefer) noexcept;
 /// Whether a Prefer header has the preference `partial`.
@@ -198,7 +199,7 @@ std::optional<std::uint64_t> parse_id(std::string_view text) noexcept;
 /// A number of at most 63 bits.
 std::optional<std::uint64_t> parse_number(std::string_view text) noexcept;
 
-/// Redacts a target for logs and spans: removes search values, such as phone numbers, and the parameters of sign-ins and of returns from a
+/// Redacts a target for logs and spans: removes search values, which may be personal, and the parameters of sign-ins and of returns from a
 /// service. `room` holds the result if it differs.
 std::string_view without_searched_values(std::string_view target, std::string& room);
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "http/access/authenticator.hpp"
+#include "http/extension/api_extension.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
 
@@ -201,10 +202,11 @@ nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_
                    {"tags", json::array()},
                    {"paths", json::object()},
                    {"components", openapi::components(settings)}};
-  if (!settings.tokens.keys_file.empty() || settings.devices)
+  if (!settings.tokens.keys_file.empty() || settings.sessions)
     document["security"] = json::array({{{"bearer", json::array()}}, {{"cookie", json::array()}}});
   if (own != nullptr) openapi::add_webhooks(document, system, *own);
   openapi::add_paths(document, paths, system, settings, times);
+  for (const auto& extension : settings.extensions) extension->describe(document);
   if (times == time_format::rfc3339) openapi::ask_for_rfc3339(document);
   openapi::drop_unused(document);
   openapi::let_answers_grow(document);

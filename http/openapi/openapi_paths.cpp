@@ -2,8 +2,9 @@
 #include <algorithm>
 #include <cctype>
 
-#include <crema/guest.hpp>
+#include <crema/sender.hpp>
 #include "base/telemetry/time_series.hpp"
+#include "http/extension/anonymous_access.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
 #include "http/resources/paging.hpp"
@@ -175,10 +176,7 @@ json command_body(const resource_declaration& r, verb on) {
   for (const auto& v : r.verbs) {
     if (v.on != on) continue;
     choices.push_back(schema_ref(std::string(v.command->name)));
-    // Examples are sorted by name, and tools show the first. That must be the plain form's.
-    const auto& plain = *std::ranges::find(r.verbs, on, &verb_declaration::on);
-    const auto name = v.member.empty() ? std::string(v.command->name) : std::string(plain.command->name) + "_with_" + v.member;
-    if (auto body = example_body(v); !body.is_null()) examples[name] = {{"value", std::move(body)}};
+    if (auto body = example_body(v); !body.is_null()) examples[std::string(v.command->name)] = {{"value", std::move(body)}};
   }
   auto media = as_json(choices.size() == 1 ? choices[0] : json{{"anyOf", choices}});
   if (!examples.empty()) media["application/json"]["examples"] = std::move(examples);
@@ -306,16 +304,16 @@ void add_waiting(json& paths, const resource_declaration& r) {
 }
 
 // To each operation that a grant of the role `anonymous` covers, if authentication is on.
-void add_guests(json& document, const resource_declaration& r) {
-  if (document["security"].empty()) return;
+void add_anonymous_access(json& document, const resource_declaration& r, const server_settings& settings) {
+  if (!settings.anonymous || document["security"].empty()) return;
   auto security = document["security"];
-  security.push_back({{"guest", json::array()}});
+  security.push_back({{anonymous_role, json::array()}});
   const auto add = [&](const std::string& path, const char* method) { document["paths"][path][method]["security"] = security; };
   const auto all = "/" + r.collection, item = all + "/{id}";
   for (const auto& g : r.grants) {
     if (g.role != anonymous_role) continue;
-    document["components"]["securitySchemes"]["guest"] = described({{"type", "apiKey"}, {"in", "header"}, {"name", "Crema-Guest-Key"}},
-                                                                   "32 to 128 random hexadecimal digits that a guest chooses.");
+    document["components"]["securitySchemes"][anonymous_role] = {
+        {"type", "apiKey"}, {"in", "header"}, {"name", settings.anonymous->header()}};
     const auto may = [&](std::string_view what) { return std::ranges::count(g.allowed_operations, what) > 0; };
     if (may("read"))
       for (const auto& path : {item, item + "/events"}) add(path, "get");
@@ -457,16 +455,15 @@ void add_documents(json& document, const system_declaration& system) {
 
 json session_schema() {
   const auto own = map_of({{"anyOf", json::array({text, number})}});
-  return object({{"asks", described(boolean_schema, "Whether this node requires authentication. If false, the other fields are absent.")}},
-                {{"signedIn", boolean_schema},
-                 {"issuer", described(boolean_schema, "Whether /session/sign-in leads to the issuer of tokens.")},
-                 {"deviceRoles", described(list_of(text), "With security.devices: the roles that a manager can give to a device.")},
-                 {"tokens", described(boolean_schema, "With security.devices: whether tokens or API keys are also accepted.")},
-                 {"device", described(number, "The number of this browser in /devices.")},
-                 {"name", text},
-                 {"roles", list_of(text)},
-                 {"own", described(own, "The fields and values that identify the principal's own rows.")},
-                 {"until", described(formatted("date-time"), "When the token expires. Omitted if it never expires.")}});
+  return object(
+      {{"asks", described(boolean_schema, "Whether this node requires authentication. If false, the other fields are absent.")}},
+      {{"signedIn", boolean_schema},
+       {"issuer", described(boolean_schema, "Whether /session/sign-in leads to the issuer of tokens.")},
+       {"tokens", described(boolean_schema, "Whether tokens or API keys are accepted. Present if a module offers another way to sign in.")},
+       {"name", text},
+       {"roles", list_of(text)},
+       {"own", described(own, "The fields and values that identify the principal's own rows.")},
+       {"until", described(formatted("date-time"), "When the token expires. Omitted if it never expires.")}});
 }
 
 void add_session(json& document) {
@@ -483,12 +480,9 @@ void add_session(json& document) {
       "header", "Crema-Page", true, {{"const", "1"}},
       "CSRF protection: a page of another origin cannot send this header. Required for every change that uses the session cookie.")});
   const auto token = open_object({{"token", matching("^[ \\t\\r\\n]*[!-~]+[ \\t\\r\\n]*$")}});
-  const auto link = open_object({{"link", described(text, "The part after # in a device's sign-in link.")}});
   add("/session", "get", "Get the browser's session", session, {}, json::array());
-  add("/session", "post", "Sign in with a token or a link", session, {401, 403, 409, 415, 422, 504}, from_page,
-      body_of(as_json({{"anyOf", json::array({token, link})}})));
-  add("/session", "delete", "Sign out", {{"204", answer("This node no longer accepts the token. A device is revoked.")}}, {403, 504},
-      from_page);
+  add("/session", "post", "Sign in with a token", session, {401, 403, 409, 415, 422, 504}, from_page, body_of(as_json(token)));
+  add("/session", "delete", "Sign out", {{"204", answer("This node no longer accepts the token.")}}, {403, 504}, from_page);
 
   json redirect = {{"302", answer("Redirects the browser.")}};
   redirect["302"]["headers"]["Location"] = described({{"schema", formatted("uri-reference")}}, "The redirect target.");
@@ -504,7 +498,7 @@ operation managing(operation o, const server_settings& settings) {
   o.tag = "management";
   o.problems.insert(o.problems.end(), {401, 403});
   o.security = json::array({{{"bearer", json::array()}}});
-  if (!settings.tokens.keys_file.empty() || settings.devices) o.security.push_back({{"cookie", json::array()}});
+  if (!settings.tokens.keys_file.empty() || settings.sessions) o.security.push_back({{"cookie", json::array()}});
   if (settings.management_token.empty()) o.security.push_back(json::object());
   return o;
 }
@@ -638,8 +632,8 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
   for (const auto& v : system.views) add_collection(document, v.resource, "A view: read only.", times);
   add_events(document, system, settings);
   for (const auto& c : system.contexts)
-    if (c.resource) add_guests(document, *c.resource);
-  for (const auto& v : system.views) add_guests(document, v.resource);
+    if (c.resource) add_anonymous_access(document, *c.resource, settings);
+  for (const auto& v : system.views) add_anonymous_access(document, v.resource, settings);
   add_documents(document, system);
   add_session(document);
   add_operations(document, rows, settings);

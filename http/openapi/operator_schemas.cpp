@@ -226,10 +226,6 @@ void add_group_schemas(json& all) {
                                  {"lag", described(number, "Events that the group has not committed.")},
                                  {"members", several("groupMember")},
                                  {"partitions", several("groupPartition")}});
-  all["kafkaListener"] = object({{"address", described(text, "Empty: kafka.listen is not set.")},
-                                 {"node", described(text, "The node's name in the cluster. Empty for a standalone node.")},
-                                 {"leads", described(list_of(number), "The shards that this node leads.")},
-                                 {"topics", list_of(object({{"name", text}, {"partitions", number}}))}});
 }
 
 }  // namespace

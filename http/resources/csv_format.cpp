@@ -10,29 +10,13 @@ namespace crema::http {
 
 namespace {
 
-constexpr std::string_view end_of_line = "\r\n", currency_column = "currency";
+constexpr std::string_view end_of_line = "\r\n";
 
 bool has_column(const field_spec& f) { return !f.hidden && !f.sparse; }
 
-bool has_amount(const field_spec& f) { return !f.hidden && (f.is_amount || std::ranges::any_of(f.parts, has_amount)); }
-
-bool needs_currency_column(const record_type& type) {
-  const auto* const own = type.find(currency_column);
-  return (own == nullptr || !has_column(*own)) &&
-         std::ranges::any_of(type.fields, [](const auto& f) { return has_column(f) && has_amount(f); });
-}
-
-// Money names its currency, and so may any other record.
-csv_format format_within(csv_format format, const field_list& fields, const void* object) {
-  const auto own = std::ranges::find(fields, currency_column, &field_spec::name);
-  if (object == nullptr || own == fields.end()) return format;
-  if (auto code = to_text(*own, object, format.times); is_currency_code(code)) format.currency = std::move(code);
-  return format;
-}
-
-std::string in_major_units(std::int64_t amount, const std::string& currency) {
-  if (currency.empty()) return std::to_string(amount);
-  const auto text = to_text(money{amount, currency});
+std::string in_major_units(const money& m) {
+  if (m.currency == no_currency) return std::to_string(m.amount);
+  const auto text = to_text(m);
   return text.substr(0, text.find(' '));
 }
 
@@ -49,38 +33,40 @@ std::string text_cell(const field_spec& f, const std::string& text) {
   constexpr std::string_view begin_formulas = "=+-@\t\r";
   constexpr std::size_t shown_digits_max = 11;
   if (text.empty()) return text;
-  const bool is_at_risk = f.format == text_format::phone_number || text[0] == '0' || text[0] == '+' || text.size() > shown_digits_max;
+  const bool is_at_risk = f.format != nullptr || text[0] == '0' || text[0] == '+' || text.size() > shown_digits_max;
   if (is_at_risk && text.find_first_not_of("0123456789+-(). ") == std::string::npos) return "=\"" + text + "\"";
   return begin_formulas.find(text[0]) == std::string_view::npos ? text : "'" + text;
 }
 
 // The JSON of a list. Its amounts and times are written as in the other cells.
-std::string json_cell(const field_spec& f, const scalar& s, const csv_format& format, bool is_amount) {
+std::string json_cell(const field_spec& f, const scalar& s, const csv_format& format) {
   const auto* const number = std::get_if<std::int64_t>(&s);
-  if (number != nullptr && is_amount) return in_major_units(*number, format.currency);
   if (number != nullptr && f.kind == field_kind::time) return '"' + time_cell({*number}, format) + '"';
   const auto* const inner = std::get_if<nested>(&s);
   if (inner == nullptr) return to_json_text(f, s, format.times);
+  if (f.is_money) {
+    const auto& m = *static_cast<const money*>(inner->object);
+    return R"({"amount":)" + in_major_units(m) + R"(,"currency":")" + m.currency + "\"}";
+  }
   std::string parts;
   const auto add = [&](const std::string& part) { parts.append(parts.empty() ? "" : ",").append(part); };
   if (f.kind == field_kind::list) {
     const auto& item = f.parts.front();
-    for (std::size_t i = 0; i < inner->size(); ++i) add(json_cell(item, item.get(inner->holder_at(i)), format, is_amount));
+    for (std::size_t i = 0; i < inner->size(); ++i) add(json_cell(item, item.get(inner->holder_at(i)), format));
     return "[" + parts + "]";
   }
-  const auto within = format_within(format, f.parts, inner->object);
   for (const auto& part : f.parts)
     if (const auto held = part.get(inner->object); !part.hidden && (!part.sparse || held != scalar()))
-      add('"' + std::string(part.name) + "\":" + json_cell(part, held, within, part.is_amount || f.is_money));
+      add('"' + std::string(part.name) + "\":" + json_cell(part, held, format));
   return "{" + parts + "}";
 }
 
-std::string cell_of(const field_spec& f, const void* object, const csv_format& format, bool is_amount) {
+std::string cell_of(const field_spec& f, const void* object, const csv_format& format) {
   const auto s = object == nullptr ? scalar() : f.get(object);
-  if (s == scalar()) return f.name == currency_column && !is_amount ? format.currency : "";
+  if (s == scalar()) return {};
   if (f.kind == field_kind::time) return time_cell({std::get<std::int64_t>(s)}, format);
   if (f.kind == field_kind::text) return text_cell(f, std::string(std::get<std::string_view>(s)));
-  return is_amount || f.kind == field_kind::list ? json_cell(f, s, format, is_amount) : to_text(f, object, format.times);
+  return f.kind == field_kind::list ? json_cell(f, s, format) : to_text(f, object, format.times);
 }
 
 void append_cell(std::string& out, std::string_view text) {
@@ -102,15 +88,18 @@ void append_column_names(std::string& out, const field_list& fields, const std::
 }
 
 // `object`: nullptr for a record that is null.
-void append_cells(std::string& out, const field_list& fields, const void* object, const csv_format& format, bool is_money) {
+void append_cells(std::string& out, const field_list& fields, const void* object, const csv_format& format) {
   for (const auto& f : fields) {
     if (!has_column(f)) continue;
-    if (f.kind == field_kind::record) {
-      const auto s = object == nullptr ? scalar() : f.get(object);
-      const auto* const inner = s == scalar() ? nullptr : std::get<nested>(s).object;
-      append_cells(out, f.parts, inner, format_within(format, f.parts, inner), f.is_money);
+    const auto s = object == nullptr ? scalar() : f.get(object);
+    if (f.kind != field_kind::record) {
+      append_cell(out, cell_of(f, object, format));
+    } else if (f.is_money && s != scalar()) {
+      const auto& m = *static_cast<const money*>(std::get<nested>(s).object);
+      append_cell(out, in_major_units(m));
+      append_cell(out, m.currency);
     } else {
-      append_cell(out, cell_of(f, object, format, f.is_amount || is_money));
+      append_cells(out, f.parts, s == scalar() ? nullptr : std::get<nested>(s).object, format);
     }
   }
 }
@@ -120,16 +109,12 @@ void append_cells(std::string& out, const field_list& fields, const void* object
 void csv_format::append_names(std::string& out, const record_type& type) {
   out += "id";
   append_column_names(out, type.fields, {});
-  if (needs_currency_column(type)) append_cell(out, currency_column);
   out += end_of_line;
 }
 
 void csv_format::append_row(std::string& out, const stored_row& row) const {
-  const auto& type = row.row.type();
-  const auto format = format_within(*this, type.fields, row.row.data());
   out += std::to_string(row.id);
-  append_cells(out, type.fields, row.row.data(), format, false);
-  if (needs_currency_column(type)) append_cell(out, format.currency);
+  append_cells(out, row.row.type().fields, row.row.data(), *this);
   out += end_of_line;
 }
 

@@ -9,11 +9,10 @@
 namespace crema::http {
 
 struct csv_format {
-  std::string currency{};  ///< of amounts in a row that names none. Empty: they are written as they are stored
   std::string time_zone = "UTC";
   time_format times = time_format::basic;  ///< rfc3339: exact and in UTC, for programs
 
-  /// The first line: `id,productName,amt,currency`
+  /// The first line: `id,productName,price.amount,price.currency`
   static void append_names(std::string& out, const record_type& type);
   void append_row(std::string& out, const stored_row& row) const;
 };

@@ -38,7 +38,7 @@ rejection unknown_sort_field(std::string_view name, const record_type& row) {
                                did_you_mean(name, known));
 }
 
-// "phoneNumber,qty,desc" to the keys. Repeated and empty fields are ignored.
+// "customerId,qty,desc" to the keys. Repeated and empty fields are ignored.
 std::optional<rejection> add_sort_keys(std::string_view text, const record_type& row, std::vector<sort_key>& keys) {
   const bool descending = take_direction(text).value_or(false);
   while (!text.empty()) {

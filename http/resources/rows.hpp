@@ -23,7 +23,7 @@ struct page_link {
   std::string href;
 };
 /// The paging links; none for a single page. `url` has no query; `other_query` are the parameters, encoded, that each link has to carry
-/// ("phoneNumber=010", may be empty).
+/// ("customerId=11", may be empty).
 std::vector<page_link> page_links(std::string_view url, std::string_view other_query, const paging& p, const page& found);
 /// The value of a Link header (RFC 8288).
 std::string link_header(const std::vector<page_link>& links);

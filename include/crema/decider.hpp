@@ -68,7 +68,6 @@ struct given {
   const system_settings* settings = nullptr;
   std::span<const value> replies;  ///< the partners' replies so far, in the order of the asks
   lookups* look_up = nullptr;
-  std::string_view currency{};  ///< the default currency (the setting shop.currency); empty if not set
 
   /// Returns all reference data aggregates of this type, ordered by number. They include every change that was acknowledged before this
   /// command arrived, unless the acknowledgement listed this shard as pending (ADR 105).

@@ -7,6 +7,7 @@
 #include <concepts>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,12 +24,14 @@
 
 namespace crema {
 
-/// Normalizes text that has several spellings to its canonical form: "+82 10-1234-5678" becomes "01012345678". config/ supplies the
-/// implementation, because the pure rules know neither numbering plans nor time zones.
+/// The parsers of text formats. The node and its modules supply them, so that rules stay pure.
 struct text_formats {
-  std::string country;  ///< for phone numbers without a country code: "KR". If empty, they are not normalized
-  /// Returns the canonical form. A rejection's detail completes a sentence after "must ". If not set, text is left unchanged.
-  std::function<result<std::string>(text_format, std::string_view)> parse;
+  /// Returns the canonical form. A rejection's detail completes a sentence after "must ".
+  using parser = std::function<result<std::string>(std::string_view)>;
+
+  std::map<const text_format*, parser> parsers;  ///< text without one is left unchanged
+  /// The settings on which canonical forms depend, by name. They are stored with the data, and cannot change once it has records.
+  std::map<std::string, std::string> settings{};
 
   /// Returns nullopt if the value is already canonical or cannot be parsed.
   std::optional<std::string> canonicalized(const field_spec& f, const scalar& s) const;
@@ -59,7 +62,7 @@ struct event_handler {
 
 /// A search over one collection: equality on all of `fields`, in order; with `up_to` the last one is an upper bound (inclusive).
 struct finder_declaration {
-  std::string name;                 ///< "findByPhoneNumber"
+  std::string name;                 ///< "findByCustomerId"
   std::vector<std::size_t> fields;  ///< positions in the row's field list
   bool up_to = false;
   bool plain_array = false;  ///< answer a JSON array of rows with an id, oldest first, not HAL
@@ -98,7 +101,6 @@ struct verb_declaration {
   const record_type* command = nullptr;
   std::string action{};                                  ///< for verb::action: the last path segment, "refund"
   std::function<bool(const void* state)> is_possible{};  ///< of verb::action; empty: always
-  std::string member{};                                  ///< for verb::create: matches bodies with this member; empty matches all others
 };
 
 /// A role's permissions on the rows of a collection. Operations without a grant are restricted to managers. See docs/access.md.
@@ -201,7 +203,7 @@ struct sweep_declaration {
 /// A message to a person. Delivered at least once, with a stable id.
 struct notification {
   static constexpr std::string_view type_name = "notification";
-  std::string to;  ///< the recipient: a phone number, "guest 10"
+  std::string to;  ///< the recipient, as the delivery channel addresses it
   std::string text;
   // Machine-readable details, where known:
   std::string about{};  ///< "order"
@@ -321,12 +323,6 @@ struct book_declaration {
   std::vector<book_entry> entries{};
 };
 
-/// The reference aggregate that names the shop's currency and time zone. Missing values fall back to the settings.
-struct locale_declaration {
-  std::uint16_t context = 0;
-  std::size_t currency = 0, time_zone = 0;  ///< positions in the state's field list
-};
-
 class system_declaration {
  public:
   std::string name;
@@ -338,7 +334,7 @@ class system_declaration {
   std::vector<view_declaration> views;
   std::vector<setting_declaration> settings;
   std::vector<book_declaration> books;
-  std::optional<locale_declaration> locale;
+  std::vector<std::string> modules;                            ///< see system_builder::needs_module
   std::vector<std::pair<std::string, bool>> event_attributes;  ///< extra members of every object in the event feed
   text_formats formats;                                        ///< set by the command that serves or restores the system
 
@@ -362,6 +358,8 @@ class system_declaration {
   type_catalog catalog() const;
   /// Every record type that can reach the disk, each once.
   std::vector<const record_type*> all_types() const;
+  /// The formats of all fields, at any depth, each once.
+  std::vector<const text_format*> used_formats() const;
   /// Throws std::logic_error if the declaration is invalid, for example an unhandled command or event, or a duplicate context name.
   void check() const;
   /// Whether a policy or a schedule may send this context a message from another shard.

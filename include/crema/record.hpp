@@ -45,14 +45,12 @@
 #include <crema/decimal.hpp>
 #include <crema/literal.hpp>
 #include <crema/stored_id.hpp>
+#include <crema/text_format.hpp>
 #include <crema/time.hpp>
 
 namespace crema {
 
 enum class field_kind : std::uint8_t { integer, decimal, boolean, text, time, date, literal, record, list };
-
-/// Text formats whose validation needs a library (text_formats in declaration.hpp).
-enum class text_format : std::uint8_t { any, phone_number, time_zone, currency };
 
 struct field_spec;
 struct money;
@@ -103,7 +101,7 @@ struct field_spec {
   scalar stored_default;
   stored_id id{};  ///< of stored_key()
   field_kind kind = field_kind::integer;
-  text_format format = text_format::any;
+  const text_format* format = nullptr;
   bool nullable = false;   ///< null is a value (std::optional member)
   bool required = false;   ///< must be sent by the caller
   bool hidden = false;     ///< stored, but omitted from responses
@@ -111,7 +109,6 @@ struct field_spec {
   bool sparse = false;     ///< omitted from responses while null
   bool personal = false;   ///< personal data, erased by crema restore --forget
   bool is_money = false;   ///< a record of the parts "amount" and "currency" (money.hpp)
-  bool is_amount = false;  ///< an integer in minor units of the shop's currency
   std::int64_t min = std::numeric_limits<std::int64_t>::min();
   std::int64_t max = std::numeric_limits<std::int64_t>::max();
   std::size_t min_length = 0;              ///< characters (Unicode code points), as a JSON Schema counts
@@ -173,9 +170,7 @@ struct field_spec {
   field_spec&& mandatory() && { return with(required, true); }
   field_spec&& hide() && { return with_flag(&field_spec::hidden); }
   field_spec&& is_personal() && { return with_flag(&field_spec::personal); }
-  field_spec&& with_format(text_format f) && { return with(limited().format, f); }
-  /// For an integer that is an amount in the shop's currency. CSV files have it in major units, with the currency.
-  field_spec&& in_minor_units() && { return with(is_amount, true); }
+  field_spec&& with_format(const text_format& f) && { return with(limited().format, &f); }
   field_spec&& allow_omitted() && { return with(omittable, true); }
   /// For an optional field that few records have. JSON answers leave it out while it is null, and CSV files have no column for it.
   field_spec&& omitted_if_null() && { return with(sparse, true); }

@@ -9,6 +9,9 @@
 
 namespace crema {
 
+/// The role of a client without an account.
+inline constexpr char anonymous_role[] = "anonymous";
+
 struct sender {
   static constexpr std::string_view field_name = "senderRoles";
 

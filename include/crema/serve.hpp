@@ -3,10 +3,11 @@
 //   int main(int argc, char** argv) { return crema::serve(argc, argv, {.name = "tickets", .systems = {tickets::declaration}}); }
 //
 // The program has the commands serve, verify, backup, restore, trace and all others that `--help` lists. Build it with the CMake function
-// crema_add_program, which links the engine, the allocator and the browser pages.
+// crema_add_program, which links the engine, the chosen modules, the allocator and the browser pages.
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -47,12 +48,21 @@ struct program {
 /// in `p` or in a declaration. Call it once, from main(), before any thread is started: it takes over the signals of the process.
 int serve(int argc, const char* const* argv, const program& p);
 
+class node_module;
+
 namespace detail {
 /// A file below /ui/. crema_add_program generates the table of them.
 struct embedded_file {
   std::string_view name, plain, gzip;
 };
 std::span<const embedded_file> embedded_files() noexcept;
+
+/// An entry of MODULES in crema_add_program, which generates the table of them.
+struct linked_module {
+  std::string_view name;
+  std::unique_ptr<node_module> (*make)();
+};
+std::vector<linked_module> linked_modules();
 }  // namespace detail
 
 }  // namespace crema

@@ -193,12 +193,6 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   context_builder& on_create() {
     return on(verb::create, {}, type_of<Command>());
   }
-  /// Another form of the request, for bodies that have this member. Declare it after the plain form; grants call both "create".
-  template <record Command>
-  context_builder& on_create(std::string member) {
-    on_create<Command>().resource().verbs.back().member = std::move(member);
-    return *this;
-  }
   template <record Command>
   context_builder& on_status(std::string status) {
     return on(verb::patch, std::move(status), type_of<Command>());
@@ -234,7 +228,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return *this;
   }
 
-  /// Addresses aggregates by a key computed from the command (for a sale: phone number and month), instead of the sender's number.
+  /// Addresses aggregates by a key computed from the command (for a sale: customer and month), instead of the sender's number.
   template <record... Command, class Key>
   context_builder& keyed_by(Key key) {
     self().key_of = [key](const value& c) {
@@ -269,12 +263,6 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// Lets deciders in any shard read all of these aggregates without a message (given::all). Use it for small data that rarely changes.
   context_builder& is_reference_data() {
     self().is_reference_data = true;
-    return *this;
-  }
-  /// These texts of its first aggregate override the settings shop.currency and shop.timeZone in CSV files.
-  template <class Currency, class TimeZone>
-  context_builder& sets_locale(Currency currency, TimeZone time_zone) {
-    system_->locale = {self().index, detail::position_of<State>(currency), detail::position_of<State>(time_zone)};
     return *this;
   }
   /// While test(const State&) holds, the aggregate waits for a result. A request with `Prefer: wait=5` is answered when that ends.
@@ -637,7 +625,7 @@ class system_builder {
 
   /// Sends a command at each due time of a cron expression: minute, hour, day of the month, month and day of the week. `cron` is the
   /// default of the setting NAME.cron; an empty one never fires. `time_zone` is the default of NAME.timeZone; an empty one stands for
-  /// shop.timeZone. make(const due_time&) → Command or std::optional<Command>
+  /// node.timeZone. make(const due_time&) → Command or std::optional<Command>
   template <record Command, class Make>
   schedule_builder schedule(std::string name, std::string cron, Make make, std::string time_zone = {}) {
     return add_schedule({std::move(name), &type_of<Command>(), detail::erased_schedule<Command>(std::move(make))}, std::move(cron),
@@ -656,6 +644,8 @@ class system_builder {
   }
 
   void setting(setting_declaration s) { system_.settings.push_back(std::move(s)); }
+  /// A program without this module refuses to serve the system. A module's declare() calls it.
+  void needs_module(std::string name) { system_.modules.push_back(std::move(name)); }
   /// Adds a constant member to every object of the event feed, for consumers that expect it.
   void add_event_attribute(std::string member, bool is) { system_.event_attributes.emplace_back(std::move(member), is); }
 

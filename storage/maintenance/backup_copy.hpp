@@ -7,7 +7,7 @@
 #include <stop_token>
 #include <vector>
 
-#include "storage/directory/data_directory.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/maintenance/pipeline_stage.hpp"
 #include "storage/node_store.hpp"
 

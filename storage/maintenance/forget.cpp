@@ -69,7 +69,8 @@ void eraser::add_with_pseudonym(person p) {
   persons_.push_back(std::move(p));
 }
 
-// A text that was stored before normalization may be the key of a separate aggregate. So each spelling gets its own pseudonym.
+// A text that a rule has composed need not be canonical, and may be the key of a separate aggregate. So each spelling gets its own
+// pseudonym.
 void eraser::add_spelling(const field_spec& f, const scalar& s) {
   const auto canonical = formats_.canonicalized(f, s);
   const auto* const known = canonical ? named_in(f, std::string_view(*canonical)) : nullptr;
@@ -173,7 +174,7 @@ bool eraser::erase(journal_record& r) const {
   for_each_address(r, [&](address& a) {
     for (const auto& p : persons_) changed = replace_in(a.key, p.text, p.instead) || changed;
   });
-  // The fingerprint hashes the whole request, so brute force could recover the phone number.
+  // The fingerprint hashes the whole request, so brute force could recover personal data.
   if (changed && r.idempotency) r.idempotency->fingerprint = 0;
   if (changed && r.dead_lettered && r.dead_lettered->idempotency) r.dead_lettered->idempotency->fingerprint = 0;
   return changed;

@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::storage {
 

@@ -173,14 +173,6 @@ class checked_log {
   restore_report report_;
 };
 
-// A node that begins to read phone numbers by a country notes the other spellings that its rows have, and stores no new ones.
-bool may_have_other_spellings(const data_source& from, const system_declaration& system) {
-  return !system.formats.country.empty() && std::ranges::any_of(from, [&](const store* s) {
-    const auto now = s->read();
-    return country_of(*now) != system.formats.country || has_other_spellings(*now);
-  });
-}
-
 // Brings all shards to the same sequence. The next restore would omit records beyond the common end.
 void end_equally(std::deque<replay>& shards, timestamp at) {
   journal_record last;
@@ -505,7 +497,7 @@ restore_report restore(const data_source& from, const data_target& to, const sys
   std::deque<replay> into;
   for (auto* const s : to) {
     inherit_creation_times(*s, *from.front()->read());
-    keep_currency(*s, currency_of(*from.front()->read()));
+    store_fixed_settings(*s, read_fixed_settings(*from.front()->read()));
     into.emplace_back(*s, system, job);
   }
   auto report = records.run("replaying", [&](batched_record r) {
@@ -521,13 +513,7 @@ restore_report restore(const data_source& from, const data_target& to, const sys
     shard_map::write_list(to, system);
     copy_reference_parts(to, system);
   }
-  for (auto* const s : to) {
-    if (!resolved.sequence && system.formats.parse && !may_have_other_spellings(from, system))
-      record_country(*s, system.formats.country);  // these are the source's rows, so they need not be read again
-    else
-      record_spellings(*s, system);
-    end_initialization(*s);
-  }
+  for (auto* const s : to) end_initialization(*s);
   if (view_failure) throw std::runtime_error(*view_failure);
   return report;
 }

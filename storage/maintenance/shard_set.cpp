@@ -8,8 +8,8 @@
 
 #include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
-#include "storage/directory/data_directory.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/maintenance/journal_tail.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
@@ -123,7 +123,7 @@ bool lacks_manifest(const fs::path& directory) {
 
 void write_tails(const fs::path& backup, const node_store_options& options, const live_shard_reader& read_live) {
   // A restore reads a tail by what the copy says of these.
-  const auto origin_of = [](const snapshot& s) { return std::tuple(manifest_line_of(s, {}), stored_digest(s), country_of(s)); };
+  const auto origin_of = [](const snapshot& s) { return std::tuple(manifest_line_of(s, {}), stored_digest(s), read_fixed_settings(s)); };
   const auto shards = require_shards(backup, 0);
   std::uint64_t end = 0;
   for (shard_id s = 0; s < shards.size(); ++s) {
@@ -138,7 +138,7 @@ void write_tails(const fs::path& backup, const node_store_options& options, cons
     auto live = read_live(s, end);
     const journal_tail tail(*live, after, end);
     if (origin_of(*live) != origin)
-      throw storage_error(storage_errc::outdated, "The system's version, country or history changed during the backup; try again.");
+      throw storage_error(storage_errc::outdated, "The system's version, settings or history changed during the backup; try again.");
     live.reset();
     tail.write(shards[s]);
   }

@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::storage {
 

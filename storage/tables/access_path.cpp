@@ -24,26 +24,16 @@ bool confuses_null(const finder_declaration& finder, const field_spec& f, std::s
   return f.kind == field_kind::text && f.nullable && (i > 0 || finder.up_to) && !(finder.is_index && i + 1 == finder.fields.size());
 }
 
-std::vector<key_range> with_leading(std::vector<key_range> ranges, const row_condition& equal) {
-  std::vector<key_range> longer;
-  for (auto& range : ranges) {
-    for (const auto& spelling : equal.spellings) longer.emplace_back(range).leading.emplace_back(std::string_view(spelling));
-    if (equal.spellings.empty()) longer.emplace_back(std::move(range)).leading.push_back(equal.filter.operand.view());
-  }
-  return longer;
-}
-
 void narrow_to_bound(access_path& path, const row_filter& bound) {
   const bool is_cut = is_cut_in_index(bound.operand.view());
-  for (auto& range : path.ranges) {
-    const auto below = prefix_of_next(path, range.leading, bound.operand.view()), above = after_prefix(below);
-    if (bound.is == comparison::greater || bound.is == comparison::at_least)
-      range.first = std::max(range.first, bound.is == comparison::at_least || is_cut ? below : above);
-    else
-      range.end = std::min(range.end, bound.is == comparison::at_most || is_cut ? above : below);
-    if (path.resource->row->fields[bound.field].nullable)
-      range.first = std::max(range.first, after_prefix(prefix_of_next(path, range.leading, {})));
-  }
+  auto& range = path.range;
+  const auto below = prefix_of_next(path, range.leading, bound.operand.view()), above = after_prefix(below);
+  if (bound.is == comparison::greater || bound.is == comparison::at_least)
+    range.first = std::max(range.first, bound.is == comparison::at_least || is_cut ? below : above);
+  else
+    range.end = std::min(range.end, bound.is == comparison::at_most || is_cut ? above : below);
+  if (path.resource->row->fields[bound.field].nullable)
+    range.first = std::max(range.first, after_prefix(prefix_of_next(path, range.leading, {})));
   if (!is_cut) ++path.conditions_met;
 }
 
@@ -54,38 +44,30 @@ bool is_cut_in_index(const scalar& s) noexcept {
   return text != nullptr && text->size() >= index_text_max;
 }
 
-bool row_condition::accepts(const value& row) const {
-  const auto own = row.type().fields[filter.field].get(row.data());
-  if (spellings.empty()) return filter.accepts(own);
-  return own != scalar() && spellings.contains(std::string(std::get<std::string_view>(own)));
-}
-
 access_path access_path::of_rows(const resource_declaration& resource) {
   const auto prefix = collection_prefix(resource.id);
-  return {&resource, nullptr, {{prefix, after_prefix(prefix)}}};
+  return {&resource, nullptr, {prefix, after_prefix(prefix)}};
 }
 
-std::optional<access_path> access_path::of_index(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,
-                                                 const std::vector<row_condition>& conditions) {
+std::optional<access_path> access_path::of_index(const resource_declaration& resource, const finder_declaration& finder,
+                                                 const std::vector<row_filter>& conditions) {
   if (finder.sum_of) return std::nullopt;
   const bool has_nested_path = finder.has_nested_path(*resource.row);
-  access_path path{&resource, &finder, std::vector<key_range>(1)};
+  access_path path{&resource, &finder};
   std::size_t i = 0;
   for (; i < finder.fields.size(); ++i) {
-    const auto is_equal = [&](const row_condition& c) { return c.filter.field == finder.fields[i] && c.filter.is == comparison::equal; };
+    const auto is_equal = [&](const row_filter& c) { return c.field == finder.fields[i] && c.is == comparison::equal; };
     const auto equal = has_nested_path ? conditions.begin() + static_cast<std::ptrdiff_t>(i) : std::ranges::find_if(conditions, is_equal);
     if (equal == conditions.end()) break;
-    const auto operand = equal->filter.operand.view();
+    const auto operand = equal->operand.view();
     if (i == 0 && !finder.finds(operand)) return std::nullopt;
-    path.ranges = with_leading(std::move(path.ranges), *equal);
+    path.range.leading.push_back(operand);
     const bool is_empty = operand == scalar() || operand == scalar(std::string_view());
     if (!is_empty || !confuses_null(finder, finder.parameter(*resource.row, i), i)) ++path.conditions_met;
   }
   if (i == 0 && !finder.up_to) return std::nullopt;  // its keys begin with a value, so they are not side by side
-  for (auto& range : path.ranges) {
-    range.first = prefix_of_values(path, range.leading);
-    range.end = after_prefix(range.first);
-  }
+  path.range.first = prefix_of_values(path, path.range.leading);
+  path.range.end = after_prefix(path.range.first);
   path.open_fields = finder.fields.size() - i;
   if (path.open_fields > 0) {
     const auto& next = finder.parameter(*resource.row, i);
@@ -93,18 +75,14 @@ std::optional<access_path> access_path::of_index(const snapshot& s, const resour
     if (!is_hashed && !confuses_null(finder, next, i)) path.ordered_by = finder.fields[i];
   }
   for (const auto& c : conditions)
-    if (c.filter.field == path.ordered_by) narrow_to_bound(path, c.filter);
-  for (auto range = path.ranges.begin(); path.ranges.size() > 1 && range != path.ranges.end();) {
-    const auto at = s.open(table::index);
-    range = at->seek(range->first) && at->key() < range->end ? range + 1 : path.ranges.erase(range);
-  }
+    if (c.field == path.ordered_by) narrow_to_bound(path, c);
   return path;
 }
 
 std::string access_path::prefix() const {
-  return finder != nullptr ? prefix_of_values(*this, ranges.front().leading) : collection_prefix(resource->id);
+  return finder != nullptr ? prefix_of_values(*this, range.leading) : collection_prefix(resource->id);
 }
 
-std::string access_path::prefix(const scalar& next) const { return prefix_of_next(*this, ranges.front().leading, next); }
+std::string access_path::prefix(const scalar& next) const { return prefix_of_next(*this, range.leading, next); }
 
 }  // namespace crema::storage

@@ -1,25 +1,15 @@
-// The access paths of a query: a collection scan, or index ranges. page_reader.cpp chooses among them.
+// The access paths of a query: a collection scan, or an index range. page_reader.cpp chooses among them.
 #pragma once
 
 #include <cstddef>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include <crema/declaration.hpp>
 #include "core/stored.hpp"
-#include "storage/store.hpp"
 
 namespace crema::storage {
-
-/// A filter, with all spellings of its value if there are several.
-struct row_condition {
-  row_filter filter;
-  std::set<std::string> spellings{};
-
-  bool accepts(const value& row) const;
-};
 
 /// Keys whose last 8 bytes are the number of a row.
 struct key_range {
@@ -31,17 +21,17 @@ struct key_range {
 struct access_path {
   const resource_declaration* resource = nullptr;
   const finder_declaration* finder = nullptr;  ///< none: the rows themselves
-  std::vector<key_range> ranges{};             ///< several only where rows have several spellings
-  std::size_t conditions_met = 0;              ///< by all of its rows
-  std::size_t open_fields = 0;                 ///< of the finder, behind the leading ones
-  std::optional<std::size_t> ordered_by{};     ///< the first of these, if the keys are in its order
+  key_range range{};
+  std::size_t conditions_met = 0;           ///< by all of its rows
+  std::size_t open_fields = 0;              ///< of the finder, behind the leading ones
+  std::optional<std::size_t> ordered_by{};  ///< the first of these, if the keys are in its order
 
   static access_path of_rows(const resource_declaration& resource);
   /// Nothing: this index cannot serve. A finder that looks inside takes the first conditions as its arguments.
-  static std::optional<access_path> of_index(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,
-                                             const std::vector<row_condition>& conditions);
+  static std::optional<access_path> of_index(const resource_declaration& resource, const finder_declaration& finder,
+                                             const std::vector<row_filter>& conditions);
 
-  /// What the keys of the first range begin with, and those among them that have this value of `ordered_by`.
+  /// What the keys of the range begin with, and those among them that have this value of `ordered_by`.
   std::string prefix() const;
   std::string prefix(const scalar& next) const;
 };

@@ -6,6 +6,7 @@
 
 #include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
+#include "core/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/history.hpp"
@@ -50,6 +51,21 @@ void put_beginnings(transaction& tx, const system_declaration& system, std::uint
   tx.put(table::meta, "partitions", number_key(partitions));
   tx.put(table::meta, "history", to_hex(number_key(new_history)));
   put_shard_position(tx, in);
+}
+
+constexpr std::string_view fixed_setting_prefix = "setting/";  // FROZEN
+
+bool has_canonical_text(const snapshot& s, const system_declaration& system) {
+  bool found = false;
+  for (const auto& c : system.contexts) {
+    if (read_number(s, table::meta, counter_key(c.id)).value_or(0) == 0 &&
+        read_number(s, table::meta, row_count_key({false, c.id})).value_or(0) == 0)
+      continue;
+    for (const auto& event : c.events)
+      for_each_field(event.type->fields,
+                     [&](const field_spec& f) { found = found || (f.format != nullptr && !f.format->module_name.empty()); });
+  }
+  return found;
 }
 
 }  // namespace
@@ -108,19 +124,26 @@ void inherit_creation_times(store& to, const snapshot& from) {
   tx->commit();
 }
 
-std::string currency_of(const snapshot& s) { return std::string(s.get(table::meta, "currency").value_or("")); }
-
-void check_currency(const snapshot& s, std::string_view currency) {
-  if (const auto noted = currency_of(s); !noted.empty() && noted != currency && next_sequence(s) > 1)
-    throw_format_error("this data has amounts in " + noted + ", which cannot change; set shop.currency back from '" +
-                       std::string(currency) + "'");
+fixed_settings read_fixed_settings(const snapshot& s) {
+  fixed_settings all;
+  const auto at = s.open(table::meta);
+  for (bool there = at->seek(fixed_setting_prefix); there && at->key().starts_with(fixed_setting_prefix); there = at->next())
+    all.emplace(at->key().substr(fixed_setting_prefix.size()), at->value());
+  return all;
 }
 
-void keep_currency(store& s, std::string_view currency) {
-  if (currency_of(*s.read()) == currency) return;
+void check_fixed_settings(const snapshot& s, const system_declaration& system) {
+  for (const auto& [name, text] : system.formats.settings)
+    if (const auto stored = s.get(table::meta, std::string(fixed_setting_prefix) + name);
+        stored && *stored != text && has_canonical_text(s, system))
+      throw_format_error("this data was recorded with " + name + "='" + std::string(*stored) +
+                         "', which cannot change; set it back from '" + text + "'");
+}
+
+void store_fixed_settings(store& s, const fixed_settings& wanted) {
+  if (wanted.empty() || std::ranges::includes(read_fixed_settings(*s.read()), wanted)) return;
   const auto tx = s.write();
-  check_currency(*tx, currency);
-  tx->put(table::meta, "currency", currency);
+  for (const auto& [name, text] : wanted) tx->put(table::meta, std::string(fixed_setting_prefix) + name, text);
   tx->commit();
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -43,13 +44,13 @@ bool keeps_creation_times(const snapshot& s);
 /// For a store that is being restored from `from`, before it gets its rows.
 void inherit_creation_times(store& to, const snapshot& from);
 
-/// Amounts do not carry their currency. So once there are records, the setting shop.currency may be named, but not changed or cleared:
-/// throws storage_error (format).
-void check_currency(const snapshot& s, std::string_view currency);
-/// Checks the currency and stores it.
-void keep_currency(store& s, std::string_view currency);
-/// Empty: none was named.
-std::string currency_of(const snapshot& s);
+/// The settings that give stored values their meaning (text_formats::settings), by name.
+using fixed_settings = std::map<std::string, std::string>;
+fixed_settings read_fixed_settings(const snapshot& s);
+/// Throws storage_error (format) if the system has another value of one, and there are aggregates with text in a module's format.
+void check_fixed_settings(const snapshot& s, const system_declaration& system);
+/// Stores those that are new or have changed.
+void store_fixed_settings(store& s, const fixed_settings& wanted);
 
 /// No table has an entry, whatever `applied` says.
 bool is_empty(const snapshot& s);

@@ -7,7 +7,7 @@
 #include "base/text/text.hpp"
 #include "core/ports/feed_source.hpp"
 #include "storage/journal/stored_journal.hpp"
-#include "storage/logged/logged_store.hpp"
+#include "storage/kv/logged/logged_store.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/restore_marks.hpp"

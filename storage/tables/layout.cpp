@@ -73,7 +73,7 @@ void put_owner(wire::writer& out, const index_owner& o) {
   put_big_endian(out, to_number(o.finder));
 }
 
-// The value precedes the owner, so all collections' entries for one phone number share a page. An order then touches one page of this table
+// The value precedes the owner, so all collections' entries for one customer share a page. An order then touches one page of this table
 // instead of one per finder.
 template <class ValueAt>
 void put_index_values(wire::writer& out, const resource_declaration& resource, const finder_declaration& finder, std::size_t count,
@@ -323,13 +323,6 @@ std::string describe_entry(table t, std::string_view key) {
 std::optional<std::uint64_t> read_number(const snapshot& s, table t, std::string_view key) {
   const auto bytes = s.get(t, key);
   return bytes ? std::optional(tail_number(*bytes)) : std::nullopt;
-}
-
-std::string_view name_of(table t) noexcept {
-  // In the order of `table`. FROZEN: they are the databases on disk.
-  constexpr std::string_view names[table_count] = {"journal",     "state",       "index", "views",   "outbox", "timers",
-                                                   "idempotency", "deadletters", "meta",  "applied", "schemas"};
-  return static_cast<std::size_t>(t) < table_count ? names[static_cast<std::size_t>(t)] : "unknown";
 }
 
 std::string idempotency_value(std::uint64_t fingerprint, timestamp at, stored_id context, std::uint64_t id, std::string_view row_bytes) {

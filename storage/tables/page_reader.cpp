@@ -52,32 +52,30 @@ class page_reader {
   bool is_exact(const access_path& path) const { return path.conditions_met == conditions_.size(); }
 
   void add_condition(const row_filter& filter, const field_spec& f) {
-    conditions_.push_back({filter});
-    const auto operand = filter.operand.view();
-    if (f.format != text_format::phone_number || filter.is != comparison::equal || operand == scalar()) return;
-    if (context_.formats == nullptr || context_.formats->country.empty()) return;
-    if (auto all = spellings_of(s_, *context_.formats, f, std::get<std::string_view>(operand)); all.size() > 1)
-      conditions_.back().spellings = std::move(all);
+    conditions_.push_back(filter);
+    if (filter.is != comparison::equal || context_.formats == nullptr) return;
+    if (const auto canonical = context_.formats->canonicalized(f, filter.operand.view()))
+      conditions_.back().operand = owned_scalar(scalar(std::string_view(*canonical)));
   }
 
   // What is compared inside a record or a list is left to the finder's index.
   bool matches(const stored_row& r) const {
-    return std::ranges::all_of(conditions_,
-                               [&](const auto& c) { return resource_.row->fields[c.filter.field].has_parts() || c.accepts(r.row); });
+    return std::ranges::all_of(conditions_, [&](const auto& c) {
+      const auto& f = resource_.row->fields[c.field];
+      return f.has_parts() || c.accepts(f.get(r.row.data()));
+    });
   }
 
   // The first sort key from `from` on in which matching rows can differ.
   std::size_t deciding_key(std::size_t from = 0) const {
-    const auto fixes_it = [&](const row_condition& c) {
-      return c.filter.field == order_.keys()[from].field && c.filter.is == comparison::equal && c.spellings.empty();
-    };
+    const auto fixes_it = [&](const row_filter& c) { return c.field == order_.keys()[from].field && c.is == comparison::equal; };
     while (std::ranges::any_of(conditions_, fixes_it)) ++from;
     return from;
   }
 
   bool is_ordered(const access_path& path) const {
     const auto& key = order_.keys()[deciding_key()];
-    return path.ranges.size() == 1 && (key.field ? key.field == path.ordered_by : !key.by_creation && path.open_fields == 0);
+    return key.field ? key.field == path.ordered_by : !key.by_creation && path.open_fields == 0;
   }
 
   // Whether an ordered path has rows with equal values in the wanted order, too.
@@ -97,14 +95,13 @@ class page_reader {
       paths_.insert(place, std::move(*path));
       return is_ideal;
     };
-    if (finder_ != nullptr &&
-        (add(access_path::of_index(s_, resource_, *finder_, conditions_)) || finder_->has_nested_path(*resource_.row)))
+    if (finder_ != nullptr && (add(access_path::of_index(resource_, *finder_, conditions_)) || finder_->has_nested_path(*resource_.row)))
       return;
     if (add(access_path::of_rows(resource_))) return;
     for (const auto& other : resource_.finders) {
       if (&other == finder_ || other.has_nested_path(*resource_.row)) continue;
-      auto path = access_path::of_index(s_, resource_, other, conditions_);
-      const auto is_compared = [&](const row_condition& c) { return c.filter.field == other.fields.front(); };
+      auto path = access_path::of_index(resource_, other, conditions_);
+      const auto is_compared = [&](const row_filter& c) { return c.field == other.fields.front(); };
       if (!path || !(is_ordered(*path) || std::ranges::any_of(conditions_, is_compared))) continue;
       if (auto why = context_.unfinished ? context_.unfinished(other) : std::nullopt)
         awaited_index_ = std::move(why);
@@ -131,13 +128,11 @@ class page_reader {
   // Exact up to `most`, and always for a whole collection.
   std::uint64_t size_of(const access_path& path, std::uint64_t most) const {
     if (path.finder == nullptr || conditions_.empty()) return read_number(s_, table::meta, row_count_key(resource_.id)).value_or(0);
+    const auto& range = path.range;
+    if (!implicit_candidate(*path.finder, *resource_.row, range.leading))
+      return range.first < range.end ? s_.count_range(table::index, range.first, range.end, most) : 0;
     std::uint64_t size = 0;
-    for (const auto& range : path.ranges) {
-      if (implicit_candidate(*path.finder, *resource_.row, range.leading))
-        scan(path, range, false, [&](const cursor&) { return ++size <= most; });
-      else if (range.first < range.end && size <= most)
-        size += s_.count_range(table::index, range.first, range.end, most - size);
-    }
+    scan(path, range, false, [&](const cursor&) { return ++size <= most; });
     return size;
   }
 
@@ -152,15 +147,13 @@ class page_reader {
     if (narrowest == nullptr) return std::nullopt;
     page found;
     std::vector<page_position> rest;
-    std::set<std::uint64_t> seen;  // a list in a row may have a phone number in two spellings
-    for (const auto& range : narrowest->ranges)
-      scan(*narrowest, range, false, [&](const cursor& at) {
-        const auto row = row_at(*narrowest, at);
-        if (!row || !matches(*row) || (narrowest->ranges.size() > 1 && !seen.insert(row->id).second)) return true;
-        ++found.total;
-        if (after() == nullptr || order_(*after(), *row)) rest.push_back({row->id, order_.behind(*row).values});
-        return true;
-      });
+    scan(*narrowest, narrowest->range, false, [&](const cursor& at) {
+      const auto row = row_at(*narrowest, at);
+      if (!row || !matches(*row)) return true;
+      ++found.total;
+      if (after() == nullptr || order_(*after(), *row)) rest.push_back({row->id, order_.behind(*row).values});
+      return true;
+    });
     const auto end = std::min<std::uint64_t>(rest.size(), request_.offset + request_.limit);
     std::partial_sort(rest.begin(), rest.begin() + static_cast<std::ptrdiff_t>(end), rest.end(), std::cref(order_));
     for (auto i = request_.offset; i < end; ++i) found.rows.push_back(read_row(s_, *resource_.row, resource_.id, rest[i].id).value());
@@ -172,11 +165,11 @@ class page_reader {
   std::optional<page> sort_numbers(std::uint64_t entries_max) const {
     const auto& path = paths_.front();
     const auto& by = order_.keys().front();
-    if (order_.keys().size() > 1 || !is_exact(path) || path.ranges.size() > 1) return std::nullopt;
+    if (order_.keys().size() > 1 || !is_exact(path)) return std::nullopt;
     const auto is_earlier = [&](std::uint64_t a, std::uint64_t b) { return by.descending ? b < a : a < b; };
     page found;
     std::set<std::uint64_t, decltype(is_earlier)> first(is_earlier);
-    scan(path, path.ranges.front(), by.descending, [&](const cursor& at) {
+    scan(path, path.range, by.descending, [&](const cursor& at) {
       if (const auto id = tail_number(at.key()); after() == nullptr || (id <= after()->id) == by.descending) first.insert(first.end(), id);
       if (first.size() > request_.offset + request_.limit) {
         first.erase(std::prev(first.end()));
@@ -193,7 +186,7 @@ class page_reader {
 
   // What is left of an ordered path. A position only ever narrows the range, whoever made it.
   key_range rest_of(const access_path& path, bool backwards) const {
-    auto range = path.ranges.front();
+    auto range = path.range;
     if (after() == nullptr) return range;
     const auto reached = path.ordered_by ? after()->values[deciding_key()].view() : scalar();
     auto key = path.ordered_by ? path.prefix(reached) : path.prefix();
@@ -312,7 +305,7 @@ class page_reader {
   std::uint64_t sort_rows_max_;
   row_order order_;
   const finder_declaration* finder_ = nullptr;
-  std::vector<row_condition> conditions_;
+  std::vector<row_filter> conditions_;
   std::vector<access_path> paths_;          // they view the conditions
   std::optional<rejection> awaited_index_;  // one that might serve is being built
 };

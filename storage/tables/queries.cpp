@@ -1,11 +1,9 @@
 #include "storage/tables/queries.hpp"
 
 #include <algorithm>
-#include <set>
 #include <vector>
 
 #include "core/codec.hpp"
-#include "core/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
 
 // The paging state for one aggregate's events. Opaque outside this file.
@@ -19,28 +17,6 @@ class crema::aggregate_cursor {
 namespace crema::storage {
 
 namespace {
-
-// FROZEN.
-constexpr std::string_view country_key = "country", spellings_key = "spelling/";
-std::string spellings_prefix(std::string_view country, std::string_view canonical) {
-  return std::string(spellings_key).append(country).append("/").append(canonical).append("/");
-}
-
-constexpr std::uint32_t spellings_chunk = 5000;  // rows of one snapshot, notes of one transaction
-
-// Views have only what aggregates had.
-void gather_spellings(const store& s, const context_declaration& c, const text_formats& formats, std::set<std::string>& keys) {
-  for (page_request next{.limit = spellings_chunk, .sort = {{{}, false}}};;) {
-    const auto found = list_rows(*s.read(), *c.resource, next, 0);
-    if (found->rows.empty()) return;
-    next.after = found->end;
-    for (const auto& r : found->rows)
-      for_each_value(r.row, [&](const field_place& at, const scalar& text) {
-        if (const auto canonical = formats.canonicalized(at.field, text))
-          keys.insert(spellings_prefix(formats.country, *canonical).append(std::get<std::string_view>(text)));
-      });
-  }
-}
 
 // 0: the aggregate never recorded anything.
 std::uint64_t newest_record(const snapshot& s, stored_id context, std::uint64_t id) {
@@ -139,44 +115,6 @@ bool read_stream(const snapshot& s, const type_catalog& types, const event_query
 }
 
 }  // namespace
-
-std::optional<std::string> country_of(const snapshot& s) { return std::optional<std::string>(s.get(table::meta, country_key)); }
-
-bool has_other_spellings(const snapshot& s) {
-  const auto at = s.open(table::meta);
-  return at->seek(spellings_key) && at->key().starts_with(spellings_key);
-}
-
-void record_country(store& s, std::string_view country) {
-  const auto tx = s.write();
-  tx->put(table::meta, country_key, country);
-  tx->commit();
-}
-
-std::size_t record_spellings(store& s, const system_declaration& system) {
-  if (!system.formats.parse || country_of(*s.read()) == system.formats.country) return 0;
-  std::set<std::string> keys;
-  for (const auto& c : system.contexts)
-    if (c.state != nullptr && has_format(*c.state, text_format::phone_number)) gather_spellings(s, c, system.formats, keys);
-  auto next = keys.begin();
-  do {
-    const auto tx = s.write();
-    for (std::uint32_t n = 0; n < spellings_chunk && next != keys.end(); ++n) tx->put(table::meta, *next++, {});
-    if (next == keys.end()) tx->put(table::meta, country_key, system.formats.country);
-    tx->commit();
-  } while (next != keys.end());
-  return keys.size();
-}
-
-std::set<std::string> spellings_of(const snapshot& s, const text_formats& formats, const field_spec& f, std::string_view sent) {
-  const auto canonical = formats.canonicalized(f, sent).value_or(std::string(sent));
-  std::set<std::string> all{canonical, std::string(sent)};
-  const auto prefix = spellings_prefix(formats.country, canonical);
-  const auto at = s.open(table::meta);
-  for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
-    if (const auto noted = at->key().substr(prefix.size()); formats.same(f, noted, sent)) all.emplace(noted);
-  return all;
-}
 
 bool walk_aggregate_events(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
                            const std::function<bool(journal_record)>& visit) {

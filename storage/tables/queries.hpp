@@ -1,11 +1,9 @@
-// Queries on committed data: pages of rows, searches and events. They run on the caller's thread, bounded by the request. Only
-// record_spellings writes: at startup or restore, it records old phone number spellings for searches.
+// Queries on committed data: pages of rows, searches and events. They run on the caller's thread, bounded by the request.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -19,7 +17,7 @@
 namespace crema::storage {
 
 struct query_context {
-  const text_formats* formats = nullptr;                                            ///< with them, a phone number is found in any spelling
+  const text_formats* formats = nullptr;                                            ///< operands are compared in their canonical form
   std::function<std::optional<rejection>(const finder_declaration&)> unfinished{};  ///< why this index cannot be used yet
 };
 
@@ -31,23 +29,6 @@ result<page> list_rows(const snapshot& s, const resource_declaration& resource, 
 result<page> find_rows(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,
                        const std::vector<scalar>& arguments, const page_request& request, std::uint64_t sort_rows_max,
                        const query_context& context = {});
-
-// Phone numbers that were stored before normalization. They are noted once, so that a finder finds a customer's rows in any spelling.
-// `crema restore` rewrites them (ADR 75). Format: docs/formats/tables.md.
-
-/// The country by which the data's phone numbers were read last. Empty: they are as they were sent. nullopt: not recorded yet.
-std::optional<std::string> country_of(const snapshot& s);
-/// Whether record_spellings() has ever found one.
-bool has_other_spellings(const snapshot& s);
-/// In place of record_spellings(), for rows that are known to have none.
-void record_country(store& s, std::string_view country);
-
-/// Where the system's country is another: reads all rows that have a phone number, and notes each spelling that is not canonical. Returns
-/// how many there are. Throws storage_error.
-std::size_t record_spellings(store& s, const system_declaration& system);
-
-/// The spellings in which rows may have this phone number.
-std::set<std::string> spellings_of(const snapshot& s, const text_formats& formats, const field_spec& f, std::string_view sent);
 
 /// Visits one aggregate's own records, from its newest back, until `visit` returns false: the state row names the last, and each record the
 /// one before it. However old the aggregate is, nothing else is read. False: the aggregate never recorded anything.

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "storage/log/segment.hpp"
+#include "storage/kv/log/segment.hpp"
 #include "testkit/disk/faulty_disk.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 

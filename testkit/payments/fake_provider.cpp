@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "core/json.hpp"
-#include "payments/checkout.hpp"
-#include "payments/reconciliation.hpp"
-#include "payments/unmatched_payment.hpp"
+#include "modules/payments/checkout.hpp"
+#include "modules/payments/reconciliation.hpp"
+#include "modules/payments/unmatched_payment.hpp"
 
 namespace crema::sim {
 
@@ -72,12 +72,12 @@ void fake_provider::await_page(ledger_payment& p, int tries) {
   });
 }
 
-void fake_provider::arrive_at_page(ledger_payment& p, timestamp shop_expiry) {
+void fake_provider::arrive_at_page(ledger_payment& p, timestamp merchant_expiry) {
   auto delay = milliseconds(world_.below(100));
   switch (world_.below(10)) {
     case 0: return world_.count("customer walked away");
     case 1: world_.count("customer went back"); return send_back(p.cancel_url);
-    case 2: delay += std::max(0ms, milliseconds(shop_expiry.ms - world_.now().ms) - 50ms); break;
+    case 2: delay += std::max(0ms, milliseconds(merchant_expiry.ms - world_.now().ms) - 50ms); break;
     case 3: delay = some_time(40min); break;
     default: break;
   }

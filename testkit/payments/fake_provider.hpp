@@ -1,4 +1,4 @@
-// The base of the fake Stripe and the fake Toss: the ledger, the customers who come to the payment pages, the shop's manager, and the
+// The base of the fake Stripe and the fake Toss: the ledger, the customers who come to the payment pages, the merchant, and the
 // comparison of the ledger with the system. They speak HTTP only, so the real requests, readers and signature checks run.
 #pragma once
 
@@ -45,7 +45,7 @@ class fake_provider : public testing::fake_service {
   struct ledger_refund {
     std::string id;
     std::int64_t amount = 0;
-    std::string note;  ///< what the shop sent with it; empty: it was made in the provider's dashboard
+    std::string note;  ///< what the merchant sent with it; empty: it was made in the provider's dashboard
     timestamp created;
     refund_state state = refund_state::pending;
   };
@@ -92,7 +92,7 @@ class fake_provider : public testing::fake_service {
 
  private:
   void await_page(ledger_payment& p, int tries);
-  void arrive_at_page(ledger_payment& p, timestamp shop_expiry);
+  void arrive_at_page(ledger_payment& p, timestamp merchant_expiry);
   void settle_refund(ledger_payment& p, ledger_refund& r, refund_state to);
   void manage(const std::string& reference, std::chrono::milliseconds delay, const std::string& action, const nlohmann::json& body);
   void check_payment(const ledger_payment& p, const payments::checkout& known, bool stands) const;

@@ -178,7 +178,6 @@ decision detail::decision_inputs::run(result<outcome> (*rule)(const void*, const
   g.settings = &settings;
   g.replies = replies;
   g.look_up = &known;
-  g.currency = currency;
   return rule(state, command, g);
 }
 

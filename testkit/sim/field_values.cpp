@@ -134,12 +134,12 @@ class body_generator {
   }
 
   json text_of(const field_spec& f, const json& example) {
-    if (f.format == text_format::currency && !from_.currency.empty()) return from_.currency;
-    if (f.format == text_format::currency) return example.is_null() ? "EUR" : example;
-    if (f.format == text_format::time_zone) return example.is_null() || random_.one_in(2) ? "UTC" : example;
+    if (f.format == &text_format::currency && !from_.currency.empty()) return from_.currency;
+    if (f.format == &text_format::currency) return example.is_null() ? "EUR" : example;
+    if (f.format == &text_format::time_zone) return example.is_null() || random_.one_in(2) ? "UTC" : example;
     std::vector<std::string> candidates;
     if (example.is_string()) candidates = {varied(example, in_pool()), example};
-    if (f.format == text_format::phone_number) candidates.push_back(varied("+821012345670", in_pool()));
+    if (f.format != nullptr) candidates.push_back(varied(std::string(f.format->example), in_pool()));
     candidates.push_back(varied(std::string(std::clamp<std::size_t>(1, f.min_length, f.max_length), 'a'), in_pool()));
     if (f.keep == nullptr) return candidates.front();
     candidates.insert(candidates.end(), {"kim@example.com", "4111111111111111"});

@@ -60,15 +60,12 @@ struct workload {
   /// Runs once the system is quiescent.
   std::function<void(const final_state& end, violations& found)> check;
 
-  std::string currency = {};  ///< the setting shop.currency
   /// Set: a timer that is due later than this after the faults have ended need not fire.
   std::optional<std::chrono::milliseconds> timers_run_for = {};
   /// False: a refused chain records nothing, or an event and its undoing. Then a record of one event proves success.
   bool refusal_may_be_one_event = false;
   /// A workload with services must set `timers_run_for`.
   fake_factories services = {};
-  /// Set: the same system with a payment provider.
-  workload (*with_payments)() = nullptr;
 };
 
 }  // namespace crema::sim

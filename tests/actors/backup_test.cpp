@@ -2,7 +2,7 @@
 #include <condition_variable>
 #include <future>
 
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "storage/store.hpp"
 #include "tests/actors/scenarios.hpp"
 

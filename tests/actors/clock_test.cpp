@@ -5,7 +5,7 @@
 
 #include "actors/runtime/guarded_clock.hpp"
 #include "actors/runtime/record_ages.hpp"
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "testkit/virtual_node.hpp"
 

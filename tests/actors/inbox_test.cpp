@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "core/codec.hpp"
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/actors/test_system.hpp"
 

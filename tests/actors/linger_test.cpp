@@ -4,7 +4,7 @@
 #include <future>
 
 #include "actors/runtime/journal.hpp"
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "tests/actors/test_system.hpp"
 
 namespace crema::actors::linger_test {

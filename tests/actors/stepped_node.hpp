@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "storage/faulty/faulty_store.hpp"
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/faulty/faulty_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "testkit/virtual_node.hpp"
 
 namespace crema::testing {

@@ -9,8 +9,8 @@
 
 #include <crema/system_builder.hpp>
 #include "core/row_order.hpp"
-#include "storage/memory/memory_store.hpp"
-#include "storage/packed/packed_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
+#include "storage/kv/packed/packed_store.hpp"
 #include "storage/tables/queries.hpp"
 #include "storage/write_set.hpp"
 

@@ -6,7 +6,7 @@
 #include <functional>
 
 #include "cluster/host/membership.hpp"
-#include "storage/directory/data_directory.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "testkit/disk/scratch_disk.hpp"
 #include "tests/cluster/small_store.hpp"
 

@@ -19,8 +19,8 @@
 
 #include "cluster/member/system_environment.hpp"
 #include "core/codec.hpp"
-#include "storage/directory/data_directory.hpp"
-#include "storage/faulty/faulty_store.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/write_set.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "testkit/rng.hpp"

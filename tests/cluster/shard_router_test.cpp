@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cluster/facade/node_requests.hpp"
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/reference_part.hpp"
 #include "tests/http/fake_facade.hpp"

@@ -5,7 +5,7 @@
 #include <future>
 #include <thread>
 
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "storage/store.hpp"
 
 namespace crema::cluster::shared_state_test {

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "cluster/replica.hpp"
-#include "storage/directory/data_directory.hpp"
-#include "storage/directory/durable_file.hpp"
-#include "storage/lmdb/page_check.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+#include "storage/maintenance/page_damage.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"

@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 
 namespace crema::cluster::state_comparison_test {
 

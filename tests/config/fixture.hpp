@@ -6,6 +6,7 @@
 #include <fstream>
 #include <string>
 
+#include "app/module/module_list.hpp"
 #include "config/settings.hpp"
 
 namespace crema::config {
@@ -36,11 +37,16 @@ inline system_declaration sample_system() {
   return s;
 }
 
-inline registry sample_settings() {
+/// The settings of a program that has all modules.
+inline registry settings_with_modules(const system_declaration& system, const std::string& system_prefix = {}) {
   auto r = runtime_settings();
-  add_system(r, sample_system());
+  node_settings defaults;
+  module_list(detail::linked_modules()).bind_settings(binder(r), defaults, {&system, 1});
+  add_system(r, system, system_prefix);
   return r;
 }
+
+inline registry sample_settings() { return settings_with_modules(sample_system()); }
 
 class scratch {
  public:

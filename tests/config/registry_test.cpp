@@ -50,7 +50,7 @@ TEST_CASE("registry: explain lists the essential settings first, and only once")
   const auto first_section = listed.find("\n["), second_section = listed.find("\n[", first_section + 1);
   CHECK(listed.find("\n[essential]\ndata.directory = ") == first_section);
   CHECK(listed.rfind("\ncluster.join = ") < second_section);
-  CHECK(listed.find("\n[shop]\nshop.currency = ") == second_section);
+  CHECK(listed.find("\n[node]\nnode.partitions = ") == second_section);
   CHECK_THROWS_AS(registry().mark_essential({"a.b"}), std::logic_error);
 }
 

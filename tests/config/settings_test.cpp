@@ -39,10 +39,13 @@ std::string another_value(const declaration& d, const setting& present) {
   return {};
 }
 
-// Converts a node's configuration back into settings.
-registry written_back(const node_settings& told) {
+// Fills all members, and converts them back into settings.
+registry written_back(const values& v) {
   registry r;
-  auto n = told;
+  auto n = settings_of(v, sample_system());
+  module_list modules(detail::linked_modules());
+  modules.bind_settings(binder(v), n, {});
+  modules.bind_settings(binder(r), n, {});
   bind_settings(binder(r), n);
   bind_system(binder(r), sample_system(), {}, n);
   return r;
@@ -58,7 +61,7 @@ TEST_CASE("settings: given one that is changed, when the members are filled, the
     const auto v = load(all, from);
     CAPTURE(changed.name, value_text(v.get(changed.name)));
     REQUIRE(v.get(changed.name) != changed.default_value);
-    const auto filled = written_back(settings_of(v, sample_system()));
+    const auto filled = written_back(v);
     const auto wrong =
         std::find_if(filled.all().begin(), filled.all().end(), [&](const auto& d) { return d.default_value != v.get(d.name); });
     CHECK((wrong == filled.all().end() ? "none" : wrong->name) == "none");
@@ -72,11 +75,11 @@ TEST_CASE("settings: the rate of a role is a whole number from 1 to 1000000") {
 }
 
 TEST_CASE("settings: a password is detected anywhere in a database URL") {
+  const auto set = [](const char* url) { load(sample_settings(), {{}, {}, {{"postgresql.url", url, "--set"}}}); };
   for (const auto* url :
        {"postgresql://crema:secret@db/shop", "postgresql://crema:se/cret@db/shop", "postgresql://db/shop?password=secret"})
-    CHECK(has_password(url));
-  for (const auto* url : {"", "postgresql://", "postgresql://crema@db:5432/shop", "postgresql://[::1]:5432/shop"})
-    CHECK_FALSE(has_password(url));
+    CHECK_THROWS_WITH(set(url), Catch::Contains("contains a password"));
+  for (const auto* url : {"", "postgresql://", "postgresql://crema@db:5432/shop", "postgresql://[::1]:5432/shop"}) CHECK_NOTHROW(set(url));
 }
 
 TEST_CASE("settings: the settings of a shared bulkhead apply to both contexts") {
@@ -104,9 +107,16 @@ TEST_CASE("settings: an external service has its own settings with its own defau
       .call<notification>([](const auto&, const auto&) { return http_request(); },
                           [](const auto&, const auto&, const auto&) { return call_verdict::succeeded(); });
   const auto system = std::move(b).build();
-  auto all = runtime_settings();
-  add_system(all, system, "bar.");
-  const auto with = [&](std::vector<flag> flags) { return settings_of(load(all, {{}, {}, std::move(flags)}), system, "bar."); };
+  const auto with = [&](std::vector<flag> flags) {
+    const auto v = load(settings_with_modules(system, "bar."), {{}, {}, std::move(flags)});
+    auto filled = settings_of(v, system, "bar.");
+    module_list modules(detail::linked_modules());
+    modules.bind_settings(binder(v), filled, {&system, 1});
+    system_adapters adapters;
+    for (const auto& m : modules) m->add_adapters(system, filled.runtime, adapters, {});
+    check_services(system, filled.runtime.system, "bar.");
+    return filled;
+  };
 
   const auto n = with({{"bar.till.apiKeyFile", "/nowhere", "--set"}, {"bar.till.bulkhead.maxQueued", "7", "--set"}});
   CHECK(n.endpoints.at("till").url == "https://till.example");

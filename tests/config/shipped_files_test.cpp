@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 
-#include "config/registry.hpp"
+#include "tests/config/fixture.hpp"
 #include "tests/support/source_directory.hpp"
 #include "tests/support/systems.hpp"
 
@@ -14,9 +14,7 @@ std::filesystem::path shipped() { return source_directory() / "config"; }
 // "hotel-breaker.json" is for the hotel.
 registry settings_for(const std::filesystem::path& file) {
   const auto name = file.stem().string();
-  auto r = runtime_settings();
-  add_system(r, find_system(name.substr(0, name.find('-'))));
-  return r;
+  return settings_with_modules(find_system(name.substr(0, name.find('-'))));
 }
 
 values load_shipped(const std::string& name) { return load(settings_for(name), {shipped() / name, {}, {}}); }

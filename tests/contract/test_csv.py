@@ -68,10 +68,15 @@ def test_what_a_customer_typed_is_no_formula(node, phone):
     assert row["productName"] == '\'=HYPERLINK("http://evil.example","coffee")'
 
 
-def test_times_are_local_and_phone_numbers_keep_their_zero(make_node):
-    zone = "Asia/Kuwait"
-    node = make_node({"shop.timeZone": zone})
+@pytest.mark.parametrize("prefer, zone", [("", "Asia/Kuwait"), ("timezone=Europe/Berlin", "Europe/Berlin")])
+def test_times_are_local_and_phone_numbers_keep_their_zero(make_node, prefer, zone):
+    node = make_node({"node.timeZone": "Asia/Kuwait"})
     created = datetime.fromisoformat(node.get(f"/orders/{place(node, '01012345678', amt=1250)}").json()["createTime"])
-    [row] = rows_in(node.get("/orders", headers=CSV))
+    [row] = rows_in(node.get("/orders", headers={**CSV, "Prefer": prefer}))
     assert (row["amt"], row["phoneNumber"]) == ("1250", '="01012345678"')
     assert row["createTime"] == f"{created.astimezone(ZoneInfo(zone)):%Y-%m-%dT%H:%M:%S}"
+
+
+def test_an_unknown_time_zone_is_refused(node):
+    answer = node.get("/orders", headers={**CSV, "Prefer": "timezone=Asia/Soul"})
+    assert (answer.status_code, answer.json()["field"]) == (400, "Prefer")

@@ -6,7 +6,7 @@ from crema import SETTABLE_CLOCK, place, run, set_clock, sum_of, wait_until
 
 
 def test_a_coffee_at_half_past_eight_on_the_first_belongs_to_the_new_month(make_node, phone):
-    node = make_node({"shop.timeZone": "Asia/Seoul", **SETTABLE_CLOCK})
+    node = make_node({"node.timeZone": "Asia/Seoul", **SETTABLE_CLOCK})
     now = datetime.datetime.now(datetime.UTC)
     late = datetime.datetime(now.year + (now.month > 1), 1, 31, 23, 30, tzinfo=datetime.UTC)
     set_clock(node, late)
@@ -18,5 +18,5 @@ def test_a_coffee_at_half_past_eight_on_the_first_belongs_to_the_new_month(make_
 
 
 def test_a_time_zone_that_nobody_knows_is_refused_at_the_start(tmp_path):
-    refused = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", "shop.timeZone=Asia/Soul")
-    assert refused.returncode == 2 and "shop.timeZone" in refused.stderr and "Asia/Seoul" in refused.stderr
+    refused = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", "node.timeZone=Asia/Soul")
+    assert refused.returncode == 2 and "node.timeZone" in refused.stderr and "Asia/Seoul" in refused.stderr

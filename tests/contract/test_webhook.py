@@ -227,8 +227,8 @@ def test_a_key_that_is_none_stops_the_start(tmp_path):
 
 
 @pytest.mark.parametrize("system, path, body, told", [
-    ("cafeteria", "/orders", {**order_body(), "language": "ko"},
-     {"to": "01012345678", "text": "주문이 접수되었습니다", "language": "ko", "data": {"orderId": 1, "status": "Ordered"}}),
+    ("cafeteria", "/orders", order_body(),
+     {"to": "01012345678", "text": "Your Order is Ordered", "language": "en", "data": {"orderId": 1, "status": "Ordered"}}),
     ("hotel", "/books", {"roomId": 1, "price": 1, "startDate": 20210505, "endDate": 20210508, "guestId": 3},
      {"to": "guest 3", "data": {"bookingId": 1, "status": "PayApproved"}}),
 ])

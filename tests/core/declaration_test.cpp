@@ -162,16 +162,10 @@ TEST_CASE("declaration: an action needs a name that is free, and a command of it
   CHECK_THROWS_WITH(built_with({"fill", "refill"}), Contains("a command of its own"));
 }
 
-TEST_CASE("declaration: each further form of a create has a required member of its own") {
-  const auto built_with = [](const char* first, const char* second) {
-    system_builder b("teahouse");
-    b.context<cup>("cup", "cup", "cups").handles<pour, blend>().records<poured>().on_create<pour>(first).on_create<blend>(second);
-    (void)std::move(b).build();
-  };
-  CHECK_NOTHROW(built_with("", "leaves"));
-  CHECK_THROWS_WITH(built_with("size", ""), Contains("declare the plain form before it"));
-  for (const auto* member : {"", "size"}) CHECK_THROWS_WITH(built_with("", member), Contains("cannot be distinguished from 'pour'"));
-  for (const auto* member : {"price", "milk"}) CHECK_THROWS_WITH(built_with("", member), Contains("does not require"));
+TEST_CASE("declaration: a collection has one command that creates") {
+  system_builder b("teahouse");
+  b.context<cup>("cup", "cup", "cups").handles<pour, blend>().records<poured>().on_create<pour>().on_create<blend>();
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("'cups' has on_create twice"));
 }
 
 TEST_CASE("declaration: a view applies events to its rows") {

@@ -162,10 +162,11 @@ TEST_CASE("nested: given a row that is sent back as it was read, then only a vis
 }
 
 TEST_CASE("nested: texts get their canonical spelling at any depth") {
-  const text_formats formats{"KR", [](text_format, std::string_view text) -> result<std::string> {
-                               if (text == "x") return rejection::invalid({}, "be a number");
-                               return std::string(text.substr(0, 3));
-                             }};
+  text_formats formats;
+  formats.parsers[&phone_numbers::format] = [](std::string_view text) -> result<std::string> {
+    if (text == "x") return rejection::invalid({}, "be a number");
+    return std::string(text.substr(0, 3));
+  };
   auto b = full();
   b.contacts = {{"010"}, {"020 "}};
   CHECK(formats.canonical(value::of(b))->as<basket>()->contacts.at(1).phone == "020");

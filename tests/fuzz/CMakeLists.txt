@@ -24,6 +24,6 @@ crema_fuzz(settings)
 crema_fuzz(tokens)
 set(kafka_options -entropic=0)  # each input covers so much code that weighting it takes ten times as long as running it
 crema_fuzz(kafka)
-target_link_libraries(kafka_fuzz PRIVATE feed_kafka)
+target_link_libraries(kafka_fuzz PRIVATE modules_kafka)
 crema_fuzz(transport)
 target_link_libraries(transport_fuzz PRIVATE cluster_transport)

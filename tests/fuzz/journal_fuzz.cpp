@@ -8,7 +8,7 @@
 #include "core/codec.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
-#include "storage/packed/packed_store.hpp"
+#include "storage/kv/packed/packed_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/fuzz/require.hpp"
 #include "tests/nested/baskets.hpp"

@@ -4,7 +4,7 @@
 #include <future>
 #include <string_view>
 
-#include "feed/kafka/requests.hpp"
+#include "modules/kafka/requests.hpp"
 #include "tests/feed/listed_source.hpp"
 #include "tests/fuzz/require.hpp"
 #include "tests/http/fake_facade.hpp"
@@ -45,7 +45,7 @@ void send_all(std::string_view bytes, std::size_t& open) {
   settings.join_delay_ms = settings.wait_ms_max = 0;
   telemetry::metrics metrics;
   feed::event_feed events(settings, {{&facade, {&source}}}, metrics, [] { return std::int64_t{0}; });
-  events.set_kafka_address("127.0.0.1:9092");
+  events.set_listener_address("127.0.0.1:9092");
   kafka::broker broker{{}, events, auth, nullptr, [] { return timestamp{}; }, INT64_MAX};
   const auto client = std::make_shared<kafka::client>();
   const auto take = [&open](const kafka::reply& r) {

@@ -18,8 +18,8 @@ struct note {
 struct item {
   static constexpr std::string_view type_name = "item";
   std::int64_t qty = 0;
-  std::optional<std::int64_t> amt;
-  static field_list fields() { return {field<&item::qty>("qty"), field<&item::amt>("amt").in_minor_units()}; }
+  std::optional<money> amt;
+  static field_list fields() { return {field<&item::qty>("qty"), field<&item::amt>("amt")}; }
 };
 
 struct bill {
@@ -66,21 +66,20 @@ TEST_CASE("csv: digits that a spreadsheet would change stay a text") {
 }
 
 TEST_CASE("csv: amounts are in major units, with their currency") {
-  CHECK(names(type_of<item>()) == "id,qty,amt,currency\r\n");
-  CHECK(cells(item{2, -5}, {"EUR"}) == "2,-0.05,EUR");
-  CHECK(cells(item{2, 1250}, {"KRW"}) == "2,1250,KRW");
-  CHECK(cells(item{2, 1250}) == "2,1250,");
-  CHECK(cells(item{2, {}}, {"EUR"}) == "2,,EUR");
-  CHECK(names(type_of<bill>()) == "id,items,tip.amount,tip.currency,currency\r\n");
-  CHECK(cells(bill{{{2, 1250}}, money{1250, "KWD"}}, {"EUR"}) == R"("[{""qty"":2,""amt"":12.50}]",1.250,KWD,EUR)");
-  CHECK(cells(bill{}, {"EUR"}) == "[],,,EUR");
+  CHECK(cells(item{2, money{-5, "EUR"}}) == "2,-0.05,EUR");
+  CHECK(cells(item{2, money{1250, "KRW"}}) == "2,1250,KRW");
+  CHECK(cells(item{2, money{}}) == "2,0,XXX");
+  CHECK(names(type_of<bill>()) == "id,items,tip.amount,tip.currency\r\n");
+  CHECK(cells(bill{{{2, money{1250, "EUR"}}}, money{1250, "KWD"}}) ==
+        R"("[{""qty"":2,""amt"":{""amount"":12.50,""currency"":""EUR""}}]",1.250,KWD)");
+  CHECK(cells(bill{}) == "[],,");
 }
 
-TEST_CASE("csv: times are the shop's, also in summer") {
+TEST_CASE("csv: times are local, also in summer") {
   const visit winter{{1798761540123}}, summer{{1782864000000}};
-  CHECK(cells(winter, {"", "Europe/Berlin"}) == "2027-01-01T00:59:00");
-  CHECK(cells(summer, {"", "Europe/Berlin"}) == "2026-07-01T02:00:00");
-  CHECK(cells(winter, {"", "Europe/Berlin", time_format::rfc3339}) == "2026-12-31T23:59:00.123Z");
+  CHECK(cells(winter, {"Europe/Berlin"}) == "2027-01-01T00:59:00");
+  CHECK(cells(summer, {"Europe/Berlin"}) == "2026-07-01T02:00:00");
+  CHECK(cells(winter, {"Europe/Berlin", time_format::rfc3339}) == "2026-12-31T23:59:00.123Z");
 }
 
 }  // namespace crema::http::csv_format_test

@@ -105,7 +105,6 @@ TEST_CASE("headers: each one that means something is read") {
       {"Content-Encoding", &request::content_encoding},
       {"Content-Type", &request::content_type},
       {"Cookie", &request::cookie},
-      {"Crema-Guest-Key", &request::guest_key},
       {"Crema-Page", &request::crema_page},
       {"Crema-Read", &request::crema_read},
       {"Expect", &request::expect},

@@ -54,12 +54,6 @@ struct setup {
   response run(method m, std::string target, std::string body = {}) { return run(make(m, std::move(target), std::move(body))); }
 };
 
-struct fill_tray {
-  static constexpr std::string_view type_name = "fill_tray";
-  std::int64_t cups = 0;
-  static field_list fields() { return {field<&fill_tray::cups>("cups").mandatory().at_least(1).with_example("4")}; }
-};
-
 const std::string order = R"({"phoneNumber":"010","qty":"2"})";
 
 }  // namespace
@@ -73,23 +67,6 @@ TEST_CASE("router: POST answers 201 with Location, ETag and links") {
   CHECK(r.headers == "Location: http://h:1/cups/1\r\n");
   CHECK(json::parse(r.body) == json::parse(R"({"phoneNumber":"010","qty":2,"status":"Ordered",
     "_links":{"self":{"href":"http://h:1/cups/1"},"cup":{"href":"http://h:1/cups/1"}}})"));
-}
-
-TEST_CASE("router: POST chooses the form of a create by a member") {
-  setup s;
-  s.facade.how = fake::facade::mode::refuse;
-  s.facade.declared.contexts[0].resource->verbs.push_back({verb::create, {}, &type_of<fill_tray>(), {}, {}, "cups"});
-  s.run(method::post, "/cups", R"({"cups":2})");
-  s.run(method::post, "/cups", order);
-  REQUIRE(s.facade.asked.size() == 2);
-  CHECK(s.facade.asked[0].command.type().name == "fill_tray");
-  CHECK(s.facade.asked[1].command.type().name == "place_cup");
-  CHECK(json::parse(s.run(method::post, "/cups", R"({"cups":0})").body)["field"] == "cups");
-  CHECK(json::parse(s.run(method::post, "/cups", "{}").body)["field"] == "phoneNumber");
-
-  auto body = json::parse(s.run(method::get, "/openapi.json").body)["paths"]["/cups"]["post"]["requestBody"]["content"]["application/json"];
-  CHECK(body["schema"]["anyOf"] == json::parse(R"([{"$ref":"#/components/schemas/place_cup"},{"$ref":"#/components/schemas/fill_tray"}])"));
-  CHECK(body["examples"]["place_cup_with_cups"]["value"] == json{{"cups", 4}});
 }
 
 TEST_CASE("router: bodies that cannot be read") {

@@ -7,7 +7,8 @@ import pytest
 from crema import REPOSITORY
 
 pytestmark = pytest.mark.builds
-HEADERS = sorted(str(path.relative_to(REPOSITORY / "include")) for path in (REPOSITORY / "include/crema").rglob("*.hpp"))
+INCLUDES = [REPOSITORY / "include", *REPOSITORY.glob("modules/*/include")]
+HEADERS = sorted(str(path.relative_to(include)) for include in INCLUDES for path in include.rglob("*.hpp"))
 
 
 def included_by(header, include, *options):

@@ -9,7 +9,7 @@ import pytest
 import requests
 
 import extract
-from crema import REPOSITORY
+from crema import BINARY, REPOSITORY
 from terminal import READS, Terminal, agrees, steps
 
 BLOCKS = extract.blocks((REPOSITORY / "docs" / "tutorial.md").read_text(encoding="utf-8"))
@@ -77,6 +77,16 @@ def test_the_program_has_the_allocator_and_the_paced_sync(followed):
     program = followed.directory / "build/tickets"
     assert {"fdatasync", "malloc_conf"} <= set(output_of("nm", "--dynamic", "--defined-only", program).split())
     assert not re.findall(r" (?:malloc|free|_Znwm)@+GLIBC", output_of("nm", "--dynamic", "--undefined-only", program))
+
+
+@pytest.mark.builds
+def test_the_program_links_only_the_modules_that_it_names(followed):
+    def parts_of(program):
+        linked = output_of("ldd", program) + output_of("nm", "--demangle", program)
+        return set(re.findall(r"libpq|libphonenumber|crema_kafka_|(?<=crema::)(?:%s)(?=::)" % "|".join(os.listdir(REPOSITORY / "modules")), linked))
+
+    assert parts_of(followed.directory / "build/tickets") == {"payments"}
+    assert parts_of(BINARY) == {"libpq", "libphonenumber", "crema_kafka_", "kafka", "kakaotalk", "notifications", "otlp", "phone_numbers", "postgresql"}
 
 
 @pytest.mark.builds

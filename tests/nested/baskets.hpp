@@ -2,6 +2,7 @@
 #pragma once
 
 #include <crema/money.hpp>
+#include <crema/phone_numbers.hpp>
 #include <crema/system_builder.hpp>
 
 namespace crema::baskets {
@@ -29,7 +30,7 @@ struct contact {
   std::string phone;
   std::optional<std::string> card{};
   static field_list fields() {
-    return {field<&contact::phone>("phone").mandatory().with_format(text_format::phone_number).is_personal(),
+    return {field<&contact::phone>("phone").mandatory().with_format(phone_numbers::format).is_personal(),
             field<&contact::card>("card").sanitized_by(last_four, "have four digits or more", "^[0-9]{4,19}$").is_personal()};
   }
 };

@@ -84,11 +84,10 @@ def test_a_finder_follows_a_list_and_finds_a_row_once(start):
 
 
 def test_a_row_with_two_spellings_of_a_number_is_found_once(start):
-    node = start({"shop.country": ""})
+    node = start()
     for _ in range(3):
         create(node, contacts=[{"phone": PHONE}, {"phone": "010-1234-5678"}])
-    node.settings["shop.country"] = "KR"
-    assert found(node.restart(), f"findByPhone?phone={PHONE}") == [1, 2, 3]
+    assert found(node, "findByPhone?phone=010-1234-5678") == [1, 2, 3]
     assert node.get(f"/baskets/search/findByPhone?phone={PHONE}&size=1").json()["page"]["totalElements"] == 3
 
 

@@ -4,7 +4,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
 

@@ -10,8 +10,8 @@
 
 #include "cluster/facade/shard_router.hpp"
 #include "core/json.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "testkit/seeds.hpp"
 #include "testkit/sim/sites/node_steps.hpp"

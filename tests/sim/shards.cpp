@@ -9,9 +9,9 @@
 #include <vector>
 
 #include <crema/system_builder.hpp>
-#include "storage/directory/data_directory.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
 #include "testkit/rng.hpp"

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <cerrno>
 
-#include "storage/lmdb/lmdb_store.hpp"
+#include "storage/kv/lmdb/lmdb_store.hpp"
 #include "testkit/disk/scratch_disk.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 

@@ -12,7 +12,7 @@
 
 #include <crema/system_builder.hpp>
 #include "storage/journal/stored_journal.hpp"
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/projection.hpp"

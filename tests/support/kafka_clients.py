@@ -1,6 +1,6 @@
-"""Kafka's real clients, which tests/kafka/install.sh installs when they are first needed.
+"""Kafka's real clients, which modules/kafka/tests/install.sh installs when they are first needed.
 
-A reader is a program in tests/kafka/clients. It reads a topic as a group until it is killed, from the beginning if the group is new, and commits
+A reader is a program in modules/kafka/tests/clients. It reads a topic as a group until it is killed, from the beginning if the group is new, and commits
 in its library's usual way. It prints a line for each event: partition, offset and value.
 """
 
@@ -13,12 +13,12 @@ import time
 
 from crema import REPOSITORY, free_port
 
-SOURCES, INSTALLED = REPOSITORY / "tests/kafka/clients", REPOSITORY / "build/kafka"
+SOURCES, INSTALLED = REPOSITORY / "modules/kafka/tests/clients", REPOSITORY / "build/kafka"
 
 
 @functools.cache
 def installed(kind):
-    subprocess.run([REPOSITORY / "tests/kafka/install.sh", kind], check=True)
+    subprocess.run([REPOSITORY / "modules/kafka/tests/install.sh", kind], check=True)
     return INSTALLED / kind
 
 

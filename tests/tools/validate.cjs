@@ -9,7 +9,7 @@ const broken = [];
 for (const { what, schema, values } of JSON.parse(fs.readFileSync(process.argv[2], 'utf8'))) {
   const ajv = addFormats(new Ajv({ strict: true, strictRequired: false, allowUnionTypes: true, allErrors: true }));
   ajv.addKeyword('components');  // of an OpenAPI document: where its references lead
-  ajv.addKeyword('x-money');  // an annotation for forms
+  ajv.addVocabulary(['x-format', 'x-money']);  // annotations for forms
   const validate = ajv.compile(schema);
   for (const value of values)
     if (!validate(value)) broken.push(`${what}: ${ajv.errorsText(validate.errors)} in ${JSON.stringify(value)}`);

@@ -11,7 +11,7 @@ if(NOT CLANG_FORMAT OR NOT CLANG_TIDY)
 endif()
 
 set(check_patterns)
-foreach(folder actors app base behaviors bench cluster config core devices feed http include kakaotalk payments storage testkit tests)
+foreach(folder actors app base behaviors bench cluster config core examples/cafe feed http include modules storage testkit tests)
   list(APPEND check_patterns ${CMAKE_SOURCE_DIR}/${folder}/*.cpp ${CMAKE_SOURCE_DIR}/${folder}/*.hpp)
 endforeach()
 file(GLOB_RECURSE check_files CONFIGURE_DEPENDS ${check_patterns})
@@ -22,16 +22,17 @@ add_custom_target(check_layering COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/te
 # One stamp per file. It is current if the file, its project headers and .clang-tidy are unchanged since the last clean check.
 # Tests are left out: Catch's macros trip half of the checks.
 set(tidy_stamps)
+list(TRANSFORM public_headers PREPEND -I OUTPUT_VARIABLE include_options)
 foreach(file ${check_files})
   file(RELATIVE_PATH name ${CMAKE_SOURCE_DIR} ${file})
-  if(NOT name MATCHES "\\.cpp$" OR name MATCHES "^(tests|testkit)/")
+  if(NOT name MATCHES "\\.cpp$" OR name MATCHES "(^|/)(tests|testkit)/")
     continue()
   endif()
   set(stamp tidy/${name}.stamp)
   add_custom_command(
     OUTPUT ${CMAKE_BINARY_DIR}/${stamp}
     COMMAND ${CLANG_TIDY} -quiet --extra-arg=-Wno-unknown-warning-option -p ${CMAKE_BINARY_DIR}/tidy ${file}
-    COMMAND ${CMAKE_CXX_COMPILER} -std=c++${CMAKE_CXX_STANDARD} -I${CMAKE_SOURCE_DIR} -I${CMAKE_SOURCE_DIR}/include -MM -MT ${stamp} -MF ${stamp}.d ${file}
+    COMMAND ${CMAKE_CXX_COMPILER} -std=c++${CMAKE_CXX_STANDARD} -I${CMAKE_SOURCE_DIR} ${include_options} -MM -MT ${stamp} -MF ${stamp}.d ${file}
     COMMAND ${CMAKE_COMMAND} -E touch ${stamp}
     DEPENDS ${file} ${CMAKE_SOURCE_DIR}/.clang-tidy
     DEPFILE ${CMAKE_BINARY_DIR}/${stamp}.d

@@ -1,29 +1,66 @@
-# crema_add_program(<name> SOURCES <file>... [PAGES <directory>...])
+# crema_add_program(<name> SOURCES <file>... [MODULES <module>...] [PAGES <directory>...])
 #
 # Adds the executable <name>. Its main() calls crema::serve (<crema/serve.hpp>). Link the library of your system to it with
 # target_link_libraries(<name> PRIVATE ...), or list its files in SOURCES.
 #
+# MODULES names the optional parts of Crema that the program has (modules/README.md). By default, it has none.
+#
 # The program serves the console and the generic pages below /ui/. PAGES adds the pages that <directory>/pages.ts lists (docs/pages.md).
 # Only PAGES needs Node.js and npm.
 function(crema_add_program name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;PAGES")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;MODULES;PAGES")
   if(arg_UNPARSED_ARGUMENTS OR NOT arg_SOURCES)
-    message(FATAL_ERROR "Usage: crema_add_program(${name} SOURCES <file>... [PAGES <directory>...])")
+    message(FATAL_ERROR "Usage: crema_add_program(${name} SOURCES <file>... [MODULES <module>...] [PAGES <directory>...])")
   endif()
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE Crema::serve)
-  target_link_options(${name} PRIVATE LINKER:-z,relro,-z,now)
+  target_link_options(${name} PRIVATE LINKER:-z,relro,-z,now LINKER:--gc-sections)  # the Rust code of all modules is one object
+  _crema_link_modules(${name} ${arg_MODULES})
   get_property(kit GLOBAL PROPERTY crema_page_kit)  # not set with CREMA_WEB=OFF
   if(arg_PAGES AND kit)
-    _crema_bundle_pages(${name} ${CMAKE_CURRENT_BINARY_DIR}/${name}_files ${arg_PAGES})
+    _crema_bundle_pages(${name} ${CMAKE_CURRENT_BINARY_DIR}/${name}_files "${arg_MODULES}" ${arg_PAGES})
   else()
     target_link_libraries(${name} PRIVATE Crema::pages)
   endif()
 endfunction()
 
-# _crema_bundle_pages(<target> <bundle> [<directory>...]): builds the console and these pages in the directory <bundle>, and embeds it.
-function(_crema_bundle_pages target bundle)
+# Links the modules, and adds their table (<crema/serve.hpp>).
+function(_crema_link_modules target)
+  get_property(known GLOBAL PROPERTY crema_modules)
+  set(modules ${ARGN})
+  list(REMOVE_DUPLICATES modules)
+  set(declarations "")
+  set(entries "")
+  foreach(module IN LISTS modules)
+    if(NOT module IN_LIST known)
+      list(JOIN known ", " known)
+      message(FATAL_ERROR "MODULES of ${target}: there is no module '${module}'. Choose from: ${known}.")
+    endif()
+    target_link_libraries(${target} PRIVATE Crema::module_${module})
+    string(APPEND declarations "namespace crema::${module} { std::unique_ptr<node_module> make_module(); }\n")
+    string(APPEND entries "{\"${module}\", ${module}::make_module}, ")
+  endforeach()
+  set(table ${CMAKE_CURRENT_BINARY_DIR}/${target}_modules.cpp)
+  file(CONFIGURE OUTPUT ${table} @ONLY CONTENT [[
+#include <crema/serve.hpp>
+@declarations@
+std::vector<crema::detail::linked_module> crema::detail::linked_modules() { return {@entries@}; }
+]])
+  target_sources(${target} PRIVATE ${table})
+endfunction()
+
+# _crema_bundle_pages(<target> <bundle> <modules> [<directory>...]): builds the console, the modules' pages and these in the directory
+# <bundle>, and embeds it.
+function(_crema_bundle_pages target bundle modules)
+  get_property(kit GLOBAL PROPERTY crema_page_kit)
+  cmake_path(GET kit PARENT_PATH root)
+  list(REMOVE_DUPLICATES modules)
   set(directories "")
+  foreach(module IN LISTS modules)
+    if(EXISTS ${root}/modules/${module}/pages)
+      list(APPEND directories ${root}/modules/${module}/pages)
+    endif()
+  endforeach()
   foreach(directory IN LISTS ARGN)
     cmake_path(ABSOLUTE_PATH directory NORMALIZE)
     if(NOT EXISTS ${directory}/pages.ts)

@@ -22,7 +22,14 @@ install(FILES ${debian}/default DESTINATION /etc/default RENAME crema ${service}
 install(FILES ${PROJECT_BINARY_DIR}/copyright ${PROJECT_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/crema ${service})
 
 install(FILES ${PROJECT_BINARY_DIR}/copyright DESTINATION share/doc/crema-dev COMPONENT dev OPTIONAL)  # tools/package.sh writes it
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/crema DESTINATION include COMPONENT dev)
+list(TRANSFORM public_headers APPEND /crema OUTPUT_VARIABLE headers)
+install(DIRECTORY ${headers} DESTINATION include COMPONENT dev)
+get_property(modules GLOBAL PROPERTY crema_modules)
+foreach(module ${modules})
+  if(EXISTS ${PROJECT_SOURCE_DIR}/modules/${module}/pages)
+    install(DIRECTORY ${PROJECT_SOURCE_DIR}/modules/${module}/pages DESTINATION share/crema/modules/${module} COMPONENT dev)
+  endif()
+endforeach()
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(CremaConfigVersion.cmake COMPATIBILITY SameMinorVersion)
 set(here ${CMAKE_CURRENT_LIST_DIR})
@@ -41,13 +48,15 @@ list(TRANSFORM testing_archives REPLACE ".+" "$<TARGET_FILE:\\0>")
 install(CODE "
   set(engine_archives \"${engine_archives};${rust_library}\")
   set(testing_archives \"${testing_archives}\")
+  set(modules \"${modules}\")
   set(program \"$<TARGET_FILE:crema>\")
   set(ar \"${CMAKE_AR}\")
   set(strip \"${CMAKE_STRIP}\")
   set(objdump \"${CMAKE_OBJDUMP}\")
   include(\"${here}/install_library.cmake\")" COMPONENT dev)
 # The targets that an installation needs, without the tests.
-add_custom_target(installable ALL DEPENDS crema pages testkit)
+list(TRANSFORM modules PREPEND modules_)
+add_custom_target(installable ALL DEPENDS crema pages testkit ${modules})
 
 set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)  # the tests are not part of the package
 set(CPACK_GENERATOR DEB)

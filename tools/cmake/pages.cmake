@@ -18,5 +18,6 @@ function(crema_pages)
   if(NOT CREMA_NPM)
     message(FATAL_ERROR "Crema's browser pages need Node.js and npm. Install them, use a release's source archive, or set CREMA_WEB=OFF.")
   endif()
-  _crema_bundle_pages(${target} ${PROJECT_BINARY_DIR}/web/generic)
+  get_property(modules GLOBAL PROPERTY crema_modules)  # a node shows only the pages of its own
+  _crema_bundle_pages(${target} ${PROJECT_BINARY_DIR}/web/generic "${modules}")
 endfunction()

@@ -19,7 +19,6 @@ export type Health = Omit<Schemas["health"], "components"> & {
 };
 export type ContextState = Schemas["context"];
 export type ConsumerGroup = Schemas["consumerGroup"];
-export type KafkaListener = Schemas["kafkaListener"];
 
 export type Bulkheads = Schemas["circuitBreakers"];
 export type Bulkhead = Schemas["circuitBreaker"];

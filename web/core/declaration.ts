@@ -21,7 +21,7 @@ interface MinorDigits {
 
 export interface FieldType extends Limits {
   readonly name: string;
-  readonly kind: "text" | "phone" | "number" | "date" | "time" | "choice" | "yesNo" | "record" | "list" | "money";
+  readonly kind: "text" | "tel" | "number" | "date" | "time" | "choice" | "yesNo" | "record" | "list" | "money";
   /** The fields of a record or money. For a list, one entry that describes its items. */
   readonly parts?: readonly FieldType[];
   readonly minItems?: number;
@@ -94,6 +94,7 @@ interface Schema {
   readonly items?: Schema;
   readonly minItems?: number;
   readonly maxItems?: number;
+  readonly "x-format"?: string;
   readonly "x-money"?: MinorDigits;
   readonly anyOf?: readonly Schema[];
   readonly readOnly?: boolean;
@@ -132,7 +133,7 @@ function answeredForm({ anyOf, ...schema }: Schema): Schema {
   return form["x-extensible-enum"] ? { ...form, enum: form["x-extensible-enum"] } : form;
 }
 
-function kindOf(name: string, schema: Schema): FieldType["kind"] {
+function kindOf(schema: Schema): FieldType["kind"] {
   if (schema.enum?.includes(true)) return "yesNo";
   if (schema.enum) return "choice";
   const type = Array.isArray(schema.type) ? schema.type[0] : schema.type;
@@ -142,7 +143,7 @@ function kindOf(name: string, schema: Schema): FieldType["kind"] {
   if (type === "integer" || type === "number") return "number";
   if (schema.format === "date") return "date";
   if (/^\d{4}-\d\d-\d\dT/.test(String(schema.examples?.[0]))) return "time";
-  return /phone/i.test(name) ? "phone" : "text";
+  return schema["x-format"] === "tel" ? "tel" : "text";
 }
 
 // Limits beyond JavaScript's exact integers are ignored: no user reaches them.
@@ -155,7 +156,7 @@ function limitsOf(kind: FieldType["kind"], schema: Schema): Partial<FieldType> {
       ...(isExact(schema.maximum) && { max: schema.maximum }),
       ...([schema.type].flat()[0] === "number" && { step: "any" as const }),
     };
-  if (kind === "text" || kind === "phone")
+  if (kind === "text" || kind === "tel")
     return {
       ...(schema.minLength !== undefined && { minLength: schema.minLength }),
       ...(schema.maxLength !== undefined && { maxLength: schema.maxLength }),
@@ -175,7 +176,7 @@ function partsOf(name: string, kind: FieldType["kind"], schema: Schema): Partial
 
 function fieldOf(name: string, described: Schema, required: boolean): FieldType {
   const schema = answeredForm(described);
-  const kind = kindOf(name, schema);
+  const kind = kindOf(schema);
   const example = schema.examples?.[0];
   return {
     name,

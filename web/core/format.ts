@@ -1,7 +1,7 @@
 // Locale-aware formatting of numbers and times.
 
 import { language } from "./preferences";
-import { nodeCurrency, shopZone } from "./site";
+import { nodeTimeZone } from "./site";
 
 const locale = () => (language.value === "ko" ? "ko-KR" : "en-GB");
 
@@ -9,7 +9,7 @@ export const number = (value: number, digits = 0) =>
   new Intl.NumberFormat(locale(), { maximumFractionDigits: digits }).format(value);
 
 /** "₩4,500", "€3.50"; without a currency, a plain number. */
-export const money = (value: number, currency = nodeCurrency) =>
+export const money = (value: number, currency = "") =>
   new Intl.NumberFormat(
     locale(),
     currency ? { style: "currency", currency, maximumFractionDigits: 4 } : { maximumFractionDigits: 2 },
@@ -35,8 +35,8 @@ export const day = (at: Date) => new Intl.DateTimeFormat(locale(), { dateStyle: 
 export const calendarFormat = (how: Intl.DateTimeFormatOptions) =>
   new Intl.DateTimeFormat(locale(), { ...how, timeZone: "UTC" });
 
-/** The day where the shop is: "2026-12-21". */
-export const dayInShop = (at = new Date(), timeZone = shopZone): string =>
+/** The day in the node's time zone: "2026-12-21". */
+export const localDay = (at = new Date(), timeZone = nodeTimeZone): string =>
   new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeZone }).format(at); // the Swedish locale uses ISO 8601
 
 const steps = [

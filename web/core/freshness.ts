@@ -1,7 +1,7 @@
 // Within two heartbeats, a page is current or says that it is not (docs/adr/0086).
 //
 // All data on a page comes from a source: a stream or a read. A source is current only while the node keeps confirming it, so silent
-// failures are detected too. Times come from Date.now(), which keeps running while a phone sleeps.
+// failures are detected too. Times come from Date.now(), which keeps running while a device sleeps.
 
 import { signal } from "@preact/signals";
 import { heartbeatMs } from "./site";

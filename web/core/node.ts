@@ -43,16 +43,16 @@ export const unauthorized = signal(0);
 const isManagement = (path: string) => path.startsWith("/actuator/") && managementToken.peek() !== "";
 
 /**
- * Marks a path to be requested as a guest, regardless of the session. It can be used wherever a path can, so each guest key has its own
- * reads, streams and intents. The key is sent as a header, never in the URL.
+ * Marks a path to be requested with a header, whose value consists of letters and digits. It can be used wherever a path can, so each value
+ * has its own reads, streams and intents.
  */
-export const asGuest = (key: string, path: string) => `guest:${key}${path}`;
+export const withHeader = (name: string, value: string, path: string) => `${name}:${value}${path}`;
 
 /** Sends one request. Throws a Problem unless it succeeds; status 0 means no response. */
 export async function ask(target: string, init: RequestInit = {}): Promise<Response> {
-  const [, guestKey, path = target] = target.match(/^guest:(\w+)(.*)$/) ?? [];
+  const [, name, value, path = target] = target.match(/^([\w-]+):(\w+)(.*)$/) ?? [];
   const headers = new Headers(init.headers);
-  if (guestKey) headers.set("Crema-Guest-Key", guestKey);
+  if (name && value) headers.set(name, value);
   if (isManagement(path)) headers.set("Authorization", `Bearer ${managementToken.peek()}`);
   let answer: Response;
   try {

@@ -743,13 +743,6 @@ export type components = {
         session: {
             /** @description Whether this node requires authentication. If false, the other fields are absent. */
             asks: boolean;
-            /**
-             * Format: int64
-             * @description The number of this browser in /devices.
-             */
-            device?: number;
-            /** @description With security.devices: the roles that a manager can give to a device. */
-            deviceRoles?: string[];
             /** @description Whether /session/sign-in leads to the issuer of tokens. */
             issuer?: boolean;
             name?: string;
@@ -759,7 +752,7 @@ export type components = {
             };
             roles?: string[];
             signedIn?: boolean;
-            /** @description With security.devices: whether tokens or API keys are also accepted. */
+            /** @description Whether tokens or API keys are accepted. Present if a module offers another way to sign in. */
             tokens?: boolean;
             /**
              * Format: date-time

@@ -83,5 +83,5 @@ export function hasRole(...roles: readonly string[]): boolean {
   return now?.asks === false || roles.some(role => now?.roles?.includes(role));
 }
 
-/** The user's own value of a field, such as the phone number. */
+/** The user's own value of a field, such as a customer number. */
 export const own = (field: string): string => String(session.value?.own?.[field] ?? "");

@@ -11,14 +11,14 @@ export const programName = written.program || "crema";
 
 export const systemName = written.system ?? "";
 
-/** The setting shop.currency. Empty: there is none. */
-export const nodeCurrency = written.currency ?? "";
+/** The modules that the program has. */
+export const moduleNames = written.modules?.split(" ") ?? [];
 
 /** The codes that the node takes as a currency. */
 export const currencyCodes = written.currencies?.split(" ") ?? [];
 
-/** Days and months follow the shop's time zone, not the user's. */
-export const shopZone = written.timeZone || "UTC";
+/** Days and months follow the node's time zone, not the user's. */
+export const nodeTimeZone = written.timeZone || "UTC";
 
 /** The setting http.sseHeartbeatMs. */
 export const heartbeatMs = Number(written.heartbeatMs || 15_000);

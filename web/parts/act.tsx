@@ -135,14 +135,23 @@ export function Sure({ children, question, keep, costs, kind = "danger", onAct, 
 
 const BYTE_ORDER_MARK = "\ufeff"; // without it Excel reads UTF-8 as something else
 
-async function saveCsv(path: string, name: string): Promise<void> {
-  const rows = await (await ask(path, { headers: { Accept: "text/csv" } })).blob();
+interface CsvFile {
+  /** "/orders", or a finder with its values, without page and size. */
+  readonly path: string;
+  readonly name: string;
+  /** Of the times in the file. By default, the node's. */
+  readonly timeZone?: string;
+}
+
+async function saveCsv({ path, name, timeZone }: CsvFile): Promise<void> {
+  const headers = { Accept: "text/csv", ...(timeZone && { Prefer: `timezone=${timeZone}` }) };
+  const rows = await (await ask(path, { headers })).blob();
   const file = URL.createObjectURL(new Blob([BYTE_ORDER_MARK, rows], { type: "text/csv" }));
   Object.assign(document.createElement("a"), { href: file, download: `${name}.csv` }).click();
   URL.revokeObjectURL(file);
 }
 
-/** Saves all rows as a file for a spreadsheet. `path`: "/orders", or a finder with its values, without page and size. */
-export const SaveCsv = ({ path, name, label }: { path: string; name: string; label?: string }) => (
-  <Act onAct={() => saveCsv(path, name)}>{label ?? say("saveCsv")}</Act>
+/** Saves all rows as a file for a spreadsheet. */
+export const SaveCsv = ({ label, ...file }: CsvFile & { label?: string }) => (
+  <Act onAct={() => saveCsv(file)}>{label ?? say("saveCsv")}</Act>
 );

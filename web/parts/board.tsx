@@ -1,4 +1,4 @@
-// A work board with one column per status; one tap advances a card. A phone shows one column at a time. Cards do not move under a finger
+// A work board with one column per status; one tap advances a card. A narrow screen shows one column at a time. Cards do not move under a finger
 // (places.ts), and a step can be undone for a short time.
 
 import type { Signal } from "@preact/signals";

@@ -17,7 +17,7 @@ import { say } from "./texts";
 export interface Field extends Limits {
   readonly name: string;
   readonly label: string;
-  readonly kind: "text" | "phone" | "number" | "date" | "time" | "dateTime" | "choice" | "yesNo";
+  readonly kind: "text" | "tel" | "number" | "date" | "time" | "dateTime" | "choice" | "yesNo";
   readonly required?: boolean;
   readonly value?: Value | undefined;
   readonly choices?: readonly { readonly value: string; readonly label: string }[] | undefined;
@@ -58,7 +58,7 @@ export function numberIn(typed: string, limits: Limits): number | string {
   return value > max ? say("atMost", { max: number(max, decimals) }) : value;
 }
 
-/** A phone's keypad for numbers has no minus sign. */
+/** A touch keypad for numbers has no minus sign. */
 const keysFor = (field: Field) => ((field.min ?? -1) < 0 ? "text" : decimalsOf(field) > 0 ? "decimal" : "numeric");
 
 /** An invalid number is represented by its error message. */
@@ -75,7 +75,7 @@ function valuesOf(form: HTMLFormElement, fields: readonly Field[]): Values {
 
 const inputTypes: Partial<Record<Field["kind"], string>> = {
   text: "text",
-  phone: "tel",
+  tel: "tel",
   number: "text",
   date: "date",
   time: "time",
@@ -202,7 +202,7 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
   const edited = useEdited(fields);
   const [refusal, setRefusal] = useState<{ field: string; reason: string }>();
   const [meanwhile, setMeanwhile] = useState<readonly Both[]>([]);
-  // On a phone, the field may be far above the button.
+  // On a narrow screen, the field may be far above the button.
   useLayoutEffect(() => {
     edited.form.current?.querySelector(".refused")?.parentElement?.scrollIntoView({ block: "nearest" });
   }, [refusal, meanwhile]);

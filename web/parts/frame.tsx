@@ -7,7 +7,7 @@ import { useLoaded } from "../core/live";
 import { language, type Theme, theme } from "../core/preferences";
 import { href, place } from "../core/router";
 import { hasRole, loadSession, session, signInNeeded, signOut } from "../core/session";
-import { findPage, isListed, type Page } from "../pages";
+import { findPage, hidesSignOut, isListed, type Page } from "../pages";
 import { Act } from "./act";
 import { Notices } from "./notices";
 import { say } from "./texts";
@@ -65,8 +65,7 @@ function Choices({ children }: { children?: ComponentChildren }) {
   return (
     <div class="row choices">
       {now?.signedIn && <span>{now.name}</span>}
-      {/* A device would need a new link after one wrong tap. */}
-      {now?.signedIn && !now.device && (
+      {now?.signedIn && !hidesSignOut() && (
         <Act kind="quiet" onAct={signOut}>
           {say("signOut")}
         </Act>

@@ -16,7 +16,7 @@ function saidOf(field: string): Signal<string> {
   return found;
 }
 
-/** The user's value of a field, such as the phone number. Empty if unknown. */
+/** The user's value of a field, such as a customer number. Empty if unknown. */
 export const me = (field: string): string => own(field) || saidOf(field).value;
 
 export function setMe(field: string, value: string): void {
@@ -26,9 +26,9 @@ export function setMe(field: string, value: string): void {
 
 interface Props {
   readonly field: string;
-  /** "Phone number". */
+  /** "Customer number". */
   readonly label: string;
-  readonly kind: "phone" | "number";
+  readonly kind: "tel" | "number";
   readonly hint?: string;
   readonly children: (me: string) => ComponentChildren;
   /** Shown to users who have no such number yet. */

@@ -3,12 +3,11 @@
 import { read } from "../core/node";
 import { type AnyRow, rowsOf } from "../core/rows";
 import { session } from "../core/session";
-import { nodeCurrency } from "../core/site";
 import type { FirstOrder } from "../pages";
 
-/** The node asks for tokens, has a currency, or has something of its own to sell. */
+/** The node asks for tokens, or has something of its own to sell. */
 export async function isInUse({ setUp, isSample }: FirstOrder, end?: AbortSignal): Promise<boolean> {
-  if (session.peek()?.asks || nodeCurrency) return true;
+  if (session.peek()?.asks) return true;
   const answers = await Promise.all(setUp.map(collection => read(`/${collection}`, end)));
   return answers.flatMap(answer => rowsOf<AnyRow>(answer)).some(row => !isSample?.(row));
 }

@@ -1,15 +1,15 @@
-// The sign-in page: by one-time link, OpenID provider or token.
+// The sign-in page: by OpenID provider, by token, or as a module offers.
 
 import { Problem } from "../core/node";
 import { place } from "../core/router";
 import { session, signInNeeded, signInWithToken } from "../core/session";
 import { prefix, programName } from "../core/site";
-import { say as sayOfDevices } from "../devices/texts";
 import { Form, type Values } from "../parts/form";
+import { Slot } from "../parts/slot";
 import { say } from "./texts";
 import "./sign_in.css";
 
-const tokenCommand = `${programName} token ./secrets --role customer --claim phoneNumber=01012345678`;
+const tokenCommand = `${programName} token ./secrets --role customer --claim customerId=11`;
 
 // Show any rejection at the token field, whichever field the node names.
 async function signIn({ token }: Values): Promise<void> {
@@ -21,25 +21,11 @@ async function signIn({ token }: Values): Promise<void> {
   }
 }
 
-function HowToJoin() {
-  return (
-    <>
-      <p>{sayOfDevices("askForLink")}</p>
-      <details>
-        <summary class="link">{sayOfDevices("isOwner")}</summary>
-        <p>{sayOfDevices("firstLink")}</p>
-        <pre class="command">--set security.ownerLink=true</pre>
-      </details>
-    </>
-  );
-}
-
 export function SignIn() {
   if (signInNeeded.value?.tokens === false)
     return (
       <div class="sign-in card">
-        <h1>{sayOfDevices("notSignedIn")}</h1>
-        <HowToJoin />
+        <Slot name="signIn" props={{ isOnlyWay: true }} />
       </div>
     );
   const { path, query: asked } = place.value; // return to this page after the sign-in
@@ -63,7 +49,7 @@ export function SignIn() {
           {say("signInAt")}
         </a>
       )}
-      {signInNeeded.value?.deviceRoles && <HowToJoin />}
+      <Slot name="signIn" props={{ isOnlyWay: false }} />
       {hasIssuer && <h2>{say("orToken")}</h2>}
       <Form
         fields={[{ name: "token", label: say("token"), kind: "text", required: true, hint: say("tokenHint") }]}

@@ -28,7 +28,7 @@ const fieldsOf = (person?: Person): readonly Field[] => [
     maxLength: 255,
     value: person?.address ?? "",
   },
-  { name: "phone", label: say("phone"), kind: "phone", maxLength: 32, value: person?.phone ?? "" },
+  { name: "phone", label: say("phone"), kind: "tel", maxLength: 32, value: person?.phone ?? "" },
   { name: "age", label: say("age"), kind: "number", min: 0, max: AGE_MAX, step: 1, value: person?.age ?? "" },
 ];
 

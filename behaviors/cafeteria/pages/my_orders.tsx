@@ -32,7 +32,7 @@ export default function MyOrders() {
   return (
     <>
       <h1>{say("myOrders")}</h1>
-      <Me field="phoneNumber" label={say("ordersOf")} kind="phone">
+      <Me field="phoneNumber" label={say("ordersOf")} kind="tel">
         {phone => <Orders key={phone} phone={phone} />}
       </Me>
     </>

@@ -30,7 +30,7 @@ export interface LiveOrders extends Rows<Order> {
 }
 
 export const phoneField = (value: string) =>
-  ({ name: "phoneNumber", label: say("phone"), kind: "phone", required: true, maxLength: 32, value }) as const;
+  ({ name: "phoneNumber", label: say("phone"), kind: "tel", required: true, maxLength: 32, value }) as const;
 
 const lastDigits = (phone: unknown) => String(phone).normalize("NFKC").replace(/\D/g, "").slice(-6);
 

@@ -2,7 +2,7 @@
 
 import { type Signal, useSignal } from "@preact/signals";
 import type { NodeEvent } from "crema-web/core/events";
-import { dayInShop, money } from "crema-web/core/format";
+import { localDay, money } from "crema-web/core/format";
 import { type Options, useLoaded } from "crema-web/core/live";
 import { type Numbered, rowsOf } from "crema-web/core/rows";
 import { hasRole } from "crema-web/core/session";
@@ -53,7 +53,7 @@ function Month({ phone, month, sums }: { phone: string; month: string; sums: Sig
 
 function Months({ phone }: { phone: string }) {
   const sums = useSignal<Sums>({});
-  const months = useMemo(() => lastMonths(dayInShop(), MONTHS), []);
+  const months = useMemo(() => lastMonths(localDay(), MONTHS), []);
   return (
     <section class="card">
       <h2>{say("months")}</h2>

@@ -1,6 +1,6 @@
 // A booking card for guest and host: room, dates, and the status of booking and payment.
 
-import { dayInShop, money } from "crema-web/core/format";
+import { localDay, money } from "crema-web/core/format";
 import { request } from "crema-web/core/node";
 import { href } from "crema-web/core/router";
 import type { Numbered } from "crema-web/core/rows";
@@ -16,7 +16,7 @@ export type Booking = components["schemas"]["mypage"] & Numbered;
 export const isCanceled = ({ bookStatus }: Booking): boolean => bookStatus === "BookCanceled";
 
 /** Once a stay has begun, only the host can cancel it. */
-export const hasBegun = ({ startDate }: Booking): boolean => startDate <= dayInShop();
+export const hasBegun = ({ startDate }: Booking): boolean => startDate <= localDay();
 
 /** The booking's path while its payment has not caught up. */
 export const underWay = (booking: Booking): string | undefined =>

@@ -1,7 +1,7 @@
 // A date range picker for mouse and keyboard: arrows move by days and weeks, Home and End within a week, Page Up and Page Down by months.
 // Booked days can be focused, but not selected.
 
-import { dayInShop } from "crema-web/core/format";
+import { localDay } from "crema-web/core/format";
 import { language } from "crema-web/core/preferences";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import {
@@ -44,7 +44,7 @@ const moves: Readonly<Record<string, (day: Day) => Day>> = {
 /** "past", "taken" or "free", and the day's position in the selection. */
 function stateOf(day: Day, { taken, choice }: Props): { kind: "past" | "taken" | "free"; part: string } {
   const { startDate = "", endDate = startDate } = choice;
-  const kind = day < dayInShop() ? "past" : isTaken(taken, day) ? "taken" : "free";
+  const kind = day < localDay() ? "past" : isTaken(taken, day) ? "taken" : "free";
   const part = day === startDate ? "arrival" : day === endDate ? "departure" : "";
   return { kind, part: part || (startDate < day && day < endDate ? "between" : "") };
 }
@@ -64,7 +64,7 @@ function DayCell({ day, focused, ...props }: Props & { day: Day; focused: boolea
         tabIndex={focused ? 0 : -1}
         aria-label={`${longDay(day)}, ${about}`}
         aria-disabled={kind === "past"}
-        aria-current={day === dayInShop() ? "date" : undefined}
+        aria-current={day === localDay() ? "date" : undefined}
         onClick={() => kind !== "past" && props.onChoose(day)}
       >
         {Number(day.slice(8))}
@@ -119,8 +119,8 @@ function useMonthCount(): number {
 export function Calendar(props: Props) {
   const place = useRef<HTMLDivElement>(null);
   const moved = useRef(false); // by a key: the focus follows
-  const [focused, setFocused] = useState(dayInShop());
-  const [first, setFirst] = useState(monthOf(dayInShop()));
+  const [focused, setFocused] = useState(localDay());
+  const [first, setFirst] = useState(monthOf(localDay()));
   const count = useMonthCount();
   const months = Array.from({ length: count }, (_, i) => addMonths(first, i));
 
@@ -132,7 +132,7 @@ export function Calendar(props: Props) {
     setFirst(addMonths(first, by));
     setFocused(inMonth(focused, addMonths(first, by)));
   };
-  const isAtStart = first <= monthOf(dayInShop());
+  const isAtStart = first <= monthOf(localDay());
   const move = (event: KeyboardEvent) => {
     const next = moves[event.key]?.(focused);
     if (next === undefined || event.ctrlKey || event.metaKey || event.altKey) return;

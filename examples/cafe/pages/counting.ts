@@ -1,6 +1,6 @@
 // The arithmetic of the staff's pages. Amounts are in minor units.
 
-import { dayInShop, parseTime } from "crema-web/core/format";
+import { localDay, parseTime } from "crema-web/core/format";
 
 /** Up to three round amounts above `due` that a customer may hand over. */
 export function likelyCash(due: number): readonly number[] {
@@ -19,7 +19,7 @@ export const dayAfter = (day: string, count: number) =>
   new Date(Date.parse(day) + count * 24 * HOUR_MS).toISOString().slice(0, 10);
 
 export const businessDay = (at: Date, timeZone: string, endsAt?: string | null) =>
-  dayAfter(dayInShop(at, timeZone), clockTime(at, timeZone) < (endsAt ?? "00:00") ? -1 : 0);
+  dayAfter(localDay(at, timeZone), clockTime(at, timeZone) < (endsAt ?? "00:00") ? -1 : 0);
 
 interface Dated {
   readonly day?: string;

@@ -2,9 +2,10 @@
 
 import { INTENT_LIVES_MS, newKey } from "crema-web/core/intents";
 import { useLoaded } from "crema-web/core/live";
-import { asGuest, asProblem, read, request } from "crema-web/core/node";
+import { asProblem, read, request } from "crema-web/core/node";
 import { type Numbered, numbered } from "crema-web/core/rows";
 import { useState } from "preact/hooks";
+import { asGuest } from "./as_guest";
 import type { components } from "./schema";
 
 export type Order = components["schemas"]["mypage"] & Numbered;

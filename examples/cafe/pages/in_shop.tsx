@@ -4,13 +4,14 @@ import { signal } from "@preact/signals";
 import { money as inCurrency } from "crema-web/core/format";
 import { newKey } from "crema-web/core/intents";
 import { anyEventOf, LOADING, type Loaded, useLoaded } from "crema-web/core/live";
-import { asGuest, partialAnswersOf, read } from "crema-web/core/node";
+import { partialAnswersOf, read } from "crema-web/core/node";
 import { type Numbered, rowsOf } from "crema-web/core/rows";
 import { hasRole, signInNeeded } from "crema-web/core/session";
-import { shopZone } from "crema-web/core/site";
+import { nodeTimeZone } from "crema-web/core/site";
 import type { PageProps, Storefront } from "crema-web/pages";
 import { Shown } from "crema-web/parts/shown";
 import type { ComponentType } from "preact";
+import { asGuest } from "./as_guest";
 import { type Money, toMajor } from "./money";
 import type { components } from "./schema";
 import { say } from "./texts";
@@ -21,10 +22,11 @@ export type SetUp = components["schemas"]["shop"];
 export const setUp = signal<SetUp | undefined>(undefined);
 
 export const currency = () => setUp.value?.currency ?? "";
-export const timeZone = () => setUp.value?.timeZone ?? shopZone;
+export const timeZone = () => setUp.value?.timeZone ?? nodeTimeZone;
 
 /** For a new café: the node's time zone if one was configured, or else the browser's. */
-export const likelyTimeZone = () => (shopZone === "UTC" ? Intl.DateTimeFormat().resolvedOptions().timeZone : shopZone);
+export const likelyTimeZone = () =>
+  nodeTimeZone === "UTC" ? Intl.DateTimeFormat().resolvedOptions().timeZone : nodeTimeZone;
 
 export const asMoney = (amount: number): Money => ({ amount, currency: currency() });
 

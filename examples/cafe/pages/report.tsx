@@ -169,8 +169,18 @@ function Period({ range, name }: { range: DayRange; name: string }) {
           <h2>{say("files")}</h2>
           <p class="row">
             <SaveCsv path={`${SUMS}/sumByDayAndProduct?${filter}`} name={`report-${name}`} label={say("salesFile")} />
-            <SaveCsv path={`/receipts?${filter}`} name={`receipts-${name}`} label={say("receiptsFile")} />
-            <SaveCsv path={`/closedDays?${filter}`} name={`days-${name}`} label={say("closedDays")} />
+            <SaveCsv
+              path={`/receipts?${filter}`}
+              name={`receipts-${name}`}
+              label={say("receiptsFile")}
+              timeZone={timeZone()}
+            />
+            <SaveCsv
+              path={`/closedDays?${filter}`}
+              name={`days-${name}`}
+              label={say("closedDays")}
+              timeZone={timeZone()}
+            />
           </p>
         </>
       )}

@@ -6,7 +6,7 @@ import { language } from "crema-web/core/preferences";
 import { href } from "crema-web/core/router";
 import { type Numbered, rowsOf } from "crema-web/core/rows";
 import { session } from "crema-web/core/session";
-import { currencyCodes, shopZone } from "crema-web/core/site";
+import { currencyCodes, nodeTimeZone } from "crema-web/core/site";
 import { type Field, Form, type Values } from "crema-web/parts/form";
 import { explained, notify } from "crema-web/parts/notices";
 import { useState } from "preact/hooks";
@@ -34,7 +34,7 @@ function fieldsOf(shop: SetUp | undefined, code: string): readonly Field[] {
     {
       ...field("timeZone"),
       required: true,
-      value: shop ? (shop.timeZone ?? shopZone) : likelyTimeZone(),
+      value: shop ? (shop.timeZone ?? nodeTimeZone) : likelyTimeZone(),
       suggestions: Intl.supportedValuesOf("timeZone"),
     },
     { ...field("dayEndsAt"), kind: "time", required: true, value: shop?.dayEndsAt ?? "00:00" },

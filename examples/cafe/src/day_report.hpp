@@ -39,8 +39,7 @@ struct day_totals {
 
 struct open_order : facts<order_id, product_name, amt, or_default<pickup>> {};
 
-/// The till's whole state is written with each receipt, so long lists slow every sale.
-inline constexpr std::size_t open_orders_max = 30;
+inline constexpr std::size_t open_orders_max = 100;
 
 /// The newest open orders, including those of earlier days.
 struct open_orders {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include <crema/money.hpp>
+#include <crema/phone_numbers.hpp>
 #include <crema/record.hpp>
 #include <crema/text.hpp>
 
@@ -37,7 +38,7 @@ template <auto Member>
 field_spec phone_field() {
   return field<Member>("phoneNumber")
       .length(1, 32)
-      .with_format(text_format::phone_number)
+      .with_format(phone_numbers::format)
       .is_personal()
       .described_as("The customer's phone number, also used for notifications. Any common format is accepted.")
       .with_example("\"01012345678\"");

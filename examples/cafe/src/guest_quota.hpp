@@ -2,7 +2,7 @@
 #pragma once
 
 #include <crema/decider.hpp>
-#include <crema/guest.hpp>
+#include <crema/guests.hpp>
 #include "fields.hpp"
 
 namespace cafe {

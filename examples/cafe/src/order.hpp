@@ -7,7 +7,7 @@
 #pragma once
 
 #include <crema/decider.hpp>
-#include <crema/guest.hpp>
+#include <crema/guests.hpp>
 #include <crema/payments/fields.hpp>
 #include "basket.hpp"
 #include "receipt.hpp"

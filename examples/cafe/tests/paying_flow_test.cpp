@@ -13,7 +13,7 @@
 #include "examples/cafe/src/customercenter.hpp"
 #include "examples/cafe/src/system.hpp"
 #include "examples/cafe/tests/samples.hpp"
-#include "payments/checkout.hpp"
+#include "modules/payments/checkout.hpp"
 #include "tests/behaviors/failing_chains.hpp"
 
 namespace cafe::paying_flow_test {

@@ -7,7 +7,7 @@
 #include "examples/cafe/src/customercenter.hpp"
 #include "examples/cafe/src/report.hpp"
 #include "examples/cafe/src/system.hpp"
-#include "payments/checkout.hpp"
+#include "modules/payments/checkout.hpp"
 #include "testkit/payments/fake_provider.hpp"
 
 namespace cafe {

@@ -7,7 +7,7 @@
 //     void check(const system_data&) const override { for (const auto& [parcel, n] : bookings) expect(n == 1, parcel); }
 //     std::map<std::string, int> bookings;
 //   };
-//   simulation(shop).service<fake_carrier>("carrier").run();
+//   simulation(parcels).service<fake_carrier>("carrier").run();
 #pragma once
 
 #include <chrono>

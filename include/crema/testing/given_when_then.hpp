@@ -80,7 +80,6 @@ struct decision_inputs {
   timestamp now = default_time;
   std::uint64_t id = default_number;
   bool exists = false;
-  std::string currency;
   system_settings settings;
   std::vector<value> replies, references;
   std::vector<std::pair<std::string, std::chrono::milliseconds>> zones;
@@ -156,10 +155,6 @@ class aggregate_fixture {
   }
   aggregate_fixture numbered(std::uint64_t id) const {
     return changed([&](aggregate_fixture& h) { h.given_.id = id; });
-  }
-  /// `given::currency`; by default there is none.
-  aggregate_fixture in_currency(const std::string& code) const {
-    return changed([&](aggregate_fixture& h) { h.given_.currency = code; });
   }
   /// How far `given::local_in(zone)` is ahead of UTC. Without a zone: `given::local`, which is UTC by default.
   aggregate_fixture ahead_of_utc(std::chrono::milliseconds by, const std::string& zone = {}) const {

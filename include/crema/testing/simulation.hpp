@@ -67,7 +67,7 @@ class simulation {
 
   /// Each seed takes one of these values for one of the system's own settings. Other settings have their defaults.
   simulation& setting(std::string name, std::initializer_list<setting_value> one_of);
-  /// The setting shop.currency; by default there is none.
+  /// The currency of the money in generated commands. By default, each field's example decides.
   simulation& currency(std::string code);
   /// Every field with this name takes one of these JSON values, in place of generated ones: values("coupon", {R"("SPRING")", "null"}).
   simulation& values(std::string field_name, std::initializer_list<std::string_view> json_values);
@@ -82,7 +82,7 @@ class simulation {
     return service(std::move(name), [](service_environment& world) { return std::make_unique<Fake>(world); });
   }
 
-  /// For a system with payments::declare(): simulates Stripe and Toss, their customers and the shop's manager. `standing` returns the price
+  /// For a system with payments::declare(): simulates Stripe and Toss, their customers and the merchant. `standing` returns the price
   /// of each order still in effect, in minor units, by its number. The check is that each is paid once, and all other money is returned.
   /// Unless setting() or currency() say otherwise, the seeds cover both providers, and the currency is KRW.
   simulation& payments(std::function<std::map<std::uint64_t, std::int64_t>(const system_data&)> standing);

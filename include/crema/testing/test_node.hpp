@@ -27,7 +27,6 @@ namespace crema::testing {
 
 struct node_options {
   system_settings settings{};    ///< overrides of the system's own settings
-  std::string currency{};        ///< the setting shop.currency
   std::string time_zone{"UTC"};  ///< of `given::local`
   /// By external service, as in {{"carrier", {{"apiKey", "k"}}}}. Calls wait while a secret that they need is missing.
   std::map<std::string, service_secrets> secrets{};

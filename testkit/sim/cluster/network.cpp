@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "storage/directory/data_directory.hpp"
-#include "storage/directory/durable_file.hpp"
-#include "storage/log/segment.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/log/segment.hpp"
 
 namespace crema::sim {
 

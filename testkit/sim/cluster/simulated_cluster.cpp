@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
-#include "storage/directory/data_directory.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/tables/stored_schema.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 

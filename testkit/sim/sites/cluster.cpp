@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/directory/data_directory.hpp"
-#include "storage/lmdb/page_check.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/maintenance/page_damage.hpp"
 #include "testkit/sim/cluster/simulated_cluster.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"

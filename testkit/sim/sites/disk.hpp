@@ -8,7 +8,7 @@
 #include <memory>
 #include <optional>
 
-#include "storage/faulty/faulty_store.hpp"
+#include "storage/kv/faulty/faulty_store.hpp"
 #include "testkit/sim/canary.hpp"
 #include "testkit/sim/fault.hpp"
 #include "testkit/sim/violations.hpp"

@@ -1,6 +1,6 @@
 #include "storage/filtered/filtered_store.hpp"
-#include "storage/memory/memory_store.hpp"
-#include "storage/packed/packed_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
+#include "storage/kv/packed/packed_store.hpp"
 #include "testkit/sim/sites/disk.hpp"
 
 namespace crema::sim {

@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "storage/directory/data_directory.hpp"
 #include "storage/filtered/filtered_store.hpp"
-#include "storage/lmdb/page_check.hpp"
-#include "storage/log/log_recovery.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/log/log_recovery.hpp"
+#include "storage/maintenance/page_damage.hpp"
 #include "storage/node_store.hpp"
 #include "testkit/disk/scratch_disk.hpp"
 #include "testkit/sim/sites/disk.hpp"

@@ -9,8 +9,8 @@
 #include <mutex>
 #include <thread>
 
-#include "app/outbound/notifications.hpp"
-#include "app/outbound/otlp_exporter.hpp"
+#include "modules/notifications/webhook_sink.hpp"
+#include "modules/otlp/exporter.hpp"
 #include "tests/app/outbound/receiver.hpp"
 #include "tests/support/certificates.hpp"
 #include "tests/support/environment_variable.hpp"
@@ -293,16 +293,16 @@ TEST_CASE("trust: after a reload, notifications and spans use the new files, and
   keeping_server receiver(after.issue("IP:127.0.0.1")), collector(after.issue("IP:127.0.0.1"));
   const scratch_file of_webhook(before.certificate_pem()), of_spans(before.certificate_pem());
   const auto client = std::make_shared<outbound::client>();
-  outbound::webhook_sink sink(client, {receiver.url("/"), patience, of_webhook.path()});
-  outbound::webhook_sink another(client, {receiver.url("/"), patience, of_webhook.path()});
+  notifications::webhook_sink sink(client, {receiver.url("/"), patience, of_webhook.path()});
+  notifications::webhook_sink another(client, {receiver.url("/"), patience, of_webhook.path()});
   telemetry::metrics metrics;
   telemetry::trace_ring ring{{1600, {}, 0}};
-  outbound::otlp_settings s;
+  otlp::exporter_settings s;
   s.url = collector.url("/v1/traces");
   s.ca_file = of_spans.path();
   s.interval = s.retry_min = s.retry_max = milliseconds(10);
   s.tries_max = 1000000;
-  outbound::otlp_exporter exporter(client, s, {{"cafeteria", &ring}}, metrics);
+  otlp::exporter exporter(client, s, {{"cafeteria", &ring}}, metrics);
   ring.record({});
   const auto deliver = [&] {
     auto done = std::make_shared<std::promise<delivery_report>>();

@@ -13,8 +13,8 @@
 #include <thread>
 #include <vector>
 
-#include "storage/faulty/faulty_store.hpp"
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/faulty/faulty_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
 

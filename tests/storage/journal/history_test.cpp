@@ -1,7 +1,7 @@
 // Paging through one aggregate's events: the results, and the number of journal reads.
 #include <catch2/catch.hpp>
 
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "storage/tables/queries.hpp"
 #include "tests/storage/small_system.hpp"
 

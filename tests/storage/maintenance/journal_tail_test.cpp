@@ -3,13 +3,13 @@
 
 #include <catch2/catch.hpp>
 
-#include "storage/directory/data_directory.hpp"
-#include "storage/directory/durable_file.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 #include "storage/maintenance/group_offsets.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/history.hpp"
-#include "tests/storage/lmdb/data_file.hpp"
+#include "tests/storage/kv/lmdb/data_file.hpp"
 
 namespace crema::journal_tail_test {
 

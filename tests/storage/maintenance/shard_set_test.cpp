@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "storage/directory/data_directory.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "tests/storage/small_system.hpp"

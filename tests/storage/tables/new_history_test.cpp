@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "storage/memory/memory_store.hpp"
+#include "storage/kv/memory/memory_store.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/tables/layout.hpp"
 

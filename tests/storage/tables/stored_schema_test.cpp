@@ -54,6 +54,15 @@ TEST_CASE("schema: an integer may grow, and may not shrink or stop being optiona
              Contains("upcast_from<std::optional<std::int64_t>>"));
 }
 
+TEST_CASE("schema: stored text gets the format of a module only by an upcaster") {
+  static constexpr text_format of_module{"code", "A1", "codes"};
+  const auto text = [] { return field<&cup::phone>("code"); };
+  const auto plain = with_fields({text()}), formatted = with_fields({text().with_format(of_module)});
+  CHECK_THAT(refusal(plain, formatted), Contains("upcast_from<std::string>"));
+  CHECK(refusal(plain, with_fields({text().with_format(of_module).upcast_from<std::string>([](std::string old) { return old; })})).empty());
+  CHECK(refusal(formatted, plain).empty());
+}
+
 TEST_CASE("schema: a line that was declared cannot be dropped, nor a removed name used again, nor a version lowered") {
   const auto plain = with_fields({field<&cup::qty>("qty")});
   const auto doubled = with_fields({field<&cup::qty>("qty").upcast_from<std::int64_t>([](std::int64_t n) { return 2 * n; })});

@@ -4,12 +4,12 @@ import { number, parseTime } from "../../core/format";
 import { useLoaded } from "../../core/live";
 import { href } from "../../core/router";
 import { Empty, Shown } from "../../parts/shown";
+import { Slot } from "../../parts/slot";
 import { type Column, Table } from "../../parts/table";
 import { Badge, Time } from "../../parts/values";
 import type { Book, CountedBooks, Difference } from "../answers";
 import { say as title } from "../texts";
 import { Verdict, type VerdictProps } from "../verdict";
-import { Reconcile } from "./reconcile";
 import { say, translated } from "./texts";
 import "./books.css";
 
@@ -132,7 +132,7 @@ function Counted({ counted, at }: { counted: CountedBooks; at: Date }) {
           {counted.behind > 0 && ` · ${say("behind", { count: number(counted.behind) })}`}
         </small>
       </Verdict>
-      {counted.books.some(({ name }) => name === "provider-payments") && <Reconcile />}
+      <Slot name="books" props={{ names: counted.books.map(({ name }) => name) }} />
       <ul class="cards books">
         {counted.books.map(book => (
           <BookCard key={book.name} book={book} at={at} />

@@ -134,7 +134,7 @@ const SCROLL_RESTS_MS = 60; // debounce: pages that are scrolled past are not lo
 
 const widths = {
   text: 11,
-  phone: 9,
+  tel: 9,
   number: 7,
   date: 8,
   time: 15.5,
@@ -194,7 +194,7 @@ function RowLine({ row, index, collection }: { row: AnyRow | undefined; index: n
 
 interface Props {
   readonly collection: Collection;
-  /** A collection or a finder with its arguments: "/orders", "/orders/search/findByPhoneNumber?phoneNumber=010…". */
+  /** A collection or a finder with its arguments: "/orders", "/orders/search/findByCustomerId?customerId=11". */
   readonly path: string;
   readonly sort: string;
   readonly empty: string;

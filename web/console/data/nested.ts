@@ -2,7 +2,6 @@
 
 import type { FieldType } from "../../core/declaration";
 import { number } from "../../core/format";
-import { nodeCurrency } from "../../core/site";
 import { numberIn } from "../../parts/form";
 
 type Members = Readonly<Record<string, unknown>>;
@@ -62,7 +61,7 @@ export function draftOf(field: FieldType, value?: unknown): Draft {
   if (!isNested(field)) return String(value ?? "");
   if ((value === null || value === undefined) && !field.required) return null;
   if (field.kind === "money") {
-    if (!value) return { amount: "", currency: nodeCurrency ?? "" };
+    if (!value) return { amount: "", currency: "" };
     const { amount, currency } = value as Money;
     const digits = digitsOf(field, currency);
     return { amount: (amount / 10 ** digits).toFixed(digits), currency };

@@ -43,7 +43,7 @@ function Single({ field, path, draft, onChange }: Props) {
       {...common}
       {...{ minLength, maxLength }}
       ref={input}
-      type={(kind === "date" ? "date" : kind === "phone" ? "tel" : "text") as "text"}
+      type={(kind === "date" ? "date" : kind === "tel" ? "tel" : "text") as "text"}
       autocomplete="off"
       onInput={e => onChange(e.currentTarget.value)}
     />

@@ -207,35 +207,18 @@ export function RowPage({ collection, id }: { collection: Collection; id: string
   );
 }
 
-/** The form for creating a row. If there are several, the plain one comes first. */
+/** The form for creating a row. */
 export function NewRow({ collection }: { collection: Collection }) {
-  const make = (command: Command) => async (values: Values) => {
+  const command = collection.commands.find(({ method }) => method === "POST");
+  if (!command) return null;
+  const make = async (values: Values) => {
     const made = await create(`/${collection.name}`, bodyOfNew(command, values));
     go(`console/data/${collection.name}/${made.id}`);
   };
-  const creating = collection.commands.filter(({ method }) => method === "POST");
   const send = say("create", { name: collection.singular });
-  const [chosen, setChosen] = useState<string>();
-  const command = creating.find(({ name }) => name === chosen) ?? creating[0];
-  if (!command) return null;
   return (
     <section class="card">
-      {creating.length > 1 && (
-        <label class="row">
-          {say("command")}
-          <select value={command.name} onChange={event => setChosen(event.currentTarget.value)}>
-            {creating.map(({ name }) => (
-              <option key={name}>{name}</option>
-            ))}
-          </select>
-        </label>
-      )}
-      <Form
-        key={command.name}
-        fields={command.fields.map(field => inputOf(field))}
-        send={send}
-        onSend={make(command)}
-      />
+      <Form fields={command.fields.map(field => inputOf(field))} send={send} onSend={make} />
     </section>
   );
 }

@@ -27,7 +27,6 @@ export const say = texts({
     "조건에 맞는 항목이 없습니다. 문자열은 정확히 일치해야 합니다.",
   ],
   find: ["Find", "찾기"],
-  command: ["Command", "명령"],
   finder: ["Finder", "검색 방법"],
   allRows: ["Show all", "전체 보기"],
   list: ["Rows of {name}", "{name} 목록"],

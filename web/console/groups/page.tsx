@@ -6,9 +6,10 @@ import { request } from "../../core/node";
 import { prefix } from "../../core/site";
 import { Sure } from "../../parts/act";
 import { Shown } from "../../parts/shown";
+import { Slot } from "../../parts/slot";
 import { type Column, Table } from "../../parts/table";
 import { Badge, Copied } from "../../parts/values";
-import type { ConsumerGroup, KafkaListener } from "../answers";
+import type { ConsumerGroup } from "../answers";
 import { say as title } from "../texts";
 import { say } from "./texts";
 import "./groups.css";
@@ -68,22 +69,19 @@ function GroupCard({ group, onChange }: { group: ConsumerGroup; onChange: () => 
   );
 }
 
-function HowToRead({ address, topics }: KafkaListener) {
-  const consumer = `kafka-console-consumer --bootstrap-server ${address} --topic ${topics[0]?.name} --group reports --from-beginning`;
+function HowToRead() {
   return (
     <section class="card consumer-group">
       <h2>{say("howToRead")}</h2>
       <p>{say("byHttp")}</p>
       <Copied text={`curl -i '${location.origin}${prefix}/events?group=billing'`} />
-      <p>{address ? say("byKafka", { topics: topics.map(({ name }) => name).join(", ") }) : say("kafkaIsOff")}</p>
-      <Copied text={address ? consumer : "--set kafka.listen=127.0.0.1:9092"} />
+      <Slot name="consumers" props={{}} />
     </section>
   );
 }
 
 export default function Groups() {
   const [groups, again] = useLoaded<readonly ConsumerGroup[]>("/actuator/groups", { everyMs: 2000 });
-  const [kafka] = useLoaded<KafkaListener>("/actuator/kafka");
   const card = (group: ConsumerGroup) => <GroupCard key={group.name} group={group} onChange={again} />;
   return (
     <>
@@ -91,7 +89,7 @@ export default function Groups() {
       <Shown of={groups} onRetry={again}>
         {all => (all.length === 0 ? <p>{say("none")}</p> : all.map(card))}
       </Shown>
-      {kafka.value.data && <HowToRead {...kafka.value.data} />}
+      <HowToRead />
     </>
   );
 }

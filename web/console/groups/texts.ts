@@ -23,9 +23,4 @@ export const say = texts({
     "The members of a group share the events, and the node stores their offsets. By HTTP:",
     "그룹의 멤버는 이벤트를 나누어 읽고, 읽은 위치는 노드가 보관합니다. HTTP로 읽기:",
   ],
-  byKafka: ["Kafka clients can read these topics: {topics}.", "Kafka 클라이언트가 읽을 수 있는 토픽: {topics}."],
-  kafkaIsOff: [
-    "For Kafka clients, start the node with:",
-    "Kafka 클라이언트로 읽으려면 노드를 다음 옵션으로 시작하세요:",
-  ],
 });

@@ -62,7 +62,7 @@ function Search() {
 }
 
 const takes = (field: FieldType, text: string) =>
-  field.kind === "number" ? /^\d+$/.test(text) : field.kind === "text" || field.kind === "phone";
+  field.kind === "number" ? /^\d+$/.test(text) : field.kind === "text" || field.kind === "tel";
 
 /** Every finder that asks for one value of this kind, and the numbers of rows. */
 async function findAll({ collections }: Declaration, wanted: string, signal: AbortSignal): Promise<readonly Found[]> {

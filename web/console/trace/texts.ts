@@ -1,7 +1,7 @@
 import { texts } from "../../core/texts";
 
 export const say = texts({
-  searchLabel: ["An order, a trace id or a phone number", "주문, 트레이스 ID 또는 고객이 아는 값(전화번호 등)"],
+  searchLabel: ["An order, a trace id or a value to search for", "주문, 트레이스 ID 또는 고객이 아는 값(전화번호 등)"],
   example: ["order/11", "order/11"],
   find: ["Find", "찾기"],
   recent: ["Recent requests", "최근 요청"],

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <crema/serve.hpp>
+#include "app/module/node_module.hpp"
+
+namespace crema {
+
+/// One instance of each module of a program, with default settings until they are filled.
+class module_list {
+ public:
+  explicit module_list(std::span<const detail::linked_module> linked);
+
+  /// Throws config::config_error, with the line to add, if the system uses a module that the program lacks.
+  void require_for(const system_declaration& system) const;
+  /// Calls node_module::bind_settings of each.
+  void bind_settings(const config::binder& bind, config::node_settings& node, std::span<const system_declaration> systems);
+  /// Separated by spaces.
+  std::string names() const;
+
+  auto begin() const noexcept { return all_.begin(); }
+  auto end() const noexcept { return all_.end(); }
+
+ private:
+  std::vector<std::string> names_;
+  std::vector<std::unique_ptr<node_module>> all_;
+};
+
+}  // namespace crema

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string_view>
+
+#include "http/message/problem.hpp"
+
+namespace crema::http {
+
+struct call;
+
+/// Admits clients without an account to systems that have grants for the role "anonymous". Such a client is limited to these grants, even
+/// if authentication is off. Called on any thread.
+class anonymous_access {
+ public:
+  virtual ~anonymous_access() = default;
+
+  /// The header that makes a request anonymous, whatever cookie or token it has. Its name begins with "Crema-".
+  virtual std::string_view header() const noexcept = 0;
+  /// The limit on concurrent requests and streams from one address; 0: none.
+  virtual std::size_t open_max() const noexcept = 0;
+  /// Sets call::requester, or returns why the request is refused.
+  virtual std::optional<problem> identify(call& c) const = 0;
+};
+
+}  // namespace crema::http

@@ -1,0 +1,95 @@
+#include "modules/devices/device.hpp"
+
+#include <algorithm>
+
+#include <crema/devices.hpp>
+#include <crema/external/signature.hpp>
+
+namespace crema::devices {
+
+namespace {
+
+constexpr char roles_setting[] = "devices.roles", expiry_timer[] = "expiry";
+
+bool is_invited(const device& s, const given& g) { return g.exists && s.status == device_status::invited; }
+
+outcome revoked(const device& s) {
+  return record_event<device_revoked>(s, status{device_status::revoked}, key_digest{}).cancelling_timer(expiry_timer);
+}
+
+}  // namespace
+
+std::optional<std::string> digest_of_key(std::string_view key) {
+  if (key.size() < 32 || key.size() > 64 || key.find_first_not_of("0123456789abcdefABCDEF") != std::string_view::npos) return std::nullopt;
+  return hmac_sha256_hex("device", key);
+}
+
+std::vector<std::string> roles_in(const system_settings& settings) {
+  const auto& text = std::get<std::string>(settings.at(roles_setting));
+  std::vector<std::string> roles;
+  for (auto at = text.find_first_not_of(", "); at != std::string::npos;) {
+    const auto end = text.find_first_of(", ", at);
+    roles.push_back(text.substr(at, end - at));
+    at = text.find_first_not_of(", ", end);
+  }
+  return roles;
+}
+
+result<outcome> decide(const device&, const invite_device& c, const given& g) {
+  if (g.exists) return rejection::already("device", "invited");
+  // Otherwise anybody could leave a link on an open node, and use it once the node is protected.
+  if (c.history.empty()) return rejection::conflict("Devices are off; start the node with security.devices=true.");
+  if (!c.is_owner_link && std::ranges::count(roles_in(*g.settings), c.role) == 0)
+    return rejection::invalid("role", "Field 'role' must be one of " + g.setting<std::string>(roles_setting) + " (devices.roles).");
+  if (const auto example = link_key::fields().front().example; c.link_digest == digest_of_key(example.substr(1, example.size() - 2)))
+    return rejection::invalid("key", "Field 'key' is the published example; send random digits.");
+  const auto expiry_ms = g.setting<std::int64_t>(expiry_setting);
+  return record_event<device_invited>(c, status{device_status::invited}, link_times{{g.now.ms + expiry_ms}}, key_digest{c.link_digest})
+      .then_after(expiry_timer, std::chrono::milliseconds(expiry_ms), expire_device_link{});
+}
+
+result<outcome> decide(const device& s, const sign_in_device& c, const given& g) {
+  const bool is_open = is_invited(s, g) && g.now.ms < s.link_expires_at.ms && s.history == c.history;
+  if (!is_open || !equal_in_constant_time(s.key_digest, c.link_digest)) return rejection::no_such("link");
+  return record_event<device_signed_in>(s, status{device_status::active}, link_times{s.link_expires_at, g.now}, key_digest{c.key_digest})
+      .cancelling_timer(expiry_timer);
+}
+
+result<outcome> decide(const device& s, const revoke_device&, const given& g) {
+  if (!g.exists) return rejection::no_such("device");
+  return revoked(s);
+}
+
+result<outcome> decide(const device& s, const expire_device_link&, const given& g) { return is_invited(s, g) ? revoked(s) : nothing(); }
+
+result<outcome> decide(const device& s, const revoke_owner_link&, const given& g) {
+  return is_invited(s, g) && s.is_owner_link ? revoked(s) : nothing();
+}
+
+result<outcome> decide(const device& s, const revoke_restored_device& c, const given& g) {
+  return g.exists && s.history != c.history ? revoked(s) : nothing();
+}
+
+void declare(system_builder& system, const std::vector<std::string>& roles) {
+  system.needs_module("devices");
+  std::string listed;
+  for (const auto& role : roles) listed += (listed.empty() ? "" : ", ") + role;
+  system.setting({roles_setting, listed, "Comma-separated roles that a manager can assign to a device.", 1, 1000});
+  system.setting({expiry_setting, std::int64_t{3'600'000}, "How long the one-time link of a device can be used.", 1000, 604'800'000});
+
+  system.context<device>("device", "device", "devices")
+      .handles<invite_device, sign_in_device, revoke_device, expire_device_link, revoke_owner_link, revoke_restored_device>()
+      .records<device_invited, device_signed_in, device_revoked>()
+      .on_create<invite_device>()
+      .on_remove<revoke_device>()
+      .finder_among(status_finder, &device::status, {"Invited", "Active"})
+      .used_when([](const system_settings& settings) { return settings.contains("security.devices"); });
+
+  // Each start of each node may have printed a link. Devices from before a restore are refused already; this takes them off the list.
+  system.whenever<device_signed_in>()
+      .when([](const auto& e) { return e.is_owner_link; })
+      .tell_all<revoke_owner_link>(status_finder, "Invited")
+      .tell_all<revoke_restored_device>(status_finder, "Active");
+}
+
+}  // namespace crema::devices

@@ -1,0 +1,78 @@
+#include "modules/devices/owner_link.hpp"
+
+#include <chrono>
+#include <future>
+#include <iostream>
+
+#include "base/process/process.hpp"
+#include "base/telemetry/log.hpp"
+#include "modules/devices/device.hpp"
+#include "modules/devices/device_sessions.hpp"
+
+namespace crema::devices {
+
+namespace {
+
+constexpr std::chrono::milliseconds owner_link_pause{100};
+
+// What `start` passes to its callback. Throws query_rejected if the node stops first.
+template <class T, class Start>
+T await_callback(const std::stop_token& stop, Start start) {
+  const auto promise = std::make_shared<std::promise<T>>();
+  auto future = promise->get_future();
+  start([promise](T answer) { promise->set_value(std::move(answer)); });
+  while (future.wait_for(owner_link_pause) != std::future_status::ready)
+    if (stop.stop_requested()) throw query_rejected(rejection::stopped("The node stops."));
+  return future.get();
+}
+
+bool has_manager_device(system_facade& facade, collection_ref rows, const std::stop_token& stop) {
+  if (const auto why = await_callback<std::optional<rejection>>(stop, [&](auto done) { facade.await_linearizable(done); }))
+    throw query_rejected(*why);
+  for (page_request wanted{.sort = {{{}, false}}};;) {
+    const auto found = facade.list(rows, wanted);
+    if (!found) throw query_rejected(found.why());
+    if (found->rows.empty()) return false;
+    for (const auto& row : found->rows) {
+      const auto& d = *row.row.as<device>();
+      if (d.status == device_status::active && d.role == identity::manager && d.history == facade.history()) return true;
+    }
+    wanted.after = found->end;
+  }
+}
+
+// Returns "ID.KEY".
+std::string invite_owner(system_facade& facade, collection_ref rows, const std::stop_token& stop) {
+  const auto key = process::random_token();
+  command_request request;
+  request.context = rows.index;
+  request.command =
+      value::of(compose<invite_device>(name_and_role{"Owner", std::string(identity::manager)}, link_key{digest_of_key(key).value()},
+                                       data_history{std::string(facade.history())}, is_owner_link{true}));
+  const auto answer = await_callback<command_response>(stop, [&](auto done) { facade.ask(std::move(request), done); });
+  if (answer.refused) throw query_rejected(*answer.refused);
+  return std::to_string(answer.resource.id) + "." + key;
+}
+
+}  // namespace
+
+std::jthread start_printing_owner_link(system_facade& facade, std::string base_url, bool always) {
+  return std::jthread([&facade, rows = devices_of(facade.system()), base_url = std::move(base_url), always](const std::stop_token& stop) {
+    for (bool has_warned = false; !stop.stop_requested(); std::this_thread::sleep_for(owner_link_pause)) {
+      try {
+        if (!facade.ready() || facade.history().empty()) continue;
+        if (!always && has_manager_device(facade, rows, stop)) return;
+        const auto link = base_url + "/ui/join#" + invite_owner(facade, rows, stop);
+        std::cout << "To sign in as the owner, open this link. It works once: " + link + "\n" << std::flush;
+        if (always) telemetry::log(telemetry::level::warn, "each start prints a link for a manager; remove security.ownerLink after use");
+        return;
+      } catch (const std::exception& e) {
+        if (!std::exchange(has_warned, true))
+          telemetry::log(telemetry::level::info, "the owner's link waits until the devices can be read and changed",
+                         {{"reason", e.what()}});
+      }
+    }
+  });
+}
+
+}  // namespace crema::devices

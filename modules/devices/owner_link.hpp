@@ -1,0 +1,15 @@
+// With security.devices, the first manager signs in by a one-time link that the node prints at startup.
+#pragma once
+
+#include <string>
+#include <thread>
+
+#include "core/ports/system_facade.hpp"
+
+namespace crema::devices {
+
+/// Waits until all shards answer. Then it prints a link that begins with `base_url`, if `always` is set or no manager has a device. The
+/// link goes to standard output only, never to a log file. `facade` must outlive the thread.
+std::jthread start_printing_owner_link(system_facade& facade, std::string base_url, bool always);
+
+}  // namespace crema::devices

@@ -1,0 +1,73 @@
+// The rules of a device and its one-time link.
+#include "modules/devices/device.hpp"
+
+#include <catch2/catch.hpp>
+
+#include <crema/devices.hpp>
+#include <crema/testing/given_when_then.hpp>
+
+namespace crema::devices::device_test {
+
+using namespace testing;
+
+namespace {
+
+aggregate_fixture<device> none() {
+  system_builder s("shop");
+  declare(s, {"clerk", "manager"});
+  return aggregate_fixture<device>().with_settings(defaults_of(std::move(s).build()));
+}
+
+invite_device invitation(const std::string& role = "clerk", const std::string& of_history = "first", bool is_for_owner = false) {
+  return compose<invite_device>(name_and_role{"Tablet", role}, link_key{"link"}, data_history{of_history}, is_owner_link{is_for_owner});
+}
+
+sign_in_device use_of(const std::string& link, const std::string& of_history = "first") {
+  return compose<sign_in_device>(link_key{link}, key_digest{"session"}, data_history{of_history});
+}
+
+template <class Event, class Command>
+aggregate_fixture<device> after(const aggregate_fixture<device>& before, const Command& command) {
+  const auto decided = before.when(command);
+  REQUIRE((decided && decided->events.size() == 1));
+  return before.followed_by(as<Event>(decided->events.front()));
+}
+
+aggregate_fixture<device> invited(bool is_for_owner = false) {
+  return after<device_invited>(none(), invitation("clerk", "first", is_for_owner));
+}
+aggregate_fixture<device> active(bool is_for_owner = false) { return after<device_signed_in>(invited(is_for_owner), use_of("link")); }
+
+}  // namespace
+
+TEST_CASE("device: an invitation needs a declared role and a node that has devices on") {
+  for (const auto* const role : {"operator", "clerk, manager", "man"})
+    none().when(invitation(role)).then_rejected(rejection_kind::invalid, "role");
+  none().when(invitation("manager", "")).then_rejected(rejection_kind::conflict);
+  none().when(invitation("manager")).and_after("expiry", std::chrono::hours(1), expire_device_link{});
+}
+
+TEST_CASE("device: a link works once") {
+  CHECK(active().state.key_digest == "session");
+  for (const auto* const key : {"link", "session"}) active().when(use_of(key)).then_rejected(rejection_kind::not_found);
+}
+
+TEST_CASE("device: a link is refused if it is wrong or expired or revoked or restored") {
+  invited().when(use_of("guess")).then_rejected(rejection_kind::not_found);
+  invited().at(invited().state.link_expires_at).when(use_of("link")).then_rejected(rejection_kind::not_found);
+  after<device_revoked>(invited(), revoke_device{}).when(use_of("link")).then_rejected(rejection_kind::not_found);
+  invited().when(use_of("link", "second")).then_rejected(rejection_kind::not_found);
+  none().when(use_of("", "")).then_rejected(rejection_kind::not_found);
+}
+
+TEST_CASE("device: only unused links and restored devices are removed without a request") {
+  CHECK_FALSE(after<device_revoked>(invited(), expire_device_link{}).exists());
+  active().when(expire_device_link{}).then_nothing();
+  CHECK_FALSE(after<device_revoked>(invited(true), revoke_owner_link{}).exists());
+  invited().when(revoke_owner_link{}).then_nothing();
+  active(true).when(revoke_owner_link{}).then_nothing();
+  CHECK_FALSE(after<device_revoked>(active(), compose<revoke_restored_device>(data_history{"second"})).exists());
+  active().when(compose<revoke_restored_device>(data_history{"first"})).then_nothing();
+}
+
+}  // namespace crema::devices::device_test

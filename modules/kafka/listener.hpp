@@ -1,0 +1,33 @@
+// Kafka's protocol for readers of the event feed: docs/kafka.md. Start here.
+//
+// One thread serves the sockets and blocks on nothing else. Each request runs on the feed's thread (requests.hpp). As in Kafka, a
+// connection handles one request at a time. The certificate, authentication and timeouts are the HTTP server's.
+#pragma once
+
+#include <memory>
+
+#include "feed/event_feed.hpp"
+#include "http/server.hpp"
+#include "modules/kafka/settings.hpp"
+
+namespace crema::kafka {
+
+class listener {
+ public:
+  /// Binds the address, or throws std::runtime_error. The arguments must outlive the listener.
+  listener(const listener_settings& settings, feed::event_feed& events, const http::server& beside, telemetry::metrics& metrics);
+  /// Also stops the feed, whose work refers to it.
+  ~listener();
+  listener(const listener&) = delete;
+  listener& operator=(const listener&) = delete;
+
+  /// Once the systems have started.
+  void start();
+  /// Closes all connections: their clients go to another node, or reconnect. Safe to call twice.
+  void stop();
+
+ private:
+  std::shared_ptr<struct sockets> sockets_;
+};
+
+}  // namespace crema::kafka

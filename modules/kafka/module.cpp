@@ -1,0 +1,127 @@
+#include <iostream>
+
+#include "app/module/node_module.hpp"
+#include "config/settings.hpp"
+#include "config/text_formats.hpp"
+#include "http/handlers/handlers.hpp"
+#include "http/openapi/openapi_parts.hpp"
+#include "modules/kafka/listener.hpp"
+
+namespace crema::kafka {
+
+namespace {
+
+void bind_listener(const config::binder& bind, listener_settings& s) {
+  const auto is_address = [](std::string_view given) { return given.empty() || config::is_host_and_port(given); };
+  bind(s.listen, "kafka.listen", config::text("HOST:PORT", is_address),
+       "Address on which the node serves Kafka clients, such as 127.0.0.1:9092. It uses the same TLS settings, tokens and API keys as "
+       "HTTP. If empty, the listener is disabled.");
+  bind(s.advertise, "kafka.advertise", config::text("HOST:PORT", is_address),
+       "Address advertised to Kafka clients. If empty, kafka.listen is used.");
+  bind.choice(s.compressed_by, "kafka.compression", {{"none", compression::none}, {"gzip", compression::gzip}, {"zstd", compression::zstd}},
+              "Compression of events sent to Kafka clients. Some clients need an additional library for zstd.");
+  bind(s.connections_max, "kafka.connectionsMax", config::integer(1, 100000),
+       "Maximum number of open Kafka connections. Further connections are closed immediately.");
+  bind(s.request_bytes_max, "kafka.requestBytesMax", config::integer(config::kib, 16 * config::mib, "bytes"),
+       "Maximum size of a Kafka request. A larger request closes the connection.");
+  bind(s.request_entries_max, "kafka.requestEntriesMax", config::integer(16, 100000),
+       "Maximum total number of topics, partitions, groups and members in a request. A larger request closes the connection.");
+}
+
+void bind_groups(const config::binder& bind, feed::feed_settings& s) {
+  bind(s.aliases, "kafka.aliases", config::list("NAME=TOPIC", config::is_assignment),
+       "Additional topic names, such as orders=shop.order. The suffix /1, /2, /4 or /16 sets the alias's number of partitions per shard "
+       "(default 8).");
+  bind(s.members_max, "kafka.membersMax", config::integer(1, 1000),
+       "Maximum number of members per consumer group. Further members are rejected (GROUP_MAX_SIZE_REACHED).");
+  bind(s.member_bytes_max, "kafka.memberBytesMax", config::integer(config::kib, config::mib, "bytes"),
+       "Maximum total size of a member's names and subscriptions, and maximum size of its assignment. Larger ones are rejected "
+       "(POLICY_VIOLATION).");
+  bind(s.groups_bytes_max, "kafka.groupsBytesMax", config::integer(config::kib, 1024 * config::mib, "bytes"),
+       "Maximum memory for the members, assignments and offset metadata of all groups. Requests that need more are rejected "
+       "(POLICY_VIOLATION).");
+  bind(s.join_delay_ms, "kafka.joinDelayMs", config::integer(0, config::minute_ms, "ms"),
+       "Time that an empty group waits for more members before its first rebalance.");
+}
+
+std::optional<std::string> unreachable_address(const config::values& v) {
+  const std::string setting = v.get_text("kafka.advertise").empty() ? "kafka.listen" : "kafka.advertise";
+  const auto& address = v.get_text(setting);
+  if (!address.starts_with("0.0.0.0:") && !address.starts_with("[::]:")) return std::nullopt;
+  return setting + " is " + address + ", to which no client can connect: set kafka.advertise to the HOST:PORT that clients use";
+}
+
+// Nodes ask each other for this, too: requests.cpp.
+http::action describe_listener(const http::site& s, const http::call_ptr&) {
+  nlohmann::json report{{"address", ""}, {"node", ""}, {"leads", nlohmann::json::array()}, {"topics", nlohmann::json::array()}};
+  if (s.facade.others() != nullptr) report["node"] = s.facade.shard(0).cluster_status().at("node");
+  if (s.topics != nullptr) {
+    const auto system = s.topics->topics().find(s.facade.system().name)->system;
+    report["address"] = s.topics->listener_address();
+    report["leads"] = s.topics->systems()[system].led_shards();
+    for (const auto& t : s.topics->topics().all())
+      if (t.system == system) report["topics"].push_back({{"name", t.name}, {"partitions", t.partitions()}});
+  }
+  return http::json_document(report);
+}
+
+class kafka_api final : public http::api_extension {
+ public:
+  void add_paths(std::vector<http::fixed_path>& paths) const override {
+    paths.push_back({"/actuator/kafka", http::path_trait::is_operation, http::read_only, describe_listener,
+                     "This node's Kafka address and topics", "kafkaListener"});
+  }
+  void describe(nlohmann::json& document) const override {
+    using http::openapi::described, http::openapi::list_of, http::openapi::number, http::openapi::object, http::openapi::text;
+    document["components"]["schemas"]["kafkaListener"] =
+        object({{"address", described(text, "Empty: kafka.listen is not set.")},
+                {"node", described(text, "The node's name in the cluster. Empty for a standalone node.")},
+                {"leads", described(list_of(number), "The shards that this node leads.")},
+                {"topics", list_of(object({{"name", text}, {"partitions", number}}))}});
+  }
+};
+
+class listener_task final : public module_task {
+ public:
+  listener_task(listener_settings settings, const process_parts& parts)
+      : settings_(std::move(settings)), events_(parts.events), listener_(settings_, parts.events, parts.server, parts.metrics) {}
+
+  std::size_t descriptors_max() const override { return settings_.connections_max; }
+  void on_listening(const std::string&) override {
+    listener_.start();
+    std::cout << "Kafka clients read its events at " + events_.listener_address() + "\n" << std::flush;
+  }
+  void on_draining() override { listener_.stop(); }
+
+ private:
+  const listener_settings settings_;
+  const feed::event_feed& events_;
+  listener listener_;
+};
+
+class kafka_module final : public node_module {
+ public:
+  void bind_settings(const config::binder& bind, config::node_settings& node, std::span<const system_declaration>) override {
+    bind_listener(bind, settings_);
+    bind_groups(bind, node.feed);
+    bind.require(config::protected_listener("kafka.listen"));
+    bind.require(unreachable_address);
+  }
+
+  void extend_api(http::server_settings& server, std::span<const system_declaration>) const override {
+    server.extensions.push_back(std::make_shared<kafka_api>());
+  }
+
+  std::unique_ptr<module_task> make_task(const process_parts& parts) const override {
+    return settings_.listen.empty() ? nullptr : std::make_unique<listener_task>(settings_, parts);
+  }
+
+ private:
+  listener_settings settings_;
+};
+
+}  // namespace
+
+std::unique_ptr<node_module> make_module() { return std::make_unique<kafka_module>(); }
+
+}  // namespace crema::kafka

@@ -1,0 +1,467 @@
+#include "modules/kafka/requests.hpp"
+
+#include <algorithm>
+#include <set>
+#include <stdexcept>
+
+#include "base/telemetry/log.hpp"
+#include "http/access/scope.hpp"
+#include "http/identity/principal.hpp"
+#include "modules/kafka/codec/crema_kafka.h"
+
+namespace crema::kafka {
+
+namespace {
+
+constexpr const char* writing_is_refused =
+    "Crema's topics can only be read: events come from commands, so send yours by HTTP (see /openapi.json).";
+
+tree& node(void* handle) { return *static_cast<tree*>(handle); }
+
+// Nothing here throws for a node of another type: an exception cannot pass through Rust.
+constexpr crema_kafka_tree tree_access{
+    .add_member = [](void* n, crema_kafka_bytes name) -> void* { return &node(n)[std::string(name.data, name.size)]; },
+    .set_list = [](void* n, std::size_t size) { node(n) = tree::array_t(size); },
+    .set_number = [](void* n, std::int64_t number) { node(n) = number; },
+    .set_bytes = [](void* n, crema_kafka_bytes bytes) { node(n) = std::string(bytes.data, bytes.size); },
+    .member = [](void* n, crema_kafka_bytes name) -> void* {
+      const auto at = node(n).find(std::string_view(name.data, name.size));
+      return at == node(n).end() ? nullptr : &*at;
+    },
+    .entry = [](void* n, std::size_t index) -> void* { return node(n).is_array() ? &node(n)[index] : n; },
+    .is_null = [](void* n) { return node(n).is_null(); },
+    .size = [](void* n) { return node(n).size(); },
+    .number = [](void* n) { return node(n).is_number() ? node(n).get<std::int64_t>() : std::int64_t{node(n) == true}; },
+    .bytes =
+        [](void* n) {
+          const auto* const text = node(n).get_ptr<const std::string*>();
+          return text == nullptr ? crema_kafka_bytes{} : crema_kafka_bytes{text->data(), text->size()};
+        }};
+
+// With size and header. Throws std::logic_error for a field that this version cannot have.
+encoded_frame encode_response(std::int16_t api, std::int16_t version, std::int32_t correlation, const tree& body) {
+  tree out;
+  if (const auto made = crema_kafka_encode(&tree_access, api, version, correlation, const_cast<tree*>(&body), &out); made.size > 0)
+    return {{made.data, [size = made.size](const char* data) { crema_kafka_free(data, size); }}, made.size};
+  throw std::logic_error("Kafka's response " + std::to_string(api) + " in version " + std::to_string(version) + ": " +
+                         out.get<std::string>());
+}
+
+// Authentication by SASL or certificate. The principals and rules are those of GET /events.
+
+constexpr const char *plain = "PLAIN", *oauth_bearer = "OAUTHBEARER";
+
+// RFC 4616: two names and the password, with zero bytes between. RFC 7628: pairs that each end with the byte 1. Empty: there is none.
+std::string token_in(std::string_view message, std::string_view mechanism) {
+  if (mechanism == plain)
+    return std::count(message.begin(), message.end(), '\0') == 2 ? std::string(message.substr(message.rfind('\0') + 1)) : "";
+  constexpr std::string_view before = "\1auth=Bearer ";
+  const auto at = message.find(before);
+  if (at == std::string_view::npos) return {};
+  message.remove_prefix(at + before.size());
+  return std::string(message.substr(0, message.find('\1')));
+}
+
+// The reason for refusal; empty if the client is admitted.
+std::string verify_credential(request& r) {
+  http::request shown;
+  shown.certificate_name = r.from->certificate_name;
+  shown.now = r.at.wall_clock();
+  const bool by_token = r.at.auth.asks() && !r.from->token.empty();
+  const auto verdict = by_token ? r.at.auth.admit(r.from->token, shown.now) : r.at.auth.admit(shown);
+  const auto* const refused = std::get_if<http::problem>(&verdict);
+  r.requester = refused != nullptr ? nullptr : std::get<http::principal_ptr>(verdict);
+  return refused != nullptr ? "The token or API key is not valid. " + refused->detail : "";
+}
+
+void sasl_handshake(const request_ptr& r) {
+  const auto wanted = text_at(r->body, "mechanism");
+  const bool is_known = wanted == plain || wanted == oauth_bearer;
+  if (!is_known) r->warn("Its SASL mechanism is not supported; set sasl.mechanism to PLAIN or OAUTHBEARER.");
+  r->from->mechanism = wanted;
+  r->from->sends_bare_token = r->version == 0;
+  r->answer(
+      {{"error_code", is_known ? error::none : error::unsupported_sasl_mechanism}, {"mechanisms", tree::array({plain, oauth_bearer})}},
+      !is_known);
+}
+
+// Ends the exchange that a handshake began. Empty: the client is admitted.
+std::string sign_in(request& r, std::string_view message) {
+  r.from->token = token_in(message, std::exchange(r.from->mechanism, {}));
+  auto why = r.from->token.empty() ? "Send a token or an API key: as the password of PLAIN, or as the token of OAUTHBEARER."
+                                   : verify_credential(r);
+  if (why.empty()) return why;
+  record_denial(r, 401, {});
+  r.warn(why);
+  return why;
+}
+
+// As before Kafka 1.0: the answer is an empty frame, and a refusal is the end of the connection.
+void take_bare_token(request& r, std::string_view frame) {
+  static constexpr char empty_frame[4] = {};
+  r.name = "SaslHandshake";
+  if (sign_in(r, frame).empty())
+    std::exchange(r.send, nullptr)({.bytes = {{std::shared_ptr<void>(), empty_frame}, sizeof empty_frame}, .is_authenticated = true});
+}
+
+void sasl_authenticate(const request_ptr& r) {
+  if (r->from->mechanism.empty()) {
+    constexpr const char* why = "Send SaslHandshake first.";
+    r->warn(why);
+    return r->answer({{"error_code", error::illegal_sasl_state}, {"error_message", why}}, true);
+  }
+  if (const auto why = sign_in(*r, text_at(r->body, "auth_bytes")); !why.empty())
+    return r->answer({{"error_code", error::sasl_authentication_failed}, {"error_message", why}}, true);
+  // Clients reauthenticate before this time. Some store it in 32 bits.
+  constexpr std::int64_t lifetime_s_max = 86'400;
+  const auto left_s =
+      r->requester ? std::clamp<std::int64_t>(r->requester->until_s - r->at.wall_clock().ms / 1000 - 1, 1, lifetime_s_max) : 0;
+  r->answer({{"error_message", nullptr}, {"session_lifetime_ms", left_s * 1000}});
+}
+
+// Nodes as brokers. Each serves every partition; clients are directed to the shard's leader, which has new events first.
+
+// FNV-1a of the node's name, so that all nodes agree, also about one that is down. Java's client counts a coordinator's id down from 2^31,
+// so ids stay below 2^30.
+std::int32_t broker_id(std::string_view name) noexcept {
+  std::uint32_t hash = 2166136261U;
+  for (const auto c : name) hash = (hash ^ static_cast<std::uint8_t>(c)) * 16777619U;
+  return static_cast<std::int32_t>(hash % 1'000'000'000U);
+}
+
+// Of the shard's replicas, as this node knows them. Null: the node is standalone.
+tree status_of(const feed::event_feed& events, std::uint32_t shard) {
+  auto& whole = *events.systems().front().facade;
+  return whole.others() == nullptr ? tree() : whole.shard(shard).cluster_status();
+}
+
+bool votes(const tree& member) { return member.at("role") == "leader" || member.at("role") == "follower"; }
+bool has_replica(const tree& member) { return votes(member) || member.at("role") == "learner"; }
+
+struct live_node {
+  std::string name;     // its address, if it is standalone
+  std::string address;  // empty: it is no broker
+  std::vector<std::uint32_t> leads;
+
+  std::int32_t id() const noexcept { return broker_id(name); }
+  tree described() const {
+    const auto colon = address.rfind(':');
+    const auto host = address.starts_with('[') ? address.substr(1, colon - 2) : address.substr(0, colon);
+    return {{"node_id", id()}, {"host", host}, {"port", std::stoi(address.substr(colon + 1))}};
+  }
+};
+using node_list = std::vector<live_node>;  // this one first
+
+const live_node* leader_of(const node_list& nodes, std::uint32_t shard) {
+  for (const auto& n : nodes)
+    if (!n.address.empty() && std::ranges::count(n.leads, shard) > 0) return &n;
+  return nullptr;
+}
+
+node_list nodes_in(const feed::event_feed& events, const std::vector<node_response>& answers) {
+  const auto status = status_of(events, 0);
+  const auto address = events.listener_address();
+  node_list nodes{{status.is_null() ? address : text_at(status, "node"), address, events.systems().front().led_shards()}};
+  for (const auto& a : answers) {
+    if (a.status != 200) continue;  // of a version without Kafka's protocol
+    const auto told = tree::parse(a.body);
+    nodes.push_back({text_at(told, "node"), text_at(told, "address"), told.at("leads").get<std::vector<std::uint32_t>>()});
+  }
+  return nodes;
+}
+
+// A node without a majority gives no answer. It would name only itself, and its clients would forget the others.
+template <void (*Answer)(request&, const node_list&)>
+void with_nodes(const request_ptr& r) {
+  const auto finish = [r](const std::vector<node_response>& of_others) {
+    if (const auto nodes = nodes_in(r->at.events, of_others); !nodes.front().address.empty()) Answer(*r, nodes);  // else it has stopped
+  };
+  auto& facade = r->at.events.systems().front().facade->shard(0);
+  if (facade.others() == nullptr) return finish({});
+  const auto post = r->at.events.poster();
+  const auto ask = [finish, post, &facade] {
+    facade.others()->ask_all({"GET", "/actuator/kafka", {}, {}},
+                             [finish, post](const std::vector<node_response>& answers) { post([finish, answers] { finish(answers); }); });
+  };
+  facade.await_linearizable([post, ask](const std::optional<rejection>& why) {
+    if (!why) post(ask);
+  });
+}
+
+std::set<std::string> asked_topics(const request& r) {
+  std::set<std::string> names;
+  const auto& asked = r.body["topics"];
+  for (const auto& t : asked) names.insert(text_at(t, "name"));
+  if (asked.is_null() || (r.version == 0 && asked.empty()))
+    for (const auto& t : r.at.events.topics().all())
+      if (may_read(r, t)) names.insert(t.name);
+  return names;
+}
+
+// A node stays a replica until it is removed from the shard. It is in sync while it votes and answers.
+tree replicas_of(const tree& status, const node_list& nodes) {
+  tree all, in_sync, offline;
+  if (status.is_null()) all = in_sync = tree::array({nodes.front().id()});
+  for (const auto& member : status.is_null() ? status : status.at("nodes")) {
+    if (!has_replica(member)) continue;
+    const auto name = text_at(member, "node");
+    const bool answers = std::ranges::count(nodes, name, &live_node::name) > 0;
+    all.push_back(broker_id(name));
+    if (!answers) offline.push_back(broker_id(name));
+    if (answers && votes(member)) in_sync.push_back(broker_id(name));
+  }
+  return {{"replica_nodes", std::move(all)}, {"isr_nodes", std::move(in_sync)}, {"offline_replicas", std::move(offline)}};
+}
+
+void handle_metadata(request& r, const node_list& nodes) {
+  tree brokers, topics;
+  for (const auto& n : nodes)
+    if (!n.address.empty()) brokers.push_back(n.described());
+  std::vector<tree> replicas;  // by shard
+  for (std::uint32_t shard = 0; shard < r.at.events.systems().front().shards.size(); ++shard)
+    replicas.push_back(replicas_of(status_of(r.at.events, shard), nodes));
+  const auto serving = [&](std::uint32_t shard) {
+    const auto* const leader = leader_of(nodes, shard);
+    return (leader != nullptr ? *leader : nodes.front()).id();
+  };
+  for (const auto& name : asked_topics(r)) {
+    const auto found = find_topic(r, name);
+    tree partitions;
+    for (std::uint32_t p = 0; found.is != nullptr && p < found.is->partitions(); ++p) {
+      const auto shard = found.is->shard_of(p);
+      partitions.emplace_back(replicas.at(shard)).update({{"partition_index", p}, {"leader_id", serving(shard)}});
+    }
+    topics.push_back({{"error_code", found.why}, {"name", name}, {"partitions", std::move(partitions)}});
+  }
+  r.answer({{"brokers", std::move(brokers)},
+            {"cluster_id", r.at.events.systems().front().facade->history()},
+            {"controller_id", serving(0)},
+            {"topics", std::move(topics)}});
+}
+
+// Any other type of key is a transaction's. Refused by another error, librdkafka asks again until its time is over.
+void handle_coordinator(request& r, const node_list& nodes) {
+  const auto none = [](const tree& code, const char* why) {
+    return tree{{"error_code", code}, {"error_message", why}, {"node_id", -1}, {"port", -1}};
+  };
+  const auto* const leader = leader_of(nodes, 0);
+  auto found = none(feed::group_error::coordinator_not_available, "No node with kafka.listen leads now; set it on all nodes.");
+  if (leader != nullptr) found = leader->described();
+  if (r.body["key_type"] != 0) found = none(error::transactional_id_authorization_failed, writing_is_refused);
+  if (r.version < 4) return r.answer(found);
+  tree all;
+  for (const auto& key : r.body["coordinator_keys"]) {
+    found["key"] = key;
+    all.push_back(found);
+  }
+  r.answer({{"coordinators", std::move(all)}});
+}
+
+// Without acknowledgements there is no answer. Kafka then ends the connection, too.
+void produce(const request_ptr& r) {
+  if (r->body["acks"] == 0) return r->warn(writing_is_refused);
+  tree topics;
+  for (const auto& t : r->body["topic_data"]) {
+    tree partitions;
+    for (const auto& p : t["partition_data"])
+      partitions.push_back(
+          {{"index", p["index"]}, {"error_code", error::policy_violation}, {"base_offset", -1}, {"error_message", writing_is_refused}});
+    topics.push_back({{"name", t["name"]}, {"partition_responses", std::move(partitions)}});
+  }
+  r->answer({{"responses", std::move(topics)}});
+}
+
+// An idempotent producer asks for this first. Refused here, it would never be told why.
+void init_producer_id(const request_ptr& r) { r->answer({{"producer_id", 0}, {"producer_epoch", 0}}); }
+
+// Frameworks create the topics that they read, and go on if these are there.
+void create_topics(const request_ptr& r) {
+  tree topics;
+  for (const auto& t : r->body["topics"]) {
+    const bool is_there = r->at.events.topics().find(text_at(t, "name")) != nullptr;
+    topics.push_back(
+        {{"name", t["name"]},
+         {"error_code", is_there ? error::topic_already_exists : error::policy_violation},
+         {"error_message", is_there ? "The topic already exists."
+                                    : "Crema's topics are its systems and contexts; the setting kafka.aliases gives them more names."}});
+  }
+  r->answer({{"topics", std::move(topics)}});
+}
+
+void describe_configs(const request_ptr& r) {
+  constexpr int topic_resource = 2, source_default = 5;
+  constexpr std::pair<const char*, const char*> of_topics[] = {
+      {"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
+  tree results;
+  for (const auto& asked : r->body["resources"]) {
+    const auto found = asked["resource_type"] == topic_resource ? find_topic(*r, text_at(asked, "resource_name")) : named_topic{};
+    const auto& keys = asked["configuration_keys"];
+    tree configs;
+    for (const auto& [key, is] : of_topics)
+      if (found.is != nullptr && (keys.empty() || std::find(keys.begin(), keys.end(), key) != keys.end()))
+        configs.push_back({{"name", key}, {"value", is}, {"read_only", true}, {"config_source", source_default}});
+    results.push_back({{"error_code", found.why},
+                       {"resource_type", asked["resource_type"]},
+                       {"resource_name", asked["resource_name"]},
+                       {"configs", std::move(configs)}});
+  }
+  r->answer({{"results", std::move(results)}});
+}
+
+// The partitions of which this node has a replica. Each has the size 0: topics are read from the journal, and have no files of their own.
+void describe_log_dirs(const request_ptr& r) {
+  const auto& events = r->at.events;
+  std::vector<bool> is_here;  // by shard
+  for (std::uint32_t shard = 0; shard < events.systems().front().shards.size(); ++shard) {
+    const auto status = status_of(events, shard);
+    const auto is_own = [&](const tree& member) { return member.at("node") == status.at("node") && has_replica(member); };
+    is_here.push_back(status.is_null() || std::any_of(status.at("nodes").begin(), status.at("nodes").end(), is_own));
+  }
+  std::set<std::pair<std::string, std::int64_t>> asked;
+  for (const auto& t : r->body["topics"])
+    if (const auto* const known = find_topic(*r, text_at(t, "topic")).is)
+      for (const auto& p : t["partitions"]) asked.emplace(known->name, p.get<std::int64_t>());
+  tree topics;
+  for (const auto& t : events.topics().all()) {
+    tree partitions;
+    for (std::uint32_t p = 0; p < t.partitions(); ++p)
+      if (is_here.at(t.shard_of(p)) && (r->body["topics"].is_null() || asked.contains({t.name, p})))
+        partitions.push_back({{"partition_index", p}});
+    if (!partitions.empty() && may_read(*r, t)) topics.push_back({{"name", t.name}, {"partitions", std::move(partitions)}});
+  }
+  r->answer({{"results", tree::array({tree{{"log_dir", "/journal"}, {"topics", std::move(topics)}}})}});
+}
+
+void api_versions(const request_ptr& r);
+
+struct known_request {
+  std::string_view name;
+  std::int16_t api, version_min, version_max;
+  void (*handler)(const request_ptr&);
+  bool has_public_access = false;
+};
+
+// Later versions name topics by ids, or belong to groups that the broker assigns.
+// clang-format off
+constexpr known_request known_requests[] = {
+    {"Produce", 0, 3, 9, produce},  // librdkafka reads nothing unless this is listed
+    {"Fetch", 1, 4, 12, fetch},
+    {"ListOffsets", 2, 1, 6, list_offsets},
+    {"Metadata", 3, 0, 9, with_nodes<handle_metadata>},
+    {"OffsetCommit", 8, 2, 8, offset_commit},
+    {"OffsetFetch", 9, 1, 8, offset_fetch},
+    {"FindCoordinator", 10, 0, 4, with_nodes<handle_coordinator>},
+    {"JoinGroup", 11, 0, 7, join_group},
+    {"Heartbeat", 12, 0, 4, heartbeat},
+    {"LeaveGroup", 13, 0, 4, leave_group},
+    {"SyncGroup", 14, 0, 5, sync_group},
+    {"DescribeGroups", 15, 0, 5, describe_groups},
+    {"ListGroups", 16, 0, 4, list_groups},
+    {"SaslHandshake", 17, 0, 1, sasl_handshake, true},
+    {"ApiVersions", 18, 0, 4, api_versions, true},
+    {"CreateTopics", 19, 2, 6, create_topics},
+    {"InitProducerId", 22, 0, 4, init_producer_id},
+    {"DescribeConfigs", 32, 1, 4, describe_configs},
+    {"DescribeLogDirs", 35, 1, 4, describe_log_dirs},
+    {"SaslAuthenticate", 36, 0, 2, sasl_authenticate, true},
+    {"DeleteGroups", 42, 0, 2, delete_groups},
+    {"OffsetDelete", 47, 0, 0, offset_delete},
+};
+// clang-format on
+
+tree listed_versions(error why) {
+  tree all;
+  for (const auto& k : known_requests) all.push_back({{"api_key", k.api}, {"min_version", k.version_min}, {"max_version", k.version_max}});
+  return {{"error_code", why}, {"api_keys", std::move(all)}};
+}
+
+void api_versions(const request_ptr& r) { r->answer(listed_versions(error::none)); }
+
+}  // namespace
+
+std::uint32_t read_big_endian(std::string_view bytes) noexcept {
+  std::uint32_t number = 0;
+  for (const auto b : bytes) number = number << 8U | static_cast<std::uint8_t>(b);
+  return number;
+}
+
+result<tree> decode(message_kind kind, std::string_view bytes, std::size_t entries_max) {
+  constexpr crema_kafka_kind kinds[] = {crema_kafka_request, crema_kafka_subscription, crema_kafka_assignment};
+  tree out;
+  if (crema_kafka_decode(&tree_access, kinds[static_cast<std::size_t>(kind)], {bytes.data(), bytes.size()}, entries_max, &out)) return out;
+  return rejection{rejection_kind::malformed, out.get<std::string>(), {}, 0};
+}
+
+void require_address_space() {
+  if (!crema_kafka_can_reserve())
+    throw std::runtime_error(
+        "kafka.listen needs 2 TiB of address space (not memory): lift the limit (ulimit -v, LimitAS), and set vm.overcommit_memory to 0 or "
+        "1");
+}
+
+std::string text_at(const tree& in, const char* name) { return in.at(name).is_null() ? std::string() : in.at(name).get<std::string>(); }
+
+request::~request() {
+  if (send) send({{}, true});
+}
+
+void request::answer(const tree& response, bool closes) {
+  auto bytes = encode_response(api, version, correlation, response);
+  std::exchange(send, nullptr)({std::move(bytes), closes, requester != nullptr || !at.auth.asks()});
+}
+
+void request::warn(const std::string& why) const {
+  if (at.events.now_ms() < at.warn_at_ms) return;
+  at.warn_at_ms = at.events.now_ms() + 1000;
+  telemetry::log(telemetry::level::warn, "a request of a Kafka client is refused", {{"client", from->host}, {"reason", why}});
+}
+
+bool identify(request& r) { return verify_credential(r).empty(); }
+
+bool may_read(const request& r, const feed::topic& t) {
+  return r.requester ? http::unreadable_context(*r.requester, *t.declared, t.context) == nullptr : !r.at.auth.asks();
+}
+
+void record_denial(const request& r, unsigned status, const std::string& what) {
+  if (r.at.audit == nullptr) return;
+  const auto requester = r.requester ? identity::name_of(*r.requester) : std::string();
+  if (!r.at.audit->note({r.at.wall_clock().ms, requester, r.from->host, r.name, "kafka:" + what, status, {}}))
+    r.warn("The audit log cannot be written; check the disk.");
+}
+
+named_topic find_topic(const request& r, const std::string& name) {
+  const auto* const t = r.at.events.topics().find(name);
+  if (t == nullptr) return {nullptr, error::unknown_topic_or_partition};
+  if (may_read(r, *t)) return {t};
+  record_denial(r, 403, name);
+  return {nullptr, error::topic_authorization_failed};
+}
+
+void handle(const request_ptr& r, std::string_view frame) {
+  if (std::exchange(r->from->sends_bare_token, false)) return take_bare_token(*r, frame);
+  if (frame.size() < 8) return r->warn("It is too short for a request.");
+  r->api = static_cast<std::int16_t>(read_big_endian(frame.substr(0, 2)));
+  r->version = static_cast<std::int16_t>(read_big_endian(frame.substr(2, 2)));
+  r->correlation = static_cast<std::int32_t>(read_big_endian(frame.substr(4, 4)));
+  const auto* const k = std::ranges::find(known_requests, r->api, &known_request::api);
+  if (k == std::end(known_requests))
+    return r->warn("The API key " + std::to_string(r->api) + " is not supported; ApiVersions lists those that are.");
+  r->name = k->name;
+  const bool is_known = identify(*r);
+  if (r->version < k->version_min || r->version > k->version_max) {
+    if (k->handler != api_versions)
+      return r->warn(std::string(k->name) + " is not supported in version " + std::to_string(r->version) + "; use a newer client.");
+    r->version = 0;  // which every client reads
+    return r->answer(listed_versions(error::unsupported_version));
+  }
+  if (!is_known && !k->has_public_access) {
+    record_denial(*r, 401, {});
+    return r->warn("It has no valid token or API key; set sasl.mechanism to PLAIN or OAUTHBEARER.");
+  }
+  auto decoded = decode(message_kind::request, frame, r->at.settings.request_entries_max);
+  if (!decoded) return r->warn(std::string(k->name) + " cannot be read: " + decoded.why().detail);
+  r->body = std::move(*decoded);
+  k->handler(r);
+}
+
+}  // namespace crema::kafka

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "core/ports/notification_sink.hpp"
+
+namespace crema::notifications {
+
+/// Writes notifications to the log: `To. 01033132570` and the text. A notification counts as delivered when its line is on disk; if it
+/// cannot be written, or too many lines wait, it is retried.
+class log_sink final : public notification_sink {
+ public:
+  /// The maximum number of lines in flight: enough for one round of log writes at full load, and within the log queue's capacity.
+  static constexpr std::uint32_t lines_max = 4096;
+
+  void deliver(outgoing_notification n, std::function<void(delivery_report)> done) override;
+};
+
+}  // namespace crema::notifications

@@ -1,0 +1,364 @@
+#include "modules/otlp/exporter.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <deque>
+#include <future>
+#include <limits>
+#include <nlohmann/json.hpp>
+#include <random>
+#include <utility>
+
+#include "base/telemetry/log.hpp"
+#include "core/json.hpp"
+
+namespace crema::otlp {
+
+namespace {
+
+using nlohmann::json;
+using std::chrono::milliseconds;
+
+// "%20" → " "; what is no such code stays as it is.
+std::string percent_decoded(std::string_view text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    unsigned byte = 0;
+    if (text[i] == '%' && i + 2 < text.size() &&
+        std::from_chars(text.data() + i + 1, text.data() + i + 3, byte, 16).ptr == text.data() + i + 3) {
+      out += static_cast<char>(byte);
+      i += 2;
+    } else {
+      out += text[i];
+    }
+  }
+  return out;
+}
+
+// Those that OpenTelemetry names, and what people commonly call a secret.
+constexpr std::array<std::string_view, 14> secret_names{
+    "awsaccesskeyid", "signature", "sig", "x-goog-signature", "x-amz-signature", "token",  "access_token",
+    "api_key",        "apikey",    "key", "password",         "client_secret",   "secret", "auth"};
+
+bool is_secret(std::string name) {
+  for (auto& c : name)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  return std::ranges::count(secret_names, name) > 0;
+}
+
+// "a=1&token=REDACTED": the values of parameters that are known to hold secrets are taken out.
+std::string redacted_query(std::string_view query) {
+  std::string out;
+  while (!query.empty()) {
+    const auto end = std::min(query.find('&'), query.size());
+    const auto parameter = query.substr(0, end);
+    const auto equals = parameter.find('=');
+    if (equals != std::string_view::npos && is_secret(percent_decoded(parameter.substr(0, equals))))
+      out.append(parameter.substr(0, equals + 1)).append("REDACTED");
+    else
+      out.append(parameter);
+    query.remove_prefix(std::min(end + 1, query.size()));
+    if (!query.empty()) out += '&';
+  }
+  return out;
+}
+
+std::string redacted_url(std::string_view url) {
+  const auto query = url.find('?');
+  return query == std::string_view::npos ? std::string(url) : std::string(url.substr(0, query + 1)) + redacted_query(url.substr(query + 1));
+}
+
+// The host and port of an http:// or https:// URL; an IPv6 address without brackets.
+std::pair<std::string_view, std::uint16_t> server_of(std::string_view url) {
+  const auto begin = url.find("://");
+  if (begin == std::string_view::npos) return {};
+  auto authority = url.substr(begin + 3);
+  authority = authority.substr(0, authority.find_first_of("/?#"));
+  const auto bracket = authority.find(']');
+  const auto colon = std::min(authority.find(':', bracket == std::string_view::npos ? 0 : bracket), authority.size());
+  const auto host = authority.starts_with('[') ? authority.substr(1, colon - 2) : authority.substr(0, colon);
+  const auto port = authority.substr(std::min(colon + 1, authority.size()));
+  std::uint16_t number = url.starts_with("https:") ? 443 : 80;
+  std::from_chars(port.data(), port.data() + port.size(), number);  // leaves it as it is where there is none
+  return {host, number};
+}
+
+// Span.SpanKind of trace.proto.
+enum class span_kind : std::uint8_t { internal = 1, server = 2, client = 3, consumer = 5 };
+
+span_kind kind_of(const telemetry::span& s) {
+  if (s.kind == "request") return span_kind::server;
+  if (s.kind == "ask" || s.kind == "notify" || s.kind == "call" || s.kind == "lookup") return span_kind::client;
+  return s.kind == "wait" ? span_kind::consumer : span_kind::internal;
+}
+
+json text(std::string_view key, std::string_view value) {
+  return {{"key", std::string(key)}, {"value", {{"stringValue", std::string(value)}}}};
+}
+
+json number(std::string_view key, std::uint64_t value) {
+  return {{"key", std::string(key)}, {"value", {{"intValue", std::to_string(value)}}}};
+}
+
+void add_text(json& to, std::string_view key, std::string_view value) {
+  if (!value.empty()) to.push_back(text(key, value));
+}
+
+// OpenTelemetry's conventions for HTTP, as they are stable since 1.23.
+void add_http(json& to, const http_exchange& h) {
+  const bool is_other = h.method == "OTHER";
+  to.push_back(text("http.request.method", is_other ? "_OTHER" : h.method));
+  if (h.status != 0) to.push_back(number("http.response.status_code", h.status));
+  to.push_back(text("network.protocol.version", h.version == 10 ? "1.0" : "1.1"));
+  if (h.url.empty()) {
+    add_text(to, "url.scheme", h.scheme);
+    add_text(to, "url.path", h.path);
+    add_text(to, "url.query", redacted_query(h.query));
+    add_text(to, "server.address", h.host);
+    if (h.port != 0) to.push_back(number("server.port", h.port));
+    add_text(to, "client.address", h.client);
+    add_text(to, "user_agent.original", h.user_agent);
+    add_text(to, "http.route", h.route);
+    if (h.status >= 500) to.push_back(text("error.type", std::to_string(h.status)));
+  } else {
+    const auto [host, port] = server_of(h.url);
+    to.push_back(text("url.full", redacted_url(h.url)));
+    add_text(to, "server.address", host);
+    to.push_back(number("server.port", port));
+    if (h.status == 0)
+      add_text(to, "error.type", h.error);
+    else if (h.status >= 400)
+      to.push_back(text("error.type", std::to_string(h.status)));
+  }
+}
+
+json attributes_of(const telemetry::span& s) {
+  auto all = json::array({text("crema.kind", s.kind)});
+  if (!s.where.empty()) {
+    all.push_back(text("crema.context", s.where));
+    if (s.id != 0) all.push_back(text("crema.aggregate", std::string(s.where) + "/" + std::to_string(s.id)));
+  }
+  if (s.shard) all.push_back(number("crema.shard", *s.shard));
+  if (s.http) add_http(all, *s.http);
+  if (!s.note.empty() && s.kind != "request") all.push_back(text("crema.note", s.note));
+  return all;
+}
+
+// "{method} {route}" of what was answered, "{method}" of what was posted or matched no route.
+std::string name_of(const telemetry::span& s) {
+  if (!s.http) return s.kind == "request" ? std::string(s.what) : std::string(s.kind) + " " + std::string(s.what);
+  const auto method = s.http->method == "OTHER" ? std::string("HTTP") : s.http->method;
+  return s.http->route.empty() ? method : method + " " + std::string(s.http->route);
+}
+
+json to_json(const telemetry::span& s) {
+  constexpr int error = 2;  // Status.StatusCode
+  json j = {{"traceId", trace_id_text(s.context)},
+            {"spanId", span_id_text(s.context.span_id)},
+            {"name", name_of(s)},
+            {"kind", kind_of(s)},
+            {"startTimeUnixNano", std::to_string(s.start_us * 1000)},
+            {"endTimeUnixNano", std::to_string((s.start_us + s.duration_us) * 1000)},
+            {"attributes", attributes_of(s)},
+            {"status", s.failed ? json{{"code", error}} : json::object()}};
+  if (s.parent != std::array<std::uint8_t, 8>{}) j["parentSpanId"] = span_id_text(s.parent);
+  if (s.context.state) j["traceState"] = *s.context.state;
+  return j;
+}
+
+// A later one of the same key takes the place of an earlier.
+json resource_attributes(const resource& r, std::string_view system) {
+  json all = json::array();
+  const auto put = [&](std::string_view key, std::string_view value) {
+    const auto at = std::find_if(all.begin(), all.end(), [&](const json& a) { return a["key"] == key; });
+    if (at != all.end())
+      *at = text(key, value);
+    else
+      all.push_back(text(key, value));
+  };
+  put("service.name", "crema");
+  put("service.version", CREMA_VERSION);
+  for (const auto& [key, value] : r.attributes) put(key, value);
+  if (!r.service_name.empty()) put("service.name", r.service_name);
+  put("crema.system", system);
+  return all;
+}
+
+}  // namespace
+
+std::vector<std::pair<std::string, std::string>> parse_attributes(const std::vector<std::string>& written) {
+  std::vector<std::pair<std::string, std::string>> all;
+  for (const auto& w : written)
+    if (const auto equals = w.find('='); equals != std::string::npos && equals > 0)
+      all.emplace_back(w.substr(0, equals), percent_decoded(std::string_view(w).substr(equals + 1)));
+  return all;
+}
+
+std::string otlp_json(const resource& r, const std::vector<system_spans>& all) {
+  json resources = json::array();
+  for (const auto& of_system : all) {
+    if (of_system.spans.empty()) continue;
+    json spans = json::array();
+    for (const auto& s : of_system.spans) spans.push_back(to_json(s));
+    const json scope = {{"scope", {{"name", "crema"}}}, {"spans", std::move(spans)}};
+    resources.push_back({{"resource", {{"attributes", resource_attributes(r, of_system.system)}}}, {"scopeSpans", json::array({scope})}});
+  }
+  return dump_json(json{{"resourceSpans", std::move(resources)}});
+}
+
+// Everything but stop() runs on the client's thread, which keeps it until the last call is over. At most one batch is on its way.
+class exporter::worker : public std::enable_shared_from_this<worker> {
+ public:
+  worker(outbound::client& by, const exporter_settings& s, std::vector<span_source> sources, telemetry::metrics& m)
+      : client_(by),
+        settings_(s),
+        from_{s.service_name, parse_attributes(s.resource_attributes)},
+        trust_(by.trust_of("trace.otlp.caFile", s.ca_file)),
+        sources_(std::move(sources)),
+        random_(s.seed),
+        exported_(m.make_counter("crema_spans_exported_total", "Spans that the collector accepted")),
+        dropped_(m.make_counter("crema_spans_dropped_total", "Spans that the collector did not receive")),
+        failed_posts_(m.make_counter("crema_span_posts_failed_total", "POSTs of spans that the collector did not accept")) {
+    outbound::check_url("trace.otlp.url", s.url);
+  }
+
+  void start() { wait(settings_.interval); }
+
+  void stop() {
+    if (std::exchange(stopped_, true)) return;
+    auto ended = all_ended_.get_future();
+    client_.call_after(milliseconds(0), [self = shared_from_this()] { self->begin_to_stop(); });
+    ended.wait();
+    dropped_.add(static_cast<double>(queue_.size() + batch_.size()));
+    for (const auto& s : sources_) {
+      const auto t = s.ring->take_new(std::numeric_limits<std::size_t>::max());
+      dropped_.add(static_cast<double>(t.lost + t.spans.size()));
+    }
+  }
+
+ private:
+  using steady = std::chrono::steady_clock;
+  struct queued {
+    std::size_t source = 0;
+    telemetry::span what;
+  };
+
+  // A later wait takes the place of an earlier one.
+  void wait(milliseconds d) {
+    client_.call_after(d, [self = shared_from_this(), turn = ++turn_] {
+      if (turn == self->turn_) self->go_on();
+    });
+  }
+
+  // What is queued while a batch is tried again waits behind it.
+  void go_on() {
+    if (is_in_flight_ || ended_) return;
+    take_new();
+    if (!batch_.empty()) return send();
+    next_batch();
+  }
+
+  void next_batch() {
+    tries_ = 0;
+    const auto n = std::min(queue_.size(), settings_.batch_spans);
+    batch_.assign(std::make_move_iterator(queue_.begin()), std::make_move_iterator(queue_.begin() + static_cast<std::ptrdiff_t>(n)));
+    queue_.erase(queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(n));
+    if (!batch_.empty()) return send();
+    if (stopping_) return end();
+    wait(settings_.interval);
+  }
+
+  void take_new() {
+    for (std::size_t i = 0; i < sources_.size(); ++i) {
+      const auto room = settings_.queue_spans - std::min(queue_.size(), settings_.queue_spans);
+      auto t = sources_[i].ring->take_new(room);
+      dropped_.add(static_cast<double>(t.lost));
+      for (auto& s : t.spans) queue_.push_back({i, std::move(s)});
+    }
+  }
+
+  void send() {
+    std::vector<system_spans> all;
+    for (const auto& s : sources_) all.push_back({s.system, {}});
+    for (const auto& q : batch_) all[q.source].spans.push_back(q.what);
+    ++tries_;
+    is_in_flight_ = true;
+    outbound::request r{.url = settings_.url, .body = otlp_json(from_, all), .trusted = trust_->present()};
+    r.time_limit = r.connect_limit = stopping_ ? left_to_stop() : settings_.timeout;
+    client_.send(std::move(r), [self = shared_from_this()](const outbound::answer& a) { self->on_answer(a); });
+  }
+
+  static bool may_be_tried_again(unsigned status) noexcept {
+    return status == 0 || status == 429 || status == 502 || status == 503 || status == 504;
+  }
+
+  void on_answer(const outbound::answer& a) {
+    if (ended_) return;  // it went with its connection
+    is_in_flight_ = false;
+    const bool taken = a.status >= 200 && a.status < 300;
+    if (!taken) failed_posts_.add();
+    if (!taken && may_be_tried_again(a.status) && tries_ < settings_.tries_max && !stopping_) return try_again(a);
+    (taken ? exported_ : dropped_).add(static_cast<double>(batch_.size()));
+    if (!taken) say_dropped(a);
+    batch_.clear();
+    take_new();
+    if (queue_.size() >= settings_.batch_spans || stopping_) return next_batch();
+    wait(settings_.interval);
+  }
+
+  // Exponential backoff, with up to half subtracted as jitter. Waits longer if the collector asks.
+  void try_again(const outbound::answer& a) {
+    const auto doubled = settings_.retry_min * (std::int64_t{1} << std::min(tries_ - 1, 20U));
+    const auto longest = std::min<milliseconds>(doubled, settings_.retry_max);
+    const auto jittered = longest - milliseconds(std::uniform_int_distribution<std::int64_t>(0, longest.count() / 2)(random_));
+    wait(std::min(std::max(jittered, a.retry_after.value_or(milliseconds(0))), settings_.retry_max));
+  }
+
+  void say_dropped(const outbound::answer& a) const {
+    telemetry::log(telemetry::level::warn, "a batch of spans was dropped; see trace.otlp.url",
+                   {{"spans", std::to_string(batch_.size())},
+                    {"tries", std::to_string(tries_)},
+                    {"reason", a.status != 0 ? "the collector answered " + std::to_string(a.status) : a.failure_reason}});
+  }
+
+  void begin_to_stop() {
+    stopping_ = true;
+    ends_ = steady::now() + settings_.stop_limit;
+    client_.call_after(settings_.stop_limit, [self = shared_from_this()] { self->end(); });
+    ++turn_;  // nothing waits any longer
+    go_on();
+  }
+  void end() {
+    if (!std::exchange(ended_, true)) all_ended_.set_value();
+  }
+  milliseconds left_to_stop() const { return std::max(milliseconds(1), std::chrono::duration_cast<milliseconds>(ends_ - steady::now())); }
+
+  outbound::client& client_;
+  const exporter_settings settings_;
+  const resource from_;
+  const std::shared_ptr<const outbound::reloadable_trust> trust_;
+  const std::vector<span_source> sources_;
+  std::minstd_rand random_;
+  telemetry::counter exported_, dropped_, failed_posts_;
+  std::deque<queued> queue_;
+  std::vector<queued> batch_;  // on its way, or to be tried again
+  unsigned tries_ = 0;         // of the batch
+  bool is_in_flight_ = false;
+  bool stopping_ = false, ended_ = false;
+  steady::time_point ends_;
+  std::promise<void> all_ended_;
+  std::uint64_t turn_ = 0;
+  bool stopped_ = false;  // the caller's
+};
+
+exporter::exporter(std::shared_ptr<outbound::client> by, const exporter_settings& s, std::vector<span_source> sources,
+                   telemetry::metrics& metrics)
+    : client_(std::move(by)), worker_(std::make_shared<worker>(*client_, s, std::move(sources), metrics)) {
+  worker_->start();
+}
+exporter::~exporter() { stop(); }
+
+void exporter::stop() { worker_->stop(); }
+
+}  // namespace crema::otlp

@@ -1,0 +1,61 @@
+#include "app/module/node_module.hpp"
+#include "base/process/process.hpp"
+#include "config/settings.hpp"
+#include "config/text_formats.hpp"
+#include "core/ports/system_facade.hpp"
+#include "modules/otlp/exporter.hpp"
+
+namespace crema::otlp {
+
+namespace {
+
+class export_task final : public module_task {
+ public:
+  export_task(const exporter_settings& settings, std::vector<span_source> sources, const process_parts& parts)
+      : exporter_(parts.client(), settings, std::move(sources), parts.metrics) {}
+
+  void on_stopped() override { exporter_.stop(); }
+
+ private:
+  exporter exporter_;
+};
+
+class otlp_module final : public node_module {
+ public:
+  void bind_settings(const config::binder& bind, config::node_settings&, std::span<const system_declaration>) override {
+    bind(settings_.url, "trace.otlp.url",
+         config::http_url().also_by({{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", ""}, {"OTEL_EXPORTER_OTLP_ENDPOINT", "/v1/traces"}}),
+         "OTLP/HTTP endpoint for spans, such as http://127.0.0.1:4318/v1/traces. If empty, spans are not exported.");
+    bind(settings_.service_name, "trace.serviceName", config::text().also_by({{"OTEL_SERVICE_NAME", ""}}),
+         "The service.name of exported spans. If empty, it is taken from trace.resourceAttributes and defaults to crema.");
+    bind(settings_.resource_attributes, "trace.resourceAttributes",
+         config::list("key=value", config::is_assignment).also_by({{"OTEL_RESOURCE_ATTRIBUTES", ""}}),
+         "Additional resource attributes of exported spans. Values are percent-encoded.");
+    bind(settings_.ca_file, "trace.otlp.caFile", config::text(),
+         "PEM file of CA certificates to trust for trace.otlp.url, in addition to the system trust store.");
+    bind(settings_.interval, "trace.otlp.intervalMs", config::integer(10, config::hour_ms, "ms"), "Interval between span exports.");
+    bind(settings_.timeout, "trace.otlp.timeoutMs", config::integer(10, 10 * config::minute_ms, "ms"), "Timeout for one export request.");
+    bind.require(config::ca_file_needs_https("trace.otlp.caFile", "trace.otlp.url"));
+  }
+
+  std::unique_ptr<module_task> make_task(const process_parts& parts) const override {
+    if (settings_.url.empty()) return nullptr;
+    auto settings = settings_;
+    settings.seed = process::random_number();
+    auto& attributes = settings.resource_attributes;  // a later one wins, so the operator's do
+    if (const auto& node = parts.settings.cluster.node; !node.empty())
+      attributes.insert(attributes.begin(), {"service.instance.id=" + node, "crema.node=" + node});
+    std::vector<span_source> sources;
+    for (const auto& s : parts.systems) sources.push_back({s.facade->system().name, s.traces});
+    return std::make_unique<export_task>(settings, std::move(sources), parts);
+  }
+
+ private:
+  exporter_settings settings_;
+};
+
+}  // namespace
+
+std::unique_ptr<node_module> make_module() { return std::make_unique<otlp_module>(); }
+
+}  // namespace crema::otlp

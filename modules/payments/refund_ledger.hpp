@@ -1,0 +1,32 @@
+// The refunds of one payment, and how a provider's statement changes them. Amounts are in minor units of the payment's currency. Pure.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "modules/payments/statement.hpp"
+
+namespace crema::payments {
+
+struct refund_ledger {
+  std::vector<refund_entry> refunds;
+
+  /// Of the refunds that are in this status.
+  std::int64_t sum_of(refund_status status) const noexcept;
+  /// Pending or succeeded.
+  std::int64_t at_provider() const noexcept;
+  /// The sum of the refunds that have not failed. Only the rest of a payment can be refunded.
+  std::int64_t committed() const noexcept;
+  /// Whether the provider has to be asked about one of them.
+  bool has_unsettled() const noexcept;
+
+  /// Adds the refund, or replaces its entry.
+  void put(const refund_entry& changed);
+  /// The entries that the statement adds or moves forward. An old or repeated statement changes none. Of a whole list, failures come
+  /// first, so that a refund and its replacement never count together.
+  std::vector<refund_entry> changes_by(const provider_statement& told, timestamp now) const;
+
+  static field_list fields() { return {field<&refund_ledger::refunds>("refunds").items(0, refunds_max)}; }
+};
+
+}  // namespace crema::payments

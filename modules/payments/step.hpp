@@ -1,0 +1,35 @@
+// A decision that is made in several parts. Each part sees the state that the events before it have left.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "modules/payments/calls.hpp"
+
+#include <crema/decider.hpp>
+
+namespace crema::payments {
+
+template <class State>
+struct step {
+  step(const State& before, const given& decision_inputs) : s(before), g(decision_inputs) {}
+
+  template <class Event, class... From>
+  void record(const From&... from) {
+    auto e = compose<Event>(s, from...);
+    evolve(s, e);
+    decided.events.push_back(value::of(std::move(e)));
+  }
+  /// Calls this payment's provider, even if the settings have changed since.
+  template <class Call, class... From>
+  void call(statement_source answered_as, const From&... from) {
+    decided.calls.push_back({value::of(compose<Call>(s, source{answered_as}, from...)), s.provider});
+  }
+
+  State s;
+  const given& g;
+  outcome decided{};
+};
+
+}  // namespace crema::payments

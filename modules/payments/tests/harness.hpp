@@ -1,0 +1,84 @@
+// A system that has only payments, and the statements and calls that its tests share.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include <crema/system_builder.hpp>
+#include <crema/testing/given_when_then.hpp>
+#include "modules/payments/checkout.hpp"
+
+namespace crema::payments::test {
+
+inline const system_declaration& declared() {
+  static const auto all = [] {
+    system_builder s("shop");
+    declare(s, "/shop?order={number}");
+    return std::move(s).build();
+  }();
+  return all;
+}
+
+inline system_settings settings_for(const std::string& provider_name) {
+  auto all = testing::defaults_of(declared());
+  all["payment.provider"] = provider_name;
+  all["payment.publicUrl"] = "https://shop.example/";
+  return all;
+}
+
+inline const std::string own_reference = "11-" + testing::random_token();
+inline const money won_4500{4500, "KRW"};
+
+/// An aggregate that applies its own decisions, and gives each decision different tokens.
+template <class State>
+struct running : lookups {
+  explicit running(const std::string& provider_name = "stripe") : settings(settings_for(provider_name)) {}
+
+  /// The names of the events and then of the calls, or "refused".
+  template <class Command>
+  std::string tell(const Command& c) {
+    last = decide(s, c, given{now, now, 11, exists, &settings, {}, this});
+    if (!last) return "refused";
+    std::string names;
+    for (const auto& e : last->events) {
+      declared().recorder_of(e.type())->evolver_of(e.type())->evolve(&s, e.data());
+      names.append(names.empty() ? "" : " ").append(e.type().name);
+      events.push_back(e);
+      exists = true;
+      if constexpr (std::same_as<State, checkout>) exists = !archived(s);
+    }
+    for (const auto& made : last->calls) {
+      declared().service_for(made);  // throws unless this provider declares it
+      names.append(names.empty() ? "" : " ").append(made.call.type().name);
+    }
+    return names;
+  }
+  template <class Call>
+  Call called() const {
+    return testing::as<Call>(last->calls.at(0).call);
+  }
+  /// Left minus right.
+  std::int64_t difference(std::string_view book_name) const {
+    std::int64_t sum = 0;
+    for (const auto& book : declared().books)
+      for (const auto& entry : book.entries)
+        for (const auto& e : events)
+          if (book.name == book_name && entry.event == &e.type()) sum += entry.amount(e.data()) * (entry.side == book_side::left ? 1 : -1);
+    return sum;
+  }
+
+  std::span<const reference_row> rows_of(const record_type&) override { return {}; }
+  bool has_any(const record_type&) override { return false; }
+  timestamp local_time(timestamp t, const std::string&) override { return t; }
+  std::string random_token() override { return testing::random_token(++tokens); }
+
+  system_settings settings;
+  State s{};
+  bool exists = false;
+  timestamp now = testing::default_time;
+  std::uint64_t tokens = 0;
+  testing::decision last{nothing()};
+  std::vector<value> events;
+};
+
+}  // namespace crema::payments::test

@@ -1,0 +1,91 @@
+#include "modules/phone_numbers/numbering_plan.hpp"
+
+#include <phonenumbers/phonenumberutil.h>
+
+#include <algorithm>
+#include <cctype>
+#include <optional>
+#include <set>
+
+namespace crema::phone_numbers {
+
+namespace {
+
+using i18n::phonenumbers::PhoneNumber;
+using i18n::phonenumbers::PhoneNumberUtil;
+
+class numbering_plan {
+ public:
+  explicit numbering_plan(std::string country) : country_(std::move(country)), code_(library_->GetCountryCodeForRegion(country_)) {
+    library_->GetNddPrefixForRegion(country_, true, &trunk_prefix_);
+    PhoneNumber mobile;
+    if (!library_->GetExampleNumberForType(country_, PhoneNumberUtil::MOBILE, &mobile)) library_->GetExampleNumber(country_, &mobile);
+    example_ = spelled(mobile);
+  }
+
+  result<std::string> canonical(std::string_view text) const {
+    if (is_like_example(text)) return std::string(text);
+    // libphonenumber would skip leading words and convert other letters to keypad digits.
+    const bool has_letters = std::any_of(text.begin(), text.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
+    const auto number = has_letters ? std::nullopt : parse(text);
+    // Each parse strips one trunk prefix, so a number with two would change again after it is stored.
+    if (number && is_read_as(e164(*number), *number)) return spelled(*number);
+    return rejection::invalid({},
+                              "be a phone number of " + country_ + " such as \"" + example_ + "\", or begin with + and its country code");
+  }
+
+ private:
+  // Fast path for the common case: libphonenumber takes 10 µs per number.
+  bool is_like_example(std::string_view text) const {
+    const auto head = trunk_prefix_.size() + 2;
+    return text.size() == example_.size() && text.compare(0, head, example_, 0, head) == 0 &&
+           text.find_first_not_of("0123456789") == std::string_view::npos;
+  }
+
+  std::optional<PhoneNumber> parse(std::string_view text) const {
+    PhoneNumber number;
+    if (library_->Parse(std::string(text), country_, &number) != PhoneNumberUtil::NO_PARSING_ERROR || number.has_extension() ||
+        library_->IsPossibleNumberWithReason(number) != PhoneNumberUtil::IS_POSSIBLE)
+      return std::nullopt;
+    return number;
+  }
+
+  std::string e164(const PhoneNumber& number) const {
+    std::string text;
+    library_->Format(number, PhoneNumberUtil::E164, &text);
+    return text;
+  }
+
+  bool is_read_as(std::string_view text, const PhoneNumber& number) const {
+    const auto read = parse(text);
+    return read && e164(*read) == e164(number);
+  }
+
+  // Avoids libphonenumber's national format, which varies by version. Uses E.164 if the national digits would parse as another number.
+  std::string spelled(const PhoneNumber& number) const {
+    auto international = e164(number);
+    if (number.country_code() != code_) return international;
+    auto national = trunk_prefix_;
+    library_->GetNationalSignificantNumber(number, &national);  // appends
+    return is_read_as(national, number) ? national : international;
+  }
+
+  const PhoneNumberUtil* library_ = PhoneNumberUtil::GetInstance();
+  std::string country_;
+  int code_;
+  std::string trunk_prefix_, example_;
+};
+
+}  // namespace
+
+bool has_numbering_plan(std::string_view country) {
+  std::set<std::string> known;
+  PhoneNumberUtil::GetInstance()->GetSupportedRegions(&known);
+  return known.contains(std::string(country));
+}
+
+text_formats::parser parser_for(const std::string& country) {
+  return [plan = numbering_plan(country)](std::string_view text) { return plan.canonical(text); };
+}
+
+}  // namespace crema::phone_numbers

@@ -1,0 +1,47 @@
+#include "app/module/node_module.hpp"
+#include "config/settings.hpp"
+#include "modules/postgresql/postgresql_copy.hpp"
+
+namespace crema::postgresql {
+
+namespace {
+
+bool is_postgresql_url(std::string_view s) { return s.empty() || s.starts_with("postgresql://"); }
+
+bool has_password(std::string_view url) {
+  const auto scheme = url.find("://");
+  if (scheme == std::string_view::npos) return false;
+  const auto user = url.substr(scheme + 3, url.rfind('@') == std::string_view::npos ? 0 : url.rfind('@') - scheme - 3);
+  return user.find(':') != std::string_view::npos || url.find("password=") != std::string_view::npos;
+}
+
+class postgresql_module final : public node_module {
+ public:
+  void bind_settings(const config::binder& bind, config::node_settings&, std::span<const system_declaration>) override {
+    bind(settings_.url, "postgresql.url", config::text("a postgresql:// URL", is_postgresql_url),
+         "PostgreSQL database to which all views and events are copied, such as "
+         "postgresql://crema@db.example:5432/shop?sslmode=verify-full. "
+         "If empty, nothing is copied.");
+    bind(settings_.password, "postgresql.password", config::secret(), "Password for postgresql.url.");
+    bind(settings_.remembered_max, "postgresql.cachedRowsMax", config::integer(1, 1'000'000'000),
+         "Maximum number of rows per view that are cached in memory to avoid reading them before an update.");
+    bind.require([](const config::values& v) -> std::optional<std::string> {
+      if (!has_password(v.get_text("postgresql.url"))) return std::nullopt;
+      return "postgresql.url contains a password, which would be displayed: move the password to a file and set postgresql.passwordFile";
+    });
+  }
+
+  void add_adapters(const system_declaration& system, actors::runtime_settings&, system_adapters& adapters,
+                    const client_source&) const override {
+    adapters.make_copy = [&system, settings = settings_](shard_position in) { return make_postgresql_copy(system, settings, in); };
+  }
+
+ private:
+  copy_settings settings_;
+};
+
+}  // namespace
+
+std::unique_ptr<node_module> make_module() { return std::make_unique<postgresql_module>(); }
+
+}  // namespace crema::postgresql

@@ -1,0 +1,663 @@
+#include "modules/postgresql/postgresql_copy.hpp"
+
+#include <poll.h>
+#include <postgresql/libpq-fe.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cctype>
+#include <chrono>
+#include <cstdio>
+#include <functional>
+#include <future>
+#include <mutex>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <set>
+#include <span>
+#include <stdexcept>
+#include <stop_token>
+#include <thread>
+#include <unordered_map>
+
+#include <crema/declaration.hpp>
+#include "base/text/text.hpp"
+#include "core/derived_definition.hpp"
+#include "core/json.hpp"
+#include "core/nested.hpp"
+
+namespace crema::postgresql {
+
+namespace {
+
+struct libpq_deleter {
+  void operator()(PGresult* r) const noexcept { ::PQclear(r); }
+  void operator()(PGconn* s) const noexcept { ::PQfinish(s); }
+};
+using result_ptr = std::unique_ptr<PGresult, libpq_deleter>;
+using connection_ptr = std::unique_ptr<PGconn, libpq_deleter>;
+
+// The first line has the error; the rest is detail for the statement's author.
+std::string first_line(const char* message) {
+  const std::string text = message == nullptr ? "" : message;
+  return text.substr(0, text.find('\n'));
+}
+
+constexpr int look_for_stop_every_ms = 100;
+
+connection_ptr begin_to_connect(const std::string& url, const std::string& password) {
+  // Parameters after the URL override it. These also detect a server that has silently disappeared.
+  const char* const names[] = {"dbname", "password", "application_name", "client_encoding", "keepalives_idle", "tcp_user_timeout", nullptr};
+  const char* const values[] = {url.c_str(), password.empty() ? nullptr : password.c_str(), "crema", "UTF8", "10", "20000", nullptr};
+  constexpr int url_is_dbname = 1;
+  return connection_ptr(::PQconnectStartParams(names, values, url_is_dbname));
+}
+
+// The DNS lookup may take long and cannot be cancelled, so it runs on a thread that can be abandoned.
+connection_ptr begin_beside(const std::string& url, const std::string& password, const std::stop_token& stop) {
+  std::packaged_task<connection_ptr()> beginning([url, password] { return begin_to_connect(url, password); });
+  auto begun = beginning.get_future();
+  std::thread(std::move(beginning)).detach();
+  while (begun.wait_for(std::chrono::milliseconds(look_for_stop_every_ms)) != std::future_status::ready)
+    if (stop.stop_requested()) throw copy_failed("the server's host name is not resolved yet");
+  return begun.get();
+}
+
+// A libpq connection for one thread. Calls block until they finish or a stop is requested. Every failure throws copy_failed.
+class connection {
+ public:
+  using value = std::optional<std::string>;  // nothing: NULL
+  using rows = std::vector<std::vector<value>>;
+
+  connection() = default;
+  ~connection() { close(); }
+  connection(const connection&) = delete;
+  connection& operator=(const connection&) = delete;
+
+  // `url`: postgresql://user@host:port/database?sslmode=verify-full
+  void open(const std::string& url, const std::string& password, const std::stop_token& stop) {
+    close();
+    server_ = begin_beside(url, password, stop).release();
+    await_server(stop);
+    {
+      const std::lock_guard lock(mutex_);
+      socket_ = ::PQsocket(server_);
+    }
+    on_stop_.emplace(stop, [this] {  // at once, where it was told so meanwhile
+      const std::lock_guard lock(mutex_);
+      if (socket_ >= 0) ::shutdown(socket_, SHUT_RDWR);
+    });
+  }
+
+  void close() noexcept {
+    on_stop_.reset();
+    {
+      const std::lock_guard lock(mutex_);
+      socket_ = -1;
+    }
+    ::PQfinish(server_);
+    server_ = nullptr;
+    prepared_.clear();
+  }
+
+  // Values of the parameters $1, $2 … as texts. A statement with parameters is prepared once; without them there may be several at once.
+  rows query(const std::string& sql, const std::vector<value>& parameters = {}) {
+    std::vector<const char*> texts;
+    texts.reserve(parameters.size());
+    for (const auto& p : parameters) texts.push_back(p ? p->c_str() : nullptr);
+    constexpr int as_text = 0;
+    const result_ptr r(parameters.empty() ? ::PQexec(server_, sql.c_str())
+                                          : ::PQexecPrepared(server_, prepare(sql).c_str(), static_cast<int>(texts.size()), texts.data(),
+                                                             nullptr, nullptr, as_text));
+    const auto status = ::PQresultStatus(r.get());
+    if (status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK) fail();
+    rows all(static_cast<std::size_t>(::PQntuples(r.get())));
+    for (int row = 0; row < ::PQntuples(r.get()); ++row)
+      for (int column = 0; column < ::PQnfields(r.get()); ++column)
+        all[static_cast<std::size_t>(row)].push_back(
+            ::PQgetisnull(r.get(), row, column) != 0
+                ? value{}
+                : std::string(::PQgetvalue(r.get(), row, column), static_cast<std::size_t>(::PQgetlength(r.get(), row, column))));
+    return all;
+  }
+
+  // Lines as COPY … FROM STDIN wants them.
+  void copy(const std::string& into, const std::string& lines) {
+    if (lines.empty()) return;
+    if (::PQresultStatus(result_ptr(::PQexec(server_, ("COPY " + into + " FROM STDIN").c_str())).get()) != PGRES_COPY_IN) fail();
+    constexpr std::size_t piece = 1U << 20U;
+    for (std::size_t at = 0; at < lines.size(); at += piece)
+      if (::PQputCopyData(server_, lines.data() + at, static_cast<int>(std::min(piece, lines.size() - at))) != 1) fail();
+    if (::PQputCopyEnd(server_, nullptr) != 1) fail();
+    std::optional<std::string> why;
+    while (const result_ptr r{::PQgetResult(server_)})
+      if (::PQresultStatus(r.get()) != PGRES_COMMAND_OK) why = first_line(::PQresultErrorMessage(r.get()));
+    if (why) throw copy_failed(*why);
+  }
+
+ private:
+  void await_server(const std::stop_token& stop) {
+    using std::chrono::steady_clock;
+    constexpr std::chrono::seconds limit{10};
+    const auto end = steady_clock::now() + limit;
+    for (auto wanted = PGRES_POLLING_WRITING; wanted != PGRES_POLLING_OK;) {
+      if (::PQstatus(server_) == CONNECTION_BAD || wanted == PGRES_POLLING_FAILED) fail();
+      if (stop.stop_requested() || steady_clock::now() > end) throw copy_failed("the server does not answer");
+      pollfd socket{::PQsocket(server_), static_cast<short>(wanted == PGRES_POLLING_READING ? POLLIN : POLLOUT), 0};
+      if (::poll(&socket, 1, look_for_stop_every_ms) != 0) wanted = ::PQconnectPoll(server_);
+    }
+  }
+
+  [[noreturn]] void fail() const { throw copy_failed(server_ == nullptr ? "not connected" : first_line(::PQerrorMessage(server_))); }
+
+  const std::string& prepare(const std::string& sql) {
+    const auto [at, fresh] = prepared_.try_emplace(sql, "s" + std::to_string(prepared_.size()));
+    if (fresh && ::PQresultStatus(result_ptr(::PQprepare(server_, at->second.c_str(), sql.c_str(), 0, nullptr)).get()) != PGRES_COMMAND_OK)
+      fail();
+    return at->second;
+  }
+
+  PGconn* server_ = nullptr;
+  std::unordered_map<std::string, std::string> prepared_;  // their names by their texts
+  std::mutex mutex_;                                       // of the socket, which another thread may shut
+  int socket_ = -1;
+  std::optional<std::stop_callback<std::function<void()>>> on_stop_;
+};
+
+// PostgreSQL has no year 0.
+constexpr timestamp first_time{-62135596800000};
+constexpr std::int64_t first_date = 10101;
+
+const char* column_type(field_kind k) noexcept {
+  switch (k) {
+    case field_kind::integer: return "bigint";
+    case field_kind::decimal: return "numeric";
+    case field_kind::boolean: return "boolean";
+    case field_kind::time: return "timestamptz";
+    case field_kind::date: return "date";
+    case field_kind::record:
+    case field_kind::list: return "jsonb";
+    case field_kind::text:
+    case field_kind::literal: break;
+  }
+  return "text";
+}
+
+std::optional<std::string> text_of_number(const field_spec& f, std::int64_t n) {
+  switch (f.kind) {
+    case field_kind::time: return to_iso_text(std::max(timestamp{n}, first_time));
+    case field_kind::date: {
+      if (n == 0) return std::nullopt;  // none
+      char text[24];
+      std::snprintf(text, sizeof(text), "%08lld", static_cast<long long>(std::max(n, first_date)));
+      return text;
+    }
+    case field_kind::literal: {
+      const auto at = static_cast<std::size_t>(n);
+      return at < f.literals.size() ? std::optional<std::string>(f.literals[at]) : std::nullopt;
+    }
+    default: return std::to_string(n);
+  }
+}
+
+scalar scalar_from(const field_spec& f, const std::string& text) {
+  switch (f.kind) {
+    case field_kind::text: return std::string_view(text);
+    case field_kind::boolean: return text == "t";
+    case field_kind::decimal: {
+      decimal d;
+      (void)parse_decimal(text, d);
+      return d;
+    }
+    case field_kind::time: {
+      timestamp t;
+      (void)parse_iso_text(text, t);
+      return t.ms;
+    }
+    case field_kind::literal: return std::int64_t{std::find(f.literals.begin(), f.literals.end(), text) - f.literals.begin()};
+    case field_kind::record:
+    case field_kind::list:
+    case field_kind::integer:
+    case field_kind::date: break;
+  }
+  return std::int64_t{std::stoll(text)};
+}
+
+// "phoneNumber" → "\"phone_number\"": an identifier in SQL.
+std::string sql_name(std::string_view name) {
+  std::string out = "\"";
+  for (const char c : name) {
+    const auto code = static_cast<unsigned char>(c);
+    if (std::isupper(code) != 0) out += '_';
+    out += static_cast<char>(std::tolower(code));
+  }
+  return out + '"';
+}
+
+// ",\"phone_number\",\"created\"": as SELECT wants them, so that row_from_columns reads them.
+std::string column_readings(const record_type& type) {
+  std::string out;
+  for (const auto& f : type.fields) {
+    const auto column = sql_name(f.name);
+    if (f.kind == field_kind::time)
+      out += ",to_char(" + column + " AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.MS\"Z\"')";
+    else if (f.kind == field_kind::date)
+      out += ",to_char(" + column + ", 'YYYYMMDD')";
+    else
+      out += "," + column;
+  }
+  return out;
+}
+
+// A value as a parameter of a statement.
+std::optional<std::string> parameter_text(const field_spec& f, const scalar& s) {
+  if (const auto* n = std::get_if<std::int64_t>(&s)) return text_of_number(f, *n);
+  if (const auto* t = std::get_if<std::string_view>(&s)) return std::string(*t);
+  if (const auto* b = std::get_if<bool>(&s)) return *b ? "t" : "f";
+  if (const auto* parts = std::get_if<nested>(&s)) return to_stored_json(*parts);
+  if (const auto* d = std::get_if<decimal>(&s)) {
+    std::string text;
+    append_text(text, *d);
+    return text;
+  }
+  return std::nullopt;
+}
+
+void append_copy_text(std::string& line, std::string_view text) {
+  for (const char c : text) {
+    switch (c) {
+      case '\\': line += "\\\\"; break;
+      case '\t': line += "\\t"; break;
+      case '\n': line += "\\n"; break;
+      case '\r': line += "\\r"; break;
+      default: line += c;
+    }
+  }
+}
+
+// "\t01012345678\t2": a line of COPY goes on with them.
+void append_columns(std::string& line, const value& row) {
+  for (const auto& f : row.type().fields) {
+    line += '\t';
+    if (const auto text = parameter_text(f, f.get(row.data())))
+      append_copy_text(line, *text);
+    else
+      line += "\\N";
+  }
+}
+
+// `texts`: its number, then its columns.
+value row_from_columns(const record_type& type, const std::vector<connection::value>& texts) {
+  auto row = type.make();
+  for (std::size_t i = 0; i < type.fields.size(); ++i) {
+    const auto& f = type.fields[i];
+    const auto& text = texts[1 + i];
+    if (text && f.has_parts())
+      set_from_stored_json(f, row.get(), *text);
+    else if (text)
+      f.set(row.get(), scalar_from(f, *text));
+    else if (f.nullable)
+      f.set(row.get(), {});
+  }
+  return {type, std::move(row)};
+}
+
+std::string key_of(const finder_declaration& finder, const record_type& type, const std::vector<scalar>& arguments) {
+  std::string key = finder.name;
+  for (std::size_t i = 0; i < arguments.size(); ++i)
+    key += '\0' + parameter_text(finder.parameter(type, i), arguments[i]).value_or(std::string(1, '\1'));
+  return key;
+}
+
+std::vector<std::string> keys_of(const finder_declaration& finder, const value& row) {
+  std::vector<std::string> keys;
+  for (const auto& arguments : finder.arguments_of(row)) keys.push_back(key_of(finder, row.type(), arguments));
+  return keys;
+}
+
+// What a jsonb column contains (@>) if the argument finds its row: [{"productName":"tea"}].
+std::string containing(const field_spec& f, std::span<const std::size_t> inner, const scalar& argument) {
+  if (f.kind == field_kind::list) return "[" + containing(f.parts.front(), inner, argument) + "]";
+  if (f.kind != field_kind::record) return to_json_text(f, argument, time_format::rfc3339);
+  const auto& part = f.parts[inner.front()];
+  return "{\"" + std::string(part.name) + "\":" + containing(part, inner.subspan(1), argument) + "}";
+}
+
+std::string table_definition(const view_declaration& view, const std::string& schema) {
+  const auto& type = *view.resource.row;
+  const auto table = schema + "." + sql_name(view.resource.collection);
+  auto sql = "CREATE TABLE " + table + " (id bigint PRIMARY KEY";
+  for (const auto& f : type.fields) sql += "," + sql_name(f.name) + " " + column_type(f.kind);
+  sql += ");\n";
+  for (const auto& f : view.resource.finders) {
+    if (f.sum_of) continue;
+    std::string columns;
+    for (const auto field : f.fields) {
+      const auto column = sql_name(type.fields[field].name);
+      if (type.fields[field].has_parts())
+        sql.append("CREATE INDEX ON ").append(table).append(" USING gin (").append(column).append(" jsonb_path_ops);\n");
+      else
+        columns.append(column).append(",");
+    }
+    if (!columns.empty()) sql.append("CREATE INDEX ON ").append(table).append(" (").append(columns).append("id);\n");
+  }
+  return sql;
+}
+
+// The table of one view. Recently used rows are cached, so most changes need no query. This is the table's only writer. Runs on its
+// connection's thread; throws copy_failed.
+class view_table final : public row_store {
+ public:
+  // `schema`: quoted. `last_number`: the highest that next_id() ever gave. `remembered_max`: rows between two calls of write().
+  view_table(connection& server, const view_declaration& view, const std::string& schema, shard_position in, std::uint64_t last_number,
+             std::size_t remembered_max)
+      : server_(server),
+        view_(view),
+        table_(schema + "." + sql_name(view.resource.collection)),
+        remembered_max_(remembered_max),
+        in_(in),
+        last_number_(last_number) {
+    highest_ = highest_stored_ = std::stoull(*server_.query("SELECT coalesce(max(id), 0) FROM " + table_).front().front());
+    has_all_last_ids_ = highest_ == 0;
+  }
+
+  value get(std::uint64_t id) override { return find(id).row; }
+  void erase(std::uint64_t id) override { put(id, {}); }
+  std::uint64_t next_id() override { return last_number_ = next_number(last_number_, in_); }
+  std::uint64_t last_number() const noexcept { return last_number_; }
+
+  void put(std::uint64_t id, value row) override {
+    const bool is_new = id > highest_;
+    const bool changes_old_row = !is_new && !asked_for_.empty();
+    auto& e = changes_old_row ? find(id) : rows_[id];
+    const auto stays = [&](const finder_declaration* f) { return e.row && row && keys_of(*f, e.row) == keys_of(*f, row); };
+    if (changes_old_row && !std::all_of(asked_for_.begin(), asked_for_.end(), stays)) {
+      old_rows_changed_ = true;
+      has_all_last_ids_ = false;
+      for (const auto* const f : asked_for_)
+        for (const auto* const r : {&e.row, &row})
+          if (*r)
+            for (const auto& key : keys_of(*f, *r)) last_ids_.erase(key);
+    } else if (is_new && row) {
+      for (const auto* const f : asked_for_)
+        for (auto& key : keys_of(*f, row)) last_ids_[std::move(key)] = id;
+    }
+    e.row = std::move(row);
+    if (!e.is_changed) changed_.push_back(id);
+    e.is_changed = true;
+    highest_ = std::max(highest_, id);
+  }
+
+  value last(std::string_view name, const std::vector<scalar>& arguments) override {
+    const auto& finders = view_.resource.finders;
+    const auto finder = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == name; });
+    if (finder == finders.end()) throw std::logic_error("view '" + view_.name + "' has no finder '" + std::string(name) + "'");
+    const bool is_first = asked_for_.insert(&*finder).second;
+    if (is_first && highest_ > 0) has_all_last_ids_ = false;
+    if (is_first || old_rows_changed_) write();
+    const auto key = key_of(*finder, *view_.resource.row, arguments);
+    auto at = last_ids_.find(key);
+    if (at == last_ids_.end() && has_all_last_ids_) return {};
+    if (at == last_ids_.end()) at = last_ids_.emplace(key, last_stored(*finder, arguments)).first;
+    return at->second == 0 ? value{} : get(at->second);
+  }
+
+  // Writes what was changed, within the transaction that is open.
+  void write() {
+    std::string replaced, lines;
+    for (const auto id : changed_) {
+      auto& e = rows_[id];
+      if (id <= highest_stored_) replaced += (replaced.empty() ? "" : ",") + std::to_string(id);
+      if (e.row) {
+        lines += std::to_string(id);
+        append_columns(lines, e.row);
+        lines += '\n';
+      }
+      e.is_changed = false;
+    }
+    if (!replaced.empty()) server_.query("DELETE FROM " + table_ + " WHERE id = ANY($1::bigint[])", {"{" + replaced + "}"});
+    server_.copy(table_, lines);
+    changed_.clear();
+    old_rows_changed_ = false;
+    highest_stored_ = highest_;
+    if (rows_.size() > remembered_max_) rows_.clear();
+    if (last_ids_.size() > remembered_max_) {
+      last_ids_.clear();
+      has_all_last_ids_ = false;
+    }
+  }
+
+ private:
+  struct entry {
+    value row;
+    bool is_changed = false;
+  };
+
+  entry& find(std::uint64_t id) {
+    const auto [at, fresh] = rows_.try_emplace(id);
+    if (fresh && id <= highest_stored_) {
+      const auto& type = *view_.resource.row;
+      const auto found = server_.query("SELECT id" + column_readings(type) + " FROM " + table_ + " WHERE id = $1", {std::to_string(id)});
+      if (!found.empty()) at->second.row = row_from_columns(type, found.front());
+    }
+    return at->second;
+  }
+
+  std::uint64_t last_stored(const finder_declaration& finder, const std::vector<scalar>& arguments) {
+    auto sql = "SELECT coalesce(max(id), 0) FROM " + table_ + " WHERE true";
+    std::vector<connection::value> parameters;
+    for (std::size_t i = 0; i < arguments.size(); ++i) {
+      const auto& f = view_.resource.row->fields[finder.fields[i]];
+      parameters.push_back(f.has_parts() ? containing(f, finder.inner.at(i), arguments[i]) : parameter_text(f, arguments[i]));
+      sql.append(" AND ").append(sql_name(f.name)).append(f.has_parts() ? " @> $" : " = $").append(std::to_string(parameters.size()));
+    }
+    return std::stoull(*server_.query(sql, parameters).front().front());
+  }
+
+  connection& server_;
+  const view_declaration& view_;
+  const std::string table_;
+  const std::size_t remembered_max_;  // of rows, and of what last() found
+  const shard_position in_;
+  std::uint64_t last_number_;
+  // Most rows are new ones at the end, and need not be looked for.
+  std::uint64_t highest_ = 0, highest_stored_ = 0;
+  std::unordered_map<std::uint64_t, entry> rows_;
+  std::vector<std::uint64_t> changed_;  // and not written
+
+  // What last() found, by finder and arguments: the number of a row, 0 for none. put() keeps it up.
+  std::unordered_map<std::string, std::uint64_t> last_ids_;
+  std::set<const finder_declaration*> asked_for_;  // the finders
+  bool has_all_last_ids_;                          // what is missing there is not in the table either, as that was empty at first
+  bool old_rows_changed_ = false;                  // since the last write()
+};
+
+constexpr auto events_columns =
+    "(event_offset bigint PRIMARY KEY, context text, id bigint, type text, recorded_at timestamptz, trace_id text, data jsonb)";
+
+// The mark of a schema that may be dropped. Others may have names that are like ours.
+constexpr auto mark = "made by crema, and replaced by it";
+
+// Of names that each shard has for itself; empty where there is one.
+std::string of_shard(shard_position in) { return in.shards == 1 ? "" : "shard_" + std::to_string(in.shard) + "_"; }
+
+// bytea, as PostgreSQL writes and reads it.
+std::string bytea_text(std::string_view bytes) { return "\\x" + to_hex(bytes); }
+
+std::string bytea_bytes(const std::string& hex) {
+  std::string out;
+  for (std::size_t at = 2; at + 1 < hex.size(); at += 2) out += static_cast<char>(std::stoi(hex.substr(at, 2), nullptr, 16));
+  return out;
+}
+
+class postgresql_copy final : public view_copy {
+ public:
+  postgresql_copy(const system_declaration& system, copy_settings settings, shard_position in)
+      : system_(system), settings_(std::move(settings)), in_(in) {}
+
+  std::string open(std::string_view history, const std::stop_token& stop) override {
+    tables_.clear();
+    events_.clear();
+    in_transaction_ = false;
+    server_.open(settings_.url, settings_.password, stop);
+    if (const auto encoding = server_.query("SHOW server_encoding").front().front(); encoding != "UTF8")
+      throw copy_failed("the database is encoded in " + *encoding + ": create one with ENCODING 'UTF8'");
+    // The lock ends with the connection, and that soon after its node was lost.
+    server_.query(
+        "SET client_min_messages = warning; SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3");
+    if (server_.query("SELECT pg_try_advisory_lock(hashtext('crema'), hashtext($1))", {system_.name + of_shard(in_)}).front().front() !=
+        "t")
+      throw copy_failed("another node copies to this database");
+    server_.query("BEGIN");
+    find_or_make_schema(std::string(history));
+    server_.query("COMMIT");
+
+    const auto stored = server_.query("SELECT checkpoint, numbers, published FROM " + copies_ + " WHERE schema = $1", {schema_}).front();
+    const auto numbers = json_or_throw(stored[1].value_or("{}"));
+    is_published_ = stored[2] == "t";
+    for (const auto& v : system_.views)
+      tables_.push_back(std::make_unique<view_table>(server_, v, sql_name(schema_), in_, numbers.value(v.name, std::uint64_t{0}),
+                                                     settings_.remembered_max));
+    return bytea_bytes(stored[0].value_or(""));
+  }
+
+  void close() noexcept override { server_.close(); }
+  void give_up() override { server_.query("UPDATE " + copies_ + " SET history = '' WHERE schema = $1", {schema_}); }
+
+  row_store& rows_of(const view_declaration& view) override {
+    begin();  // a table may have to write before the commit
+    return *tables_.at(view.index);
+  }
+
+  void add(const stored_event& e) override {
+    events_ += std::to_string(e.offset * in_.shards + in_.shard) + '\t' + system_.contexts[e.context].name + '\t' + std::to_string(e.id) +
+               '\t' + std::string(e.event.type().name) + '\t' + to_iso_text(e.at) + '\t' + trace_id_text(e.trace) + '\t';
+    std::string data = "{";
+    append_json_fields(data, e.event.type(), e.event.data());
+    append_copy_text(events_, data + "}");
+    events_ += '\n';
+  }
+
+  void commit(const progress& p) override {
+    begin();
+    auto numbers = nlohmann::json::object();
+    for (const auto& v : system_.views) {
+      auto& table = *tables_[v.index];
+      table.write();
+      if (table.last_number() > 0) numbers[v.name] = table.last_number();
+    }
+    server_.copy(sql_name(schema_) + ".events", events_);
+    events_.clear();
+    const auto up_to = p.up_to.ms == 0 ? std::nullopt : connection::value(to_iso_text(p.up_to));
+    server_.query("UPDATE " + copies_ + " SET position = $2, up_to = coalesce($3::timestamptz, up_to), checkpoint = $4::bytea," +
+                      " numbers = $5::jsonb WHERE schema = $1",
+                  {schema_, std::to_string(p.position * in_.shards + in_.shard), up_to, bytea_text(p.checkpoint), dump_json(numbers)});
+    if (p.caught_up && !is_published_) publish();
+    server_.query("COMMIT");
+    in_transaction_ = false;
+    is_published_ = is_published_ || p.caught_up;
+  }
+
+ private:
+  std::string definition(const std::string& schema) const {
+    std::string sql;
+    for (const auto& v : system_.views) sql += table_definition(v, schema);
+    sql += "CREATE TABLE " + schema + ".events " + events_columns + ";\n";
+    return sql + "CREATE INDEX ON " + schema + ".events (context, id);\n";
+  }
+
+  void find_or_make_schema(const std::string& history) {
+    // One shard after the other: of two that say IF NOT EXISTS at the same time, one fails.
+    server_.query("SELECT pg_advisory_xact_lock(hashtext('crema'), hashtext($1))", {system_.name + " is made"});
+    server_.query("CREATE SCHEMA IF NOT EXISTS " + sql_name(system_.name));
+    server_.query(
+        "CREATE TABLE IF NOT EXISTS " + copies_ +
+        " (schema text PRIMARY KEY, published boolean NOT NULL, position bigint NOT NULL, up_to timestamptz, history text NOT NULL,"
+        " made_by text NOT NULL, checkpoint bytea, numbers jsonb)");
+    server_.query("ALTER TABLE " + copies_ + " ADD COLUMN IF NOT EXISTS shard integer NOT NULL DEFAULT 0," +
+                  " ADD COLUMN IF NOT EXISTS shards integer NOT NULL DEFAULT 1");
+    auto made_by = definition("");
+    for (const auto& v : system_.views) {
+      made_by += definition_of(v) + '\n';
+      for_each_field(v.resource.row->fields, [&](const field_spec& f) {  // a copy has the present names, not the stored ones
+        made_by.append(f.name);
+        for (const auto text : f.literals) made_by.append(" ").append(text);
+      });
+    }
+    const auto found = server_.query(
+        "SELECT schema FROM " + copies_ + " WHERE history = $1 AND made_by = $2 ORDER BY published DESC LIMIT 1", {history, made_by});
+    if (!found.empty()) {
+      schema_ = *found.front().front();
+      return;
+    }
+    const auto prefix = system_.name + "_copy_" + of_shard(in_);
+    int number = 1;
+    while (!server_.query("SELECT 1 FROM pg_namespace WHERE nspname = $1", {prefix + std::to_string(number)}).empty()) ++number;
+    schema_ = prefix + std::to_string(number);
+    server_.query("CREATE SCHEMA " + sql_name(schema_) + "; COMMENT ON SCHEMA " + sql_name(schema_) + " IS '" + mark + "'");
+    server_.query(definition(sql_name(schema_)));
+    server_.query(
+        "INSERT INTO " + copies_ + " (schema, published, position, history, made_by, shard, shards) VALUES ($1, false, 0, $2, $3, $4, $5)",
+        {schema_, history, made_by, std::to_string(in_.shard), std::to_string(in_.shards)});
+  }
+
+  void begin() {
+    if (!in_transaction_) server_.query("BEGIN");
+    in_transaction_ = true;
+  }
+
+  // Those of several shards are shown once each has caught up.
+  void publish() {
+    const auto shard = std::to_string(in_.shard), shards = std::to_string(in_.shards);
+    server_.query("SELECT pg_advisory_xact_lock(hashtext('crema'), hashtext($1))", {system_.name + " is published"});
+    server_.query("UPDATE " + copies_ + " SET published = true WHERE schema = $1", {schema_});
+    server_.query("DELETE FROM " + copies_ + " WHERE shard = $1 AND shards = $2 AND schema <> $3", {shard, shards, schema_});
+    std::vector<std::string> schemas;
+    for (const auto& row : server_.query("SELECT schema FROM " + copies_ + " WHERE published AND shards = $1 ORDER BY shard", {shards}))
+      schemas.push_back(*row.front());
+    if (schemas.size() < in_.shards) return;
+    publish("events", schemas);
+    for (const auto& v : system_.views) publish(v.resource.collection, schemas);
+    server_.query("DELETE FROM " + copies_ + " WHERE shards <> $1", {shards});
+    const auto replaced = server_.query(
+        "SELECT nspname FROM pg_namespace WHERE starts_with(nspname, $1) AND obj_description(oid, 'pg_namespace') = $2 AND nspname NOT IN"
+        " (SELECT schema FROM " +
+            copies_ + ")",
+        {system_.name + "_copy_", mark});
+    for (const auto& other : replaced) server_.query("DROP SCHEMA " + sql_name(*other.front()) + " CASCADE");
+  }
+
+  // A new version only appends columns, which preserves dependent objects and grants. Other column changes, as before a release, recreate
+  // the SQL view unless a user's object depends on it.
+  void publish(const std::string& name, const std::vector<std::string>& schemas) {
+    const auto view = sql_name(system_.name) + "." + sql_name(name);
+    auto definition = " VIEW " + view + " AS ";
+    for (const auto& schema : schemas)
+      definition += (schema == schemas.front() ? "SELECT * FROM " : " UNION ALL SELECT * FROM ") + sql_name(schema) + "." + sql_name(name);
+    server_.query("SAVEPOINT before");
+    try {
+      server_.query("CREATE OR REPLACE" + definition);
+    } catch (const copy_failed&) { server_.query("ROLLBACK TO before; DROP VIEW IF EXISTS " + view + "; CREATE" + definition); }
+  }
+
+  const system_declaration& system_;
+  const copy_settings settings_;
+  const shard_position in_;
+  const std::string copies_ = sql_name(system_.name) + ".copies";  // the table that lists them
+  connection server_;
+
+  // Of the present connection.
+  std::string schema_;         // the tables' own
+  bool is_published_ = false;  // the views show them
+  bool in_transaction_ = false;
+  std::vector<std::unique_ptr<view_table>> tables_;  // by the view's index
+  std::string events_;                               // lines to copy
+};
+
+}  // namespace
+
+std::shared_ptr<view_copy> make_postgresql_copy(const system_declaration& system, const copy_settings& settings, shard_position in) {
+  return settings.url.empty() ? nullptr : std::make_shared<postgresql_copy>(system, settings, in);
+}
+
+}  // namespace crema::postgresql

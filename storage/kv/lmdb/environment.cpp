@@ -1,0 +1,432 @@
+#include "storage/kv/lmdb/environment.hpp"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <memory>
+#include <stdexcept>
+#include <string>
+
+#include "base/process/c_deleter.hpp"
+#include "base/text/program_name.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// The first commit writes about 100 KiB. A larger file in a directory marked as unfinished came from elsewhere.
+constexpr std::uint64_t being_made_bytes_max = 4ULL << 20U;
+
+std::string what_to_do() {
+  return with_program_name("; restore a backup into a new directory ('crema restore'), or give another one with --data");
+}
+
+[[noreturn]] void refuse_nothing(const fs::path& directory) {
+  throw_format_error("there is no crema data in " + directory.string() + "; give the right directory, or restore a backup");
+}
+
+std::optional<std::uint64_t> size_of(const fs::path& file) {
+  std::error_code error;
+  const auto bytes = fs::file_size(file, error);
+  if (error == std::errc::no_such_file_or_directory) return std::nullopt;
+  if (error)
+    throw storage_error(storage_errc::io,
+                        "Cannot access " + file.string() + ": " + error.message() + "; check the disk and the read permissions.");
+  return bytes;
+}
+
+void remove_what_was_begun(const fs::path& directory, std::uint64_t bytes) {
+  const auto file = directory / data_file_name;
+  if (bytes > being_made_bytes_max)
+    throw storage_error(storage_errc::corrupt, "The directory " + directory.string() + " is marked as being initialized, but " +
+                                                   file.string() + " has " + std::to_string(bytes >> 20U) + " MiB" + what_to_do() + ".");
+  remove_file(file);
+  remove_file(directory / "lock.mdb");
+}
+
+[[noreturn]] void refuse_missing(const fs::path& directory, bool something_was) {
+  const auto name = (directory / data_file_name).string();
+  if (fs::exists(directory / unfinished_copy_name))
+    throw storage_error(storage_errc::corrupt,
+                        "The backup in " + directory.string() + " was not finished; make another one, or use an older one.");
+  if (!something_was) refuse_nothing(directory);
+  throw storage_error(storage_errc::corrupt, "The file " + name + " is missing from an initialized directory" + what_to_do() + ".");
+}
+
+// Whether the data file must be created. The caller holds the directory lock.
+//
+// LMDB initializes a missing or empty file, so a lost or truncated store would open as an empty one. Therefore a file is created only in a
+// new directory, which is marked first (storage/kv/directory/data_directory.hpp). Remains of an unfinished creation are removed.
+bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
+  const auto file = directory / data_file_name;
+  const auto contents = read_contents(directory);
+  if (contents && contents->several)
+    throw_format_error(
+        "the data directory " + directory.string() +
+        " holds several systems, each in a directory of its own; give one system's directory with --data, or serve them with --all");
+  const auto bytes = size_of(file);
+  if (contents && contents->state == directory_state::being_restored && !options.to_restore)
+    throw_format_error("the data in " + directory.string() +
+                       with_program_name(" is from a restore that was not finished; run 'crema restore' again"));
+  if (contents && contents->state != directory_state::whole) {
+    if (options.read_only)
+      throw_format_error("the data in " + directory.string() + " was not fully initialized and is empty; give the right directory");
+    remove_what_was_begun(directory, bytes.value_or(0));
+    return true;
+  }
+  if (!bytes) {
+    const bool something_was = contents || fs::exists(directory / "lock.mdb");
+    if (options.read_only || options.must_exist || something_was || fs::exists(directory / unfinished_copy_name))
+      refuse_missing(directory, something_was);
+    return true;
+  }
+  if (*bytes == 0)
+    throw storage_error(storage_errc::corrupt, "The file " + file.string() + " is empty: its contents are lost" + what_to_do() + ".");
+  return false;
+}
+
+// A reader needs an existing directory; a writer creates it.
+const fs::path& prepared(const fs::path& directory, const lmdb_options& options) {
+  if (!options.read_only && !options.must_exist)
+    make_private_directories(directory);
+  else if (!fs::is_directory(directory))
+    refuse_nothing(directory);
+  return directory;
+}
+
+// How many pages with this number or a higher one are in LMDB's list of pages that nothing uses.
+std::uint64_t free_pages_from(MDB_txn* reader, std::uint64_t first) {
+  constexpr MDB_dbi free_table = 0;  // LMDB's own, as its tools open it
+  MDB_cursor* opened = nullptr;
+  check(mdb_cursor_open(reader, free_table, &opened), "read the free pages");
+  const std::unique_ptr<MDB_cursor, process::c_deleter<mdb_cursor_close>> at(opened);
+  MDB_val key{}, list{};  // a list is a count and so many page numbers, in the machine's own words
+  const auto word = [&](std::size_t i) {
+    std::size_t w = 0;
+    std::memcpy(&w, static_cast<const char*>(list.mv_data) + i * sizeof(w), sizeof(w));
+    return w;
+  };
+  std::uint64_t n = 0;
+  int rc = 0;
+  while ((rc = mdb_cursor_get(at.get(), &key, &list, MDB_NEXT)) == 0)
+    for (std::size_t i = 1; i < list.mv_size / sizeof(std::size_t) && i <= word(0); ++i) n += word(i) >= first ? 1 : 0;
+  if (rc != MDB_NOTFOUND) check(rc, "read the free pages");
+  return n;
+}
+
+// LMDB asserts on damaged pages and would abort the process. Thrown through its C frames instead, which the unwind tables of the
+// platforms we build for allow; without them it ends the process.
+void assertion_failed(MDB_env*, const char* text) {
+  throw storage_error(storage_errc::corrupt,
+                      std::string("The data file is damaged (") + text + "); restore a backup, or fetch the data from a replica.");
+}
+
+}  // namespace
+
+environment::environment(const fs::path& directory, const lmdb_options& options)
+    : directory_(prepared(directory, options)),
+      options_(options),
+      lock_(directory_, options.read_only ? directory_use::read : directory_use::write) {
+  const bool is_new = needs_new_file(directory_, options);
+  directory_file_.reset(open_private(directory_, O_RDONLY | O_DIRECTORY));
+  if (directory_file_.get() < 0) check(errno, "open the data directory");
+  if (is_new)
+    write_contents(directory_, {false, options.to_restore ? directory_state::being_restored : directory_state::being_created, {}});
+  open_env();
+  if (is_new)
+    make_tables();
+  else
+    open_existing();
+  if (!options_.read_only) sync_path(directory_);
+}
+
+environment::~environment() {
+  for (auto* reader : idle_) mdb_txn_abort(reader);
+  mark_closed();
+}
+
+void environment::open_env() {
+  env_ = create_env("set up LMDB");
+  check(mdb_env_set_assert(env_.get(), assertion_failed), "set up LMDB");
+  check(mdb_env_set_mapsize(env_.get(), whole_pages(options_.map_bytes_max)), "set the store's maximum size");
+  check(mdb_env_set_maxreaders(env_.get(), options_.readers_max), "set the number of readers");
+  check(mdb_env_set_maxdbs(env_.get(), table_count), "set the number of tables");
+  // A reader needs no lock file: the directory's lock keeps writers out.
+  const unsigned flags = MDB_NOTLS | (options_.read_only ? MDB_RDONLY | MDB_NOLOCK : 0U);
+  check(mdb_env_open(env_.get(), directory_.c_str(), flags, private_file_mode), "open the store");
+  MDB_envinfo info{};
+  MDB_stat stat{};
+  check(mdb_env_stat(env_.get(), &stat), "read the store's size");
+  check(mdb_env_get_fd(env_.get(), &file_), "read the store's size");
+  page_bytes_ = stat.ms_psize;
+  if (!options_.read_only) grow_map();
+  check(mdb_env_info(env_.get(), &info), "read the store's size");
+  const preallocation::limits to_write{options_.preallocate_bytes, options_.reserve_bytes, info.me_mapsize};
+  ahead_.emplace(file_, options_.read_only ? preallocation::limits{} : to_write);
+  if (length_of(file_) < used_bytes()) zeros_.emplace(file_, used_bytes());
+  int dead = 0;
+  check(mdb_reader_check(env_.get(), &dead), "clear stale readers");
+}
+
+// The limit applies to new work. Work in progress has a reserve beyond the used size, even if the limit is reached or was lowered. So a
+// store that stopped at its limit can open and finish that work.
+void environment::grow_map() {
+  map_reserve_bytes_ = std::min(options_.map_reserve_bytes, options_.map_bytes_max / 4);
+  near_limit_ = used_bytes() + map_reserve_bytes_ > options_.map_bytes_max;
+  if (near_limit_) check(mdb_env_set_mapsize(env_.get(), whole_pages(used_bytes() + map_reserve_bytes_)), "set the store's maximum size");
+}
+
+shortage environment::current_shortage() const noexcept {
+  if (near_limit_.load(std::memory_order_relaxed)) return shortage::limit;
+  return ahead_->has_capacity() ? shortage::none : shortage::disk;
+}
+
+void environment::reclaim_space() noexcept {
+  const auto used = used_bytes();
+  near_limit_.store(used + map_reserve_bytes_ > options_.map_bytes_max, std::memory_order_relaxed);
+  ahead_->look(used);
+}
+
+void environment::make_tables() {
+  auto txn = begin_txn(env_.get(), 0, "create the tables");
+  check(mdb_dbi_open(txn.get(), nullptr, 0, &list_of_tables_), "create the tables");
+  for (std::size_t i = 0; i < table_count; ++i)
+    check(mdb_dbi_open(txn.get(), std::string(name_of(static_cast<table>(i))).c_str(), MDB_CREATE, &tables_[i]), "create the tables");
+  check(mdb_txn_commit(txn.release()), "create the tables");
+}
+
+void environment::open_existing() {
+  noted_whole_ = read_contents(directory_).has_value();
+  auto reader = begin_txn(env_.get(), MDB_RDONLY, "open the tables");
+  open_tables(reader.get());
+  check_open_marker(reader.get());
+  check(mdb_txn_commit(reader.release()), "open the tables");
+  if (zeros_ && !options_.read_only && !in_doubt_) zeros_->materialize();
+}
+
+std::optional<std::string_view> environment::note_of(MDB_txn* reader, std::string_view name) const {
+  MDB_val key = to_val(name), value{};
+  if (mdb_get(reader, list_of_tables_, &key, &value) != 0) return std::nullopt;
+  return to_view(value);
+}
+
+// One commit creates all tables, and a complete store has had a second commit. So a missing table, or all tables empty, means that this is
+// the wrong file.
+void environment::open_tables(MDB_txn* reader) {
+  std::size_t entries = 0;
+  check(mdb_dbi_open(reader, nullptr, 0, &list_of_tables_), "open the tables");
+  for (std::size_t i = 0; i < table_count; ++i) {
+    const std::string name(name_of(static_cast<table>(i)));
+    MDB_stat stat{};
+    const int rc = mdb_dbi_open(reader, name.c_str(), 0, &tables_[i]);
+    if (rc != 0) reject_torn("its table '" + name + "' is missing");
+    check(mdb_stat(reader, tables_[i], &stat), "open the tables");
+    entries += stat.ms_entries;
+  }
+  if (entries == 0) reject_torn("all its tables are empty");
+}
+
+void environment::check_open_marker(MDB_txn* reader) {
+  if (options_.read_only) return;  // damage shows when it is read
+  const auto mark = read_mark(reader);
+  const bool cut = is_truncated(reader);
+  if (cut && mark && !mark->open) reject_torn("it is shorter than its contents require");
+  in_doubt_ = cut || !mark || (mark->open && !mark->file.may_be(identity_of(file_)));
+}
+
+// A sound file may end before its last page: pages taken and given back by one transaction are never written, but they are noted as free.
+bool environment::is_truncated(MDB_txn* reader) const {
+  if (length_of(file_) >= used_bytes()) return false;
+  const auto first = length_of(file_) / page_bytes_, missing = used_bytes() / page_bytes_ - first;
+  try {
+    return free_pages_from(reader, first) != missing;
+  } catch (const storage_error&) { return true; }  // the list of free pages is among what is missing
+}
+
+void environment::reject_torn(const std::string& why) const {
+  throw storage_error(
+      storage_errc::corrupt,
+      "The file " + (directory_ / data_file_name).string() + " is incomplete (" + why +
+          with_program_name(
+              "): it was copied while a node wrote it, or truncated; restore a backup that 'crema backup' made into a new directory."));
+}
+
+std::string environment::integrity_warning() const {
+  if (!in_doubt_) return {};
+  return "The file " + (directory_ / data_file_name).string() +
+         " was not closed properly: it was copied while a node had it open, or truncated";
+}
+
+void environment::accept() {
+  if (!in_doubt_) return;
+  if (zeros_) zeros_->materialize();
+  in_doubt_ = false;
+}
+
+MDB_txn* environment::acquire_reader() {
+  MDB_txn* reader = nullptr;
+  {
+    const std::lock_guard guard(mutex_);
+    if (!idle_.empty()) {
+      reader = idle_.back();
+      idle_.pop_back();
+    }
+  }
+  if (reader == nullptr) {
+    check(mdb_txn_begin(env_.get(), nullptr, MDB_RDONLY, &reader), "take a snapshot");
+    const std::lock_guard guard(mutex_);
+    idle_.reserve(++readers_made_);
+  } else if (const int rc = mdb_txn_renew(reader); rc != 0) {
+    mdb_txn_abort(reader);
+    check(rc, "take a snapshot");
+  }
+  return reader;
+}
+
+void environment::release_reader(MDB_txn* reader) noexcept {
+  mdb_txn_reset(reader);  // keeps its slot in the reader table, releases the state it saw
+  const std::lock_guard guard(mutex_);
+  idle_.push_back(reader);  // cannot allocate: there is room for every reader made
+}
+
+MDB_txn* environment::begin_write() {
+  if (writing_.load() == std::this_thread::get_id()) throw std::logic_error("this thread has a write transaction open already");
+  if (options_.read_only) throw storage_error(storage_errc::unsupported, "The store is open read-only; open it for writing.");
+  if (in_doubt_)
+    throw storage_error(
+        storage_errc::corrupt,
+        integrity_warning() +
+            with_program_name(
+                "; 'crema serve' verifies all data before it serves, and 'crema restore' creates a new directory from its journal."));
+  if (broken_)
+    throw storage_error(
+        storage_errc::io,
+        with_program_name("An earlier write to the store failed, so the state on disk is unknown; restart crema: it recovers from disk."));
+  auto* const writer = begin_txn(env_.get(), 0, "begin to write").release();
+  writing_ = std::this_thread::get_id();
+  return writer;
+}
+
+void environment::commit(MDB_txn* writer, bool changed) {
+  try {
+    if (changed) require_disk_space();
+    if (changed && !marked_open_) write_mark(writer, {true, identity_of(file_)});
+  } catch (...) {
+    abort(writer);
+    throw;
+  }
+  // Cleared first: another thread may begin as soon as the commit has released LMDB's writer mutex.
+  writing_ = std::thread::id{};
+  int rc = 0;
+  try {
+    const paced_sync evenly(file_, used_bytes());
+    rc = mdb_txn_commit(writer);
+    if (rc != 0 && has_ended()) rc = MDB_PANIC;
+  } catch (...) {  // corruption was found; the transaction's state is undefined
+    broken_ = true;
+    throw;
+  }
+  // After a failed sync the kernel may call the lost pages clean: a second try would "succeed" without them.
+  if (rc != 0 && errc_of(rc) == storage_errc::io) broken_ = true;
+  check(rc, "commit");
+  if (!changed) return;
+  marked_open_ = true;
+  if (!noted_whole_) mark_verified();
+  reclaim_space();
+}
+
+// After any failure to write its meta page, LMDB refuses all reads and writes.
+bool environment::has_ended() const noexcept {
+  MDB_txn* reader = nullptr;
+  const int rc = mdb_txn_begin(env_.get(), nullptr, MDB_RDONLY, &reader);
+  if (rc == 0) mdb_txn_abort(reader);
+  return rc == MDB_PANIC;
+}
+
+// After the first commit the store may hold acknowledged data, so it must never be recreated.
+void environment::mark_verified() try {
+  const std::lock_guard guard(marker_mutex_);
+  if (noted_whole_) return;
+  write_contents(directory_, {false, directory_state::whole, {}});
+  noted_whole_ = true;
+} catch (const storage_error&) {
+  broken_ = true;
+  throw;
+}
+
+// A failure leaves the file marked as open. The only effect is that a copy of it is verified before use.
+void environment::mark_closed() noexcept {
+  if (!marked_open_ || broken_) return;
+  MDB_txn* writer = nullptr;
+  if (mdb_txn_begin(env_.get(), nullptr, 0, &writer) != 0) return;
+  try {
+    write_mark(writer, {false, identity_of(file_)});
+  } catch (const storage_error&) {
+    mdb_txn_abort(writer);
+    return;
+  }
+  (void)mdb_txn_commit(writer);
+}
+
+void environment::abort(MDB_txn* writer) noexcept {
+  writing_ = std::thread::id{};
+  mdb_txn_abort(writer);
+}
+
+// Where the used part of the file ends. A page that became free inside it counts as used: it has its block.
+std::uint64_t environment::used_bytes() const noexcept {
+  MDB_envinfo info{};
+  mdb_env_info(env_.get(), &info);
+  return (info.me_last_pgno + 1) * page_bytes_;
+}
+
+// A commit may use preallocated blocks regardless of free space; any excess comes from the reserve. The free space query takes about half a
+// microsecond, against hundreds for the commit.
+void environment::require_disk_space() const {
+  if (options_.reserve_bytes == 0 || ahead_->bytes_ahead(used_bytes()) > 0) return;
+  if (const auto available = disk_bytes_free(directory_file_.get()); available < options_.reserve_bytes)
+    throw storage_error(storage_errc::full, "Only " + std::to_string(available >> 20U) + " MiB are free on the disk of " +
+                                                directory_.string() + ", less than the reserve of " +
+                                                std::to_string(options_.reserve_bytes >> 20U) + " MiB; free disk space.");
+}
+
+void environment::copy_to(const fs::path& directory, const std::stop_token& stop) {
+  make_empty_directory(directory);
+  copy_data_file(env_.get(), directory, {usage().bytes_used, options_.reserve_bytes + options_.preallocate_bytes, stop});
+}
+
+store_usage environment::usage() {
+  MDB_envinfo info{};
+  MDB_stat stat{};
+  check(mdb_env_info(env_.get(), &info), "read the store's size");
+  auto* reader = acquire_reader();
+  std::uint64_t pages = 2;  // the two meta pages
+  int rc = 0;
+  for (std::size_t i = 0; i < table_count && rc == 0; ++i) {
+    rc = mdb_stat(reader, tables_[i], &stat);
+    pages += stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
+  }
+  release_reader(reader);
+  check(rc, "read the store's size");
+  const auto file_bytes = (info.me_last_pgno + 1) * stat.ms_psize;
+  const auto available = disk_bytes_free(directory_file_.get());
+  const auto room = ahead_->bytes_ahead(file_bytes) + (available > options_.reserve_bytes ? available - options_.reserve_bytes : 0);
+  const auto growable = file_bytes + room;
+  return {pages * stat.ms_psize, std::min(options_.map_bytes_max, growable),
+          growable < options_.map_bytes_max ? shortage::disk : shortage::limit, 0};
+}
+
+void environment::trim() noexcept try {
+  const auto map = mapping_of(file_);
+  // The map is file-backed and read-only: a dropped page is read again when it is touched, also by a reader at work now.
+  if (!map.empty()) madvise(map.data(), std::min<std::uint64_t>(map.size(), used_bytes()), MADV_DONTNEED);
+} catch (const std::exception&) {  // no memory for a line: then there is nothing to give back either
+}
+
+}  // namespace crema::storage

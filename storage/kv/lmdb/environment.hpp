@@ -1,0 +1,102 @@
+// One open LMDB environment: its tables, its pool of read transactions, its guards. Private to storage/kv/lmdb.
+//
+// Threads: readers from any thread; one writer at a time, which LMDB's own mutex enforces.
+#pragma once
+
+#include <lmdb.h>
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <filesystem>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/lmdb/data_file.hpp"
+#include "storage/kv/lmdb/lmdb_store.hpp"
+
+namespace crema::storage {
+
+class environment {
+ public:
+  environment(const std::filesystem::path& directory, const lmdb_options& options);
+  ~environment();
+
+  MDB_dbi dbi(table t) const noexcept { return tables_[static_cast<std::size_t>(t)]; }
+
+  /// A read transaction at the present committed state: an idle one renewed, or a new one.
+  MDB_txn* acquire_reader();
+  void release_reader(MDB_txn* reader) noexcept;
+
+  /// The entry for this name in LMDB's main database, as `reader` sees it. For a table, it locates the table's pages.
+  std::optional<std::string_view> note_of(MDB_txn* reader, std::string_view name) const;
+  entry_namer name_entry() const noexcept { return options_.name_entry; }
+  int file() const noexcept { return file_; }
+  std::size_t page_bytes() const noexcept { return page_bytes_; }
+
+  /// Throws std::logic_error if this thread already has a write transaction, since LMDB would deadlock. Throws storage_error if the data
+  /// are in doubt or opened read-only.
+  MDB_txn* begin_write();
+  /// Ends it either way. Throws storage_error.
+  void commit(MDB_txn* writer, bool changed);
+  void abort(MDB_txn* writer) noexcept;
+
+  void copy_to(const std::filesystem::path& directory, const std::stop_token& stop);
+  store_usage usage();
+  shortage current_shortage() const noexcept;
+  void reclaim_space() noexcept;
+  void trim() noexcept;
+
+  std::string integrity_warning() const;
+  void accept();
+
+ private:
+  void open_env();
+  void grow_map();
+  void make_tables();
+  void open_existing();
+  void open_tables(MDB_txn* reader);
+  void check_open_marker(MDB_txn* reader);
+  [[noreturn]] void reject_torn(const std::string& why) const;
+  bool is_truncated(MDB_txn* reader) const;
+  std::uint64_t used_bytes() const noexcept;
+  void require_disk_space() const;
+  bool has_ended() const noexcept;
+  void mark_closed() noexcept;
+  void mark_verified();
+
+  std::filesystem::path directory_;
+  lmdb_options options_;
+  directory_lock lock_;
+  file_descriptor directory_file_;
+  owned_env env_;
+  mdb_filehandle_t file_ = -1;
+  std::optional<zero_padding> zeros_;
+  std::uint64_t page_bytes_ = 0;
+  std::uint64_t map_reserve_bytes_ = 0;
+  std::optional<preallocation> ahead_;  // after env_, as it needs the open file in its destructor
+  MDB_dbi list_of_tables_ = 0;
+  std::array<MDB_dbi, table_count> tables_{};
+
+  std::mutex mutex_;  // guards the two below
+  std::vector<MDB_txn*> idle_;
+  std::size_t readers_made_ = 0;
+
+  std::atomic<std::thread::id> writing_{};  // the thread that has a write transaction open
+  std::atomic<bool> broken_ = false;        // a write or a sync failed: what is on disk is not known until it is opened again
+  std::atomic<bool> near_limit_ = false;
+  std::atomic<bool> in_doubt_ = false;  // the data may be inconsistent: no writes before accept()
+  std::atomic<bool> marked_open_ = false;
+
+  std::mutex marker_mutex_;  // serializes marking the directory as complete
+  std::atomic<bool> noted_whole_ = false;
+};
+
+}  // namespace crema::storage

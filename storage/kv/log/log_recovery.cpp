@@ -1,0 +1,389 @@
+#include "storage/kv/log/log_recovery.hpp"
+
+#include <zstd.h>
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "base/text/program_name.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+#include "storage/store.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+struct stored_entry {
+  entry_head head;
+  std::string_view stored;  ///< its payload as it stands in the file
+};
+
+// Nothing where its payload cannot be decompressed. One that was compressed lies in `buffer`.
+std::optional<log_entry> unpack(const stored_entry& entry, std::string& buffer) {
+  constexpr unsigned long long payload_bytes_max = 1ULL << 31U;
+  const auto& [head, stored] = entry;
+  if (!head.compressed) return log_entry{head.shard, head.term, head.index, stored, head.kind};
+  const auto size = ZSTD_getFrameContentSize(stored.data(), stored.size());
+  if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN || size > payload_bytes_max) return std::nullopt;
+  buffer.resize(static_cast<std::size_t>(size));
+  if (ZSTD_decompress(buffer.data(), buffer.size(), stored.data(), stored.size()) != buffer.size()) return std::nullopt;
+  return log_entry{head.shard, head.term, head.index, buffer, head.kind};
+}
+
+// A segment's entries, read some megabytes at a time.
+class segment_bytes {
+ public:
+  explicit segment_bytes(const fs::path& path) : file(path, segment_file::use::read), size(file.size()) {}
+
+  /// Returns nullopt unless a complete entry starts at this offset. The payload is valid until the next call.
+  std::optional<stored_entry> whole_entry(const segment_head& in, std::uint64_t at) {
+    const auto head = decode_entry_head(bytes_at(at, entry_head_bytes), in, at);
+    if (!head || at + entry_head_bytes + head->stored_bytes > size) return std::nullopt;
+    const auto stored = bytes_at(at + entry_head_bytes, head->stored_bytes);
+    if (payload_check_of(stored) != head->payload_check) return std::nullopt;
+    return stored_entry{*head, stored};
+  }
+
+  const segment_file file;
+  const std::uint64_t size;
+
+ private:
+  // Fewer only where the file ends.
+  std::string_view bytes_at(std::uint64_t offset, std::uint64_t bytes) {
+    constexpr std::uint64_t window_bytes = 4ULL << 20U;
+    if (offset < from_ || offset + bytes > from_ + window_.size()) {
+      window_ = file.read(offset, std::min(std::max(bytes, window_bytes), size - std::min(offset, size)));
+      from_ = offset;
+    }
+    return std::string_view(window_).substr(static_cast<std::size_t>(offset - from_), static_cast<std::size_t>(bytes));
+  }
+
+  std::uint64_t from_ = 0;
+  std::string window_;
+};
+
+// As whole_entry, without reading more than that entry. A file that cannot be read tells nothing: reading all of it says why.
+std::optional<entry_head> first_entry_of(const found_segment& segment) try {
+  const segment_file file(segment.path, segment_file::use::read);
+  const auto bytes = file.read(0, segment_head_bytes + entry_head_bytes);
+  const auto in = decode_segment_head(bytes);
+  if (!in || in->number != segment.number) return std::nullopt;
+  const auto head = decode_entry_head(std::string_view(bytes).substr(segment_head_bytes), *in, segment_head_bytes);
+  if (!head || payload_check_of(file.read(bytes.size(), head->stored_bytes)) != head->payload_check) return std::nullopt;
+  return head;
+} catch (const storage_error&) { return std::nullopt; }
+
+// The first segment that is needed to read all entries after `upto`; 0 if unknown. Reads only the first entry of the newest segments: it
+// was written after all earlier entries were durable, and those have lower indexes.
+std::size_t first_behind(const std::vector<found_segment>& segments, last_indexes upto) {
+  for (auto n = segments.size(); n-- > 0 && !upto.empty();) {
+    const auto first = first_entry_of(segments[n]);
+    if (!first) continue;
+    const auto last = upto.find(first->shard);
+    if (last == upto.end() || first->index > last->second + 1) continue;
+    upto.erase(last);
+    if (upto.empty()) return n;
+  }
+  return 0;
+}
+
+// Thrown by open_log for corruption before the end of the log. Has its location.
+struct log_damaged : storage_error {
+  log_damaged(const log_position& place, const std::string& what) : storage_error(storage_errc::corrupt, what), at(place) {}
+  log_position at;
+};
+
+[[noreturn]] void damaged(const fs::path& path, const log_position& at, const std::string& why) {
+  throw log_damaged(at, "The log is damaged: segment " + path.string() + " at offset " + std::to_string(at.offset) + ", " + why +
+                            with_program_name(". 'crema verify --repair' says what could be kept; else restore a backup."));
+}
+
+// Reads a log without a writer, segment by segment, and distinguishes its end from corruption.
+class recovery {
+ public:
+  /// `passes_over`: skips corruption that lies entirely within `applied`.
+  recovery(const fs::path& directory, const last_indexes& applied, const log_visitor& visit, bool passes_over)
+      : found_(list_segments(directory)), applied_(applied), visit_(visit), passes_over_(passes_over) {
+    if (found_.empty())
+      throw storage_error(storage_errc::corrupt,
+                          "The log in " + directory.string() + " has no segment; restore a backup, or fetch the data from a replica.");
+    const auto kept = found_.begin() + static_cast<std::ptrdiff_t>(first_behind(found_, applied_));
+    kept_.assign(found_.begin(), kept);
+    found_.erase(found_.begin(), kept);
+  }
+
+  recovered_log run() {
+    for (const auto& found : found_) {
+      const auto expected = log_.segments.empty() ? found.number : log_.segments.back().number + 1;
+      if (found.number != expected)
+        damaged(found.path.parent_path() / segment_name(expected), {expected, 0}, "which is missing, although the next segment exists");
+      read_segment(found);
+    }
+    if (const auto& first = found_.front(); last_index_.empty() && first.number > 1)
+      damaged(first.path, {first.number, 0}, "which has no entry, while the required previous segment is missing");
+    std::vector<recovered_segment> kept;
+    std::error_code error;
+    for (const auto& k : kept_)
+      if (const auto bytes = fs::file_size(k.path, error); !error) kept.push_back({k.number, bytes, {}});
+    log_.segments.insert(log_.segments.begin(), kept.begin(), kept.end());
+    return std::move(log_);
+  }
+
+ private:
+  void read_segment(const found_segment& found) {
+    segment_bytes bytes(found.path);
+    const auto head = head_or_damage(bytes.file, found);
+    if (log_.segments.empty()) {
+      log_.id = head.log_id;
+      log_.end = {found.number, segment_head_bytes};
+    }
+    if (head.log_id != log_.id) damaged(found.path, {found.number, 0}, "which belongs to a different log than the segment before it");
+    log_.segments.push_back({found.number, segment_head_bytes, {}});
+    std::uint64_t at = segment_head_bytes;
+    while (take_entry(found, bytes, head, at)) {}
+    for (; at + entry_head_bytes <= bytes.size; at += entry_alignment) {
+      const auto stray = bytes.whole_entry(head, at);
+      if (!stray) continue;
+      if (!follows_applied(stray->head)) {
+        look_at_stray(stray->head);
+        continue;
+      }
+      log_.end = {found.number, at};
+      last_index_.erase(stray->head.shard);
+      while (take_entry(found, bytes, head, at)) {}
+      at -= entry_alignment;
+    }
+  }
+
+  // Whether the preceding entries were durable when this one was written, and are applied.
+  bool follows_applied(const entry_head& head) const {
+    const auto has = applied_.find(head.shard);
+    return passes_over_ && head.kind == entry_kind::changes && head.synced > log_.end && has != applied_.end() &&
+           head.index <= has->second + 1;
+  }
+
+  static segment_head head_or_damage(const segment_file& file, const found_segment& found) try {
+    return head_of(file, found.number);
+  } catch (const storage_error& e) {
+    if (e.code() != storage_errc::corrupt) throw;
+    damaged(found.path, {found.number, 0}, "whose header is damaged, or it is another file");
+  }
+
+  // The next entry of the log, where there is a whole one. The first of a segment was written once all before it were durable.
+  bool take_entry(const found_segment& found, segment_bytes& bytes, const segment_head& in, std::uint64_t& at) {
+    if (found.number != log_.end.segment && (log_.stale_after_end || at != segment_head_bytes)) return false;
+    const auto next = bytes.whole_entry(in, at);
+    if (!next) return false;
+    const auto& head = next->head;
+    if (found.number != log_.end.segment && head.synced != log_.end) return false;
+    check_index(found, at, head);
+    std::string unpacked;
+    const auto entry = unpack(*next, unpacked);
+    if (!entry) damaged(found.path, {found.number, at}, "where entry " + std::to_string(head.index) + " cannot be decompressed");
+    if (head.kind == entry_kind::note)
+      last_index_[head.shard] = head.index - 1;
+    else
+      log_.segments.back().last[head.shard] = last_index_[head.shard] = head.index;
+    remember(log_.notes, *entry);
+    visit_(*entry);
+    at += entry_bytes(head.stored_bytes);
+    log_.end = {found.number, at};
+    log_.known_durable = head.synced;
+    log_.segments.back().end = at;
+    return true;
+  }
+
+  void check_index(const found_segment& found, std::uint64_t at, const entry_head& head) const {
+    const auto there = last_index_.find(head.shard);
+    const bool is_first = there == last_index_.end();
+    if (const auto has = applied_.find(head.shard); is_first && has != applied_.end() && head.index > has->second + 1)
+      damaged(found.path, {found.number, at},
+              "where the log begins with entry " + std::to_string(head.index) + ", but the data has only those up to " +
+                  std::to_string(has->second));
+    if (is_first || head.kind == entry_kind::note) return;
+    const bool replaces = head.index <= there->second && log_.notes.contains(head.shard);
+    if (head.index != there->second + 1 && !replaces)
+      damaged(found.path, {found.number, at},
+              "where entry " + std::to_string(head.index) + " follows entry " + std::to_string(there->second));
+  }
+
+  // Checks an entry after the end of the log. It may have been in flight during a power failure. But if it shows that the log was durable
+  // beyond that end, the log is corrupt.
+  void look_at_stray(const entry_head& head) {
+    if (head.synced > log_.end)
+      damaged(path_of(log_.end.segment), log_.end,
+              "where an entry is missing that was durable before entry " + std::to_string(head.index) + " was written");
+    log_.stale_after_end = true;
+  }
+
+  const fs::path& path_of(std::uint64_t segment) const { return found_[static_cast<std::size_t>(segment - found_.front().number)].path; }
+
+  std::vector<found_segment> kept_, found_;
+  const last_indexes& applied_;
+  const log_visitor& visit_;
+  const bool passes_over_;
+  recovered_log log_;
+  last_indexes last_index_;
+};
+
+// Reads entries sequentially from a log that is being written.
+//
+// A segment may be recycled while it is read; pinning it would let a slow reader fill the disk. Each entry's checksum covers its position,
+// and a segment's first entry records where the previous segment ended. So overwritten data are detected and never returned.
+class entry_reader {
+ public:
+  /// From the beginning of the first of these segments up to `end`, where the log was durable.
+  entry_reader(std::vector<found_segment> segments, const log_position& end) : segments_(std::move(segments)), end_(end) {}
+
+  /// The payload is valid until the next call. Returns nullopt at the end. Throws storage_error (corrupt, io).
+  std::optional<log_entry> next() {
+    const auto found = find_next();
+    if (!found) return std::nullopt;
+    const auto entry = unpack(*found, unpacked_);
+    if (!entry) refuse();
+    at_.offset += entry_bytes(found->head.stored_bytes);
+    return entry;
+  }
+  /// The segment that next() reads, or that was at fault where it has thrown.
+  std::uint64_t segment() const noexcept { return at_.segment; }
+
+ private:
+  // Where a segment has no further entry, the first one of the next segment says whether it ended there.
+  std::optional<stored_entry> find_next() {
+    if (!bytes_ && !open_next()) return std::nullopt;
+    if (at_ >= end_) return std::nullopt;
+    if (const auto found = bytes_->whole_entry(head_, at_.offset)) return found;
+    const auto ended = at_;
+    if (ended.segment == end_.segment || !open_next()) refuse();
+    const auto first = bytes_->whole_entry(head_, at_.offset);
+    if (first && first->head.synced == ended) return first;
+    at_ = ended;
+    refuse();
+  }
+
+  bool open_next() {
+    if (opened_ == segments_.size()) return false;
+    const auto& next = segments_[opened_++];
+    at_ = {next.number, segment_head_bytes};
+    bytes_.emplace(next.path);
+    head_ = head_of(bytes_->file, next.number);
+    return true;
+  }
+
+  [[noreturn]] void refuse() const {
+    throw storage_error(
+        storage_errc::corrupt,
+        "The log is damaged: segment " + (segments_.front().path.parent_path() / segment_name(at_.segment)).string() + " at offset " +
+            std::to_string(at_.offset) +
+            with_program_name(
+                ", where a durable entry is missing; later entries cannot be read, so take a full copy (a new 'crema backup')."));
+  }
+
+  const std::vector<found_segment> segments_;
+  const log_position end_;
+  std::size_t opened_ = 0;  // so many of the segments
+  log_position at_;
+  segment_head head_;
+  std::optional<segment_bytes> bytes_;
+  std::string unpacked_;
+};
+
+// Entries from a place on that are whole, whatever lies between them.
+void visit_whole_entries(const fs::path& directory, const log_position& from, const log_visitor& visit) {
+  for (const auto& found : list_segments(directory)) {
+    if (found.number < from.segment) continue;
+    segment_bytes bytes(found.path);
+    const auto head = decode_segment_head(bytes.file.read(0, segment_head_bytes));
+    if (!head) continue;
+    auto at = found.number == from.segment ? std::max<std::uint64_t>(from.offset, segment_head_bytes) : segment_head_bytes;
+    while (at + entry_head_bytes <= bytes.size) {
+      const auto stored = bytes.whole_entry(*head, at);
+      std::string unpacked;
+      if (const auto entry = stored ? unpack(*stored, unpacked) : std::nullopt) visit(*entry);
+      at += stored ? entry_bytes(stored->head.stored_bytes) : entry_alignment;
+    }
+  }
+}
+
+void copy_segment(const fs::path& from, const fs::path& to) {
+  constexpr std::uint64_t step = 4ULL << 20U;
+  const segment_file source(from, segment_file::use::read);
+  segment_file copy(to, segment_file::use::make);
+  for (std::uint64_t at = 0, end = source.size(); at < end; at += step) {
+    const auto bytes = source.read(at, std::min(step, end - at));
+    copy.write(at, {bytes});
+  }
+  copy.sync();
+}
+
+}  // namespace
+
+recovered_log recover_log(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) {
+  return recovery(directory, applied, visit, /*passes_over=*/false).run();
+}
+
+void visit_after_applied(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) try {
+  (void)recovery(directory, applied, visit, /*passes_over=*/true).run();
+} catch (const log_damaged&) {}  // beyond what is applied
+
+std::optional<std::uint64_t> read_shard(std::vector<found_segment> segments, const log_position& end, std::uint16_t shard,
+                                        std::uint64_t from, const std::function<bool(std::uint64_t segment)>& is_there,
+                                        const log_visitor& visit) {
+  segments.erase(segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(first_behind(segments, {{shard, from - 1}})));
+  entry_reader in(std::move(segments), end);
+  for (auto last = from - 1;;) {
+    std::optional<log_entry> entry;
+    try {
+      entry = in.next();
+    } catch (const storage_error&) {
+      if (is_there(in.segment())) throw;
+      return std::nullopt;
+    }
+    if (!entry) return last;
+    if (entry->shard != shard || entry->index < from || entry->kind == entry_kind::note) continue;
+    if (entry->index > last + 1) return std::nullopt;
+    last = entry->index;
+    visit(*entry);
+  }
+}
+
+log_damage find_damage(const fs::path& directory, const last_indexes& applied, const log_visitor& kept, const log_visitor& lost) {
+  try {
+    (void)recover_log(directory, applied, kept);
+    return {};
+  } catch (const log_damaged& e) {
+    visit_whole_entries(directory, e.at, lost);
+    return {e.what(), e.at};
+  }
+}
+
+void quarantine_segments(const fs::path& directory, const log_damage& damage, const fs::path& aside) {
+  make_private_directories(aside);
+  if (!fs::is_empty(aside))
+    throw storage_error(storage_errc::unsupported,
+                        "The directory " + aside.string() + " holds files from an earlier repair; move it away, then repair again.");
+  for (const auto& s : list_segments(directory))
+    if (s.number >= damage.at.segment) copy_segment(s.path, aside / s.path.filename());
+  sync_path(aside);
+}
+
+// From the last segment to the first, so that a crash leaves no gap: the log is damaged at the same place, or ends there.
+void truncate_log(const fs::path& directory, const log_damage& damage) {
+  auto segments = list_segments(directory);
+  std::erase_if(segments, [&](const auto& s) { return s.number < damage.at.segment; });
+  for (auto s = segments.rbegin(); s != segments.rend(); ++s) {
+    if (s->number == damage.at.segment && damage.at.offset > segment_head_bytes) {
+      segment_file file(s->path, segment_file::use::write);
+      file.write_zeros(damage.at.offset, file.size());
+      file.sync();
+    } else {
+      remove_file(s->path);
+      sync_path(directory);
+    }
+  }
+}
+
+}  // namespace crema::storage

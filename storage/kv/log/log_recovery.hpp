@@ -1,0 +1,64 @@
+// Reads the log back: for recovery, which distinguishes the end from corruption; concurrently with the writer; and for a repair. Private to
+// storage/kv/log and storage/kv/logged.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "storage/kv/log/segment.hpp"
+#include "storage/kv/log/write_ahead_log.hpp"
+
+namespace crema::storage {
+
+struct recovered_segment {
+  std::uint64_t number = 0;
+  std::uint64_t end = segment_head_bytes;  ///< of its last entry; of its file, where it was not read
+  last_indexes last;                       ///< of the entries in it; empty where nobody needs them
+};
+
+struct recovered_log {
+  std::uint64_t id = 0;
+  std::vector<recovered_segment> segments;  ///< at least one
+  log_position end;                         ///< where the next entry goes; in the last segment that has one, or the first
+  log_position known_durable;               ///< later data may be only in the page cache
+  bool stale_after_end = false;             ///< entries were written behind the end that never were durable
+  latest_notes notes;
+};
+
+/// Reads the log for open_log, and throws the same errors.
+recovered_log recover_log(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
+
+/// Visits the same entries as recover_log, but does not throw on corruption: skips it if it is already applied, and otherwise stops.
+void visit_after_applied(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
+
+/// Reads a log that is being written. Visits the shard's entries, without notes, from index `from` to the durable position `end`. Returns
+/// the last index, or `from` - 1. Returns nullopt if there is a gap or a segment was recycled (`is_there` returns false). Throws
+/// storage_error (corrupt, io) and exceptions from `visit`.
+std::optional<std::uint64_t> read_shard(std::vector<found_segment> segments, const log_position& end, std::uint16_t shard,
+                                        std::uint64_t from, const std::function<bool(std::uint64_t segment)>& is_there,
+                                        const log_visitor& visit);
+
+// For `crema verify --repair`; no node may be running on the directory. A corrupt log is truncated at the corruption, because later entries
+// cannot be applied without the lost ones.
+
+struct log_damage {
+  std::string what;  ///< includes the location; empty: the log is intact
+  log_position at;   ///< the truncation point
+};
+
+/// Finds the corruption that open_log would hit after `applied`. Visits the entries that would be kept (`kept`), then the readable entries
+/// after the corruption (`lost`). Throws storage_error: io, format, corrupt (no segment exists).
+log_damage find_damage(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& kept,
+                       const log_visitor& lost);
+
+/// Copies the corrupt segment and all later ones into `aside`. Throws storage_error: unsupported (`aside` is not empty), full, io.
+void quarantine_segments(const std::filesystem::path& directory, const log_damage& damage, const std::filesystem::path& aside);
+
+/// A crash on the way leaves the log damaged, or cut. Throws storage_error (io).
+void truncate_log(const std::filesystem::path& directory, const log_damage& damage);
+
+}  // namespace crema::storage

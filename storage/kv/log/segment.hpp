@@ -1,0 +1,108 @@
+// One log file: its header, entry headers, name and file handle. Private to storage/kv/log. FROZEN: docs/formats/log.md.
+//
+// Each header's checksum covers its position. So stale data in a recycled file, or misplaced data, are never mistaken for an entry.
+#pragma once
+
+#include <fcntl.h>
+
+#include <array>
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/log/write_ahead_log.hpp"
+
+namespace crema::storage {
+
+/// Where a byte of the log is: segments count from 1, an offset is within the file.
+struct log_position {
+  std::uint64_t segment = 0;
+  std::uint64_t offset = 0;
+  friend auto operator<=>(const log_position&, const log_position&) = default;
+};
+
+struct segment_head {
+  std::uint64_t log_id = 0;  ///< random; the same in all segments of a log
+  std::uint64_t number = 0;
+};
+inline constexpr std::size_t segment_head_bytes = 40;
+
+std::array<char, segment_head_bytes> encode_segment_head(const segment_head& head) noexcept;
+/// Returns nullopt if the bytes are not a segment header. Throws storage_error (format) for an unknown version.
+std::optional<segment_head> decode_segment_head(std::string_view bytes);
+
+struct entry_head {
+  std::uint32_t stored_bytes = 0;  ///< of the payload as it stands in the file
+  std::uint16_t shard = 0;
+  bool compressed = false;
+  std::uint64_t term = 0;
+  std::uint64_t index = 0;          ///< of its shard, without gaps
+  log_position synced;              ///< the log was durable up to here when this was written
+  std::uint64_t payload_check = 0;  ///< of the stored payload
+  entry_kind kind = entry_kind::changes;
+};
+inline constexpr std::size_t entry_head_bytes = 56, entry_alignment = 8;
+
+std::array<char, entry_head_bytes> encode_entry_head(const entry_head& head, const segment_head& in, std::uint64_t offset) noexcept;
+/// Nothing where no entry begins at this offset.
+std::optional<entry_head> decode_entry_head(std::string_view bytes, const segment_head& in, std::uint64_t offset) noexcept;
+
+std::uint64_t payload_check_of(std::string_view stored) noexcept;
+
+/// The size of an entry in the file, including padding.
+constexpr std::uint64_t entry_bytes(std::uint64_t stored_bytes) noexcept {
+  return (entry_head_bytes + stored_bytes + entry_alignment - 1) / entry_alignment * entry_alignment;
+}
+
+/// Each segment repeats the latest note of every shard that has one, with the index of the entry that comes next.
+struct latest_note {
+  std::string payload;
+  std::uint64_t next_index = 0;
+};
+using latest_notes = std::map<std::uint16_t, latest_note>;
+void remember(latest_notes& notes, const log_entry& entry);
+
+/// An open segment. The owner synchronizes access.
+class segment_file {
+ public:
+  enum class use { read = O_RDONLY, write = O_RDWR, make = O_RDWR | O_CREAT | O_TRUNC };  ///< as flags of open(2)
+  /// Throws storage_error (full, io).
+  segment_file(std::filesystem::path path, use how);
+
+  const std::filesystem::path& path() const noexcept { return path_; }
+  std::uint64_t size() const;
+
+  /// Reads at most `bytes_max` bytes at offset `from`.
+  std::string read(std::uint64_t from, std::uint64_t bytes_max) const;
+  /// Writes all pieces consecutively.
+  void write(std::uint64_t from, std::vector<std::string_view> pieces);
+  void write_zeros(std::uint64_t from, std::uint64_t to);
+  /// fdatasync: the bytes and the length of the file.
+  void sync();
+
+ private:
+  [[noreturn]] void refuse(const char* doing, int why) const;
+
+  std::filesystem::path path_;
+  file_descriptor file_;
+};
+
+/// "000000000000002a.log". Numbers count from 1.
+std::string segment_name(std::uint64_t number);
+
+struct found_segment {
+  std::uint64_t number = 0;
+  std::filesystem::path path;
+};
+/// In the order of their numbers.
+std::vector<found_segment> list_segments(const std::filesystem::path& directory);
+
+/// Reads a segment's header. Throws storage_error: corrupt (invalid, or does not match the file name), format.
+segment_head head_of(const segment_file& file, std::uint64_t number);
+
+}  // namespace crema::storage

@@ -1,0 +1,483 @@
+#include "storage/kv/log/write_ahead_log.hpp"
+
+#include <sys/statvfs.h>
+#include <zstd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <condition_variable>
+#include <deque>
+#include <exception>
+#include <mutex>
+#include <new>
+#include <numeric>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "base/process/assertion.hpp"
+#include "base/process/c_deleter.hpp"
+#include "base/process/process.hpp"
+#include "base/text/program_name.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/log/log_recovery.hpp"
+#include "storage/kv/log/segment.hpp"
+#include "storage/store.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto unfinished_segment = "next";  // the name of one that is being made
+
+std::uint64_t bytes_free(const fs::path& directory) noexcept {
+  struct statvfs found {};
+  if (statvfs(directory.c_str(), &found) != 0) return ~std::uint64_t{0};  // the write will say what is wrong
+  return static_cast<std::uint64_t>(found.f_bavail) * found.f_frsize;
+}
+
+// A whole, durable segment of so many bytes, made of `spent` where that is given. Throws storage_error (full, io).
+std::unique_ptr<segment_file> make_segment(const fs::path& directory, const segment_head& head, std::uint64_t bytes,
+                                           const fs::path& spent) {
+  const auto unfinished = directory / unfinished_segment;
+  if (!spent.empty()) rename_durably(spent, unfinished);
+  {
+    segment_file file(unfinished, spent.empty() ? segment_file::use::make : segment_file::use::write);
+    const auto encoded = encode_segment_head(head);
+    file.write(0, {{encoded.data(), encoded.size()}});
+    file.write_zeros(std::max<std::uint64_t>(file.size(), encoded.size()), bytes);
+    file.sync();
+  }
+  const auto path = directory / segment_name(head.number);
+  rename_durably(unfinished, path);
+  return std::make_unique<segment_file>(path, segment_file::use::write);
+}
+
+// Prepares segments in advance: blocks written, header synced, name durable.
+//
+// That takes as long as many commits, so a background thread does it. It recycles a released segment if there is one, and otherwise writes
+// zeros. Names become durable in the order of use, so a crash leaves no gap.
+class segment_supply {
+ public:
+  /// `next`: the number of the first segment that it makes. `ready`: one that is there already, number `next - 1`, or null.
+  segment_supply(fs::path directory, std::uint64_t log_id, std::uint64_t next, std::unique_ptr<segment_file> ready,
+                 const log_options& options)
+      : directory_(std::move(directory)), log_id_(log_id), options_(options), ready_(std::move(ready)), next_(next) {
+    if (options_.ahead) thread_ = std::thread([this] { work(); });
+  }
+
+  ~segment_supply() {
+    {
+      const std::lock_guard guard(mutex_);
+      stopping_ = true;
+    }
+    changed_.notify_all();
+    if (thread_.joinable()) thread_.join();
+  }
+
+  /// The next segment; waits where it is being made. Throws storage_error (full, io).
+  std::unique_ptr<segment_file> take() {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return !working_; });
+    if (!ready_) make_ready(lock);
+    auto taken = std::move(ready_);
+    try_again_ = true;
+    lock.unlock();
+    changed_.notify_all();
+    return taken;
+  }
+
+  /// These are not needed any more, oldest first.
+  void give_back(const std::vector<fs::path>& spent) {
+    {
+      std::unique_lock lock(mutex_);
+      if (keeps_spent_) return;
+      try_again_ = true;  // these need no room
+      spent_.insert(spent_.end(), spent.begin(), spent.end());
+      while (!options_.ahead && spent_.size() > spent_max) remove_oldest_spent(lock);
+    }
+    changed_.notify_all();
+  }
+
+  bool has_capacity() const noexcept { return has_capacity_.load(std::memory_order_relaxed); }
+  /// Tries again where the disk had no room.
+  void reclaim_space() noexcept {
+    if (has_capacity_) return;
+    if (bytes_free(directory_) < options_.reserve_bytes + options_.segment_bytes) return;
+    {
+      const std::lock_guard guard(mutex_);
+      try_again_ = true;
+      if (!options_.ahead) has_capacity_ = true;
+    }
+    changed_.notify_all();
+  }
+
+ private:
+  static constexpr std::size_t spent_max = 3;  // kept to be used again
+
+  void work() {
+    process::schedule_as_batch();
+    std::unique_lock lock(mutex_);
+    for (;;) {
+      const auto is_due = [this] { return (!ready_ && try_again_) || spent_.size() > spent_max; };
+      changed_.wait(lock, [&] { return stopping_ || (!working_ && is_due()); });
+      if (stopping_) return;
+      try {
+        if (!ready_ && try_again_)
+          make_ready(lock);
+        else
+          remove_oldest_spent(lock);
+      } catch (const storage_error&) { try_again_ = false; }  // take() tries again, and throws
+    }
+  }
+
+  void make_ready(std::unique_lock<std::mutex>& lock) {
+    fs::path spent;
+    if (!spent_.empty()) {
+      spent = std::move(spent_.front());
+      spent_.pop_front();
+    }
+    const auto number = next_;
+    working_ = true;
+    lock.unlock();
+    std::unique_ptr<segment_file> made;
+    std::exception_ptr failure;
+    try {
+      if (spent.empty()) require_space();
+      made = make_segment(directory_, {log_id_, number}, options_.segment_bytes, spent);
+    } catch (const storage_error& e) {
+      failure = std::current_exception();
+      if (e.code() == storage_errc::full) has_capacity_ = false;
+    }
+    lock.lock();
+    working_ = false;
+    if (failure && !spent.empty()) keep_spent();
+    if (made) {
+      ready_ = std::move(made);
+      ++next_;
+      has_capacity_ = true;
+    }
+    changed_.notify_all();
+    if (failure) std::rethrow_exception(failure);
+  }
+
+  void remove_oldest_spent(std::unique_lock<std::mutex>& lock) {
+    const auto spent = std::move(spent_.front());
+    spent_.pop_front();
+    working_ = true;
+    lock.unlock();
+    std::exception_ptr failure;
+    try {
+      remove_file(spent);
+      sync_path(directory_);
+    } catch (const storage_error&) { failure = std::current_exception(); }
+    lock.lock();
+    working_ = false;
+    if (failure) keep_spent();
+    changed_.notify_all();
+    if (failure) std::rethrow_exception(failure);
+  }
+
+  // A segment may have failed to be removed. Removing a later one would leave a gap in the log.
+  void keep_spent() noexcept {
+    spent_.clear();
+    keeps_spent_ = true;
+  }
+
+  void require_space() const {
+    if (options_.reserve_bytes == 0 || bytes_free(directory_) >= options_.reserve_bytes + options_.segment_bytes) return;
+    throw storage_error(storage_errc::full, "The disk of " + directory_.string() +
+                                                " has no space for another log segment in addition to the reserve of " +
+                                                std::to_string(options_.reserve_bytes >> 20U) + " MiB; free disk space.");
+  }
+
+  const fs::path directory_;
+  const std::uint64_t log_id_;
+  const log_options options_;
+  std::atomic<bool> has_capacity_{true};
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::unique_ptr<segment_file> ready_;
+  std::uint64_t next_;          // of the one that is made next
+  std::deque<fs::path> spent_;  // oldest first
+  bool keeps_spent_ = false;    // a removal failed: all stay until the log is reopened
+  bool working_ = false;        // a thread makes or removes a file; the rest of this is not locked meanwhile
+  bool try_again_ = true;       // no try has failed since the last look for room
+  bool stopping_ = false;
+  std::thread thread_;
+};
+
+// Refuses operations after a failure, and writes if it is read-only.
+class segmented_log final : public write_ahead_log {
+ public:
+  segmented_log(fs::path directory, const log_options& options, recovered_log recovered, last_indexes applied)
+      : directory_(std::move(directory)),
+        options_(options),
+        id_(recovered.id),
+        notes_(std::move(recovered.notes)),
+        segments_(std::move(recovered.segments)),
+        end_(recovered.end),
+        durable_(end_),
+        released_(std::move(applied)) {
+    if (!zstd_) throw std::bad_alloc();
+    if (!options_.read_only) continue_from_end(recovered.known_durable, recovered.stale_after_end);
+  }
+
+  void append(const log_entry& entry) override {
+    require_usable();
+    auto stored = entry.payload;
+    const bool compressed = stored.size() >= options_.compress_from_bytes && compress(stored);
+    if (compressed) stored = packed_;
+    if (stored.size() > stored_bytes_max)
+      throw storage_error(storage_errc::unsupported, "A commit of " + std::to_string(stored.size()) + " bytes is too large for the log.");
+    or_break([&] {
+      if (end_.offset > segment_head_bytes && end_.offset + entry_bytes(stored.size()) > options_.segment_bytes) {
+        go_to_next_segment();
+        for (const auto& [shard, n] : notes_) write({shard, 0, n.next_index, n.payload, entry_kind::note}, n.payload, false);
+      }
+      write(entry, stored, compressed);
+    });
+    remember(notes_, entry);
+  }
+
+  void sync() override {
+    require_usable();
+    or_break([&] { make_durable(); });
+  }
+
+  void release(std::uint16_t shard, std::uint64_t index) override {
+    {
+      const std::lock_guard guard(mutex_);
+      auto& upto = released_[shard];
+      upto = std::max(upto, index);
+    }
+    drop_released_segments();
+  }
+
+  void retain_after(std::uint16_t shard, std::uint64_t index, std::uint64_t bytes_max) override {
+    const std::lock_guard guard(mutex_);
+    wanted_ = {shard, wanted_ ? std::min(wanted_->behind, index) : index, bytes_max};
+  }
+
+  bool read(std::uint16_t shard, std::uint64_t from, const log_visitor& visit) const override {
+    std::unique_lock lock(mutex_);
+    std::vector<found_segment> segments;
+    for (const auto& s : segments_) segments.push_back({s.number, path_of(s.number)});
+    const auto end = durable_;
+    const auto released = released_.contains(shard) ? released_.at(shard) : 0;
+    lock.unlock();
+    const auto is_there = [this](std::uint64_t segment) { return has_segment(segment); };
+    const auto last = read_shard(std::move(segments), end, shard, from, is_there, visit);
+    return last && *last >= released;
+  }
+
+  log_usage usage() const override {
+    const std::lock_guard guard(mutex_);
+    const auto spent = spent_segments();
+    log_usage all{segments_.size(), 0, file_bytes_of(spent)};
+    for (auto s = segments_.begin() + spent; s != segments_.end(); ++s) all.bytes += s->end;
+    return all;
+  }
+  bool has_capacity() const noexcept override { return !supply_ || supply_->has_capacity(); }
+  void reclaim_space() noexcept override try {
+    if (!supply_) return;
+    drop_released_segments();
+    supply_->reclaim_space();
+  } catch (const std::exception&) {  // the next segment says what is wrong
+  }
+
+ private:
+  static constexpr std::uint64_t stored_bytes_max = 1ULL << 31U;
+  static constexpr std::string_view fill{"\0\0\0\0\0\0\0", entry_alignment - 1};
+
+  void continue_from_end(const log_position& known_durable, bool stale_after_end) {
+    remove_file(directory_ / unfinished_segment);
+    const auto current = std::find_if(segments_.begin(), segments_.end(), [&](const auto& s) { return s.number == end_.segment; });
+    file_ = open_segment(current->number);
+    // Stale entries that never were durable must not follow a new entry.
+    if (stale_after_end) file_->write_zeros(end_.offset, file_->size());
+    write_again(known_durable.segment == end_.segment ? known_durable.offset : segment_head_bytes);
+    std::unique_ptr<segment_file> ready;
+    for (auto empty = segments_.end(); --empty != current;) {
+      if (std::prev(empty) == current && !stale_after_end)
+        ready = open_segment(empty->number);
+      else
+        remove_file(path_of(empty->number));
+    }
+    segments_.erase(std::next(current), segments_.end());
+    sync_path(directory_);
+    supply_.emplace(directory_, id_, end_.segment + (ready ? 2 : 1), std::move(ready), options_);
+  }
+
+  // If a process was killed between write and sync, the recovered entries may be only in the page cache. They are rewritten, because after
+  // a failed sync the kernel may consider them clean and never write them.
+  void write_again(std::uint64_t from) {
+    const auto bytes = file_->read(from, end_.offset - from);
+    file_->write(from, {bytes});
+    file_->sync();
+  }
+
+  fs::path path_of(std::uint64_t segment) const { return directory_ / segment_name(segment); }
+  std::unique_ptr<segment_file> open_segment(std::uint64_t number) const {
+    return std::make_unique<segment_file>(path_of(number), segment_file::use::write);
+  }
+
+  void require_usable() const {
+    if (options_.read_only) throw storage_error(storage_errc::unsupported, "The log is open read-only; open it for writing.");
+    if (broken_)
+      throw storage_error(
+          storage_errc::io,
+          with_program_name("An earlier write to the log failed, so the state on disk is unknown; restart crema: it recovers from disk."));
+  }
+  void or_break(auto work) {
+    try {
+      work();
+    } catch (...) {
+      broken_ = true;
+      throw;
+    }
+  }
+
+  bool has_segment(std::uint64_t number) const {
+    const std::lock_guard guard(mutex_);
+    return std::any_of(segments_.begin(), segments_.end(), [&](const auto& s) { return s.number == number; });
+  }
+
+  // Into packed_. False: it would not become shorter.
+  bool compress(std::string_view bytes) {
+    constexpr int level = -1;  // hardly slower than those below it, and as small as the one above
+    packed_.resize(ZSTD_compressBound(bytes.size()));
+    const auto n = ZSTD_compressCCtx(zstd_.get(), packed_.data(), packed_.size(), bytes.data(), bytes.size(), level);
+    if (ZSTD_isError(n) != 0 || n >= bytes.size()) return false;
+    packed_.resize(n);
+    return true;
+  }
+
+  void make_durable() {
+    if (durable_ == end_) return;
+    file_->sync();
+    const std::lock_guard guard(mutex_);
+    durable_ = end_;
+  }
+
+  void write(const log_entry& entry, std::string_view stored, bool compressed) {
+    const auto bytes = entry_bytes(stored.size());
+    const auto head = encode_entry_head({static_cast<std::uint32_t>(stored.size()), entry.shard, compressed, entry.term, entry.index,
+                                         durable_, payload_check_of(stored), entry.kind},
+                                        {id_, end_.segment}, end_.offset);
+    file_->write(end_.offset, {{head.data(), head.size()}, stored, fill.substr(0, bytes - entry_head_bytes - stored.size())});
+    const std::lock_guard guard(mutex_);
+    assert_that(segments_.back().number == end_.segment, "entries are appended only to the last segment");
+    segments_.back().end = end_.offset += bytes;
+    if (entry.kind != entry_kind::note) segments_.back().last[entry.shard] = entry.index;
+  }
+
+  void go_to_next_segment() {
+    make_durable();
+    drop_released_segments();  // on a full disk, a retained segment becomes the next one
+    file_ = supply_->take();
+    {
+      const std::lock_guard guard(mutex_);
+      segments_.push_back({end_.segment + 1, segment_head_bytes, {}});
+      end_ = {end_.segment + 1, segment_head_bytes};
+    }
+    drop_released_segments();
+  }
+
+  // Drops released segments, oldest first, except the retained ones.
+  void drop_released_segments() {
+    if (!supply_) return;
+    const auto missing = options_.retention_free_bytes_min - std::min(options_.retention_free_bytes_min, bytes_free(directory_));
+    std::vector<fs::path> spent;
+    {
+      const std::lock_guard guard(mutex_);
+      auto kept = file_bytes_of(spent_segments());
+      const auto most = std::min(options_.kept_bytes, kept - std::min(kept, missing));
+      if (wanted_ && (missing > 0 || kept > options_.kept_bytes + wanted_->bytes_max)) wanted_.reset();
+      auto first = segments_.begin();
+      for (; kept > most && !is_wanted(*first); ++first) {
+        kept -= file_bytes(*first);
+        spent.push_back(path_of(first->number));
+      }
+      segments_.erase(segments_.begin(), first);
+    }
+    if (!spent.empty()) supply_->give_back(spent);
+  }
+
+  // The number of oldest segments that are released. The one with the last durable entry stays, so that its loss cannot look like a new
+  // log.
+  std::ptrdiff_t spent_segments() const {
+    const auto stays = [this](const auto& s) { return s.number >= durable_.segment || !is_spent(s); };
+    return std::find_if(segments_.begin(), segments_.end(), stays) - segments_.begin();
+  }
+  std::uint64_t file_bytes(const recovered_segment& s) const { return std::max(s.end, options_.segment_bytes); }
+  std::uint64_t file_bytes_of(std::ptrdiff_t segments) const {
+    return std::accumulate(segments_.begin(), segments_.begin() + segments, std::uint64_t{0},
+                           [this](std::uint64_t sum, const auto& s) { return sum + file_bytes(s); });
+  }
+  bool is_spent(const recovered_segment& s) const {
+    return std::all_of(s.last.begin(), s.last.end(), [&](const auto& last) {
+      const auto upto = released_.find(last.first);
+      return upto != released_.end() && last.second <= upto->second;
+    });
+  }
+
+  bool is_wanted(const recovered_segment& s) const {
+    if (!wanted_) return false;
+    const auto last = s.last.find(wanted_->shard);
+    return last != s.last.end() && last->second > wanted_->behind;
+  }
+
+  struct wanted_entries {
+    std::uint16_t shard = 0;
+    std::uint64_t behind = 0, bytes_max = 0;
+  };
+
+  const fs::path directory_;
+  const log_options options_;
+  const std::uint64_t id_;
+  std::optional<segment_supply> supply_;  // of a log that is written to
+  std::unique_ptr<segment_file> file_;    // that of the end
+  const std::unique_ptr<ZSTD_CCtx, process::c_deleter<ZSTD_freeCCtx>> zstd_{ZSTD_createCCtx()};
+  std::string packed_;
+  bool broken_ = false;
+  latest_notes notes_;
+
+  mutable std::mutex mutex_;  // guards the rest, which the writing thread reads without it
+  std::vector<recovered_segment> segments_;
+  log_position end_, durable_;
+  last_indexes released_;
+  std::optional<wanted_entries> wanted_;  // and not needed here any more
+};
+
+}  // namespace
+
+std::optional<std::uint64_t> id_of_log(const fs::path& directory) {
+  std::error_code none;
+  if (!fs::is_directory(directory, none)) return std::nullopt;
+  const auto segments = list_segments(directory);
+  if (segments.empty()) return std::nullopt;
+  // The oldest ones may be kept and not needed.
+  return head_of(segment_file(segments.back().path, segment_file::use::read), segments.back().number).log_id;
+}
+
+void make_log(const fs::path& directory, std::uint64_t log_id, const log_options& options) {
+  make_private_directories(directory);
+  for (const auto& left : list_segments(directory)) remove_file(left.path);
+  (void)make_segment(directory, {log_id, 1}, options.segment_bytes, {});
+}
+
+std::unique_ptr<write_ahead_log> no_log() {
+  return std::make_unique<segmented_log>(fs::path(), log_options{.read_only = true}, recovered_log{}, last_indexes{});
+}
+
+std::unique_ptr<write_ahead_log> open_log(const fs::path& directory, const log_options& options, const log_visitor& visit,
+                                          const last_indexes& applied) {
+  return std::make_unique<segmented_log>(directory, options, recover_log(directory, applied, visit), applied);
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,261 @@
+#include "storage/kv/logged/flusher.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/process/assertion.hpp"
+#include "base/process/process.hpp"
+#include "base/text/program_name.hpp"
+#include "storage/write_set.hpp"
+
+namespace crema::storage {
+
+layers in_memory::as_published() const {
+  layers over{{active.get(), active->published()}};
+  if (flushing) over.push_back({flushing.get(), flushing->published()});
+  return over;
+}
+
+// The last version of each key, in the order of the keys: a page that has several of them is written once.
+//
+// A collection grows in the middle of its table, where LMDB splits a full page into halves, and the left one never gets another row. So
+// four of nine rows come in a second pass, which fills those halves to nine tenths.
+void flush_to_store(store& into, const layer& what, const state_position& place) {
+  const auto tx = into.write();
+  std::vector<change> later;
+  const auto second_pass = [&] {
+    for (const auto& c : later) apply_change(*tx, c);
+    later.clear();
+  };
+  for (std::size_t i = 0; i < table_count; ++i) {
+    const auto t = static_cast<table>(i);
+    const bool has_rows = t == table::state || t == table::views;
+    memtable_walk at(what.changes->of(t), what.number);
+    std::size_t n = 0;
+    for (at.seek({}); at.there(); at.next(), ++n) {
+      const change c{t, at.key(), at.value()};
+      if (has_rows && n % 9 % 2 == 1)
+        later.push_back(c);
+      else
+        apply_change(*tx, c);
+      if (later.size() == 1024) second_pass();  // while their pages are in the processor's cache
+    }
+    second_pass();
+  }
+  put_state_position(*tx, place);
+  tx->commit();
+}
+
+flusher::flusher(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, std::uint64_t log_id, std::shared_ptr<memtable> active,
+                 const logged_options& options)
+    : state_(std::move(state)),
+      log_(std::move(log)),
+      log_id_(log_id),
+      options_(options),
+      now_(std::make_shared<const in_memory>(in_memory{std::move(active), nullptr})) {
+  memory_bytes_ = now()->bytes();
+  if (options_.log.read_only) return;
+  poll_free_space();
+  if (options_.flush_in_background) thread_ = std::thread([this] { work(); });
+}
+
+void flusher::stop() {
+  {
+    const std::lock_guard guard(mutex_);
+    stopping_ = true;
+  }
+  changed_.notify_all();
+  if (thread_.joinable()) thread_.join();
+}
+
+void flusher::wait_for_memory() {
+  if (memory_bytes() <= free_bytes() && !failed_) return;
+  look();  // at a start there may be more than is due
+  const auto began = std::chrono::steady_clock::now();
+  std::unique_lock lock(mutex_);
+  const auto no_flush_ends = [&] { return !failure_.empty() || no_capacity_; };
+  if (const auto delay = commit_delay(current_load())) {
+    const auto flushed = flushed_bytes_.load();
+    changed_.wait_for(lock, *delay, [&] { return no_flush_ends() || flushed_bytes_ != flushed; });
+  } else {
+    changed_.wait(lock, [&] { return no_flush_ends() || memory_bytes() < options_.memory_bytes_max; });
+  }
+  waited_ns_.fetch_add((std::chrono::steady_clock::now() - began).count(), std::memory_order_relaxed);
+  if (!failure_.empty()) refuse();
+  if (no_capacity_ && memory_bytes() >= options_.memory_bytes_max)
+    throw storage_error(storage_errc::full, "The disk has no space for a flush, and memory is at its limit; free disk space.");
+}
+
+// A flush takes as long as the last one, or longer where it does already.
+memory_load flusher::current_load() const {
+  const auto present = now();
+  memory_load m{free_bytes(), options_.memory_bytes_max, present->active->bytes()};
+  if (!present->flushing) return m;
+  m.active_commits = present->active->published() - present->flushing->published();
+  m.flushing_bytes = present->flushing->bytes();
+  m.flush_time = std::max<std::chrono::nanoseconds>(last_flush_, std::chrono::steady_clock::now() - flush_began_);
+  return m;
+}
+
+void flusher::refuse() const {
+  throw storage_error(storage_errc::io, "The changes in memory could not be written to the data file (" + failure_ +
+                                            with_program_name("); restart crema: every acknowledged change is in the log."));
+}
+
+void flusher::take(std::uint64_t number, std::string_view changes) {
+  const std::lock_guard guard(changing_);
+  const auto present = now();
+  assert_that(number > present->active->published(), "commits are applied once, in the order of the log");
+  present->active->insert_all(changes, number);
+  present->active->publish(number);
+  memory_bytes_.store(present->bytes(), std::memory_order_relaxed);
+}
+
+void flusher::look(bool at_once) {
+  const bool due = rotate_memtable(at_once);
+  if (thread_.joinable()) {
+    if (due) changed_.notify_all();
+  } else if (now()->flushing && !no_capacity_ && !failed_) {  // also one that found no room before
+    flush();
+  }
+}
+
+// This may free the old memtables, which must not happen while others wait for the pointer.
+void flusher::set_now(in_memory next) {
+  auto made = std::make_shared<const in_memory>(std::move(next));
+  const std::lock_guard guard(pointer_mutex_);
+  now_.swap(made);
+}
+
+bool flusher::rotate_memtable(bool at_once) {
+  const std::scoped_lock guard(changing_, mutex_);
+  const auto present = now();
+  if (at_once) std::exchange(pool_, std::make_shared<chunk_pool>())->keep({});  // it goes with the last memtable that uses it
+  if (present->flushing || present->active->empty() || stopping_) return false;
+  if (!at_once && present->active->bytes() < due_bytes()) return false;
+  const auto fresh = std::make_shared<memtable>(present->active->published(), pool_);
+  set_now({fresh, present->active});
+  flush_began_ = std::chrono::steady_clock::now();
+  return true;
+}
+
+// Two full memtables use at most half of their memory budget. If the state store is nearly full, less is kept in memory, so that it always
+// fits.
+std::uint64_t flusher::due_bytes() const noexcept {
+  constexpr std::uint64_t least = 64ULL << 10U;
+  const auto wanted = std::min(options_.flush_bytes, options_.memory_bytes_max / 4);
+  return std::min(wanted, std::max(state_room_.load(std::memory_order_relaxed) / 8, least));
+}
+
+// Memtable data may need twice their size in the state store's pages.
+shortage flusher::current_shortage() const noexcept {
+  if (const auto missing = state_->current_shortage(); missing != shortage::none) return missing;
+  if (no_capacity_.load(std::memory_order_relaxed) || 2 * memory_bytes() > state_room_.load(std::memory_order_relaxed))
+    return limited_by_.load(std::memory_order_relaxed);
+  return shortage::none;
+}
+
+void flusher::poll_free_space() noexcept try {
+  const auto usage = state_->usage();
+  state_room_ = usage.bytes_limit > usage.bytes_used ? usage.bytes_limit - usage.bytes_used : 0;
+  limited_by_ = usage.limited_by;
+} catch (const std::exception&) {  // the next flush says what is wrong
+}
+
+void flusher::note_open() {
+  const auto tx = state_->write();
+  const auto before = read_state_position(*tx);
+  put_state_position(*tx, {log_id_, before ? before->index : 0, false});
+  tx->commit();
+}
+
+void flusher::try_again() noexcept {
+  poll_free_space();
+  if (!no_capacity_ || !state_->has_capacity()) return;
+  {
+    const std::lock_guard guard(mutex_);
+    no_capacity_ = false;
+    flush_began_ = std::chrono::steady_clock::now();
+  }
+  changed_.notify_all();
+}
+
+void flusher::work() {
+  process::schedule_as_batch();
+  for (;;) {
+    {
+      std::unique_lock lock(mutex_);
+      changed_.wait(lock, [this] { return stopping_ || (now()->flushing && !no_capacity_ && failure_.empty()); });
+      if (stopping_) return;
+    }
+    flush();
+    (void)rotate_memtable(false);  // what has come meanwhile
+  }
+}
+
+void flusher::flush() {
+  const auto present = now();
+  try {
+    write_state(*present->flushing, false);
+  } catch (const std::exception& e) {
+    note_failure(e);
+    return;
+  }
+  poll_free_space();
+  {
+    const std::scoped_lock guard(changing_, mutex_);
+    flushed_bytes_.fetch_add(present->flushing->bytes(), std::memory_order_relaxed);
+    last_flush_ = std::chrono::steady_clock::now() - flush_began_;
+    assert_that(now()->active == present->active, "the active memtable is not replaced during a flush");
+    set_now({present->active, nullptr});
+    memory_bytes_.store(present->active->bytes(), std::memory_order_relaxed);
+  }
+  changed_.notify_all();
+  log_->release(standalone_shard, present->flushing->published());
+}
+
+void flusher::note_failure(const std::exception& e) {
+  const auto* const of_store = dynamic_cast<const storage_error*>(&e);
+  const bool no_capacity = of_store != nullptr && of_store->code() == storage_errc::full;
+  {
+    const std::lock_guard guard(mutex_);
+    if (no_capacity) {
+      no_capacity_ = true;
+    } else {
+      failure_ = e.what();
+      failed_ = true;
+    }
+  }
+  changed_.notify_all();
+  if (const auto& tell = no_capacity ? options_.on_disk_full : options_.on_failure) tell(e.what());
+}
+
+void flusher::write_state(const memtable& what, bool closed) const {
+  flush_to_store(*state_, {&what, what.published()}, {log_id_, what.published(), closed});
+}
+
+void flusher::close(bool without_log) {
+  stop();
+  if (!failure_.empty()) refuse();
+  const auto present = now();
+  if (present->flushing) write_state(*present->flushing, false);
+  write_state(*present->active, without_log);
+  set_now({std::make_shared<memtable>(present->active->published()), nullptr});
+  log_->release(standalone_shard, present->active->published());
+}
+
+// If each commit waited as long as flushing it takes, the inflow would equal the flush rate. So the delay is a multiple of that time which
+// grows with memory usage, and usage settles where the rates match. The multiple at the limit matters little: 8 and 24 work equally well;
+// with 6, uneven flushes reach the limit (throttle_test). A commit's own size is ignored, so that large commits do not wait longer.
+std::optional<std::chrono::nanoseconds> commit_delay(const memory_load& m) noexcept {
+  constexpr double times_at_limit = 16;
+  const auto bytes = m.active_bytes + m.flushing_bytes;
+  if (bytes >= m.bytes_max) return std::nullopt;
+  if (bytes <= m.free_bytes || m.active_commits == 0 || m.flushing_bytes == 0) return std::chrono::nanoseconds(0);
+  const auto pressure = static_cast<double>(bytes - m.free_bytes) / static_cast<double>(m.bytes_max - m.free_bytes);
+  const auto bytes_of_one = static_cast<double>(m.active_bytes) / static_cast<double>(m.active_commits);
+  const auto time_of_one = static_cast<double>(m.flush_time.count()) * bytes_of_one / static_cast<double>(m.flushing_bytes);
+  return std::chrono::nanoseconds(static_cast<std::int64_t>(times_at_limit * pressure * time_of_one));
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,587 @@
+#include "storage/kv/logged/logged_store.hpp"
+
+#include <array>
+#include <map>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/text/program_name.hpp"
+#include "core/wire.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/logged/flusher.hpp"
+#include "storage/kv/memtable/memtable.hpp"
+#include "storage/write_set.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view place_key = "place", term_start_prefix = "replica.term.";  // FROZEN
+
+// Limits a snapshot's lifetime. A snapshot pins memtables and state store pages, so its age is measured in flushed bytes, not time.
+struct snapshot_age {
+  void check() const {
+    if (memory.flushed_bytes() > expiry) expire();
+  }
+  [[noreturn]] static void expire() {
+    throw storage_error(
+        storage_errc::expired,
+        "The snapshot for this read expired because of concurrent writes (data.snapshotBytesMax); try again, or request less data.");
+  }
+
+  const flusher& memory;
+  const std::uint64_t expiry = memory.expiry_from_now();
+};
+
+class ageing_cursor final : public cursor {
+ public:
+  ageing_cursor(std::unique_ptr<cursor> at, snapshot_age age) : at_(std::move(at)), age_(age) {}
+
+  bool seek(std::string_view key) override { return age_.check(), at_->seek(key); }
+  bool next() override { return age_.check(), at_->next(); }
+  bool prev() override { return age_.check(), at_->prev(); }
+  bool seek_before(std::string_view key) override { return age_.check(), at_->seek_before(key); }
+  std::string_view key() const override { return at_->key(); }
+  std::string_view value() const override { return at_->value(); }
+
+ private:
+  const std::unique_ptr<cursor> at_;
+  const snapshot_age age_;
+};
+
+// The state store with what is in memory over it, as of one commit.
+class merged_snapshot final : public snapshot {
+ public:
+  merged_snapshot(const flusher& memory, const store& state)
+      : age_{memory}, memory_(memory.now()), over_(memory_->as_published()), below_(state.read()) {
+    // Where a memtable was put aside meanwhile and is flushed already, the state is ahead of what was in memory.
+    for (auto now = memory.now(); now != memory_; now = memory.now()) {
+      memory_ = std::move(now);
+      over_ = memory_->as_published();
+      below_ = state.read();
+    }
+  }
+
+  std::optional<std::string_view> get(table t, std::string_view key) const override {
+    age_.check();
+    if (const auto* const v = find_in(over_, t, key)) return v->value();
+    return below_->get(t, key);
+  }
+  std::unique_ptr<cursor> open(table t) const override {
+    return std::make_unique<ageing_cursor>(open_merged(below_->open(t), over_, t, false), age_);
+  }
+  std::uint64_t count(table t) const override {
+    age_.check();
+    return count_merged(*below_, over_, t);
+  }
+  // The state store counts faster, up to the first key that a memtable changes.
+  std::uint64_t count_range(table t, std::string_view first, std::string_view end, std::uint64_t most) const override {
+    age_.check();
+    auto unchanged_end = end;
+    for (const auto& one : over_)
+      if (const auto* const changed = one.changes->of(t).first_from(first)) unchanged_end = std::min(unchanged_end, changed->key());
+    const auto keys = below_->count_range(t, first, unchanged_end, most);
+    return keys > most || unchanged_end == end ? keys : keys + snapshot::count_range(t, unchanged_end, end, most - keys);
+  }
+
+ private:
+  const snapshot_age age_;
+  std::shared_ptr<const in_memory> memory_;
+  layers over_;
+  std::unique_ptr<snapshot> below_;
+};
+
+// The commit order of a standalone node: every log entry is committed.
+class own_order final : public commit_order {
+ public:
+  own_order(write_ahead_log& log, flusher& memory, bool skips_log)
+      : log_(log), memory_(memory), skips_log_(skips_log), index_(memory.now()->active->published()) {}
+
+  void commit(std::string_view changes) override {
+    memory_.wait_for_memory();
+    if (std::exchange(broken_, true))
+      throw storage_error(
+          storage_errc::io,
+          with_program_name("An earlier commit failed, so the state on disk is unknown; restart crema: it recovers from disk."));
+    if (!skips_log_) {
+      log_.append({standalone_shard, standalone_term, index_ + 1, changes});
+      log_.sync();
+      if (!std::exchange(noted_, true)) memory_.note_open();
+    }
+    noted_ = true;
+    memory_.take(++index_, changes);
+    broken_ = false;
+    memory_.look();
+  }
+
+  /// The state store knows that there are commits which it does not have.
+  bool noted() const noexcept { return noted_; }
+
+ private:
+  write_ahead_log& log_;
+  flusher& memory_;
+  const bool skips_log_;
+  std::uint64_t index_;  // of the last commit
+  bool noted_ = false;
+  bool broken_ = false;  // one failed on its way to the log
+};
+
+// What a transaction needs of its store.
+struct committing {
+  commit_order& order;
+  const flusher& memory;
+  bool open = false;  // there is a transaction
+};
+
+class logged_transaction final : public transaction {
+ public:
+  logged_transaction(committing& into, const store& state) : into_(into), state_(state) {
+    if (std::exchange(into_.open, true)) throw std::logic_error("a write transaction is open already");
+  }
+  ~logged_transaction() override { end(); }
+  logged_transaction(const logged_transaction&) = delete;
+  logged_transaction& operator=(const logged_transaction&) = delete;
+
+  std::optional<std::string_view> get(table t, std::string_view key) const override {
+    index_own(t);
+    if (const auto* const v = find_in(over(), t, key)) return v->value();
+    return below().get(t, key);
+  }
+  std::unique_ptr<cursor> open(table t) const override {
+    index_own(t);
+    return open_merged(below().open(t), over(), t, true);
+  }
+  std::uint64_t count(table t) const override {
+    index_own(t);
+    return count_merged(below(), over(), t);
+  }
+
+  void put(table t, std::string_view key, std::string_view value) override {
+    require_open();
+    if (!is_valid_key(key)) throw_invalid_key(key);
+    add({t, key, value});
+  }
+  void erase(table t, std::string_view key) override {
+    require_open();
+    if (is_valid_key(key)) add({t, key, std::nullopt});
+  }
+
+  void commit() override {
+    require_open();
+    if (!changes_.empty()) into_.order.commit(changes_.view());
+    end();
+  }
+
+ private:
+  void add(const change& c) {
+    if (own_ && indexed_[static_cast<std::size_t>(c.where)]) own_->insert(c.where, c.key, c.value, own_number);
+    append_change(changes_, c);
+  }
+  // Only a transaction that reads what it wrote needs that in order.
+  void index_own(table t) const {
+    require_open();
+    if (!own_) own_ = std::make_unique<memtable>(0);
+    if (std::exchange(indexed_[static_cast<std::size_t>(t)], true)) return;
+    visit_changes(changes_.view(), [&](const change& c) {
+      if (c.where == t) own_->insert(t, c.key, c.value, own_number);
+    });
+  }
+  layers over() const {
+    (void)below();
+    layers all{{own_.get(), own_number}};
+    all.insert(all.end(), over_.begin(), over_.end());
+    return all;
+  }
+  const snapshot& below() const {
+    if (below_) return *below_;
+    memory_ = into_.memory.now();
+    over_ = memory_->as_published();
+    below_ = state_.read();
+    return *below_;
+  }
+
+  void require_open() const {
+    if (!open_) throw std::logic_error("a transaction is used after its end");
+  }
+  void end() noexcept {
+    if (std::exchange(open_, false)) into_.open = false;
+  }
+
+  static constexpr std::uint64_t own_number = 1;
+
+  committing& into_;
+  const store& state_;
+  bool open_ = true;
+  wire::writer changes_;
+  mutable std::unique_ptr<memtable> own_;
+  mutable std::array<bool, table_count> indexed_{};
+  mutable std::shared_ptr<const in_memory> memory_;
+  mutable layers over_;
+  mutable std::unique_ptr<snapshot> below_;
+};
+
+// A copy of the state store records its source log and index, and that it needs no log: any log next to it is unrelated. A commit by
+// another writer removes this mark.
+state_position place_of_copy(std::uint64_t log_id, std::uint64_t index) { return {0, index, true, log_id}; }
+
+// Writes what was in memory to a copy that was begun after `over` was taken.
+// A flush takes a memtable as a whole, so the copy has all of one or nothing.
+void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
+  const auto there = read_state_position(*copy.read());
+  auto index = there ? there->index : 0;
+  for (auto l = over.rbegin(); l != over.rend(); ++l) {
+    if (l->number <= index) continue;
+    index = l->number;
+    flush_to_store(copy, *l, place_of_copy(log_id, index));
+  }
+  const auto tx = copy.write();
+  put_state_position(*tx, place_of_copy(log_id, index));
+  tx->commit();
+}
+
+[[noreturn]] void refuse_copy(const std::string& why, const std::string& and_do = {}) {
+  throw storage_error(storage_errc::outdated, why + "; make a full backup into a new directory" + and_do + ".");
+}
+[[noreturn]] void refuse_other_past() { refuse_copy("This backup is ahead of the node: the node's data was reverted to an earlier state"); }
+
+// Data that were rolled back keep their log id, but may have diverged. So check that the copy has exactly the changes of this commit, which
+// must be its last.
+bool has_same_past(const snapshot& copy, const layer& last) {
+  for (std::size_t i = 0; i < table_count; ++i) {
+    const auto t = static_cast<table>(i);
+    memtable_walk at(last.changes->of(t), last.number);
+    for (at.seek({}); at.there(); at.next())
+      if (copy.get(t, at.key()) != at.value()) return false;
+  }
+  return true;
+}
+
+// The index of a term's first entry, and that term.
+std::map<std::uint64_t, std::uint64_t> read_term_starts(const snapshot& state) {
+  std::map<std::uint64_t, std::uint64_t> starts{{0, 0}};
+  const auto at = state.open(table::applied);
+  for (bool there = at->seek(term_start_prefix); there && at->key().starts_with(term_start_prefix); there = at->next())
+    starts[wire::reader(at->key().substr(term_start_prefix.size())).fixed64()] = wire::reader(at->value()).fixed64();
+  return starts;
+}
+
+// Applies newer durable commits to a copy, about `step_bytes` per transaction. Each transaction ends at a commit boundary.
+void bring_forward(store& copy, const write_ahead_log& log, std::uint64_t log_id, std::uint64_t step_bytes, const std::stop_token& stop) {
+  const auto place = read_state_position(*copy.read());
+  if (!place || place->copy_of != log_id) refuse_copy("This backup was served or changed since it was made, or belongs to other data");
+  auto step = std::make_unique<memtable>(place->index);
+  const auto end_step = [&] {
+    if (step->empty()) return;
+    flush_to_store(copy, {step.get(), step->published()}, place_of_copy(log_id, step->published()));
+    step = std::make_unique<memtable>(step->published());
+  };
+  bool is_of_this_past = false;
+  const bool all = log.read(standalone_shard, place->index, [&](const log_entry& e) {
+    if (stop.stop_requested())
+      throw storage_error(storage_errc::stopped, "The backup was stopped; it is consistent as of an earlier point in time.");
+    visit_changes(e.payload, [&](const change& c) { step->insert(c.where, c.key, c.value, e.index); });
+    step->publish(e.index);
+    if (e.index == place->index) {
+      if (!has_same_past(*copy.read(), {step.get(), e.index})) refuse_other_past();
+      is_of_this_past = true;
+      step = std::make_unique<memtable>(e.index);
+    } else if (step->bytes() >= step_bytes) {
+      end_step();
+    }
+  });
+  if (!all)
+    refuse_copy("The log does not reach back to the last commit in this backup", ", and raise data.logKeptBytes to retain more of the log");
+  if (!is_of_this_past) refuse_other_past();
+  end_step();
+}
+
+class logged_store final : public replica_store {
+ public:
+  /// `order`: of a replica's commits; null: a standalone node.
+  logged_store(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, std::uint64_t log_id, std::shared_ptr<memtable> active,
+               const logged_options& options, commit_order* order)
+      : state_(std::move(state)),
+        log_(std::move(log)),
+        log_id_(log_id),
+        options_(options),
+        memory_(state_, log_, log_id, std::move(active), options),
+        own_order_(*log_, memory_, options.skips_log),
+        is_standalone_(order == nullptr),
+        committing_{is_standalone_ ? own_order_ : *order, memory_} {}
+
+  // Every acknowledged change is in the log. If this flush fails, the next open replays it.
+  ~logged_store() override {
+    if (options_.log.read_only || !state_->integrity_warning().empty() || (!own_order_.noted() && memory_.now()->active->empty())) return;
+    try {
+      memory_.close(is_standalone_);
+    } catch (const std::exception&) {}
+  }
+
+  std::unique_ptr<snapshot> read() const override { return std::make_unique<merged_snapshot>(memory_, *state_); }
+  std::unique_ptr<transaction> write() override {
+    if (options_.log.read_only || !state_->integrity_warning().empty()) (void)state_->write();  // says what to do
+    return std::make_unique<logged_transaction>(committing_, *state_);
+  }
+
+  void apply(std::uint64_t index, std::string_view changes) override {
+    memory_.wait_for_memory();
+    memory_.take(index, changes);
+    memory_.look();
+  }
+
+  // Copies the state store, then the memtables. The copy gets its final name only when it is complete.
+  void copy_to(const fs::path& directory, const std::stop_token& stop) const override {
+    make_empty_directory(directory);
+    std::error_code error;
+    const auto unfinished = directory / unfinished_copy_name;
+    try {
+      const auto memory = memory_.now();
+      const auto over = memory->as_published();
+      state_->copy_to(unfinished, stop);
+      complete_copy(*options_.open_copy(unfinished), over, log_id_);
+      rename_durably(unfinished / data_file_name, directory / data_file_name);
+      fs::remove_all(unfinished, error);
+      if (error)
+        throw storage_error(storage_errc::io,
+                            "The copy is complete, but " + unfinished.string() + " cannot be removed: " + error.message() + ".");
+      sync_path(directory);
+    } catch (...) {
+      fs::remove_all(unfinished, error);
+      throw;
+    }
+  }
+  void update_copy(const fs::path& directory, const std::stop_token& stop) const override {
+    if (!is_standalone_)
+      throw storage_error(storage_errc::unsupported, "The log of a replica can contain uncommitted entries; make a full copy.");
+    std::error_code error;
+    if (!fs::exists(directory, error) || fs::is_empty(directory, error))
+      throw_format_error("There is no backup in " + directory.string() + " yet; make a full backup first, without --incremental.");
+    bring_forward(*options_.open_copy(directory), *log_, log_id_, options_.flush_bytes, stop);
+  }
+  // Index and term identify an entry (Raft's Log Matching Property).
+  std::vector<std::string> read_commits(std::uint64_t from, std::uint64_t bytes_max) const override {
+    const auto applied = memory_.now()->active->published();
+    if (from == 0 || from > applied) return {};
+    const auto terms = read_term_starts(*read());
+    struct enough {};
+    std::vector<std::string> commits;
+    std::uint64_t bytes = 0;
+    try {
+      (void)log_->read(standalone_shard, from, [&](const log_entry& e) {
+        if (e.index != from + commits.size()) return;
+        if (e.term != std::prev(terms.upper_bound(e.index))->second) return;
+        commits.emplace_back(e.kind == entry_kind::changes ? e.payload : std::string_view());
+        if (e.index > from) bytes += commits.back().size();
+        if (e.index == applied || bytes >= bytes_max) throw enough{};
+      });
+    } catch (const enough&) { return commits; }
+    return {};
+  }
+  // Retained log segments are deleted when the state needs their space.
+  store_usage usage() const override {
+    auto all = state_->usage();
+    const auto log = log_->usage();
+    all.bytes_used += log.bytes;
+    all.bytes_limit += log.bytes + (all.limited_by == shortage::disk ? log.kept_bytes : 0);
+    all.memory_bytes = memory_.memory_bytes();
+    all.slows_commits = memory_.slows_commits();
+    all.commits_waited = memory_.commits_waited();
+    return all;
+  }
+  shortage current_shortage() const noexcept override { return log_->has_capacity() ? memory_.current_shortage() : shortage::disk; }
+  void reclaim_space() noexcept override {
+    log_->reclaim_space();  // first: retained segments may hold the space that the state needs
+    state_->reclaim_space();
+    memory_.try_again();
+  }
+  std::string integrity_warning() const override { return state_->integrity_warning(); }
+  void accept() override { state_->accept(); }
+  // The log is not scrubbed: its entries are also in memory and are flushed soon. Only startup replays them, and verifies them.
+  scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override { return state_->scrub(from, bytes); }
+  // The store is idle, so flush the memtables to free their memory.
+  void trim() noexcept override {
+    if (!options_.log.read_only && state_->integrity_warning().empty()) memory_.look(true);
+    state_->trim();
+  }
+
+ private:
+  const std::shared_ptr<store> state_;
+  const std::shared_ptr<write_ahead_log> log_;
+  const std::uint64_t log_id_;
+  const logged_options options_;
+  flusher memory_;
+  own_order own_order_;
+  const bool is_standalone_;
+  committing committing_;
+};
+
+void require_nothing(const snapshot& state) {
+  for (std::size_t t = 0; t < table_count; ++t)
+    if (state.count(static_cast<table>(t)) > 0)
+      throw_format_error("The data file is not empty but names no write-ahead log. Restore a backup, or use another --data directory.");
+}
+
+// Replays the entries that the state lacks into a memtable.
+class log_replay {
+ public:
+  log_replay(const state_position& place, memtable& into) : place_(place), into_(into) {}
+
+  void take(const log_entry& entry) {
+    if (entry.shard != standalone_shard) return;
+    if (entry.kind != entry_kind::changes)
+      throw storage_error(
+          storage_errc::unsupported,
+          with_program_name(
+              "This data is a cluster replica; only a node of that cluster can open it. Start it with --node and its other settings. For a "
+              "copy, run 'crema backup' while it runs. If most nodes are permanently lost, run 'crema cluster recover'."));
+    last_ = entry.index;
+    if (entry.index <= place_.index) return;
+    try {
+      visit_changes(entry.payload, [&](const change& c) { into_.insert(c.where, c.key, c.value, entry.index); });
+    } catch (const decode_error& e) {
+      throw storage_error(storage_errc::corrupt,
+                          "Entry " + std::to_string(entry.index) + " of the log cannot be read: " + e.what() + "; restore a backup.");
+    }
+    into_.publish(entry.index);
+  }
+  // A flush follows a sync of what it writes, so the log never ends before the state.
+  void finish() const {
+    if (last_ != 0 && last_ < place_.index)
+      throw storage_error(storage_errc::corrupt, "The log ends with entry " + std::to_string(last_) + ", but the data has those up to " +
+                                                     std::to_string(place_.index) + ": the end of the log was lost; restore a backup.");
+  }
+
+ private:
+  const state_position place_;
+  memtable& into_;
+  std::uint64_t last_ = 0;
+};
+
+// A log, and what it has that the state store does not.
+struct opened_log {
+  std::uint64_t id = 0;
+  std::shared_ptr<memtable> missing;
+  std::shared_ptr<write_ahead_log> log;
+};
+
+opened_log open_behind(const state_position& place, const fs::path& directory, const logged_options& options) {
+  opened_log opened{place.log_id, std::make_shared<memtable>(place.index), nullptr};
+  log_replay missing(place, *opened.missing);
+  opened.log = open_log(directory, options.log, [&](const log_entry& e) { missing.take(e); }, {{standalone_shard, place.index}});
+  missing.finish();
+  return opened;
+}
+
+// The state store records its log only when a commit depends on it, so that an unfinished directory stays unfinished until then.
+opened_log begin_log(const fs::path& directory, std::uint64_t index, const logged_options& options) {
+  if (options.log.read_only) return {options.new_log_id, std::make_shared<memtable>(index), no_log()};
+  make_log(directory, options.new_log_id, options.log);
+  return open_behind({options.new_log_id, index, true}, directory, options);
+}
+
+void require_its_log(const state_position& place, const fs::path& directory) {
+  const auto id = id_of_log(directory);
+  if (id == place.log_id) return;
+  if (!id)
+    throw storage_error(storage_errc::corrupt,
+                        "This data is incomplete: its log is missing, because " + directory.string() +
+                            " has no segment. The log holds the latest acknowledged changes; put it back, or restore a backup.");
+  throw storage_error(storage_errc::corrupt,
+                      "The log in " + directory.string() + " belongs to other data; put the original log back, or restore a backup.");
+}
+
+opened_log open_or_begin(const snapshot& state, const fs::path& directory, const logged_options& options) {
+  const auto place = read_state_position(state);
+  if (!place) {
+    require_nothing(state);
+    return begin_log(directory, 0, options);
+  }
+  if (!place->closed) {
+    require_its_log(*place, directory);
+    return open_behind(*place, directory, options);
+  }
+  try {
+    if (id_of_log(directory) == place->log_id) return open_behind(*place, directory, options);
+  } catch (const storage_error& e) {
+    if (e.code() != storage_errc::corrupt) throw;
+  }
+  return begin_log(directory, place->index, options);  // whatever log is there, it is not needed
+}
+
+}  // namespace
+
+fs::path log_directory_of(const fs::path& data) { return data / log_directory_name; }
+
+std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const fs::path& directory, const logged_options& options) {
+  auto opened = open_or_begin(*state->read(), directory, options);
+  return std::make_unique<logged_store>(std::move(state), std::move(opened.log), opened.id, std::move(opened.missing), options, nullptr);
+}
+
+void append_term_start(std::string& changes, std::uint64_t index, std::uint64_t term) {
+  std::string key(term_start_prefix), value;
+  wire::put_fixed64(key, index);
+  wire::put_fixed64(value, term);
+  append_change(changes, {table::applied, key, value});
+}
+
+bool apply_commits(store& copy, const std::vector<std::string>& commits) {
+  const auto place = read_state_position(*copy.read());
+  if (!place || commits.empty()) return false;
+  memtable step(place->index - 1);
+  for (const auto& changes : commits) {
+    const auto index = step.published() + 1;
+    step.insert_all(changes, index);
+    step.publish(index);
+    if (index == place->index && !has_same_past(*copy.read(), {&step, index})) return false;
+  }
+  flush_to_store(copy, {&step, step.published()}, place_of_copy(place->copy_of, step.published()));
+  return true;
+}
+
+std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_position& place,
+                                                  std::shared_ptr<write_ahead_log> log, const logged_options& options,
+                                                  commit_order& order) {
+  return std::make_unique<logged_store>(std::move(state), std::move(log), place.log_id, std::make_shared<memtable>(place.index), options,
+                                        &order);
+}
+
+std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const state_position& place, const std::vector<log_entry>& behind,
+                                          logged_options options) {
+  options.log.read_only = true;
+  auto missing = std::make_shared<memtable>(place.index);
+  log_replay all(place, *missing);
+  for (const auto& e : behind) all.take(e);
+  return std::make_unique<logged_store>(std::move(state), no_log(), place.log_id, std::move(missing), options, nullptr);
+}
+
+std::optional<state_position> read_state_position(const snapshot& state) try {
+  const auto bytes = state.get(table::applied, place_key);
+  if (!bytes) return std::nullopt;
+  wire::reader in(*bytes);
+  state_position place;
+  place.log_id = in.fixed64();
+  place.index = in.fixed64();
+  place.closed = in.byte() != 0;
+  if (!in.done()) place.copy_of = in.fixed64();
+  return place;
+} catch (const decode_error& e) {
+  throw storage_error(storage_errc::corrupt,
+                      std::string("The log position in the data file cannot be read (") + e.what() + "); restore a backup.");
+}
+
+void put_state_position(transaction& state, const state_position& place) {
+  std::string bytes;
+  wire::put_fixed64(bytes, place.log_id);
+  wire::put_fixed64(bytes, place.index);
+  bytes.push_back(place.closed ? '\1' : '\0');
+  if (place.copy_of != 0) wire::put_fixed64(bytes, place.copy_of);
+  state.put(table::applied, place_key, bytes);
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,102 @@
+// A node's store: each commit is a log entry, and the state store is updated later.
+//
+//   write() ── commit ──▶ log, one sync ──▶ memtable ── read() sees it
+//                                              │  a flush: in key order, one transaction, with the place up to which it goes
+//                                              ▼
+//                                         state store
+//
+// A memtable that reaches `flush_bytes` is replaced by a new one and flushed to the state store; then the log releases its entries. A
+// reader sees both memtables merged over the state store, as of one commit, and never blocks. A snapshot pins its data, so it expires
+// (storage_errc::expired) once `snapshot_bytes_max` have been flushed since it began.
+// If flushes fall behind, commits are delayed more as memory fills (flusher.hpp). At `memory_bytes_max` they wait for a flush.
+// Opening replays the log after the state's position into memory. Closing flushes everything.
+// A backup is a copy of the state store plus the memtables. It can be updated from the log later (copy_to, update_copy).
+//
+// Threads: see storage/store.hpp. One commit at a time.
+// In a cluster, the same store follows a replicated log: see replica_store.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "storage/kv/log/write_ahead_log.hpp"
+#include "storage/store.hpp"
+
+namespace crema::storage {
+
+/// A standalone node has one shard and is always its leader.
+inline constexpr std::uint16_t standalone_shard = 0;
+inline constexpr std::uint64_t standalone_term = 1;
+
+/// A state store's log and its position in that log. Written with every flush.
+struct state_position {
+  std::uint64_t log_id = 0;
+  std::uint64_t index = 0;    ///< entries up to this one are in the state
+  bool closed = false;        ///< and there were no others when it was closed
+  std::uint64_t copy_of = 0;  ///< in an unmodified copy: the id of the log that can update it
+};
+
+/// Nothing where none was ever written. Throws storage_error (corrupt).
+std::optional<state_position> read_state_position(const snapshot& state);
+void put_state_position(transaction& state, const state_position& place);
+
+struct logged_options {
+  log_options log;
+  std::uint64_t new_log_id = 0;                    ///< random; of a log that is made
+  std::uint64_t flush_bytes = 32ULL << 20U;        ///< of a memtable; 0: each commit is flushed before it ends
+  std::uint64_t memory_bytes_max = 128ULL << 20U;  ///< of both memtables
+  std::uint64_t snapshot_bytes_max = 1ULL << 30U;  ///< flushed while one snapshot is read; at least 2 × memory_bytes_max
+  bool flush_in_background = true;                 ///< on a background thread; false: inside the triggering commit
+  /// For a restore: commits are not logged. A crash, or a failed flush at the close, loses the latest ones; so reopen it, and look.
+  bool skips_log = false;
+  /// Called on the flushing thread, with the reason, when a flush runs out of space. The flush is retried later.
+  std::function<void(const std::string&)> on_disk_full;
+  /// Likewise for any other flush error, after which no writes are possible. Every acknowledged change is in the log.
+  std::function<void(const std::string&)> on_failure;
+  /// Opens what copy_to of the state store made, to write to it.
+  std::function<std::shared_ptr<store>(const std::filesystem::path&)> open_copy;
+};
+
+/// Gives commits their numbers and makes them durable.
+class commit_order {
+ public:
+  virtual ~commit_order() = default;
+  /// Returns once readers of the store see the changes. Throws storage_error: then they may be seen later, or never.
+  virtual void commit(std::string_view changes) = 0;
+};
+
+/// A replica's store. Consensus decides the commit order, so the replica applies the commits (cluster/replica.hpp).
+class replica_store : public store {
+ public:
+  /// The next entry, which is committed. One thread; a transaction may be open on another.
+  virtual void apply(std::uint64_t index, std::string_view changes) = 0;
+};
+
+/// Adds to the changes of a term's first entry. By these rows, read_commits() tells committed entries from those that were replaced.
+void append_term_start(std::string& changes, std::uint64_t index, std::uint64_t term);
+/// Writes what read_commits() gave from the copy's own index on, in one transaction. False: the first is not the copy's last commit.
+[[nodiscard]] bool apply_commits(store& copy, const std::vector<std::string>& commits);
+
+/// `place`: the log position of `state`. The caller applies the committed entries after it. Throws storage_error.
+std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_position& place,
+                                                  std::shared_ptr<write_ahead_log> log, const logged_options& options, commit_order& order);
+
+/// Where the log of a data directory is.
+std::filesystem::path log_directory_of(const std::filesystem::path& data);
+
+/// `state` must have no other writer. `directory`: the log directory, created if `state` is new.
+/// Throws storage_error: corrupt (the log is damaged, missing, or belongs to other data), format, full, io.
+std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const std::filesystem::path& directory,
+                                         const logged_options& options);
+
+/// A read-only view of a state store plus later log entries, which the caller selects (cluster/replica.hpp). `behind`: those entries, in
+/// order and without gaps. Throws storage_error (corrupt).
+std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const state_position& place, const std::vector<log_entry>& behind,
+                                          logged_options options);
+
+}  // namespace crema::storage

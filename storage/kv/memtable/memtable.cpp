@@ -1,0 +1,306 @@
+#include "storage/kv/memtable/memtable.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <new>
+#include <string>
+#include <utility>
+
+namespace crema::storage {
+
+namespace {
+
+// The state store's cursor, with the steps of a memtable_walk.
+struct state_walk {
+  void seek(std::string_view key) { found = at->seek(key); }
+  void seek_before(std::string_view key) { found = at->seek_before(key); }
+  void to_last() {
+    while (at->seek(std::string(max_key_bytes, '\xFF')) && at->next()) {}
+    found = at->prev();
+  }
+  void next() { found = at->next(); }
+  void prev() { found = at->prev(); }
+  bool there() const { return found; }
+  std::string_view key() const { return at->key(); }
+
+  std::unique_ptr<cursor> at;
+  bool found = false;
+};
+
+// Merges several cursors over one table. Newer layers hide the same key in older ones.
+class merged_cursor final : public cursor {
+ public:
+  merged_cursor(std::unique_ptr<cursor> below, const layers& over, table t, bool changing) : changing_(changing), below_{std::move(below)} {
+    for (const auto& l : over) over_.emplace_back(l.changes->of(t), l.number);
+  }
+
+  bool seek(std::string_view key) override {
+    const std::string wanted(key);  // may view this cursor's own key
+    move_all([&](auto& walk) { walk.seek(wanted); });
+    return finish(way::up);
+  }
+  bool seek_before(std::string_view key) override {
+    const std::string wanted(key);
+    move_all([&](auto& walk) { walk.seek_before(wanted); });
+    return finish(way::down);
+  }
+  bool next() override {
+    if (place_ == place::at_end) return false;
+    if (place_ == place::before_first) return seek({});
+    if (way_ != way::up || changing_) move_all([&](auto& walk) { walk.seek(key_); });
+    pass_key(way::up);
+    return finish(way::up);
+  }
+  bool prev() override {
+    if (place_ == place::before_first) return false;
+    if (place_ == place::at_end) {
+      move_all([&](auto& walk) { walk.to_last(); });
+      return finish(way::down);
+    }
+    if (way_ != way::down || changing_)
+      move_all([&](auto& walk) { walk.seek_before(key_); });
+    else
+      pass_key(way::down);
+    return finish(way::down);
+  }
+  std::string_view key() const override { return key_; }
+  std::string_view value() const override { return here_ != nullptr ? *here_->value() : below_.at->value(); }
+
+ private:
+  enum class place : std::uint8_t { before_first, on_entry, at_end };
+  enum class way : std::uint8_t { up, down };
+
+  void move_all(auto step) {
+    for (auto& walk : over_) step(walk);
+    step(below_);
+  }
+  void pass_key(way w) {
+    move_all([&](auto& walk) {
+      if (!walk.there() || walk.key() != key_) return;
+      if (w == way::up)
+        walk.next();
+      else
+        walk.prev();
+    });
+  }
+
+  // Moves to the nearest key in this direction that is not erased. The newest layer with the key wins.
+  bool finish(way w) {
+    way_ = w;
+    const auto is_nearer = [&](const auto& walk) {
+      return walk.there() && (here_ == nullptr || (w == way::up ? walk.key() < here_->key() : walk.key() > here_->key()));
+    };
+    for (;;) {
+      here_ = nullptr;
+      for (const auto& walk : over_)
+        if (is_nearer(walk)) here_ = &walk;
+      const bool is_below = is_nearer(below_);
+      if (!is_below && here_ == nullptr) break;
+      if (is_below) here_ = nullptr;
+      key_ = is_below ? below_.key() : here_->key();
+      if (is_below || here_->value()) {  // the state's value is not read: a step over a damaged one goes on
+        place_ = place::on_entry;
+        return true;
+      }
+      pass_key(w);
+    }
+    place_ = w == way::up ? place::at_end : place::before_first;
+    return false;
+  }
+
+  const bool changing_;
+  std::vector<memtable_walk> over_;  // the topmost first
+  state_walk below_;
+  const memtable_walk* here_ = nullptr;  // the one that has the entry; null: below_
+  std::string key_;
+  place place_ = place::before_first;
+  way way_ = way::up;
+};
+
+}  // namespace
+
+skip_list::skip_list(arena& memory) : memory_(memory), head_(make_node({}, height_max)) { before_.fill(head_); }
+
+skip_list::node* skip_list::make_node(std::string_view key, std::size_t height) {
+  auto* const at = static_cast<std::byte*>(memory_.allocate(sizeof(node) + height * sizeof(node::level_pointer) + key.size()));
+  auto* const made = new (at) node;
+  made->key_size_ = static_cast<std::uint32_t>(key.size());
+  made->height_ = static_cast<std::uint32_t>(height);
+  std::uninitialized_default_construct_n(made->links(), height);
+  if (!key.empty()) std::memcpy(static_cast<void*>(made->links() + height), key.data(), key.size());
+  return made;
+}
+
+const skip_list::version* skip_list::make_version(std::optional<std::string_view> value, std::uint64_t number, const version* older) {
+  const auto size = value ? value->size() : 0;
+  auto* const at = static_cast<std::byte*>(memory_.allocate(sizeof(version) + size));
+  auto* const made = new (at) version;
+  made->number_ = number;
+  made->older_ = older;
+  made->size_ = static_cast<std::uint32_t>(size);
+  made->erased_ = !value;
+  if (size > 0) std::memcpy(at + sizeof(version), value->data(), size);
+  return made;
+}
+
+[[gnu::flatten]] void skip_list::insert(std::string_view key, std::optional<std::string_view> value, std::uint64_t number) {
+  const auto own = key_prefix::of(key);
+  if (auto* const there = find(key, own)) {
+    const auto* const newest = there->newest_.load(std::memory_order_relaxed);
+    there->newest_.store(make_version(value, number, newest), std::memory_order_release);
+    return;
+  }
+  const auto height = random_height();
+  auto* const made = make_node(key, height);
+  made->newest_.store(make_version(value, number, nullptr), std::memory_order_relaxed);
+  for (std::size_t level = 0; level < height; ++level) {
+    auto& before = before_[level]->link(level);
+    made->link(level).store(before.load(std::memory_order_relaxed), std::memory_order_relaxed);
+    made->prefix_behind(level) = std::exchange(before_[level]->prefix_behind(level), own);
+    before.store(made, std::memory_order_release);
+    before_[level] = made;
+  }
+}
+
+// Finger search: starts at the last key and climbs only as far as needed, so nearby keys need no search from the top.
+skip_list::node* skip_list::find(std::string_view key, key_prefix wanted) {
+  // The next node on this level, where its key is smaller.
+  const auto next_before = [&](node* at, std::size_t level) -> node* {
+    auto* const next = at->link(level).load(std::memory_order_relaxed);
+    if (next == nullptr) return nullptr;
+    const auto& its = at->prefix_behind(level);
+    return its < wanted || (its == wanted && next->key() < key) ? next : nullptr;
+  };
+  std::size_t level = 0;
+  if (!(std::exchange(last_, wanted) < wanted) && before_[0] != head_ && before_[0]->key() >= key) {
+    before_.fill(head_);
+    level = height_max - 1;
+  } else {
+    while (level + 1 < height_max && next_before(before_[level], level) != nullptr) ++level;
+  }
+  // Once one was passed, it lies behind whatever the levels below know.
+  auto* at = before_[level];
+  bool passed = false;
+  for (;; --level) {
+    if (!passed) at = before_[level];
+    while (auto* const next = next_before(at, level)) {
+      at = next;
+      passed = true;
+    }
+    before_[level] = at;
+    if (level == 0) break;
+  }
+  auto* const found = before_[0]->link(0).load(std::memory_order_relaxed);
+  return found != nullptr && before_[0]->prefix_behind(0) == wanted && found->key() == key ? found : nullptr;
+}
+
+// A search waits for memory at each node. Here all keys go down together, breadth first, so their waits overlap.
+void skip_list::prefetch(std::span<const key_prefix> keys) const {
+  if (keys.size() < 16 || !std::is_sorted(keys.begin(), keys.end())) return;
+  struct search {
+    node* at;
+    std::size_t levels;
+    std::span<const key_prefix> keys;
+  };
+  std::vector<search> all{{head_, height_max, keys}};
+  all.reserve(2 * keys.size());
+  for (std::size_t i = 0; i < all.size(); ++i)
+    for (auto s = all[i]; s.levels > 0 && !s.keys.empty(); --s.levels) {
+      auto* const next = s.at->link(s.levels - 1).load(std::memory_order_relaxed);
+      if (next == nullptr) continue;
+      const auto beyond = std::upper_bound(s.keys.begin(), s.keys.end(), s.at->prefix_behind(s.levels - 1));
+      if (beyond == s.keys.end() && s.levels > 1) continue;
+      __builtin_prefetch(next);
+      __builtin_prefetch(next->links() + s.levels);
+      if (beyond != s.keys.end()) all.push_back({next, s.levels, {beyond, s.keys.end()}});
+      s.keys = {s.keys.begin(), beyond};
+    }
+}
+
+// One in four is a level higher than the others.
+std::size_t skip_list::random_height() noexcept {
+  random_ ^= random_ << 13U;
+  random_ ^= random_ >> 7U;
+  random_ ^= random_ << 17U;
+  std::size_t height = 1;
+  for (auto bits = random_; height < height_max && (bits & 3U) == 0; bits >>= 2U) ++height;
+  return height;
+}
+
+const skip_list::node* skip_list::last_where(auto is_before) const noexcept {
+  const auto* at = head_;
+  for (auto level = height_max; level-- > 0;)
+    for (const auto* next = at->link(level).load(std::memory_order_acquire); next != nullptr && is_before(*next);
+         next = at->link(level).load(std::memory_order_acquire))
+      at = next;
+  return at == head_ ? nullptr : at;
+}
+
+const skip_list::node* skip_list::last_before(std::string_view key) const noexcept {
+  return last_where([key](const node& n) { return n.key() < key; });
+}
+
+const skip_list::node* skip_list::last() const noexcept {
+  return last_where([](const node&) { return true; });
+}
+
+const skip_list::node* skip_list::first_from(std::string_view key) const noexcept {
+  const auto* const before = last_before(key);
+  const auto* at = before == nullptr ? first() : before->next();
+  while (at != nullptr && at->key() < key) at = at->next();  // they came meanwhile
+  return at;
+}
+
+void memtable::insert_all(std::string_view changes, std::uint64_t number) {
+  std::vector<change> of_one_table;
+  std::vector<key_prefix> prefixes;
+  of_one_table.reserve(changes.size() / 128);
+  prefixes.reserve(of_one_table.capacity());
+  const auto insert_these = [&] {
+    if (of_one_table.empty()) return;
+    of(of_one_table.front().where).prefetch(prefixes);
+    for (const auto& c : of_one_table) insert(c.where, c.key, c.value, number);
+    of_one_table.clear();
+    prefixes.clear();
+  };
+  visit_changes(changes, [&](const change& c) {
+    if (!of_one_table.empty() && of_one_table.front().where != c.where) insert_these();
+    of_one_table.push_back(c);
+    prefixes.push_back(key_prefix::of(c.key));
+  });
+  insert_these();
+}
+
+const skip_list::version* find_in(const layers& over, table t, std::string_view key) noexcept {
+  for (const auto& l : over) {
+    const auto* const n = l.changes->of(t).first_from(key);
+    if (n == nullptr || n->key() != key) continue;
+    if (const auto* const v = n->at(l.number)) return v;
+  }
+  return nullptr;
+}
+
+std::unique_ptr<cursor> open_merged(std::unique_ptr<cursor> below, const layers& over, table t, bool changing) {
+  layers changed;
+  for (const auto& l : over)
+    if (changing || l.changes->of(t).first() != nullptr) changed.push_back(l);
+  if (changed.empty()) return below;
+  return std::make_unique<merged_cursor>(std::move(below), changed, t, changing);
+}
+
+std::uint64_t count_merged(const snapshot& below, const layers& over, table t) {
+  auto n = below.count(t);
+  for (std::size_t i = 0; i < over.size(); ++i) {
+    const layers above(over.begin(), over.begin() + static_cast<std::ptrdiff_t>(i));
+    memtable_walk at(over[i].changes->of(t), over[i].number);
+    for (at.seek({}); at.there(); at.next()) {
+      if (find_in(above, t, at.key()) != nullptr) continue;  // counted where it was changed last
+      const bool there = below.get(t, at.key()).has_value();
+      if (at.value() && !there) ++n;
+      if (!at.value() && there) --n;
+    }
+  }
+  return n;
+}
+
+}  // namespace crema::storage
