@@ -10,8 +10,10 @@
 namespace crema::cluster {
 
 transport_factory transport_factory_of(const member_dependencies& p, const std::string& cluster) {
+  std::string fixed;
+  for (const auto& [name, text] : p.node.system->formats.settings) fixed += (fixed.empty() ? "" : " ") + name + "='" + text + "'";
   return std::bind_front(&environment::connect, p.env, p.cluster.peer_connections,
-                         local_peer{cluster, p.node.system->name, p.cluster.node, p.directory / "arriving"});
+                         local_peer{cluster, p.node.system->name, p.cluster.node, p.directory / "arriving", fixed});
 }
 
 shard_member::shard_member(parts p)

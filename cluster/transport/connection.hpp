@@ -131,7 +131,7 @@ struct engine {
     const auto silence_ms_max = static_cast<std::uint32_t>(settings.silence_max.count());
     // A peer known only by its address may have any name.
     c->dial(address, {peer_protocol_version, owner.cluster, owner.system, owner.node, node == address ? std::string() : node, purpose,
-                      silence_ms_max, cluster_id});
+                      silence_ms_max, cluster_id, owner.fixed_settings});
     return c;
   }
 

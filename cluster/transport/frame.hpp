@@ -73,12 +73,14 @@ struct hello {
   connection_purpose purpose = connection_purpose::messages;
   std::uint32_t silence_ms_max = 0;  ///< it is heard of at least so often
   std::uint64_t cluster_id = 0;      ///< of the node that dials; 0: it has none yet
+  std::string fixed_settings{};      ///< as in local_peer
 };
 void layout(auto& io, is<hello> auto& h) {
   io(h.version, h.cluster, h.system, h.node, h.to, h.purpose);
   io.require(h.version != 0 && h.purpose <= connection_purpose::file, "the handshake is invalid");
   io(h.silence_ms_max);
   io.fixed64(h.cluster_id);
+  io(h.fixed_settings);
 }
 
 /// Of the node that was dialled.

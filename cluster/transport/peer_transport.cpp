@@ -273,6 +273,8 @@ std::string objection_to(const hello& h, const engine& e) {
   const auto& owner = e.owner;
   if (h.cluster != owner.cluster) return "this is cluster " + owner.cluster + ", not " + h.cluster;
   if (h.system != owner.system) return "this is system " + owner.system + ", not " + h.system;
+  if (!h.fixed_settings.empty() && !owner.fixed_settings.empty() && h.fixed_settings != owner.fixed_settings)
+    return "this node has " + owner.fixed_settings + ", not " + h.fixed_settings + "; all nodes need the same";
   if (!h.to.empty() && h.to != owner.node) return "this is node " + owner.node + ", not " + h.to;
   if (!e.is_of_cluster(h.cluster_id)) return std::string(another_cluster);
   return {};

@@ -37,6 +37,9 @@ struct local_peer {
   std::string cluster, system;      ///< as on every other node: anybody else is refused
   std::string node;                 ///< the name by which the others know it
   std::filesystem::path directory;  ///< where files from other nodes arrive
+  /// The settings that give stored values their meaning. A node with others is refused, unless one of the two has none: that is a version
+  /// of the system from before it needed any.
+  std::string fixed_settings{};
 };
 
 struct transport_events {

@@ -227,6 +227,20 @@ def test_another_number_of_shards_is_refused_where_data_are(tmp_path, before, af
     assert "set cluster.shards back" in refused.stderr
 
 
+def test_nodes_that_would_store_phone_numbers_differently_form_no_cluster(tmp_path, request):
+    cluster = Cluster(tmp_path)
+    request.addfinalizer(cluster.end)
+    odd = cluster.nodes["n2"]
+    odd.settings["phone.country"] = "DE"
+    for node in cluster.nodes.values():
+        node.launch()
+    wait_for_log(odd, "phone.country='KR', not phone.country='DE'")
+    odd.kill9()
+    del odd.settings["phone.country"]
+    odd.launch()
+    cluster.wait_for_members(cluster.nodes)
+
+
 def test_who_has_no_certificate_of_the_cluster_does_not_join(cluster, tmp_path):
     stranger = Cluster(tmp_path / "others").nodes["n2"]
     stranger.settings["cluster.join"] = cluster.nodes["n1"].settings["cluster.listen"]
