@@ -42,7 +42,7 @@ std::string change_of(std::string_view key, std::optional<std::string_view> valu
 
 TEST_CASE("layout: given a message between nodes, then it has the documented bytes") {
   const node_row row{7, "a"};
-  check_bytes(hello{1, "c", "s", "n", "t", connection_purpose::file, 300, 7}, "01 0163 0173 016e 0174 01 ac02 0700000000000000");
+  check_bytes(hello{1, "c", "s", "n", "t", connection_purpose::file, 300, 7, "f"}, "01 0163 0173 016e 0174 01 ac02 0700000000000000 0166");
   check_bytes(welcome{"n", 7}, "016e 0700000000000000");
   check_bytes(announcement{"n", row, 300}, "016e 0700000000000000 0161 ac02");
   check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}}, "016e 0700000000000000 0161 01 02 016d 016e");

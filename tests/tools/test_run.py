@@ -56,7 +56,7 @@ def test_faults_stay_off_if_other_machines_can_reach_the_node(setting_of):
     exposed = ["--listen", "0.0.0.0:1", "--set", "security.insecure=true", "--set", "http.managementToken=t"]
     assert setting_of("faults.enabled", *exposed) is False
     assert setting_of("faults.enabled", *exposed, "--set", "faults.enabled=true") is True
-    for setting in ("cluster.listen=0.0.0.0:2", "http.trustedProxies=127.0.0.1/32", "security.devices=true"):
+    for setting in ("cluster.listen=0.0.0.0:2", "http.trustedProxies=127.0.0.1/32", "security.keysFile=keys.json"):
         assert setting_of("faults.enabled", "--set", setting) is False, setting
 
 

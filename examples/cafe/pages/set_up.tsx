@@ -89,7 +89,7 @@ export default inShop(() => {
             <h2>{say("nextSteps")}</h2>
             <ol class="next-steps">
               {steps
-                .filter(path => path !== "devices" || session.value?.deviceRoles)
+                .filter(path => path !== "devices" || "deviceRoles" in (session.value ?? {}))
                 .map(path => (
                   <li key={path}>
                     <a href={href(path)}>{say(`${path}Step`)}</a>

@@ -125,11 +125,10 @@ def test_a_restore_brings_no_revoked_device_back(make_node, tmp_path):
     wait_until(lambda: statuses(owner).count("Active") == 1)
 
 
-def test_devices_need_the_setting_and_the_declaration(make_node, tmp_path):
+def test_devices_need_the_setting_and_the_module(make_node, tmp_path):
     assert make_node().post("/devices", json={"name": "Early", "role": "manager", "key": "0" * 32}).status_code == 409
-    for system, why in (("hotel", "declares no devices"), ("--all", "instead of --all")):
-        refused = run("serve", system, "--data", tmp_path / system, "--listen", "127.0.0.1:0", "--set", "security.devices=true")
-        assert refused.returncode != 0 and why in refused.stderr
+    refused = run("serve", "hotel", "--data", tmp_path / "hotel", "--listen", "127.0.0.1:0", "--set", "security.devices=true")
+    assert refused.returncode == 2 and "security.devices is not a setting" in refused.stderr
 
 
 @pytest.mark.parametrize("copies", [3, 1])

@@ -40,7 +40,7 @@ def test_a_guest_follows_the_row_of_a_view_and_her_key_is_not_logged(serve):
     assert next(rows)["status"] == "Receipted"
     for path in ("/orders", "/events?context=menu&group=mine"):
         assert node.get(path, headers=hers).status_code == 403
-    assert {"guest": []} in node.get("/openapi.json").json()["paths"]["/mypages/{id}/events"]["get"]["security"]
+    assert {"anonymous": []} in node.get("/openapi.json").json()["paths"]["/mypages/{id}/events"]["get"]["security"]
     node.stop()
     logged = "".join(file.read_text() for file in (node.output, *(node.data / "logs").iterdir()))
     assert '"who":"anonymous"' in logged and hers["Crema-Guest-Key"] not in logged

@@ -16,7 +16,7 @@ class Main {
         .productName(new PlaceOrderProductName("coffee"))
         .qty(new PlaceOrderQty(2L))
         .amt(new PlaceOrderAmt(amt));
-    orders.postOrders(new PostOrdersRequest(order)).idempotencyKey("java-" + phone).execute();
+    orders.postOrders(order).idempotencyKey("java-" + phone).execute();
 
     for (Order o : orders.getOrders().size(1000L).execute().getEmbedded().getOrders()) {
       boolean ours = o.getPhoneNumber().equals(phone) && o.getAmt() == amt;

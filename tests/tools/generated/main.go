@@ -32,7 +32,7 @@ func main() {
 		Qty:         crema.PlaceOrderQty{Int64: &qty},
 		Amt:         crema.PlaceOrderAmt{Int64: &amt},
 	}
-	_, _, err := orders.PostOrders(ctx).PostOrdersRequest(crema.PostOrdersRequest{PlaceOrder: &order}).IdempotencyKey("go-" + phone).Execute()
+	_, _, err := orders.PostOrders(ctx).PlaceOrder(order).IdempotencyKey("go-" + phone).Execute()
 	check(err)
 
 	page, _, err := orders.GetOrders(ctx).Size(1000).Execute()

@@ -9,7 +9,7 @@ url, phone = sys.argv[1:]
 orders = crema.OrdersApi(crema.ApiClient(crema.Configuration(host=url)))
 amt = 2**31
 order = crema.PlaceOrder(phone_number=crema.PlaceOrderPhoneNumber(phone), product_name=crema.PlaceOrderProductName("coffee"), qty=crema.PlaceOrderQty(2), amt=crema.PlaceOrderAmt(amt))
-orders.post_orders(crema.PostOrdersRequest(order), idempotency_key="python-" + phone)
+orders.post_orders(order, idempotency_key="python-" + phone)
 
 for o in orders.get_orders(size=1000).embedded.orders:
     if (o.phone_number, o.amt) != (phone, amt) or abs(datetime.now(timezone.utc) - o.create_time) > timedelta(hours=1):
