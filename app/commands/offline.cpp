@@ -82,7 +82,7 @@ system_declaration system_to_restore(const system_catalog& systems, const std::s
   return system;
 }
 
-// By the settings of the data. With others, --forget could erase another person.
+// Uses the settings that are stored with the data. With different settings, --forget could erase the wrong person.
 void add_formats_of_source(system_declaration& system, module_list modules, const config::values& v, const storage::store& from) {
   modules.require_for(system);
   config::node_settings unused;

@@ -31,4 +31,16 @@ TEST_CASE("modules: their listeners need protection, and their sign-in counts as
   CHECK_NOTHROW(load(sample_settings(), {{}, {}, flags}));
 }
 
+TEST_CASE("modules: devices need one system that declares them") {
+  const auto v = load(sample_settings(), {{}, {}, {{"security.devices", "true", "--set"}}});
+  const auto start = [&](const std::vector<system_declaration>& systems) {
+    node_settings node;
+    module_list modules(detail::linked_modules());
+    modules.bind_settings(binder(v), node, systems);
+    for (const auto& m : modules) m->extend_api(node.http, systems);
+  };
+  CHECK_THROWS_WITH(start(shipped_catalog().select("hotel")), Catch::Contains("'hotel' declares no devices"));
+  CHECK_THROWS_WITH(start(shipped_catalog().select("")), Catch::Contains("instead of --all"));
+}
+
 }  // namespace crema::config::modules_test
