@@ -416,7 +416,7 @@ class command_line {
     take_identity(c);
     c.add_option("--hours", args_.hours, "Validity period")->capture_default_str()->check(CLI::Range(1, 87600));
     c.footer(
-        "Examples:\n  crema token ./secrets --role customer --claim customerId=11\n"
+        "Examples:\n  crema token ./secrets --role customer --claim FIELD=VALUE\n"
         "  crema serve --set security.keysFile=secrets/tokens.json\n"
         "  curl -H \"Authorization: Bearer $(crema token ./secrets --role barista)\" http://127.0.0.1:8080/drinks");
   }
@@ -594,7 +594,8 @@ class command_line {
     r.add_option("--to", args_.restore_to, "The last event to keep: its offset, or a time; by default all")->type_name("SEQ|TIME");
     r.add_flag("--dry-run", args_.dry_run, "Report what would be restored, and write nothing");
     r.add_flag("--replay", args_.replay, "Derive all rows from the journal again, instead of copying them");
-    r.add_option("--forget", args_.forget, "Erase one person's personal data: email=kim@example.com, or customer/1")
+    r.add_option("--forget", args_.forget,
+                 "Erase one person's personal data: FIELD=TEXT of a personal field, or an aggregate such as customer/1")
         ->type_name("WHOM")
         ->allow_extra_args(false);
     r.add_option("--shards", args_.shards, "Number of shards to restore into (cluster.shards); default: unchanged")
@@ -611,7 +612,7 @@ class command_line {
         "  crema restore /var/backups/crema-1 --data ./yesterday --to 2021-02-25T04:28:24Z\n"
         "  crema restore /var/backups/crema-1 --data ./before --to 4711\n"
         "  crema restore /var/backups/crema-1 --to 4711 --dry-run\n"
-        "  crema restore ./data --data ./data-new --forget email=kim@example.com\n"
+        "  crema restore ./data --data ./data-new --forget FIELD=TEXT\n"
         "  crema restore ./data --data ./data-3 --shards 3            split one node's data into three shards");
   }
 

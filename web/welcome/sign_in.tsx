@@ -9,7 +9,7 @@ import { Slot } from "../parts/slot";
 import { say } from "./texts";
 import "./sign_in.css";
 
-const tokenCommand = `${programName} token ./secrets --role customer --claim customerId=11`;
+const tokenCommand = `${programName} token ./secrets --role manager`;
 
 // Show any rejection at the token field, whichever field the node names.
 async function signIn({ token }: Values): Promise<void> {
