@@ -62,7 +62,7 @@ class time_lapse_clock final : public actors::clock {
 
 class silent_sink final : public notification_sink {
  public:
-  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({delivery_report::verdict::delivered}); }
+  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({call_verdict::kind::succeeded}); }
 };
 
 std::string phone_of(std::uint64_t customer) {

@@ -36,7 +36,7 @@ class virtual_clock final : public actors::clock {
 /// Records delivered notifications. Can be set to fail for all or some receivers.
 class recording_sink final : public notification_sink {
  public:
-  using verdict = delivery_report::verdict;
+  using verdict = call_verdict::kind;
   struct letter {
     std::string id, to, text;
     trace_context trace;
@@ -54,9 +54,9 @@ class recording_sink final : public notification_sink {
       ++hanging;
       return;
     }
-    auto report = answers ? answers(n) : delivery_report{failures_left > 0 ? verdict::try_again : verdict::delivered, "not now"};
+    auto report = answers ? answers(n) : delivery_report{failures_left > 0 ? verdict::retry : verdict::succeeded, "not now"};
     if (failures_left > 0) --failures_left;
-    if (report.is == verdict::delivered) delivered.push_back({n.id, n.to, n.text, n.trace, n});
+    if (report.is == verdict::succeeded) delivered.push_back({n.id, n.to, n.text, n.trace, n});
     done(std::move(report));
   }
 };

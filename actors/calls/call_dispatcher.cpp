@@ -378,10 +378,8 @@ class call_dispatcher : public base_actor {
   }
 
   void on_report(call_attempt c, const delivery_report& report) {
-    using enum delivery_report::verdict;
-    record_span(c, "notify", report.is != delivered, report.reason, report.http);
-    const auto kind = report.is == delivered ? verdict_kind::succeeded : report.is == refused ? verdict_kind::failed : verdict_kind::retry;
-    conclude(c, {kind, {}, report.reason}, report.retry_after);
+    record_span(c, "notify", report.is != verdict_kind::succeeded, report.reason, report.http);
+    conclude(c, {report.is, {}, report.reason}, report.retry_after);
   }
 
   const call_declaration& declared(const call_attempt& c) const { return *context_.service->call_of(c.message->payload.type()); }
@@ -667,12 +665,9 @@ class call_dispatcher : public base_actor {
       quit();
   }
 
-  telemetry::counter counter_of(const char* of_calls, const char* of_notifications) const {
-    if (context_.service)
-      return shared_.metrics.make_counter("crema_calls_total", "Attempts to call external services, by result",
-                                          {{"context", context_.name}, {"result", of_calls}});
-    return shared_.metrics.make_counter("crema_notifications_total", "Notification attempts, by result",
-                                        {{"context", context_.name}, {"result", of_notifications}});
+  telemetry::counter counter_of(const char* result) const {
+    return shared_.metrics.make_counter("crema_calls_total", "Attempts of calls and notifications, by result",
+                                        {{"context", context_.name}, {"result", result}});
   }
 
   void publish_status() {
@@ -736,9 +731,8 @@ class call_dispatcher : public base_actor {
   std::size_t retries_in_flight_ = 0;
   std::optional<std::int64_t> wakes_at_ms_;
   bool waits_for_disk_ = false, consuming_ = false;
-  const telemetry::counter succeeded_counter_ = counter_of("succeeded", "delivered"), retried_counter_ = counter_of("retried", "failed"),
-                           failed_counter_ = counter_of("failed", "dead_lettered"),
-                           unknown_counter_ = counter_of("unknown", "dead_lettered");
+  const telemetry::counter succeeded_counter_ = counter_of("succeeded"), retried_counter_ = counter_of("retried"),
+                           failed_counter_ = counter_of("failed"), unknown_counter_ = counter_of("unknown");
 };
 
 }  // namespace

@@ -2,13 +2,13 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include <crema/declaration.hpp>
+#include <crema/external/call_verdict.hpp>
 #include "base/telemetry/trace_context.hpp"
 
 namespace crema {
@@ -20,12 +20,7 @@ struct outgoing_notification : notification {
 
 /// The result of one delivery attempt.
 struct delivery_report {
-  enum class verdict : std::uint8_t {
-    delivered,  ///< received; for the log adapter, written and synced
-    try_again,  ///< temporary failure
-    refused,    ///< permanent failure
-  };
-  verdict is = verdict::try_again;
+  call_verdict::kind is = call_verdict::kind::retry;          ///< succeeded, failed (permanently), or retry
   std::string reason = {};                                    ///< the cause of a failure, for operators
   std::optional<std::chrono::milliseconds> retry_after = {};  ///< the delay that the receiver requested
   std::shared_ptr<const http_exchange> http = {};             ///< set if it was sent over HTTP

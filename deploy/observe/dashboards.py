@@ -79,9 +79,9 @@ DASHBOARDS = {
         ("Asks queued in the bulkhead", "short", {CONTEXT: gauge("crema_bulkhead_queued", *BY_CONTEXT)}),
         ("Restarts", "short", {CONTEXT: increase("crema_restarts_total", *BY_CONTEXT)}),
         ("Dead letters", "short", {CONTEXT: increase("crema_dead_letters_total", *BY_CONTEXT)}),
-        ("Notifications", "short", {
-            "{{result}}": increase("crema_notifications_total", "result"),
-            "waiting": "sum(crema_notifications_waiting)",
+        ("Calls and notifications", "short", {
+            "{{result}}": increase("crema_calls_total", "result"),
+            "notifications waiting": "sum(crema_notifications_waiting)",
         }),
     ]),
     "journal": ("Crema: journal", {}, [

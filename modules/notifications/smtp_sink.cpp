@@ -13,7 +13,7 @@ namespace crema::notifications {
 
 namespace {
 
-using verdict = delivery_report::verdict;
+using verdict = call_verdict::kind;
 
 // The text's first line, as encoded words (RFC 2047): each has whole characters, and fits a line of 76.
 std::string subject_of(const notification& n) {
@@ -56,8 +56,8 @@ std::string mail_of(const outgoing_notification& n, const std::string& from) {
 }
 
 delivery_report report_of_mail(const outbound::answer& a) {
-  if (a.failure_reason.empty() && a.status / 100 == 2) return {verdict::delivered};
-  return {a.status >= 550 && a.status <= 554 ? verdict::refused : verdict::try_again,
+  if (a.failure_reason.empty() && a.status / 100 == 2) return {verdict::succeeded};
+  return {a.status >= 550 && a.status <= 554 ? verdict::failed : verdict::retry,
           a.status >= 400 ? "it answered " + std::to_string(a.status) : a.failure_reason};
 }
 

@@ -16,7 +16,7 @@ namespace crema::notifications {
 
 namespace {
 
-using verdict = delivery_report::verdict;
+using verdict = call_verdict::kind;
 
 constexpr std::string_view key_prefix = "whsec_";
 constexpr std::size_t key_bytes_min = 24, key_bytes_max = 64;
@@ -70,12 +70,12 @@ delivery_report report_of_post(const std::string& url, const outbound::answer& a
   http->status = a.status;
   http->error = a.error;
   http->url = url;
-  delivery_report r{verdict::delivered};
+  delivery_report r{verdict::succeeded};
   r.retry_after = a.retry_after;
   r.http = http;
   if (a.status / 100 == 2) return r;
   const bool for_good = a.status >= 400 && a.status < 500 && a.status != 408 && a.status != 425 && a.status != 429;
-  r.is = for_good ? verdict::refused : verdict::try_again;
+  r.is = for_good ? verdict::failed : verdict::retry;
   r.reason = a.status != 0 ? "it answered " + std::to_string(a.status) : a.failure_reason;
   return r;
 }

@@ -13,7 +13,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-using verdict = delivery_report::verdict;
+using verdict = call_verdict::kind;
 
 constexpr std::uint16_t desk = 3;
 
@@ -61,7 +61,7 @@ TEST_CASE("notifications: given more unavailable receivers than slots, then all 
   stepped_node n(test_system(), places(4));
   n.run_until_idle();
   n.sink->answers = [](const outgoing_notification& o) {
-    return is_for(o, "bad") ? delivery_report{verdict::try_again, "busy"} : delivery_report{verdict::delivered};
+    return is_for(o, "bad") ? delivery_report{verdict::retry, "busy"} : delivery_report{verdict::succeeded};
   };
   tell(n, "bad", 0, 10);
   tell(n, "good", 0, 5);
@@ -81,7 +81,7 @@ TEST_CASE("notifications: given receivers who refuse for good, then theirs are d
   stepped_node n(test_system(), places(2));
   n.run_until_idle();
   n.sink->answers = [](const outgoing_notification& o) {
-    return is_for(o, "bad") ? delivery_report{verdict::refused, "it answered 422"} : delivery_report{verdict::delivered};
+    return is_for(o, "bad") ? delivery_report{verdict::failed, "it answered 422"} : delivery_report{verdict::succeeded};
   };
   tell(n, "bad", 0, 4);
   tell(n, "good", 0, 1);
@@ -104,7 +104,7 @@ TEST_CASE("notifications: given receivers that hang, then tries that come again 
   stepped_node n(test_system(), places(4));
   n.run_until_idle();
   n.sink->answers = [](const outgoing_notification& o) {
-    return is_for(o, "bad") ? delivery_report{verdict::try_again, "busy"} : delivery_report{verdict::delivered};
+    return is_for(o, "bad") ? delivery_report{verdict::retry, "busy"} : delivery_report{verdict::succeeded};
   };
   tell(n, "bad", 0, 8);
   n.sink->hangs = [](const outgoing_notification& o) { return is_for(o, "bad"); };
@@ -159,7 +159,7 @@ TEST_CASE("notifications: an expired notification becomes a dead letter, even ac
 TEST_CASE("notifications: given a receiver that requests a delay, then no attempt is made before it ends") {
   stepped_node n(test_system(), places(2));
   n.run_until_idle();
-  n.sink->answers = [](const outgoing_notification&) { return delivery_report{verdict::try_again, "busy", milliseconds(7000)}; };
+  n.sink->answers = [](const outgoing_notification&) { return delivery_report{verdict::retry, "busy", milliseconds(7000)}; };
   tell(n, "bad", 0, 1);
   n.sink->answers = nullptr;
   n.advance(milliseconds(6900));
@@ -303,7 +303,7 @@ TEST_CASE(
     n.run_until_idle();
     rng random(seed);
     n.sink->answers = [&](const outgoing_notification&) {
-      return delivery_report{random.one_in(3) ? verdict::try_again : random.one_in(10) ? verdict::refused : verdict::delivered, "no"};
+      return delivery_report{random.one_in(3) ? verdict::retry : random.one_in(10) ? verdict::failed : verdict::succeeded, "no"};
     };
     for (int thing = 0; thing < 3; ++thing) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to nobody: 0 0"}).refused);
     for (int step = 0; step < 10; ++step)

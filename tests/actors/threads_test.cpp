@@ -34,7 +34,7 @@ constexpr std::chrono::seconds patience{60};
 
 class silent_sink final : public notification_sink {
  public:
-  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({delivery_report::verdict::delivered}); }
+  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({call_verdict::kind::succeeded}); }
 };
 
 struct bill : state<"bill", payments::page_url> {};

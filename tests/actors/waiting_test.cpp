@@ -24,7 +24,7 @@ struct waiting_node : stepped_node {
   json holds() { return node().holds({}).at("holds"); }
   std::string now() { return to_iso_text(clock().wall()); }
   void nobody_can_be_told() {
-    sink->answers = [](const outgoing_notification&) { return delivery_report{delivery_report::verdict::try_again, "busy"}; };
+    sink->answers = [](const outgoing_notification&) { return delivery_report{call_verdict::kind::retry, "busy"}; };
   }
 };
 

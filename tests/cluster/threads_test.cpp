@@ -18,7 +18,7 @@ namespace {
 
 class silent_sink final : public notification_sink {
  public:
-  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({delivery_report::verdict::delivered}); }
+  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({call_verdict::kind::succeeded}); }
 };
 
 struct running_node {

@@ -294,7 +294,7 @@ class twins {
       if (c.resource && !c.is_reference_data) contexts.push_back(c.name);
     restored_->sink->answers = [this](const outgoing_notification& n) {
       undelivered_.insert(n.id);
-      return delivery_report{random_.one_in(3) ? delivery_report::verdict::refused : delivery_report::verdict::try_again};
+      return delivery_report{random_.one_in(3) ? call_verdict::kind::failed : call_verdict::kind::retry};
     };
     const auto first = requests_.size();
     for (int n = 0; n < 12; ++n) {

@@ -317,7 +317,7 @@ TEST_CASE("trust: after a reload, notifications and spans use the new files, and
   const auto kept = client->reload_trusts();
   REQUIRE(kept.size() == 1);
   CHECK(kept.front().starts_with("trace.otlp.caFile names " + of_spans.path()));
-  CHECK(deliver().is == delivery_report::verdict::delivered);
+  CHECK(deliver().is == call_verdict::kind::succeeded);
   CHECK(collector.requests() == 0);
   write(of_webhook, "");
   write(of_spans, after.certificate_pem());
