@@ -77,10 +77,14 @@ void put_field(wire::writer& out, const field_spec& f, const scalar& s, written_
 static_assert(std::is_same_v<scalar, std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view, nested>>);
 
 void put_nested(wire::writer& out, const nested& value) {
-  const auto at = value.field->kind == field_kind::list ? written_as::item : written_as::field;
+  const auto& parts = value.field->parts;
   out.delimited([&] {
-    for (std::size_t i = 0, size = value.size(); i < size; ++i)
-      put_field(out, value.field_at(i), value.field_at(i).get(value.holder_at(i)), at);
+    if (const auto* const list = value.field->vector) {
+      for (std::size_t i = 0, size = list->size(value.object); i < size; ++i)
+        put_field(out, parts.front(), parts.front().get(list->at(value.object, i)), written_as::item);
+    } else {
+      for (const auto& part : parts) put_field(out, part, part.get(value.object), written_as::field);
+    }
   });
 }
 

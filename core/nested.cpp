@@ -28,13 +28,24 @@ struct excess {
   std::size_t bound = 0;
 };
 
+bool may_contain_list(const field_spec& f) { return !f.parts.empty() && !f.is_money; }
+
+// Runs after each command, so it reads no value that cannot contain a list.
+void add_excess(const field_place& at, const void* holder, excess& found) {
+  const auto s = at.field.get(holder);
+  const auto* const parts = std::get_if<nested>(&s);
+  if (parts == nullptr) return;
+  const auto size = parts->size();
+  if (at.field.kind == field_kind::list && size > at.field.max_items)
+    found = {found.items + size - at.field.max_items, at.path(), at.field.max_items};
+  for (std::size_t i = 0; i < size; ++i)
+    if (const auto& part = parts->field_at(i); may_contain_list(part)) add_excess({part, &at, i}, parts->holder_at(i), found);
+}
+
 excess excess_of(const value& v) {
   excess found;
-  for_each_value(v, [&](const field_place& at, const scalar& s) {
-    const auto* const list = at.field.kind == field_kind::list ? std::get_if<nested>(&s) : nullptr;
-    if (list != nullptr && list->size() > at.field.max_items)
-      found = {found.items + list->size() - at.field.max_items, at.path(), at.field.max_items};
-  });
+  for (const auto& f : v.type().fields)
+    if (may_contain_list(f)) add_excess({f}, v.data(), found);
   return found;
 }
 

@@ -32,7 +32,13 @@ std::strong_ordering operator<=>(const nested& a, const nested& b) {
   return a.size() <=> b.size();
 }
 
-bool operator==(const nested& a, const nested& b) { return a.size() == b.size() && (a <=> b) == 0; }
+bool operator==(const nested& a, const nested& b) {
+  const auto size = a.size();
+  if (size != b.size()) return false;
+  for (std::size_t i = 0; i < size; ++i)
+    if (a.field_at(i).get(a.holder_at(i)) != b.field_at(i).get(b.holder_at(i))) return false;
+  return true;
+}
 
 void field_spec::mark(bool field_spec::*flag) noexcept {
   this->*flag = true;
