@@ -115,9 +115,10 @@ void flusher::look(bool at_once) {
   const bool due = rotate_memtable(at_once);
   if (thread_.joinable()) {
     if (due) changed_.notify_all();
-  } else if (now()->flushing && !no_capacity_ && !failed_) {  // also one that found no room before
-    flush();
+    return;
   }
+  const std::lock_guard guard(foreground_flush_);
+  if (now()->flushing && !no_capacity_ && !failed_) flush();  // also one that found no room before
 }
 
 // This may free the old memtables, which must not happen while others wait for the pointer.

@@ -116,6 +116,7 @@ class flusher {
   std::atomic<shortage> limited_by_{shortage::disk};          // and what keeps it from more
   std::atomic<bool> failed_{false};                           // there is a failure_
 
+  std::mutex foreground_flush_;                                        // without a thread, the callers of look() flush in turn
   std::mutex changing_;                                                // guards inserts into the active memtable, and its rotation
   std::shared_ptr<chunk_pool> pool_ = std::make_shared<chunk_pool>();  // under changing_
   std::mutex mutex_;
