@@ -269,8 +269,8 @@ void node::ask(command_request r, response_handler on_answer) {
   }
   if (auto why = overload()) return on_answer({std::move(*why), {}, false});
   const bool creates = !r.id;
-  auto d = std::make_shared<delivery>(shared_->dispatcher,
-                                      delivery::request{creates, r.expected_version, std::move(r.read_only), r.idempotency});
+  auto d = std::make_shared<delivery>(
+      shared_->dispatcher, delivery::request{creates, r.expected_version, std::move(r.read_only), r.idempotency, std::move(r.owners)});
   d->to = {r.context, r.id.value_or(0), {}};
   const auto& context = given_.system->contexts[r.context];
   if (context.key_of && creates)
@@ -590,7 +590,8 @@ void node::replay_request(std::uint64_t id, const storage::dead_letter& letter, 
     done(std::move(a.refused));
   };
   if (auto why = overload()) return answer_all({std::move(*why), {}, false});
-  auto d = std::make_shared<delivery>(shared_->dispatcher, delivery::request{letter.creates, letter.expected_version, {}, key, id});
+  auto d = std::make_shared<delivery>(shared_->dispatcher,
+                                      delivery::request{letter.creates, letter.expected_version, {}, key, letter.owners, id});
   d->to = letter.message.to;
   d->payload = letter.message.payload;
   copy_origin(*d, letter.message);

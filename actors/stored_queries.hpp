@@ -16,7 +16,7 @@ namespace crema::actors {
 /// or finder that is being built are rejected.
 class stored_queries {
  public:
-  /// `sort_rows_max`: sorting that would look at more rows is refused.
+  /// `sort_rows_max`: as for storage::list_rows().
   stored_queries(const system_declaration& system, const storage::store& store, std::uint64_t sort_rows_max)
       : system_(system), types_(system.catalog()), derived_(system), store_(store), sort_rows_max_(sort_rows_max) {}
 

@@ -19,30 +19,17 @@ constexpr std::size_t records_per_commit = 5000;
 constexpr milliseconds copy_every{100};  // the changes of one interval share a transaction
 constexpr milliseconds first_pause{500}, longest_pause{30'000};
 
-std::vector<const view_declaration*> all_views(const system_declaration& system) {
-  std::vector<const view_declaration*> all;
-  for (const auto& v : system.views) all.push_back(&v);
-  return all;
-}
-
-// A view that throws, and where.
-struct view_failed : std::runtime_error {
-  view_failed(std::uint64_t at, const std::string& why) : std::runtime_error(why), sequence(at) {}
-  std::uint64_t sequence;
-};
-
 }  // namespace
 
 view_copier::view_copier(const system_declaration& system, const storage::store& from, std::string_view history, view_copy& to,
                          telemetry::metrics& metrics)
-    : system_(system),
-      types_(system.catalog()),
+    : types_(system.catalog()),
       from_(from),
       history_(history),
       to_(to),
-      records_(all_views(system)),
       metrics_(metrics),
-      failures_(metrics.make_counter("crema_view_copy_failures_total", "Failures of the database that holds the copied views")) {
+      failures_(metrics.make_counter("crema_view_copy_failures_total", "Failures to copy the views: of the database, or of a projection")) {
+  for (const auto& v : system.views) views_.push_back({&v});
   refresh_ = metrics.add_refresh([this, lag = std::shared_ptr<const telemetry::gauge>()]() mutable {
     if (position_ == 0) return;
     if (!lag) lag = metrics_.make_scoped_gauge("crema_view_copy_behind", "Events that are not in the copy of the views yet");
@@ -69,7 +56,7 @@ std::uint64_t view_copier::behind() const {
 }
 
 nlohmann::json view_copier::health() const {
-  nlohmann::json j{{"status", "UP"}, {"connected", connected_.load()}};
+  nlohmann::json j{{"status", incomplete_views_ > 0 ? "DOWN" : "UP"}, {"connected", connected_.load()}};
   if (position_ != 0) j["behind"] = behind();
   return j;
 }
@@ -78,10 +65,11 @@ void view_copier::run(const std::stop_token& stop) {
   for (auto pause = first_pause; !stop.stop_requested(); pause = std::min(pause * 2, longest_pause)) {
     try {
       follow(stop);
-    } catch (const view_failed& e) {
-      left_out_.insert(e.sequence);
-      telemetry::log(telemetry::level::error, "the copied views skip an event that a view cannot apply",
-                     {{"offset", std::to_string(e.sequence)}, {"error", e.what()}});
+    } catch (const storage::view_failure& e) {
+      views_[e.view->index].has_failed = true;
+      failures_.add();
+      telemetry::log(telemetry::level::error, "the copy of a view is incomplete; correct the projection and restart",
+                     {{"error", e.what()}});
     } catch (const std::exception& e) {
       if (stop.stop_requested()) break;
       failures_.add();
@@ -108,7 +96,8 @@ void view_copier::follow(const std::stop_token& stop) {
 
 // The journal may be behind the checkpoint, if older data was put in place or a cluster recovered without its last acknowledged commits.
 void view_copier::resume(std::string_view checkpoint) {
-  records_ = storage::visible_records(all_views(system_));
+  for (auto& v : views_) v.records = storage::visible_records({v.declared});
+  next_event_ = 0;
   last_ = {};
   caught_up_ = false;
   if (!checkpoint.empty()) {
@@ -122,50 +111,68 @@ void view_copier::resume(std::string_view checkpoint) {
       to_.give_up();
       throw copy_failed("the copy belongs to a different journal; starting a new copy");
     }
-    records_.resume(in.rest(), *now, types_);
+    next_event_ = in.varint();
+    for (auto& v : views_) v.records.resume(in.bytes(), *now, types_);
   }
-  position_ = std::max<std::uint64_t>(records_.position(), 1);  // where an empty journal ends
+  position_ = std::max<std::uint64_t>(next_event_, 1);  // where an empty journal ends
 }
 
-// Returns true if more records remain.
+// Returns true if more records remain. A view that had failed catches up first.
 bool view_copier::copy_some() {
+  auto from = next_event_;
+  for (const auto& v : views_)
+    if (!v.has_failed) from = std::min(from, v.records.position());
   std::vector<std::shared_ptr<const storage::journal_record>> some;
   {
     // Do not hold the snapshot while waiting for the database: it could expire.
     const auto now = from_.read();
-    storage::journal_reader log(*now, records_.position());
+    storage::journal_reader log(*now, from);
     while (some.size() < records_per_commit) {
       const auto raw = log.next();
       if (!raw) break;
-      if (raw->sequence < records_.position()) continue;
+      if (raw->sequence < from) continue;
       some.push_back(std::make_shared<storage::journal_record>(storage::decode_body(raw->sequence, raw->partition, raw->body, types_)));
-      last_ = {raw->sequence, raw->checksum};
+      if (raw->sequence >= next_event_) last_ = {raw->sequence, raw->checksum};
     }
   }
-  const bool more = some.size() == records_per_commit;
   if (some.empty() && caught_up_) return false;
+  timestamp up_to;
   for (const auto& r : some) {
+    for (auto& v : views_)
+      if (!v.has_failed) show(v, r);
+    if (r->sequence < next_event_) continue;
     for (std::size_t i = 0; i < r->events.size(); ++i)
       to_.add({r->sequence + i, r->subject.context, r->subject.id, r->at, r->trace, r->events[i]});
-    for (const auto& shown : records_.receive_batch(r))
-      if (!left_out_.contains(shown->sequence)) show(*shown);
+    next_event_ = r->sequence + r->width();
+    up_to = r->at;
   }
-  std::string checkpoint;
-  wire::put_fixed64(checkpoint, last_.sequence);
-  wire::put_fixed64(checkpoint, last_.checksum);
-  checkpoint += records_.checkpoint(types_);
-  to_.commit({checkpoint, records_.position(), some.empty() ? timestamp{} : some.back()->at, !more});
-  position_ = std::max<std::uint64_t>(records_.position(), 1);
-  caught_up_ = !more;
-  return more;
+  commit(up_to, some.size() < records_per_commit);
+  return !caught_up_;
 }
 
-void view_copier::show(const storage::journal_record& r) {
-  try {
-    records_.show(r, [this](const view_declaration& v) -> row_store& { return to_.rows_of(v); });
-  } catch (const copy_failed&) { throw; } catch (const std::exception& e) {
-    throw view_failed(r.sequence, e.what());
+void view_copier::show(copied_view& view, const std::shared_ptr<const storage::journal_record>& record) {
+  for (const auto& r : view.records.receive_batch(record)) {
+    try {
+      view.records.show(*r, [this](const view_declaration& v) -> row_store& { return to_.rows_of(v); });
+    } catch (const copy_failed&) { throw; } catch (const std::exception& e) {
+      throw storage::view_failure(*view.declared, r->sequence, e);
+    }
   }
+}
+
+void view_copier::commit(timestamp up_to, bool caught_up) {
+  view_copy::progress done{{}, next_event_, up_to, caught_up};
+  wire::put_fixed64(done.checkpoint, last_.sequence);
+  wire::put_fixed64(done.checkpoint, last_.checksum);
+  wire::put_varint(done.checkpoint, next_event_);
+  for (const auto& v : views_) {
+    wire::put_bytes(done.checkpoint, v.records.checkpoint(types_));
+    if (v.records.position() < next_event_) done.incomplete.push_back(v.declared->resource.collection);
+  }
+  to_.commit(done);
+  incomplete_views_ = done.incomplete.size();
+  position_ = std::max<std::uint64_t>(next_event_, 1);
+  caught_up_ = caught_up;
 }
 
 }  // namespace crema::actors

@@ -1,5 +1,5 @@
 // Keeps the copy of views and events in an external database current. It has its own thread, so no request waits for that database. It
-// catches up from the journal after an outage of any length.
+// catches up from the journal after an outage of any length. A view that throws stays at its checkpoint until the next start.
 #pragma once
 
 #include <atomic>
@@ -8,9 +8,9 @@
 #include <memory>
 #include <mutex>
 #include <nlohmann/json_fwd.hpp>
-#include <set>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "base/telemetry/metrics.hpp"
 #include "core/ports/view_copy.hpp"
@@ -36,25 +36,32 @@ class view_copier {
     std::uint64_t sequence = 0, checksum = 0;
   };
 
+  struct copied_view {
+    const view_declaration* declared;
+    storage::visible_records records{{declared}};
+    bool has_failed = false;
+  };
+
   void run(const std::stop_token& stop);
   void follow(const std::stop_token& stop);
   void resume(std::string_view checkpoint);
   bool copy_some();
-  void show(const storage::journal_record& r);
+  void show(copied_view& view, const std::shared_ptr<const storage::journal_record>& record);
+  void commit(timestamp up_to, bool caught_up);
   std::uint64_t behind() const;
 
-  const system_declaration& system_;
   const type_catalog types_;
   const storage::store& from_;
   const std::string history_;
   view_copy& to_;
-  storage::visible_records records_;
+  std::vector<copied_view> views_;
+  std::uint64_t next_event_ = 0;  ///< all records before this sequence are in the copy of the events
   place last_;
-  std::set<std::uint64_t> left_out_;  ///< records on which a view throws
-  bool caught_up_ = false;            ///< as last reported to the copy
-  std::string failure_;               ///< the last one that was logged; empty: it works
+  bool caught_up_ = false;  ///< as last reported to the copy
+  std::string failure_;     ///< the last one that was logged; empty: it works
 
   std::atomic<std::uint64_t> position_{0};  ///< 0: not known yet
+  std::atomic<std::size_t> incomplete_views_{0};
   std::atomic<bool> connected_{false};
   std::mutex mutex_;
   std::condition_variable_any stopping_;

@@ -97,7 +97,8 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind(s.clock_settle, "runtime.clockSettleMs", integer(0, hour_ms, "ms"),
        "Time for which the system clock must be stable after a jump before the node adopts the new time.");
   bind(s.sort_rows_max, "runtime.sortRowsMax", integer(100, 10000000),
-       "Maximum number of rows that a query may sort or skip without an index, and of groups in a sum. Larger queries are rejected.");
+       "Number of rows per shard that a scan skips before it returns a short page. Also limits the groups of a sum, and the rows that a "
+       "page number skips without an index.");
   bind(s.build_step_size, "runtime.buildStepSize", integer(1, 100000),
        "Number of records, rows or index entries per step when building a view or finder. Larger steps shorten the build but delay "
        "commands more.");

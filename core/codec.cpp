@@ -4,6 +4,7 @@
 #include <bit>
 #include <cstring>
 #include <iterator>
+#include <optional>
 #include <span>
 #include <type_traits>
 
@@ -168,6 +169,15 @@ void decode_record(std::string_view record, const field_list& fields, std::span<
   }
 }
 
+[[gnu::flatten]] std::optional<payload> find_payload(std::string_view bytes, stored_id id) {
+  for (wire::reader in(bytes); !in.done();) {
+    const auto head = read_fixed16(in);
+    const auto p = read_payload(in, head & 3U);
+    if (static_cast<stored_id>(head >> 2U) == id) return p;
+  }
+  return std::nullopt;
+}
+
 // The declaration bounds the depth, and the bytes bound the number of items. max_items is not checked: it may have been lowered since.
 void decode_nested(const field_spec& f, void* object, std::string_view bytes) {
   void* const value = f.reset(object);
@@ -300,6 +310,19 @@ value decode_fields(const record_type& type, std::uint16_t version, std::string_
   decode_record(type.name, type.fields, type.removed_keys, object.get(), bytes);
   if (version < type.version && type.upcast != nullptr) type.upcast(version, object.get());
   return {type, std::move(object)};
+}
+
+void decode_some_fields(const record_type& type, std::uint16_t version, std::string_view bytes, std::span<const field_spec* const> wanted,
+                        void* object) {
+  for (const auto* const f : wanted) {
+    const auto found = find_payload(bytes, f->id);
+    if (version != type.version || (!found && !f->former_types.empty()))  // an upcaster may be needed
+      f->set(object, f->get(decode_fields(type, version, bytes).data()));
+    else if (found)
+      decode_field(*f, object, *found);
+    else
+      f->set(object, f->stored_default);
+  }
 }
 
 void encode_value(const value& v, wire::writer& out) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -20,6 +21,9 @@ void encode_fields(const record_type& type, const void* object, std::string& out
 
 /// Reads `bytes`, written by version `version` of the type, into a new object. Throws decode_error.
 value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes);
+/// Likewise for the fields `wanted`, into an existing object. For scans: the other fields are neither checked nor changed.
+void decode_some_fields(const record_type& type, std::uint16_t version, std::string_view bytes, std::span<const field_spec* const> wanted,
+                        void* object);
 
 /// The id of the literal at this position. Throws std::logic_error if the enumeration has no text for it.
 stored_id stored_id_of(const field_spec& f, std::int64_t position);

@@ -14,6 +14,10 @@ std::string definition_of(const view_declaration& view) {
   for (const auto& f : row.fields) lines.insert(schema_of(f));
   for (const auto key : row.removed_keys) lines.insert("without " + std::string(key));
   for (const auto& p : view.projections) lines.insert("takes " + std::string(p.event->stored_name) + ": " + conversions_of(*p.event));
+  if (const auto& placement = view.placement) {
+    lines.insert("placement " + std::to_string(static_cast<int>(placement->kind)));
+    for (const auto at : placement->fields) lines.insert("placement field " + row.fields[at].stored_key());
+  }
   auto text = view.name + " version " + std::to_string(view.version);
   for (const auto& line : lines) text += '\n' + line;
   return text;

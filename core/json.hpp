@@ -75,6 +75,9 @@ result<value> read_record(const record_type& type, const nlohmann::json& object,
 result<std::pair<value, as_read>> read_record(const record_type& type, const record_type& shown, const nlohmann::json& object,
                                               const std::vector<std::string_view>& ignored);
 
+/// Reads what append_json_fields() wrote, and checks no limits. Rejects, by its path, a field that is unknown, missing or of another type.
+result<value> read_answered_row(const record_type& type, const nlohmann::json& object);
+
 /// Parses a query parameter or other text as a value of field `f`. The result may view `text`. Checks the syntax and the limits of a key
 /// (maximum length, no control characters), not the field's other limits: a search for a value that cannot be there finds nothing.
 result<scalar> from_text(const field_spec& f, std::string_view text);

@@ -268,10 +268,12 @@ enum class origin : std::uint8_t {
   request,
   sent_back,  // only compared with the current value, so request limits do not apply
   stored,     // to_stored_json
+  answer,     // append_json_fields
 };
 
 std::optional<rejection> set_scalar(const field_spec& f, void* object, const json& sent, origin from) {
-  const bool is_trusted = from == origin::stored || (from == origin::sent_back && f.format == &text_format::currency);
+  const bool is_trusted =
+      from == origin::stored || from == origin::answer || (from == origin::sent_back && f.format == &text_format::currency);
   if (is_trusted && f.kind == field_kind::text && sent.is_string()) {
     f.set(object, std::string_view(sent.get_ref<const std::string&>()));
     return std::nullopt;
@@ -334,13 +336,14 @@ std::optional<rejection> set_items(const field_place& at, void* list, const json
   return std::nullopt;
 }
 
-std::optional<rejection> set_members(const field_place& at, void* record, const json& sent, origin from) {
-  const auto& fields = at.field.parts;
+// `outer`: the place of the record, or nullptr for a row.
+std::optional<rejection> set_members(const field_list& fields, const field_place* outer, void* record, const json& sent, origin from) {
   std::vector<bool> is_set(fields.size());
   for (const auto& [name, j] : sent.get_ref<const json::object_t&>()) {
     const auto* const f = find_field(fields, name);
-    if (f == nullptr || (f->hidden && from != origin::stored)) return unknown_field(fields, at.path() + ".", name);
-    const field_place part{*f, &at, static_cast<std::size_t>(f - fields.data())};
+    if (f == nullptr || (f->hidden && from != origin::stored))
+      return unknown_field(fields, outer == nullptr ? "" : outer->path() + ".", name);
+    const field_place part{*f, outer, static_cast<std::size_t>(f - fields.data())};
     if (j.is_null()) {
       if (f->omittable && from == origin::request) return null_refused(*named_by_path(part));
       set_null(*f, record, from);
@@ -351,14 +354,20 @@ std::optional<rejection> set_members(const field_place& at, void* record, const 
     is_set[part.index] = true;
   }
   for (std::size_t i = 0; i < fields.size() && from == origin::request; ++i)
-    if (fields[i].required && !fields[i].hidden && !is_set[i]) return missing(*named_by_path({fields[i], &at, i}));
+    if (fields[i].required && !fields[i].hidden && !is_set[i]) return missing(*named_by_path({fields[i], outer, i}));
+  for (std::size_t i = 0; i < fields.size() && from == origin::answer; ++i) {
+    const auto& f = fields[i];
+    if (f.hidden || is_set[i]) continue;
+    const bool is_null = f.sparse || sent.contains(std::string(f.name));
+    if (!is_null || !set_null(f, record, from)) return missing(*named_by_path({f, outer, i}));
+  }
   return std::nullopt;
 }
 
 std::optional<rejection> set_value(const field_place& at, void* object, const json& sent, origin from) {
   const auto& f = at.field;
   if (f.kind == field_kind::list && sent.is_array()) return set_items(at, f.reset(object), sent, from);
-  if (f.kind == field_kind::record && sent.is_object()) return set_members(at, f.reset(object), sent, from);
+  if (f.kind == field_kind::record && sent.is_object()) return set_members(f.parts, &at, f.reset(object), sent, from);
   if (!set_scalar(f, object, sent, from)) return std::nullopt;
   return set_scalar(*named_by_path(at), object, sent, from);  // repeated, so that the path is built only on error
 }
@@ -489,6 +498,13 @@ result<std::pair<value, as_read>> read_record(const record_type& type, const rec
   auto made = read_fields(type, back, object, ignored);
   if (!made) return made.why();
   return std::pair(std::move(*made), std::move(back).take());
+}
+
+result<value> read_answered_row(const record_type& type, const json& object) {
+  if (!object.is_object()) return malformed("A row must be a JSON object.");
+  auto made = type.make();
+  if (auto why = set_members(type.fields, nullptr, made.get(), object, origin::answer)) return std::move(*why);
+  return value(type, std::move(made));
 }
 
 void set_from_stored_json(const field_spec& f, void* object, std::string_view text) {

@@ -26,6 +26,9 @@ struct field_place {
 /// The field that has this name or alias, or nullptr.
 const field_spec* find_field(const field_list& fields, std::string_view name) noexcept;
 
+/// The item of a list, at any depth; any other field is itself.
+inline const field_spec& item_of(const field_spec& f) noexcept { return f.kind == field_kind::list ? item_of(f.parts.front()) : f; }
+
 /// Calls visit(const field_spec&) for each description, outer ones first.
 template <class Visit>
 void for_each_field(const field_list& fields, const Visit& visit) {

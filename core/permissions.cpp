@@ -40,19 +40,37 @@ std::vector<grant_declaration> read_grants(const nlohmann::json& from, const res
 
 }  // namespace
 
-std::string validate_grants(const resource_declaration& r) {
+std::vector<std::string> validate_grants(const system_declaration& system, const resource_declaration& r) {
   const auto is_done_here = [&](std::string_view what) {
     return what == "read" || std::ranges::any_of(r.verbs, [&](const auto& v) { return name_of(v) == what; });
   };
+  const auto may_on_every_row = [&](const std::string& role, const std::string& what) {
+    return std::ranges::any_of(
+        r.grants, [&](const auto& g) { return !g.own && g.role == role && std::ranges::count(g.allowed_operations, what) > 0; });
+  };
+  const auto create = std::ranges::find(r.verbs, verb::create, &verb_declaration::on);
+  const auto* const creator = create == r.verbs.end() ? nullptr : system.receiver_of(*create->command);
+  std::vector<std::string> mistakes;
   for (const auto& g : r.grants) {
-    if (g.own && *g.own >= r.row->fields.size()) return "a grant of '" + r.collection + "' names a member that is not in the field list";
-    if (g.own && r.row->fields[*g.own].has_parts())
-      return "a grant of '" + r.collection + "' is by '" + std::string(r.row->fields[*g.own].name) +
-             "', which is a record or a list; name a plain field";
-    for (const auto& what : g.allowed_operations)
-      if (!is_done_here(what)) return "'" + g.role + "' may '" + what + "' in '" + r.collection + "', but there is no such operation";
+    if (g.own && *g.own >= r.row->fields.size())
+      mistakes.push_back("a grant of '" + r.collection + "' names a member that is not in the field list");
+    else if (g.own && r.row->fields[*g.own].has_parts())
+      mistakes.push_back("a grant of '" + r.collection + "' is by '" + std::string(r.row->fields[*g.own].name) +
+                         "', which is a record or a list; name a plain field");
+    for (const auto& what : g.allowed_operations) {
+      const auto may = "'" + g.role + "' may '" + what + "' in '" + r.collection + "'";
+      if (!is_done_here(what)) mistakes.push_back(may + ", but there is no such operation");
+      if (g.own && may_on_every_row(g.role, what)) mistakes.push_back(may + " both on its own rows and on every row; keep one");
+      if (!g.own || *g.own >= r.row->fields.size() || creator == nullptr) continue;
+      const std::string owner(r.row->fields[*g.own].name);
+      if (what == "create" && create->command->find(owner) == nullptr)
+        mistakes.push_back(may + " its own rows; add the field '" + owner + "' to '" + std::string(create->command->name) + "'");
+      if (what == "read" && creator->key_of && may_on_every_row(g.role, "create"))
+        mistakes.push_back(may + " only its own rows, but a create returns any row that its key finds; restrict 'create' by '" + owner +
+                           "' too");
+    }
   }
-  return {};
+  return mistakes;
 }
 
 nlohmann::json permissions_of(const system_declaration& system) {
@@ -76,7 +94,7 @@ void set_permissions(system_declaration& system, const std::string& text) {
     const auto found = wanted.find(r.collection);
     if (found == wanted.end()) return;
     r.grants = read_grants(*found, r);
-    if (const auto wrong = validate_grants(r); !wrong.empty()) throw std::invalid_argument(wrong);
+    if (const auto wrong = validate_grants(system, r); !wrong.empty()) throw std::invalid_argument(wrong.front());
     wanted.erase(found);
   });
   if (!wanted.empty()) throw std::invalid_argument("there is no collection '" + wanted.begin().key() + "' in " + system.name);

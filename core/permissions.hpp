@@ -4,11 +4,12 @@
 #include <crema/declaration.hpp>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
+#include <vector>
 
 namespace crema {
 
-/// Returns "" if every grant names an operation that the collection has.
-std::string validate_grants(const resource_declaration& r);
+/// One sentence for each grant that names an unknown field or operation, can never apply, or is bypassed by another.
+std::vector<std::string> validate_grants(const system_declaration& system, const resource_declaration& r);
 
 /// Each collection with its grants: {"orders": [{"role": "customer", "own": "customerId", "may": ["read", "create"]}]}.
 nlohmann::json permissions_of(const system_declaration& system);

@@ -49,19 +49,54 @@ void field_spec::mark(bool field_spec::*flag) noexcept {
 field_spec&& field_spec::items(std::size_t fewest, std::size_t most) && {
   auto* list = this;
   while (list->kind == field_kind::list && list->max_items != 0) list = &list->parts.front();
-  if (list->kind != field_kind::list || most == 0 || fewest > most)
-    throw std::logic_error("field '" + std::string(name) +
-                           "': call items(fewest, most) once for each list, with most >= 1 and most >= fewest");
+  if (list->kind != field_kind::list || most == 0 || fewest > most) {
+    report("needs items(fewest, most) once for each list, with most >= 1 and most >= fewest");
+    return std::move(*this);
+  }
   list->min_items = fewest;
   if (list == this && fewest > 0 && !nullable) required = true;  // a list that is left out would be empty
   return with(list->max_items, most);
 }
 
-field_spec& field_spec::limited() {
-  if (kind == field_kind::list || is_money) return parts.front().limited();
-  if (kind == field_kind::record)
-    throw std::logic_error("field '" + std::string(name) + "' is a record: put the limit on one of its fields");
+field_spec& field_spec::once(std::string_view method) {
+  log.once("the field '" + std::string(name) + "'", method);
   return *this;
+}
+
+void field_spec::report(std::string_view predicate) { log.report(("the field '" + std::string(name) + "' ").append(predicate)); }
+
+field_spec& field_spec::limited(std::string_view method, bool is_for_text) {
+  once(method);
+  auto* part = this;
+  while (part->kind == field_kind::list || part->is_money) part = &part->parts.front();
+  if (part->kind == field_kind::record)
+    report("is a record; put " + std::string(method) + " on one of its fields");
+  else if (part->kind == field_kind::boolean || part->kind == field_kind::literal || (part->kind == field_kind::text) != is_for_text)
+    report((is_for_text ? "is not a text; remove " : "is not a number; remove ") + std::string(method));
+  return *part;
+}
+
+// A limit never widens the range of the member's type, which would truncate a value.
+field_spec&& field_spec::at_least(std::int64_t v) && {
+  auto& part = limited("at_least", false);
+  return with(part.min, std::max(v, part.member_min));
+}
+
+field_spec&& field_spec::at_most(std::int64_t v) && {
+  auto& part = limited("at_most", false);
+  return with(part.max, std::min(v, part.member_max));
+}
+
+field_spec&& field_spec::length(std::size_t shortest, std::size_t longest) && {
+  auto& part = limited("length", true);
+  return with(part.min_length, shortest).with(part.max_length, longest);
+}
+
+field_spec&& field_spec::with_format(const text_format& f) && { return with(limited("with_format", true).format, &f); }
+
+field_spec&& field_spec::sanitized_by(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) && {
+  auto& part = limited("sanitized_by", true);
+  return with(part.keep, f).with(part.sanitize_rule, rule).with(part.sanitized_pattern, form);
 }
 
 field_list detail::fields_of_nested(field_list (*fields)(), std::string_view name) {
@@ -96,6 +131,7 @@ std::string field_spec::stored_key(std::size_t types_before) const {
 }
 
 field_spec&& field_spec::stored_as(std::string_view first_name) && {
+  once("stored_as");
   stored_name = first_name;
   for (std::size_t i = 0; i < former_types.size(); ++i) former_types[i].field.id = stored_id_of(stored_key(i));
   return with(id, stored_id_of(stored_key()));
@@ -124,8 +160,7 @@ bool takes_value(const field_spec& f, const scalar& s) {
 
 // Old records left the old default out, so the stored default is what that converts to.
 void field_spec::add_former_type(former_type former, const field_spec& converted) {
-  if (!takes_values_of(*this, converted))
-    throw std::logic_error("field '" + std::string(name) + "': the function of upcast_from must return the type of the member");
+  if (!takes_values_of(*this, converted)) return report("needs a function in upcast_from that returns the type of the member");
   if (former_types.empty() && !has_declared_default) {
     const auto [s, owner] = former.convert(former.make().get());
     set_former_default(s, owner);
@@ -136,11 +171,11 @@ void field_spec::add_former_type(former_type former, const field_spec& converted
 }
 
 void field_spec::set_former_default(const scalar& former, std::shared_ptr<const void> owner) {
-  stored_default = former;
+  auto wanted = former;
   if (const auto* const text = std::get_if<std::string_view>(&former); text != nullptr && kind == field_kind::literal)
-    stored_default = std::int64_t{std::ranges::find(literals, *text) - literals.begin()};
-  if (!takes_value(*this, stored_default))
-    throw std::logic_error("field '" + std::string(name) + "': the argument of formerly_defaulted_to must be a value of the member");
+    wanted = std::int64_t{std::ranges::find(literals, *text) - literals.begin()};
+  if (!takes_value(*this, wanted)) return report("needs a value of the member in formerly_defaulted_to");
+  stored_default = wanted;
   default_owner = std::move(owner);
   has_former_default = has_declared_default = true;
 }
@@ -165,6 +200,7 @@ void detail::describe_literals(field_spec& spec, std::span<const literal> declar
   for (const auto& l : declared) {
     spec.stored_literals.push_back({l.stored_name, stored_id_of(l.stored_name), std::ssize(spec.literals)});
     spec.literals.push_back(l.text);
+    if (l.is_former_default) spec.log.once("the enumeration of '" + std::string(spec.name) + "'", "was_default");
   }
   for (std::int64_t value = 0; const auto& l : declared) {
     for (const auto name : std::span(l.replaced).first(l.replaced_count)) spec.stored_literals.push_back({name, stored_id_of(name), value});

@@ -70,6 +70,8 @@ bool row_order::operator()(const page_position& a, const stored_row& b) const { 
 void row_order::set_bounds(page& found, const page_request& request) const {
   found.begin = found.rows.empty() ? request.after : std::vector{before(found.rows.front())};
   found.end = found.rows.empty() ? request.after : std::vector{behind(found.rows.back())};
+  if (!found.stopped_at) return;
+  found.end = {keys_.size() == 1 ? page_position{found.stopped_at->id} : *found.stopped_at};
 }
 
 row_order order_in_shard(const page_request& request) {
@@ -91,6 +93,11 @@ page cut_page(std::vector<stored_row> rows, const page_request& request) {
 rejection foreign_cursor() {
   return {rejection_kind::malformed,
           "cursor: it does not belong to this list. Follow a link as it is, or leave cursor out to begin at the first page.", "cursor", 0};
+}
+
+rejection offset_too_high(std::uint64_t sort_rows_max) {
+  return rejection::invalid("page", "page: no index serves this list, so a page number can skip at most " + std::to_string(sort_rows_max) +
+                                        " rows (runtime.sortRowsMax). Follow the link 'next', or narrow the filters.");
 }
 
 // The first byte is the variant index.

@@ -31,7 +31,7 @@ class row_order {
   bool operator()(const page_position& a, const page_position& b) const;
   bool operator()(const page_position& a, const stored_row& b) const;
 
-  /// Sets `begin` and `end` from the rows. An empty page keeps the requested position.
+  /// Sets `begin` and `end` from the rows and `stopped_at`. An empty page begins at the requested position.
   void set_bounds(page& found, const page_request& request) const;
 
  private:
@@ -43,6 +43,7 @@ row_order order_in_shard(const page_request& request);
 /// Cuts the requested page from matching rows in memory.
 page cut_page(std::vector<stored_row> rows, const page_request& request);
 rejection foreign_cursor();
+rejection offset_too_high(std::uint64_t sort_rows_max);
 
 // The encoding for cursors and peer messages: docs/formats/peer-protocol.md. Reading throws decode_error.
 void put_scalar(std::string& out, const scalar& s);

@@ -369,37 +369,39 @@ void add_conversions(const std::string& record, const field_list& fields, std::s
 // A set of names whose ids must be distinct.
 class id_scope {
  public:
-  id_scope(std::string what, std::string& mistake) : what_(std::move(what)), mistake_(mistake) {}
+  id_scope(std::string what, std::vector<std::string>& mistakes) : what_(std::move(what)), mistakes_(mistakes) {}
 
   void add(const std::string& name) {
     const auto [other, is_free] = names_.emplace(stored_id_of(name), name);
-    if (is_free || !mistake_.empty()) return;
-    mistake_ = what_ + " " + said(other->second) + " and " + said(name) +
-               " would be stored under one id; add to the newer one: .stored_as(" + in_source(name + "2") + ")";
+    if (is_free) return;
+    mistakes_.push_back(what_ + " " + said(other->second) + " and " + said(name) +
+                        " would be stored under one id; add to the newer one: .stored_as(" + in_source(name + "2") + ")");
   }
 
  private:
   const std::string what_;
-  std::string& mistake_;
+  std::vector<std::string>& mistakes_;
   std::map<stored_id, std::string> names_;
 };
 
-void check_field_ids(const std::string& record, const field_list& fields, std::span<const std::string_view> removed, std::string& mistake);
+void check_field_ids(const std::string& record, const field_list& fields, std::span<const std::string_view> removed,
+                     std::vector<std::string>& mistakes);
 
-void check_ids_inside(const std::string& path, const field_spec& f, std::string& mistake) {
-  id_scope values("in " + said(path) + ", the values", mistake);
+void check_ids_inside(const std::string& path, const field_spec& f, std::vector<std::string>& mistakes) {
+  id_scope values("in " + said(path) + ", the values", mistakes);
   for (const auto& l : f.stored_literals) values.add(std::string(l.name));
-  if (f.kind == field_kind::list) check_ids_inside(path, f.parts.front(), mistake);
-  if (f.kind == field_kind::record) check_field_ids(path, f.parts, f.removed_parts, mistake);
-  for (const auto& former : f.former_types) check_ids_inside(path, former.field, mistake);
+  if (f.kind == field_kind::list) check_ids_inside(path, f.parts.front(), mistakes);
+  if (f.kind == field_kind::record) check_field_ids(path, f.parts, f.removed_parts, mistakes);
+  for (const auto& former : f.former_types) check_ids_inside(path, former.field, mistakes);
 }
 
-void check_field_ids(const std::string& record, const field_list& fields, std::span<const std::string_view> removed, std::string& mistake) {
-  id_scope keys("in " + said(record) + ", the fields", mistake);
+void check_field_ids(const std::string& record, const field_list& fields, std::span<const std::string_view> removed,
+                     std::vector<std::string>& mistakes) {
+  id_scope keys("in " + said(record) + ", the fields", mistakes);
   for (const auto key : removed) keys.add(std::string(key));
   for (const auto& f : fields) {
     for (std::size_t i = 0; i <= f.former_types.size(); ++i) keys.add(f.stored_key(i));
-    check_ids_inside(record + "." + std::string(f.name), f, mistake);
+    check_ids_inside(record + "." + std::string(f.name), f, mistakes);
   }
 }
 
@@ -443,18 +445,18 @@ std::string conversions_of(const record_type& type) {
   return listed(all, ", ", std::identity());
 }
 
-std::string validate_stored_names(const system_declaration& system) {
-  std::string mistake;
-  id_scope contexts("the contexts", mistake);
+std::vector<std::string> validate_stored_names(const system_declaration& system) {
+  std::vector<std::string> mistakes;
+  id_scope contexts("the contexts", mistakes);
   for (const auto& c : system.contexts) contexts.add(c.stored_name);
   auto types = system.all_types();
   for (const auto& t : system.removed_types) types.push_back(t.get());
-  std::set<std::string_view> names;
+  std::map<std::string_view, const record_type*> by_name;
   for (const auto* const t : types) {
-    if (!names.insert(t->stored_name).second) return "two types are stored as " + said(t->stored_name);
-    check_field_ids(std::string(t->name), t->fields, t->removed_keys, mistake);
+    if (by_name.emplace(t->stored_name, t).first->second != t) mistakes.push_back("two types are stored as " + said(t->stored_name));
+    check_field_ids(std::string(t->name), t->fields, t->removed_keys, mistakes);
   }
-  return mistake;
+  return mistakes;
 }
 
 }  // namespace crema

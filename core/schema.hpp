@@ -26,8 +26,8 @@ std::vector<std::string> contexts_with_changed_placement(std::string_view stored
 /// replaced literals. What was derived from such records has to be derived again. A new or renamed field is not among them.
 std::string conversions_of(const record_type& type);
 
-/// Describes two names with the same stored id, and the line that fixes it. Empty if there is no collision.
-std::string validate_stored_names(const system_declaration& system);
+/// Describes each pair of names with the same stored id, and the line that fixes it.
+std::vector<std::string> validate_stored_names(const system_declaration& system);
 
 /// A field's stored key and type, with its parts. Equal for two fields that store and read values alike.
 std::string schema_of(const field_spec& f);

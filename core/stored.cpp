@@ -6,7 +6,6 @@
 
 #include <crema/declaration.hpp>
 #include <crema/money.hpp>
-#include <crema/saturating_add.hpp>
 #include "core/codec.hpp"
 
 namespace crema {
@@ -25,9 +24,29 @@ std::vector<std::string_view> currencies_of(const value& row) {
   return all;
 }
 
+bool is_group_key(const finder_declaration& sum, std::size_t field) {
+  return std::ranges::count(sum.fields, field) + std::ranges::count(sum.group_by, field) > 0;
+}
+
 }  // namespace
 
-bool row_filter::accepts(const scalar& own) const {
+bool add_to_total(const field_spec& f, void* total, const void* row) {
+  if (f.is_money) {
+    const auto both = add(money_in(f, total), money_in(f, row));
+    if (both) f.set(total, nested{&f, &*both});
+    return both.ok();
+  }
+  std::int64_t both = 0;
+  if (__builtin_add_overflow(std::get<std::int64_t>(f.get(total)), std::get<std::int64_t>(f.get(row)), &both)) return false;
+  f.set(total, both);
+  return both >= f.member_min && both <= f.member_max;
+}
+
+bool is_summed(const record_type& row, const finder_declaration& sum, std::size_t field) {
+  return !row.fields[field].nullable && !is_group_key(sum, field);
+}
+
+[[gnu::flatten]] bool row_filter::accepts(const scalar& own) const {
   const auto other = operand.view();
   if (own == other) return is != comparison::greater && is != comparison::less;
   if (is == comparison::equal || own == scalar()) return false;
@@ -37,9 +56,6 @@ bool row_filter::accepts(const scalar& own) const {
 result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum) {
   if (rows.empty()) return rows;
   const auto& type = rows.front().row.type();
-  auto kept = sum.fields;
-  kept.insert(kept.end(), sum.group_by.begin(), sum.group_by.end());
-
   std::map<std::vector<scalar>, std::shared_ptr<void>> groups;
   for (const auto& r : rows) {
     std::vector<scalar> key;
@@ -51,15 +67,10 @@ result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, con
     if (is_first) total = type.make();
     for (std::size_t at = 0; at < type.fields.size(); ++at) {
       const auto& f = type.fields[at];
-      if (std::find(kept.begin(), kept.end(), at) != kept.end() || (is_first && !f.nullable)) {
+      if (is_first && (!f.nullable || is_group_key(sum, at)))
         f.set(total.get(), f.get(r.row.data()));
-      } else if (f.is_money && !f.nullable) {
-        const auto both = add(money_in(f, total.get()), money_in(f, r.row.data()));
-        if (!both) return rejection::invalid({}, "The sum of '" + std::string(f.name) + "' does not fit in 64 bits; add up fewer rows.");
-        f.set(total.get(), nested{&f, &*both});
-      } else if (!f.nullable) {
-        f.set(total.get(), saturating_add(std::get<std::int64_t>(f.get(total.get())), std::get<std::int64_t>(f.get(r.row.data()))));
-      }
+      else if (is_summed(type, sum, at) && !add_to_total(f, total.get(), r.row.data()) && !f.hidden)
+        return rejection::invalid({}, "The sum of '" + std::string(f.name) + "' is too large for the field's type; add up fewer rows.");
     }
   }
   std::vector<stored_row> all;

@@ -71,6 +71,8 @@ struct page_request {
   shard_mask without_shards = {};  ///< their rows are left out
   std::vector<row_filter> filters{};
   std::uint64_t count_limit = std::numeric_limits<std::uint64_t>::max();  ///< more matches in a shard need not be counted
+  /// Without an offset: a scan that has used its budget may end the page early. `end` may then hold values of a row that does not match.
+  bool may_be_short = false;
 };
 
 struct page {
@@ -78,8 +80,11 @@ struct page {
   std::uint64_t total = 0;
   bool complete = true;                       ///< false: scan_limit was exceeded, and the page is not valid
   bool is_counted = true;                     ///< false: `total` means nothing
-  bool has_more = false;                      ///< rows follow
+  bool has_more = false;                      ///< rows follow, or the scan stopped
   std::vector<page_position> begin{}, end{};  ///< one position; in a list by creation, one for each shard
+  /// Where a scan stopped, in the requested order. The page may have any number of rows, and the list continues from `end`.
+  std::optional<page_position> stopped_at{};
+  bool needed_full_sort = false;  ///< it was selected from more rows than the budget, and each further page may cost as much
 };
 
 /// A collection: of a context's aggregates or of a view.
@@ -124,7 +129,11 @@ struct finder_declaration;
 
 /// Computes a `.sum(…)`: one row for each group, numbered 1, 2, 3 … in their order. It has the fields that were searched for or grouped by,
 /// and the sum of each other integer that cannot be null. The rest is null. `rows` are those of all shards. Money that cannot be null is
-/// added up too: its currency is part of the group. Invalid if a sum of money does not fit in 64 bits.
+/// added up too: its currency is part of the group. Invalid if a sum does not fit in its field.
 result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum);
+/// Adds an integer or money field of `row` to that of `total`. False: the sum does not fit, or the currencies differ.
+bool add_to_total(const field_spec& f, void* total, const void* row);
+/// Whether sums_of() adds up the field at this position.
+bool is_summed(const record_type& row, const finder_declaration& sum, std::size_t field);
 
 }  // namespace crema

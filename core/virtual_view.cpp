@@ -1,7 +1,6 @@
 #include "core/virtual_view.hpp"
 
 #include <algorithm>
-#include <stdexcept>
 #include <string>
 #include <utility>
 
@@ -17,19 +16,12 @@ bool hold_same_values(const field_spec& a, const field_spec& b) {
 }  // namespace
 
 virtual_view::virtual_view(const view_declaration& view, const context_declaration& source) : view_(view), source_(source) {
-  if (source.state == nullptr) refuse("aggregates");
   const auto& fields = source.state->fields;
   positions_.reserve(view.resource.row->fields.size());
   for (const auto& own : view.resource.row->fields) {
     const auto same = std::ranges::find_if(fields, [&](const field_spec& f) { return hold_same_values(own, f); });
-    if (same == fields.end()) refuse("field '" + std::string(own.name) + "' of the same type");
     positions_.push_back(static_cast<std::size_t>(same - fields.begin()));
   }
-}
-
-void virtual_view::refuse(const std::string& lacking) const {
-  throw std::logic_error("system declaration: view '" + view_.name + "' selects from '" + source_.name + "', which has no " + lacking +
-                         "; declare that there, or remove selects_from()");
 }
 
 std::optional<virtual_view> virtual_view::of(const system_declaration& system, collection_ref from) {
@@ -38,13 +30,20 @@ std::optional<virtual_view> virtual_view::of(const system_declaration& system, c
   return virtual_view(view, system.contexts[*view.source]);
 }
 
-void virtual_view::check_all(const system_declaration& system) {
-  for (const auto& declared : system.views) {
-    if (!declared.source) continue;
-    const virtual_view view(declared, system.contexts[*declared.source]);
-    for (const auto& finder : declared.resource.finders)
-      if (!finder.sum_of) (void)view.in_source(finder);
-  }
+std::vector<std::string> virtual_view::mistakes_in(const view_declaration& view, const context_declaration& source) {
+  const auto lacks = [&](const std::string& what) {
+    return "view '" + view.name + "' selects from '" + source.name + "', which has no " + what +
+           "; declare that there, or remove selects_from()";
+  };
+  if (source.state == nullptr) return {lacks("aggregates")};
+  const virtual_view selected(view, source);
+  std::vector<std::string> mistakes;
+  for (std::size_t i = 0; i < selected.positions_.size(); ++i)
+    if (selected.positions_[i] == source.state->fields.size())
+      mistakes.push_back(lacks("field '" + std::string(view.resource.row->fields[i].name) + "' of the same type"));
+  for (const auto& finder : view.resource.finders)
+    if (!finder.sum_of && selected.find_in_source(finder) == nullptr) mistakes.push_back(lacks("finder like '" + finder.name + "'"));
+  return mistakes;
 }
 
 page_request virtual_view::in_source(page_request request) const {
@@ -54,13 +53,15 @@ page_request virtual_view::in_source(page_request request) const {
   return request;
 }
 
-const finder_declaration& virtual_view::in_source(const finder_declaration& finder) const {
-  const auto is_same_field = [this](std::size_t own, std::size_t other) { return positions_[own] == other; };
+const finder_declaration& virtual_view::in_source(const finder_declaration& finder) const { return *find_in_source(finder); }
+
+const finder_declaration* virtual_view::find_in_source(const finder_declaration& finder) const {
+  const auto is_same_field = [this](std::size_t own, std::size_t other) { return own < positions_.size() && positions_[own] == other; };
   for (const auto& f : source_.resource->finders)
     if (!f.sum_of && f.up_to == finder.up_to && f.among == finder.among && f.inner == finder.inner &&
         std::ranges::equal(finder.fields, f.fields, is_same_field))
-      return f;
-  refuse("finder like '" + finder.name + "'");
+      return &f;
+  return nullptr;
 }
 
 value virtual_view::select(const value& state) const {

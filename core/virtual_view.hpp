@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include <crema/declaration.hpp>
@@ -14,8 +15,8 @@ class virtual_view {
  public:
   /// nullopt: the collection has rows of its own. The system outlives it.
   static std::optional<virtual_view> of(const system_declaration& system, collection_ref from);
-  /// Throws std::logic_error where the source of a view lacks one of its fields or finders.
-  static void check_all(const system_declaration& system);
+  /// One sentence for each field or finder of the view that its source lacks. The other functions require that there is none.
+  static std::vector<std::string> mistakes_in(const view_declaration& view, const context_declaration& source);
 
   collection_ref source() const noexcept { return {false, source_.index}; }
   page_request in_source(page_request request) const;
@@ -27,7 +28,7 @@ class virtual_view {
  private:
   virtual_view(const view_declaration& view, const context_declaration& source);
   value select(const value& state) const;
-  [[noreturn]] void refuse(const std::string& lacking) const;
+  const finder_declaration* find_in_source(const finder_declaration& finder) const;
 
   const view_declaration& view_;
   const context_declaration& source_;

@@ -113,7 +113,9 @@ engine::engine(server_settings s, const std::vector<mounted>& served, telemetry:
       audit(settings.audit_file.empty() ? nullptr : std::make_unique<identity::audit_log>(settings.audit_file)),
       recorder(settings, systems, trusted, audit.get(), m),
       seed_(process::random_number()),
-      tls_(make_tls(settings)) {}
+      tls_(make_tls(settings)) {
+  scans_->post(process::lower_thread_priority);
+}
 
 std::shared_ptr<net::ssl::context> engine::tls() const {
   const std::lock_guard lock(tls_mutex_);
@@ -324,6 +326,7 @@ void engine::stop() {
   if (std::exchange(stopped_, true) || loops_.empty() || !loops_.front().runs()) return;
   systems.handle_other_nodes({});
   pending.stop();
+  scans_->join();
   slow->join();
   std::call_once(began_to_wait_, [] {});
   if (waiting_) waiting_->join();
@@ -340,6 +343,7 @@ void engine::stop() {
   told.get_future().wait();  // work that is posted to a stopped loop never runs, and would leak its session and so the engine
   for (std::size_t i = loops_.size(); i-- > 0;) loops_[i].end();  // the first one last: a connection's end is told there
   slow.reset();                                                   // tasks posted after join() hold their sessions, and so this engine
+  scans_.reset();
 }
 
 server::server(server_settings settings, const std::vector<mounted>& systems, telemetry::metrics& metrics, issuer_transport to_issuer)

@@ -28,6 +28,10 @@ namespace {
 constexpr std::uint64_t twice_one_in = 10;  // one in this many seeds runs twice
 constexpr int shrinking_runs_max = 200;     // a count and not a time, so that each machine prints the same
 
+// Four seeds in a row have each combination.
+shard_id shards_of_seed(std::uint64_t seed) { return seed % 2 == 0 ? 3 : 1; }
+bool uses_tokens(std::uint64_t seed) { return seed % 4 >= 2; }
+
 struct simulation_options {
   std::function<system_declaration()> declare;
   std::uint64_t seeds = 50;
@@ -63,6 +67,7 @@ void check_node_count(std::size_t nodes) {
 
 std::string request_line(const sim::asked& a) {
   auto line = std::string(http::name_of(a.verb)) + " " + a.path + (a.body.is_null() ? "" : " " + dump_json(a.body));
+  if (!a.role.empty()) line += " as " + a.role;
   line += a.sent > 1 ? " (sent " + std::to_string(a.sent) + " times) -> " : " -> ";
   if (a.granted) return line + std::to_string(a.granted->status) + (a.granted->location.empty() ? "" : " " + a.granted->location);
   return line + (a.last_status == 0 ? "no answer" : std::to_string(a.last_status) + " " + a.last_problem);
@@ -185,11 +190,13 @@ class generated_campaign {
     s.timers_run_for = options_.timers_run_for;
     s.refusal_may_be_one_event = true;
     s.services = options_.services;
+    s.uses_tokens = uses_tokens(r.seed);
     return s;
   }
 
   sim::run_result run(const sim::replay& r, std::function<void(const sim::final_state&)> show = {}) const {
     sim::run_plan plan{r.seed, r.faults, {}, sim::place_of_seed(r.seed, r.nodes) == sim::place::on_files, r.nodes};
+    if (r.nodes == 1 && system_.sharding_error().empty()) plan.shards = shards_of_seed(r.seed);
     plan.show = std::move(show);
     return sim::run(workload_for(r), plan);
   }

@@ -89,27 +89,30 @@ std::vector<reference_row> system_data::search(const record_type& row, std::stri
 }
 
 std::vector<recorded_event<value>> system_data::events() const {
+  // The combined stream holds back an event until all shards have reached its offset.
+  std::multimap<std::uint64_t, recorded_event<value>> by_offset;
+  for (auto* const shard : shards())
+    for (const auto& r : sim::read_journal(*shard->disk(), shard->system()))
+      for (const auto& e : r.events) by_offset.insert({r.sequence, {r.subject.id, r.at, e}});
   std::vector<recorded_event<value>> all;
-  for (event_query query;;) {
-    const auto found = facade().events(query);
-    for (const auto& e : found.events) all.push_back({e.id, e.at, e.event});
-    if (found.at_end) return all;
-    query.from = found.next;
-  }
+  all.reserve(by_offset.size());
+  for (auto& [offset, e] : by_offset) all.push_back(std::move(e));
+  return all;
 }
 
 std::vector<notification> system_data::notifications() const {
   std::vector<notification> all;
-  std::set<std::string_view> seen;
-  for (const auto& l : source().sink->delivered)
-    if (seen.insert(l.id).second) all.push_back(l.whole);
+  for (auto* const shard : shards())
+    for (std::set<std::string_view> seen; const auto& l : shard->sink->delivered)
+      if (seen.insert(l.id).second) all.push_back(l.whole);
   return all;
 }
 
 std::vector<std::string> system_data::dead_letters() const {
   std::vector<std::string> all;
-  for (const auto& r : sim::read_journal(*source().disk(), source().system()))
-    if (r.dead_lettered) all.push_back(to_string(r.dead_lettered->message.payload) + ": " + r.dead_lettered->error);
+  for (auto* const shard : shards())
+    for (const auto& r : sim::read_journal(*shard->disk(), shard->system()))
+      if (r.dead_lettered) all.push_back(to_string(r.dead_lettered->message.payload) + ": " + r.dead_lettered->error);
   return all;
 }
 

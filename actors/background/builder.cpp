@@ -1,5 +1,6 @@
 #include "actors/background/builder.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -28,7 +29,8 @@ class builder : public base_actor {
 
   caf::behavior make_behavior() override {
     shared_.journal.after_durable(this, load_builds{});  // a predecessor's last step may still be in the queue
-    return handle([this](load_builds) { load(); }, [this](take_step) { step(); }, [this](step_written) { end_turn(); });
+    return handle([this](build_added) { shared_.journal.after_durable(this, load_builds{}); }, [this](load_builds) { load(); },
+                  [this](take_step) { step(); }, [this](step_written) { end_turn(); });
   }
 
   void on_exit() override { jobs_.clear(); }
@@ -46,12 +48,14 @@ class builder : public base_actor {
 
   void load() {
     const auto unfinished = storage::unfinished_builds(*shared_.store.read());
+    const bool is_idle = jobs_.empty();  // otherwise a step is under way or scheduled
     for (const auto& state : unfinished) {
+      if (std::ranges::any_of(jobs_, [&](const job& j) { return j.build->state().of == state.of; })) continue;
       jobs_.push_back(
           {std::make_unique<storage::build>(state, catalog_, shared_.store, shared_.types), state.phase == storage::build_phase::removing});
       log_progress(jobs_.back());
     }
-    step();
+    if (is_idle) step();
   }
 
   void step() {
@@ -65,7 +69,6 @@ class builder : public base_actor {
     if (!jobs_.empty()) send_after(this, look_at_waiting_builds_every, take_step{});
   }
 
-  // Unlike a projector, the builder never skips an event: the view would look complete but be wrong.
   std::optional<storage::commit_item> try_step(job& j) {
     const auto now_ms = shared_.time.steady_ms();
     if (now_ms < j.not_before_ms) return std::nullopt;

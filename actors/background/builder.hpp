@@ -1,5 +1,5 @@
-// Runs the builds of views and finders planned at startup (storage/tables/build.hpp), one step at a time, round robin. Runs under the
-// leader's root supervisor. All progress is stored, so it can be restarted without loss.
+// Runs the builds of views and finders (storage/tables/build.hpp), one step at a time, round robin: those planned at startup, and those of
+// views that have failed since. Runs under the leader's root supervisor. All progress is stored, so it can be restarted without loss.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -10,6 +10,9 @@
 #include "storage/store.hpp"
 
 namespace crema::actors {
+
+/// To the builder: the store has a new unfinished build.
+struct build_added {};
 
 struct builder_dependencies {
   const system_declaration& system;

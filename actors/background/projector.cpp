@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
-#include <map>
+#include <limits>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "actors/background/builder.hpp"
 #include "base/telemetry/log.hpp"
-#include "base/text/program_name.hpp"
 #include "storage/journal/stored_journal.hpp"
-#include "storage/tables/build_state.hpp"
+#include "storage/tables/build.hpp"
 #include "storage/tables/projection.hpp"
 
 namespace crema::actors {
@@ -40,17 +40,10 @@ void prefetch_ahead(const std::vector<std::shared_ptr<const storage::journal_rec
   for (const auto& e : records[at + 2]->events) storage::prefetch(e.data(), 192);
 }
 
-// An expired read is not the fault of the event being projected.
-bool took_too_long(const std::exception& e) noexcept {
-  const auto* const of_store = dynamic_cast<const storage::storage_error*>(&e);
-  return of_store != nullptr && of_store->code() == storage::storage_errc::expired;
-}
-
 class projector : public base_actor {
  public:
-  projector(caf::actor_config& cfg, const projector_dependencies& shared, const context_declaration& context, fence guard,
-            std::shared_ptr<projection_failures> failures)
-      : base_actor(cfg), shared_(shared), context_(context), guard_(guard), failures_(std::move(failures)) {}
+  projector(caf::actor_config& cfg, const projector_dependencies& shared, const context_declaration& context, fence guard)
+      : base_actor(cfg), shared_(shared), context_(context), guard_(guard) {}
 
   caf::behavior make_behavior() override {
     // A weak handle: the listener must not keep a stopped projector alive.
@@ -90,8 +83,6 @@ class projector : public base_actor {
   void load() {
     views_ = std::make_unique<storage::projection>(view_list(), shared_.store, shared_.types);
     awaited_ = storage::views_of(shared_.system, context_.index);
-    for (const auto& [sequence, times] : *failures_)
-      if (times >= shared_.settings.poison_attempts) views_->skip(sequence);
     views_->on_visible([this](const storage::journal_record& r) {
       if (!reading_ && r.trace.sampled) record_shown(r, false);  // no spans for old records while catching up
     });
@@ -139,11 +130,24 @@ class projector : public base_actor {
       waiting_for_finders_.push_back(e.view);
       views_.reset();  // the others go on from their checkpoints
       send_to(this, resume_reading{});
-    } catch (const std::exception& e) {
-      // The supervisor starts a new one from the last checkpoint; a record that fails too often is left out of the views.
-      telemetry::log(telemetry::level::warn, "a view could not apply an event", {{"context", context_.name}, {"error", e.what()}});
+    } catch (const storage::view_failure& e) { hand_to_builder(e); } catch (const std::exception& e) {
+      // The supervisor starts a new one from the last checkpoint.
+      telemetry::log(telemetry::level::warn, "the views could not be updated", {{"context", context_.name}, {"error", e.what()}});
       quit(caf::sec::runtime_error);
     }
+  }
+
+  // Once that is durable, the other views go on from their checkpoints.
+  void hand_to_builder(const storage::view_failure& failure) {
+    telemetry::log(telemetry::level::error, "a view is incomplete, and cannot be read until it has applied an event",
+                   {{"name", failure.view->resource.collection}, {"error", failure.what()}});
+    views_.reset();
+    writing_ = true;
+    const auto state = storage::state_after(failure, *shared_.store.read());
+    append_request request{.guard = guard_};
+    request.derived.meta.emplace_back(state.of.key(), state.encode());
+    request.on_durable.emplace_back([&builder = shared_.builder] { send_to(builder.get(), build_added{}); });
+    if (!shared_.journal.append_and_notify(std::move(request), this, written{})) quit();
   }
 
   bool stalled() {
@@ -169,15 +173,28 @@ class projector : public base_actor {
     return !pending_.empty();
   }
 
-  bool apply_from_journal() {
+  std::vector<std::shared_ptr<const storage::journal_record>> read_records() const try {
+    std::vector<std::shared_ptr<const storage::journal_record>> some;
+    const auto from = views_->position();
+    if (from == std::numeric_limits<std::uint64_t>::max()) return some;  // the builder has all views
     const auto now = shared_.store.read();
-    storage::journal_reader log(*now, views_->position());
-    std::size_t n = 0;
-    while (const auto raw = log.next()) {
-      if (raw->sequence < views_->position()) continue;
-      apply(std::make_shared<storage::journal_record>(storage::decode_body(raw->sequence, raw->partition, raw->body, shared_.types)));
-      if (++n == records_per_write) return true;
+    for (storage::journal_reader log(*now, from); some.size() < records_per_write;) {
+      const auto raw = log.next();
+      if (!raw) break;
+      if (raw->sequence < from) continue;
+      some.push_back(
+          std::make_shared<storage::journal_record>(storage::decode_body(raw->sequence, raw->partition, raw->body, shared_.types)));
     }
+    return some;
+  } catch (const std::exception& e) {
+    if (storage::is_store_failure(e)) throw;
+    throw storage::view_failure(views_->furthest_behind(), std::max<std::uint64_t>(views_->position(), 1), e);
+  }
+
+  bool apply_from_journal() {
+    const auto some = read_records();
+    for (const auto& r : some) apply(r);
+    if (some.size() == records_per_write) return true;
     // A batch missing from this snapshot is announced later by a message, so none is missed.
     reading_ = false;
     return false;
@@ -187,15 +204,8 @@ class projector : public base_actor {
     began_us_ = r->trace.sampled ? shared_.time.steady_us() : 0;
     try {
       views_->apply(r);
-    } catch (const storage::projection::finder_unfinished&) { throw; } catch (const std::exception& e) {
-      if (took_too_long(e)) throw;
+    } catch (const storage::view_failure&) {
       record_shown(*r, true);
-      const auto failed_at = views_->failed_at();
-      auto& times = (*failures_)[failed_at];
-      if (++times == shared_.settings.poison_attempts)
-        telemetry::log(telemetry::level::error,
-                       with_program_name("the views skip an event; fix the projection, then run: crema verify --rebuild-views"),
-                       {{"context", context_.name}, {"offset", std::to_string(failed_at)}, {"error", e.what()}});
       throw;
     }
   }
@@ -231,7 +241,6 @@ class projector : public base_actor {
   const projector_dependencies shared_;
   const context_declaration& context_;
   const fence guard_;
-  std::shared_ptr<projection_failures> failures_;
   std::unique_ptr<storage::projection> views_;
   view_list awaited_;                // the context's views that are not in views_
   view_list waiting_for_finders_;    // their projections search an index that is being built
@@ -248,9 +257,8 @@ class projector : public base_actor {
 
 }  // namespace
 
-caf::actor spawn_projector(base_actor& parent, const projector_dependencies& shared, const context_declaration& context, fence guard,
-                           std::shared_ptr<projection_failures> failures) {
-  return parent.spawn<projector, caf::monitored>(shared, context, guard, std::move(failures));
+caf::actor spawn_projector(base_actor& parent, const projector_dependencies& shared, const context_declaration& context, fence guard) {
+  return parent.spawn<projector, caf::monitored>(shared, context, guard);
 }
 
 }  // namespace crema::actors

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <map>
 #include <utility>
 
@@ -12,8 +13,10 @@
 namespace crema::actors {
 
 namespace {
-constexpr std::int64_t look_again_ms = 60000;  // the longest time until a jump of the wall clock is noticed
-struct look {};
+constexpr std::int64_t look_again_ms = 1000;  // the longest time until a jump of the wall clock is noticed
+struct look {
+  std::uint64_t number;
+};
 struct timers_on_disk {};
 
 class timer_service : public base_actor {
@@ -37,14 +40,15 @@ class timer_service : public base_actor {
         },
         [this](const stored_message_ptr& m) {
           if (loaded_ && m->ref.id.sequence <= read_up_to_) return;
-          move_with_clock();
-          add(m->due_ms, m);
+          const auto now_ms = read_clock();
+          add({m, now_ms, m->due_ms, shared_.time.pending_jump_ms()}, now_ms);
           if (loaded_) fire_due();
         },
         [this](const timer_cancelled& m) {
-          if (const auto named = named_.extract(m.id)) due_.erase({named.mapped() + jumped_ms_, m.id});
+          if (const auto named = named_.extract(m.id)) due_.erase({named.mapped(), m.id});
         },
-        [this](look) {
+        [this](look l) {
+          if (l.number != looks_) return;  // an earlier one has replaced it
           armed_for_ms_ = 0;
           fire_due();
         });
@@ -53,45 +57,53 @@ class timer_service : public base_actor {
   const char* name() const override { return "crema.timers"; }
 
  private:
-  void add(std::int64_t due_ms, const stored_message_ptr& m) {
-    due_[{due_ms, m->ref.id}] = m;
-    if (!m->timer_name.empty()) named_[m->ref.id] = due_ms - jumped_ms_;
+  struct timer {
+    stored_message_ptr message;
+    std::int64_t set_at_ms, due_ms;
+    std::int64_t pending_jump_ms = 0;  // when it was set
+  };
+
+  void add(timer t, std::int64_t now_ms) {
+    const auto ahead_ms = t.set_at_ms - now_ms;
+    const auto due_ms = t.due_ms - (ahead_ms > shared_.settings.clock_jump_min.count() ? ahead_ms : 0);
+    const auto id = t.message->ref.id;
+    if (!t.message->timer_name.empty()) named_[id] = due_ms;
+    due_[{due_ms, id}] = std::move(t);
   }
 
   void load() {
-    const auto now = shared_.store.read();
-    const auto at = now->open(storage::table::timers);
+    const auto now_ms = read_clock();
+    const auto stored = shared_.store.read();
+    const auto at = stored->open(storage::table::timers);
     for (bool there = at->seek({}); there; there = at->next()) {
       const auto m = std::make_shared<storage::stored_message>(decode_waiting(at->value(), shared_.types));
-      if (m->ref.id.sequence <= read_up_to_) add(due_of(*now, *m), m);
+      if (m->ref.id.sequence > read_up_to_) continue;
+      const auto record = m->due_ms > now_ms ? storage::read_record(*stored, m->ref.id.sequence, shared_.types) : nullptr;
+      add({m, record ? record->at.ms : now_ms, m->due_ms}, now_ms);
     }
   }
 
-  // A timer is a duration. If it was set by a clock that was far ahead, its delay restarts now.
-  std::int64_t due_of(const storage::snapshot& now, const storage::stored_message& m) const {
-    const auto now_ms = shared_.time.wall().ms;
-    if (m.due_ms - now_ms <= shared_.settings.clock_jump_min.count()) return m.due_ms;
-    const auto record = storage::read_record(now, m.ref.id.sequence, shared_.types);
-    const auto ahead = record ? record->at.ms - now_ms : 0;
-    return ahead > shared_.settings.clock_jump_min.count() ? m.due_ms - ahead : m.due_ms;
-  }
-
-  // Keeps the remaining delays unchanged when the clock jumps.
-  void move_with_clock() {
-    const auto jumped = shared_.time.jumped_ms() - jumped_ms_;
-    if (jumped == 0) return;
-    jumped_ms_ += jumped;
-    armed_for_ms_ = 0;
-    decltype(due_) moved;
-    for (auto& [key, m] : due_) moved.emplace(std::pair(key.first + jumped, key.second), std::move(m));
-    due_ = std::move(moved);
+  // After a jump, the due times are computed again from the original ones, so a jump and its correction cancel out.
+  std::int64_t read_clock() {
+    auto now_ms = shared_.time.wall().ms;
+    if (const auto jumped_ms = shared_.time.jumped_ms(); jumped_ms != jumped_ms_) {
+      const auto by_ms = jumped_ms - std::exchange(jumped_ms_, jumped_ms);
+      now_ms = shared_.time.wall().ms;  // the first reading may precede the jump
+      armed_for_ms_ = 0;
+      for (auto& [key, t] : std::exchange(due_, {})) {
+        const bool was_set_after_jump =
+            t.pending_jump_ms > 0 && std::abs(t.pending_jump_ms - by_ms) <= shared_.settings.clock_jump_min.count();
+        const auto moved_ms = was_set_after_jump ? by_ms : 0;
+        add({std::move(t.message), t.set_at_ms + moved_ms, t.due_ms + moved_ms}, now_ms);
+      }
+    }
+    return now_ms;
   }
 
   void fire_due() {
-    const auto now = shared_.time.wall().ms;
-    move_with_clock();
+    const auto now = read_clock();
     while (!due_.empty() && due_.begin()->first.first <= now) {
-      const auto m = due_.begin()->second;
+      const auto m = due_.begin()->second.message;
       due_.erase(due_.begin());
       const auto r = shared_.records.new_record(m->to);
       r->partition = m->ref.where.partition;
@@ -115,16 +127,17 @@ class timer_service : public base_actor {
     if (armed_for_ms_ != 0 && armed_for_ms_ <= next) return;
     const auto wait = std::clamp<std::int64_t>(next - shared_.time.wall().ms, 1, look_again_ms);
     armed_for_ms_ = shared_.time.wall().ms + wait;
-    send_after(this, milliseconds(wait), look{});
+    send_after(this, milliseconds(wait), look{++looks_});
   }
 
   const timers_dependencies shared_;
-  std::map<std::pair<std::int64_t, storage::message_id>, stored_message_ptr> due_;  // by the current wall clock
-  std::map<storage::message_id, std::int64_t> named_;                               // the due times of named timers, minus jumped_ms_
-  std::int64_t jumped_ms_ = 0;                                                      // the clock jumps already applied to due_
+  std::map<std::pair<std::int64_t, storage::message_id>, timer> due_;  // by the current wall clock
+  std::map<storage::message_id, std::int64_t> named_;                  // the due times of named timers
+  std::int64_t jumped_ms_ = 0;                                         // the clock jumps already applied to due_
   bool loaded_ = false;
   std::uint64_t read_up_to_ = 0;   // timers up to this sequence were read from disk
   std::int64_t armed_for_ms_ = 0;  // wall clock; 0: not armed
+  std::uint64_t looks_ = 0;
 };
 
 }  // namespace

@@ -17,6 +17,12 @@ namespace {
 struct go_on {};  // entity → itself: a slowed delivery is due
 constexpr milliseconds hang_check_interval{100};
 
+const field_spec* owner_field(const owner_claim& claim, const value& state) {
+  const auto& fields = state.type().fields;
+  const auto f = std::ranges::find(fields, claim.field, &field_spec::id);
+  return f == fields.end() ? nullptr : &*f;
+}
+
 }  // namespace
 
 entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, identity who, caf::actor supervisor)
@@ -200,9 +206,21 @@ bool entity::intercept_by_fault(delivery_ptr& d) {
 std::optional<rejection> entity::precondition(const delivery& d) const {
   if (d.deadline_ms != 0 && shared_.time.steady_ms() >= d.deadline_ms)
     return rejection::timed_out("The deadline passed before '" + declaration().name + "' could handle the request.");
+  if (who_.id == 0 && declaration().key_of)
+    return rejection::invalid({}, "The command '" + std::string(command_name(d.payload)) + "' has no key to find its " +
+                                      declaration().resource->singular + " by: the key is empty, or keyed_by does not list the command.");
   if (!d.is<delivery::request>()) return std::nullopt;
   const auto& request = d.as<delivery::request>();
-  if (!request.creates && !exists())
+  // This comes before the checks that would reveal the state. Every claim must hold, because each has given the command a role. A create
+  // continues an archived state, so that stays its owner's until the owner field is cleared.
+  const auto holds = [&](const owner_claim& claim) {
+    const auto* const f = state_.archived ? owner_field(claim, state_.fields) : nullptr;
+    return (f != nullptr && f->get(state_.fields.data()) == f->stored_default) || claim.matches(state_.fields, shared_.system.formats);
+  };
+  const bool is_foreign = state_.version > 0 && !std::ranges::all_of(request.owners, holds);
+  if (request.creates && is_foreign)
+    return rejection{rejection_kind::forbidden, "This " + declaration().resource->singular + " already exists, and is not yours.", {}};
+  if (!request.creates && (!exists() || is_foreign))
     return rejection::not_found("There is no " + declaration().resource->singular + " " + std::to_string(who_.id) + ".");
   if (request.expected_version && *request.expected_version != state_.version)
     return rejection{rejection_kind::stale,
@@ -248,12 +266,12 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
       refuse(d, std::move(decided.why()));
     } else if (!decided->asks.empty()) {
       send_asks(d, std::move(*decided), so_far ? std::move(so_far) : std::make_unique<chain>());
-    } else if (auto why = d->compensating ? std::nullopt : check_list_limits(*decided)) {  // an undo must never fail
+    } else if (auto next = folded(*decided); auto why = postcondition(*d, *decided, next)) {
       if (d->is_durable()) throw std::length_error(why->detail);  // it has no caller to refuse, so it becomes a dead letter
       record_handled(*d, false, name_of(why->kind));
       refuse(d, std::move(*why));
     } else {
-      const bool taken = record(d, *decided, so_far ? std::move(so_far->held) : tickets{}, g.now);
+      const bool taken = record(d, *decided, std::move(next), so_far ? std::move(so_far->held) : tickets{}, g.now);
       record_handled(*d, !taken, taken ? std::string_view() : name_of(rejection_kind::overloaded));
     }
   } catch (const std::exception& e) {
@@ -544,13 +562,32 @@ std::shared_ptr<const storage::journal_record> entity::append(append_request&& r
 }
 
 value entity::folded(const outcome& o) const {
+  if (o.events.empty()) return state_.fields;
   auto next = declaration().state->copy(state_.fields.data());
   storage::fold(declaration(), next.get(), o.events);
   return {*declaration().state, std::move(next)};
 }
 
-std::optional<rejection> entity::check_list_limits(const outcome& o) const {
-  return declaration().state->is_flat || o.events.empty() ? std::nullopt : exceeds_bounds(state_.fields, folded(o));
+std::optional<rejection> entity::postcondition(const delivery& d, const outcome& o, const value& next) const {
+  if (d.compensating) return std::nullopt;                                                  // an undo must never fail
+  if (o.events.empty()) return state_.archived ? check_next_owner(d, next) : std::nullopt;  // the response would show the archived state
+  if (auto why = check_next_owner(d, next)) return why;
+  return declaration().state->is_flat ? std::nullopt : exceeds_bounds(state_.fields, next);
+}
+
+// The sender must still be an owner after the command, unless the command removes the aggregate.
+std::optional<rejection> entity::check_next_owner(const delivery& d, const value& next) const {
+  if (!d.is<delivery::request>()) return std::nullopt;
+  const auto& owners = d.as<delivery::request>().owners;
+  const auto holds = [&](const owner_claim& claim) { return claim.matches(next, shared_.system.formats); };
+  if (owners.empty() || std::ranges::any_of(owners, holds)) return std::nullopt;
+  if (exists() && declaration().archived && declaration().archived(next.data())) return std::nullopt;
+  rejection why{rejection_kind::forbidden, "After this request, the " + declaration().resource->singular + " would not be yours.", {}};
+  if (const auto* const f = owner_field(owners.front(), next); f != nullptr && !f->hidden) {
+    why.field = f->name;
+    why.detail += " Field '" + why.field + "' must have your own value.";
+  }
+  return why;
 }
 
 // Backpressure applies only to requests and asks. Durable messages are always accepted.
@@ -564,9 +601,8 @@ std::optional<rejection> entity::no_capacity(const delivery& d, const std::vecto
   return std::nullopt;
 }
 
-bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, timestamp at) {
+bool entity::record(const delivery_ptr& d, outcome& o, value next, const tickets& held, timestamp at) {
   if (o.events.empty()) return answer_unchanged(d, o);
-  auto next = folded(o);
   append_request request{.record = make_record(*d, at)};
   auto& r = *request.record;
   r.previous = state_.last_sequence;
@@ -625,15 +661,17 @@ void entity::conclude(delivery& d, const std::shared_ptr<const storage::journal_
 void entity::record_rejected_chain(const delivery_ptr& d, std::vector<value> events, rejection why) {
   outcome o;
   o.events = std::move(events);
+  auto next = folded(o);
+  if (exists() && check_next_owner(*d, next)) return refuse(d, std::move(why));
   if (d->is_durable()) {
-    record(d, o, {}, shared_.records.now());
+    record(d, o, std::move(next), {}, shared_.records.now());
     return;
   }
   auto history = std::make_shared<delivery>(shared_.dispatcher, delivery::request{});  // a placeholder; the real caller gets the rejection
   history->acknowledged = true;
   history->to = d->to;
   copy_origin(*history, *d);
-  record(history, o, {}, shared_.records.now());
+  record(history, o, std::move(next), {}, shared_.records.now());
   refuse(d, std::move(why));
 }
 
@@ -677,7 +715,7 @@ bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
   return true;
 }
 
-// An external fact must not be lost just because the decider rejects it.
+// A durable message has no caller that could learn of its rejection, so it is kept for an operator.
 void entity::store_dead_letter(delivery& d, const rejection& why) {
   const auto r = make_record(d, shared_.records.now());
   r->dead_lettered = dead_letter_of(d, why.detail, 1, who_.guard.where, r->at);
@@ -685,24 +723,16 @@ void entity::store_dead_letter(delivery& d, const rejection& why) {
   if (!written) return;
   ++shared_.contexts[declaration().index].dead_letters;
   telemetry::log(telemetry::level::error,
-                 with_program_name("a result or a webhook was refused and went to the dead letters; see: crema deadletters list"),
+                 with_program_name("a message was rejected by its rule and went to the dead letters; see: crema deadletters list"),
                  {{"aggregate", declaration().name + "/" + std::to_string(who_.id)},
+                  {"command", std::string(command_name(d.payload))},
                   {"reason", why.detail},
                   {"id", std::to_string(written->sequence)}});
   shared_.dispatcher.acknowledge(d);
 }
 
 void entity::refuse(const delivery_ptr& d, rejection why) {
-  if (d->is_external_fact()) return store_dead_letter(*d, why);
-  if (d->is_durable()) {
-    shared_.rejected_messages.add();
-    telemetry::log(telemetry::level::warn, "a message was refused by its receiver's rules and is consumed",
-                   {{"receiver", declaration().name + "/" + std::to_string(who_.id)},
-                    {"message", std::string(d->payload.type().name)},
-                    {"reason", why.detail}});
-    answer_unchanged(d, {});  // consumes it
-    return;
-  }
+  if (d->is_durable()) return store_dead_letter(*d, why);
   depend_on_own_records(*d);
   shared_.dispatcher.refuse(*d, std::move(why));
 }

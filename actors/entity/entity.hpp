@@ -29,7 +29,6 @@
 #include "actors/runtime/reference_data.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/settings.hpp"
-#include "base/telemetry/metrics.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -88,7 +87,6 @@ struct entity_dependencies {
   bool keeps_creation_times;
   std::vector<context_status>& contexts;
   pending_holds& holds;
-  telemetry::counter& rejected_messages;
   message_dispatcher& dispatcher;
   actors::directory& directory;
 };
@@ -176,7 +174,7 @@ class entity : public base_actor {
   void fail_chain(chain& c, const rejection& why);
 
   // Recording, and what follows from it
-  bool record(const delivery_ptr& d, outcome& o, const tickets& held, timestamp at);  // false: refused, an outbox is full
+  bool record(const delivery_ptr& d, outcome& o, value next, const tickets& held, timestamp at);  // false: refused, an outbox is full
   std::optional<rejection> no_capacity(const delivery& d, const std::vector<storage::stored_message>& messages) const;
   void record_rejected_chain(const delivery_ptr& d, std::vector<value> events, rejection why);
   bool answer_unchanged(const delivery_ptr& d, const outcome& o);  // false: refused
@@ -189,7 +187,8 @@ class entity : public base_actor {
   void add_messages(std::vector<storage::stored_message>& all, const delivery& d, const outcome& o, timestamp at) const;
   void release_answer(append_request& request, const delivery_ptr& d);
   value folded(const outcome& o) const;
-  std::optional<rejection> check_list_limits(const outcome& o) const;
+  std::optional<rejection> postcondition(const delivery& d, const outcome& o, const value& next) const;
+  std::optional<rejection> check_next_owner(const delivery& d, const value& next) const;
 
   const context_declaration& declaration() const noexcept { return shared_.system.contexts[who_.guard.where.context]; }
   blocked_state& make_blocked_state() {

@@ -142,7 +142,7 @@ std::vector<storage::build_state> readable_builds(const storage::store& of) try 
 
 void add_builds_health(json& components, const std::vector<storage::build_state>& builds) {
   if (builds.empty()) return;
-  components["builds"] = {{"status", "UP"}};
+  components["builds"] = {{"status", std::ranges::any_of(builds, &storage::build_state::failed) ? "DOWN" : "UP"}};
   for (const auto& b : builds) components["builds"]["unfinished"].push_back(json_of(b));
 }
 

@@ -72,14 +72,14 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     broken.push_back(shared.metrics.make_scoped_gauge(
         "crema_books_broken", "Numbers for which the book has been out of balance for longer than a saga takes", {{"book", b.name}}));
 
-  // Builds are planned only at a start.
+  // Only the builds that are known at the start.
   std::vector<std::pair<storage::derived_ref, std::shared_ptr<const telemetry::gauge>>> progress;
   for (const auto& b : readable_builds(shared.store))
     if (b.phase != storage::build_phase::removing)
       progress.emplace_back(b.of, shared.metrics.make_scoped_gauge("crema_build_progress_ratio",
                                                                    "Build progress of a view or finder, from 0 to 1", {{"name", b.name}}));
   const auto unfinished = shared.metrics.make_scoped_gauge("crema_builds_unfinished", "Views and finders that are being built or removed");
-  const auto failed = shared.metrics.make_scoped_gauge("crema_builds_failed", "Builds of views and finders whose last step failed");
+  const auto failed = shared.metrics.make_scoped_gauge("crema_builds_failed", "Views and finders that are incomplete because of an error");
   samplers.emplace_back([&shared, progress, unfinished, failed] {
     const auto builds = readable_builds(shared.store);
     unfinished->set(static_cast<double>(builds.size()));

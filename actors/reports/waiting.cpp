@@ -182,13 +182,14 @@ class lister {
     return w.why == reason::in_transit && status.bulkhead.state == circuit_state::open ? reason::circuit_open : w.why;
   }
 
-  // Earliest due time first.
+  // Earliest due time first. A timer that is due counts as a message: if it remains, it is stuck.
   void add_timers(std::vector<waiting>& all, std::optional<std::uint16_t> context) const {
     const auto at = now_.open(storage::table::timers);
     int read = 0;
     for (bool there = at->seek({}); there && all.size() < listed_max && read < timers_read_max; there = at->next(), ++read) {
       const auto m = decode(at->value(), shared_.types);
-      if (!context || m->to.context == *context) all.push_back({reason::not_due, m->ref, {}, {}, m});
+      const auto why = m->due_ms > shared_.time.wall().ms ? reason::not_due : reason::in_transit;
+      if (!context || m->to.context == *context) all.push_back({why, m->ref, {}, {}, m});
     }
   }
 

@@ -16,8 +16,10 @@ class clock {
   virtual timestamp wall() const noexcept = 0;
   virtual std::int64_t steady_us() const noexcept = 0;  ///< only differences mean something
   std::int64_t steady_ms() const noexcept { return steady_us() / 1000; }
-  /// The sum of all wall clock jumps since startup, for adjusting due times that were computed earlier.
+  /// The sum of all wall clock jumps since startup. When it changes, times that were computed earlier are outdated.
   virtual std::int64_t jumped_ms() const noexcept { return 0; }
+  /// A jump of the machine's clock that wall() does not follow yet; else 0.
+  virtual std::int64_t pending_jump_ms() const noexcept { return 0; }
 };
 
 class system_clock final : public clock {

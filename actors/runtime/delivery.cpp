@@ -9,7 +9,6 @@ delivery::~delivery() {
 }
 
 storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::uint32_t attempts, storage::lane where, timestamp at) {
-  assert_that(!d.is<delivery::undo>(), "an undo is never given up");
   storage::dead_letter letter{{}, std::move(error), attempts, at};
   copy_message(letter.message, d);
   letter.message.is_external_fact = d.is_external_fact();
@@ -21,6 +20,7 @@ storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::u
     letter.creates = request.creates;
     letter.expected_version = request.expected_version;
     letter.idempotency = request.idempotency;
+    letter.owners = request.owners;
   }
   return letter;
 }

@@ -27,6 +27,7 @@ struct delivery {
     std::optional<std::uint64_t> expected_version = {};
     as_read read_only = {};
     std::optional<idempotency_key> idempotency = {};
+    owner_claims owners = {};
     std::uint64_t replays = 0;  ///< the dead letter that its record removes; 0: none
     response_handler on_answer = {};
     completion progress = completion::not_done;  ///< unknown once its step is appended: only the journal can tell more

@@ -26,12 +26,12 @@ class directory {
   handle_slot& calls(std::uint16_t context) { return calls_[context]; }
   handle_slot& sweeper(std::uint16_t context) { return sweepers_[context]; }
   handle_slot& relay(storage::lane where) { return relays_[where.context * shards_ + *storage::destination_shard(where)]; }
-  handle_slot admission, timers, fault_injector, arrivals, reference_copier;
+  handle_slot admission, timers, builder, fault_injector, arrivals, reference_copier;
 
   void clear() {
     for (auto* all : {&partitions_, &bulkheads_, &calls_, &sweepers_, &relays_})
       for (auto& slot : *all) slot.set({});
-    for (auto* slot : {&admission, &timers, &fault_injector, &arrivals, &reference_copier}) slot->set({});
+    for (auto* slot : {&admission, &timers, &builder, &fault_injector, &arrivals, &reference_copier}) slot->set({});
   }
 
  private:

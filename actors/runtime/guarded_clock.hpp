@@ -21,6 +21,7 @@ class guarded_clock final : public clock {
   timestamp wall() const noexcept override;
   std::int64_t steady_us() const noexcept override { return machine_.steady_us(); }
   std::int64_t jumped_ms() const noexcept override { return jumped_ms_.load(std::memory_order_relaxed); }
+  std::int64_t pending_jump_ms() const noexcept override { return look().system_clock_offset_ms; }
 
   struct state {
     std::int64_t system_clock_offset_ms = 0;  ///< how far the machine's clock is ahead of this one: a jump that is not followed yet

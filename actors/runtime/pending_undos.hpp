@@ -17,7 +17,7 @@ namespace crema::actors {
 
 /// Tracks unfinished compensation: the undos of failed chains, and the messages that they cause.
 ///
-/// Until such a delivery is consumed, part of a rejected request stays in effect, so it is never dead-lettered. After the usual number of
+/// Until such a delivery is consumed, part of a rejected request stays in effect, so a failure never ends it. After the usual number of
 /// attempts, it is set aside and retried with backoff, while its aggregate handles other messages. An entry exists from the send until the
 /// consuming record is appended. One per node; thread-safe.
 class pending_undos {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -103,8 +102,8 @@ class context_supervisor : public supervisor {
     switch (parts_[i].is) {
       case role::bulkhead: return spawn_bulkhead(*this, s, context_);
       case role::projector:
-        return spawn_projector(*this, {s.system, s.types, s.settings, s.time, s.store, s.journal, s.faults, s.spans}, context_, guard,
-                               projection_failures_);
+        return spawn_projector(*this, {s.system, s.types, s.time, s.store, s.journal, s.faults, s.spans, s.directory.builder}, context_,
+                               guard);
       case role::calls:
         return spawn_call_dispatcher(*this,
                                      {s.system, s.types, s.settings, s.time, s.store, s.journal, s.metrics, s.random, s.spans, s.records,
@@ -130,7 +129,7 @@ class context_supervisor : public supervisor {
   bool may_start(std::size_t) const override { return running_ && !is_stopping(); }
   void on_child_failed(std::size_t, milliseconds) override { ++shared_.contexts[context_.index].restarts; }
 
-  // An exception in a view never terminates its context. Each event is attempted poison_attempts times.
+  // A projector that cannot read the store never terminates its context.
   bool is_isolated(std::size_t i, const caf::error& reason) const override {
     return parts_[i].is == role::projector && reason == caf::sec::runtime_error;
   }
@@ -177,7 +176,6 @@ class context_supervisor : public supervisor {
   }
 
   const context_declaration& context_;
-  std::shared_ptr<projection_failures> projection_failures_ = std::make_shared<projection_failures>();
   std::vector<part> parts_;  // by child
   bool running_;
   std::vector<std::function<void()>> switched_;

@@ -16,15 +16,14 @@
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/reference_copier.hpp"
 #include "actors/supervision/supervisor.hpp"
-#include "storage/tables/build_state.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
 
 namespace {
 
-// The root of the tree: one supervisor per context, the admission queue, the timers, the housekeeper and, where they are needed, the
-// bookkeeper, the builder, the schedules, the fault keeper, the arrivals from other shards and the reference copier. Exceeding its restart
+// The root of the tree: one supervisor per context, the admission queue, the timers, the housekeeper, the builder and, where they are
+// needed, the bookkeeper, the schedules, the fault keeper, the arrivals from other shards and the reference copier. Exceeding its restart
 // intensity stops the node, which then recovers from disk.
 class root_supervisor : public supervisor {
  public:
@@ -41,7 +40,7 @@ class root_supervisor : public supervisor {
     all.push_back({"housekeeper"});
     if (!shared_.system.books.empty()) all.push_back({"bookkeeper"});
     if (!shared_.system.schedules.empty() && shared_.settings.place.shard == 0) all.push_back({"schedules"});
-    if (!storage::unfinished_builds(*shared_.store.read()).empty()) all.push_back({"builder"});
+    all.push_back({"builder", &shared_.directory.builder});
     if (shared_.settings.faults_enabled) all.push_back({"faults", &shared_.directory.fault_injector});
     if (shared_.settings.place.shards > 1) all.push_back({"arrivals", &shared_.directory.arrivals});
     if (shared_.settings.place.shards > 1) all.push_back({"references", &shared_.directory.reference_copier});

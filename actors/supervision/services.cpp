@@ -40,7 +40,6 @@ services::services(const system_declaration& declared, const runtime_settings& s
       locations{declared, s, shard_map},
       contexts(declared.contexts.size()),
       books(declared, s.books_open_max, st),
-      rejected_messages(m.make_counter("crema_messages_rejected_total", "Durable messages that their receiver's rules refused")),
       directory(declared.contexts.size(), s.partitions, s.place.shards) {
   const auto now = st.read();
   if (const auto ahead = records.last().ms - t.wall().ms; records.last().ms != 0 && ahead > s.clock_jump_min.count())

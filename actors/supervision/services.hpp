@@ -78,30 +78,14 @@ struct services {
   // Counters that every order writes have their own cache lines.
   alignas(64) std::atomic<std::int64_t> active{0};
   alignas(64) request_counts requests;
-  alignas(64) telemetry::counter rejected_messages;
 
   // Declared last: deliveries destroyed with these members still update the counters above.
-  message_dispatcher dispatcher{{system, types, settings, time, store, journal, metrics, faults, spans, locations, contexts, holds, undos,
-                                 failed, closing, directory}};
+  alignas(64) message_dispatcher dispatcher{{system, types, settings, time, store, journal, metrics, faults, spans, locations, contexts,
+                                             holds, undos, failed, closing, directory}};
   actors::directory directory;
-  const entity_dependencies for_entities{system,
-                                         settings,
-                                         time,
-                                         store,
-                                         journal,
-                                         faults,
-                                         random,
-                                         spans,
-                                         records,
-                                         locations,
-                                         read,
-                                         references,
-                                         keeps_creation_times,
-                                         contexts,
-                                         holds,
-                                         rejected_messages,
-                                         dispatcher,
-                                         directory};
+  const entity_dependencies for_entities{
+      system,   settings, time,       store,    journal, faults, random, spans, records, locations, read, references, keeps_creation_times,
+      contexts, holds,    dispatcher, directory};
 };
 
 }  // namespace crema::actors

@@ -15,6 +15,7 @@
 
 #include <crema/text.hpp>
 #include "app/cli/remote.hpp"
+#include "app/cli/sql_export.hpp"
 #include "base/text/program_name.hpp"
 #include "config/registry.hpp"
 #include "config/text_formats.hpp"
@@ -158,6 +159,7 @@ class command_line {
     add_schedules();
     add_books();
     add_events();
+    add_export();
     add_trace();
     add_verify();
     add_backup();
@@ -171,7 +173,8 @@ class command_line {
     });
     for (auto* const command : remote_commands_) {  // behind their own options
       command->add_option("--url", args_.url, "URL of the node")->envname("CREMA_URL")->capture_default_str();
-      command->add_option("--token", args_.token, "An operator's token, or the node's http.managementToken")->envname("CREMA_TOKEN");
+      if (command->get_option_no_throw("--token") == nullptr)
+        command->add_option("--token", args_.token, "An operator's token, or the node's http.managementToken")->envname("CREMA_TOKEN");
       command->add_flag("--json", args_.json, "Print JSON");
     }
     app_.footer(examples);  // last: a command begins with the footer that its parent has by then
@@ -537,6 +540,18 @@ class command_line {
     c.add_option("--id", args_.events.id, "Only events of the aggregate with this number");
     c.footer(
         "Examples:\n  crema events --follow\n  crema events --type CancelFailed --json | jq .\n  crema events --context order --id 11");
+  }
+
+  void add_export() {
+    auto& c = add_remote(app_, "export", "Export the collections of a running node as tables for DuckDB",
+                         [this] { return export_tables(node(), actions_.declarations(), args_.directory); });
+    c.add_option("DIR", args_.directory, "A new or empty directory")->required();
+    c.add_option("--token", args_.token, "A manager's token")->envname("CREMA_TOKEN");
+    c.footer(
+        "Each list is a table of its own. An export is not a snapshot: rows may change while it is written. See docs/sql.md.\n"
+        "Examples:\n"
+        "  crema export tables\n"
+        "  duckdb -cmd \"IMPORT DATABASE 'tables'\"");
   }
 
   void add_trace() {

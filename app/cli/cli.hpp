@@ -63,6 +63,7 @@ struct key_options {
 
 struct actions {
   std::vector<std::string> systems;  ///< their names; the first is the default
+  std::function<std::vector<system_declaration>()> declarations;
   /// All settings of a node that serves `system`; "" means all systems.
   std::function<config::registry(const std::string& system)> settings;
   std::function<int(const serve_options&)> serve;  ///< each returns the exit code

@@ -57,7 +57,7 @@ std::string state_words(const json& step) {
   if (state == "unknown") marks = "its record was not found";
   if (const auto& letter = member_at(step, "deadLetter"); letter.is_object()) {
     const auto count = [&](const char* key) { return whole(number_in(letter, key).value_or(0)); };
-    auto words = "dead letter " + count("id") + " after " + count("attempts") + " tries";
+    auto words = "dead letter " + count("id") + " after " + count("attempts") + (count("attempts") == "1" ? " try" : " tries");
     if (state != "dead") words.insert(0, state == "dropped" ? "dropped " : "replayed ");
     add_to_list(marks, words);
   }

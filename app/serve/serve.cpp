@@ -353,6 +353,7 @@ std::vector<program_command> with_umask(std::vector<program_command> commands, m
 
 cli::actions actions_of(const program& p, const commands::system_catalog& catalog, mode_t callers_umask) {
   return {catalog.names(),
+          [&catalog] { return catalog.select({}); },
           std::bind_front(settings_for, std::cref(catalog)),
           std::bind_front(run_node, std::cref(catalog), name_and_version(p)),
           std::bind_front(commands::verify, std::cref(catalog)),

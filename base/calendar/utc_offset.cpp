@@ -11,6 +11,16 @@
 
 namespace crema {
 
+namespace {
+
+cctz::time_zone load_zone(const std::string& name) {
+  cctz::time_zone zone;
+  if (!cctz::load_time_zone(name, &zone)) throw std::invalid_argument("unknown time zone '" + name + "'");
+  return zone;
+}
+
+}  // namespace
+
 bool is_time_zone_name(std::string_view name) noexcept {
   const auto is_allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '/' || c == '_' || c == '+' || c == '-'; };
   return !name.empty() && name[0] >= 'A' && name[0] <= 'Z' && name.find("//") == std::string_view::npos &&
@@ -30,9 +40,14 @@ bool is_time_zone(std::string_view name) {
 
 std::int64_t utc_offset_ms(const std::string& time_zone, std::int64_t ms) {
   using namespace std::chrono;
-  cctz::time_zone zone;
-  if (!cctz::load_time_zone(time_zone, &zone)) throw std::invalid_argument("unknown time zone '" + time_zone + "'");
-  return zone.lookup(floor<seconds>(sys_time<milliseconds>(milliseconds(ms)))).offset * 1000LL;
+  return load_zone(time_zone).lookup(floor<seconds>(sys_time<milliseconds>(milliseconds(ms)))).offset * 1000LL;
+}
+
+std::pair<std::int64_t, std::int64_t> day_bounds_ms(const std::string& time_zone, std::int64_t yyyymmdd) {
+  const auto zone = load_zone(time_zone);
+  const auto start_ms = [&](cctz::civil_day day) { return cctz::convert(day, zone).time_since_epoch().count() * 1000; };
+  const cctz::civil_day day(yyyymmdd / 10000, yyyymmdd / 100 % 100, yyyymmdd % 100);
+  return {start_ms(day), start_ms(day + 1)};
 }
 
 }  // namespace crema

@@ -83,6 +83,9 @@ void schedule_as_batch() noexcept {
   (void)sched_setscheduler(0, SCHED_BATCH, &none);
 }
 
+// On Linux, each thread has its own nice value. Ten steps leave it a tenth of another thread's share.
+void lower_thread_priority() noexcept { [[maybe_unused]] const int now = nice(10); }
+
 unsigned available_cores() noexcept {
   static const auto cores = static_cast<unsigned>(crema_available_parallelism());
   return cores;

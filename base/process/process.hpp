@@ -23,6 +23,8 @@ void open_standard_streams();
 /// Gives this thread batch scheduling (docs/adr/0030): it may wait for a free core instead of preempting the thread that wakes it. Its CPU
 /// share is unchanged. Does nothing if the OS refuses.
 void schedule_as_batch() noexcept;
+/// Gives this thread a smaller share of a busy core than the other threads. Does nothing if the OS refuses.
+void lower_thread_priority() noexcept;
 
 /// The cores that this process may keep busy, as at the first call: the machine's, or fewer by its affinity or a container's limit. A limit
 /// is rounded down, but not below 1.

@@ -39,6 +39,17 @@ std::string_view trimmed(std::string_view text) noexcept {
   return begin == std::string_view::npos ? std::string_view() : text.substr(begin, text.find_last_not_of(" \t") - begin + 1);
 }
 
+std::string snake_case(std::string_view name) {
+  std::string out;
+  for (const char c : name) {
+    if (c >= 'A' && c <= 'Z')
+      (out += '_') += static_cast<char>(c - 'A' + 'a');
+    else
+      out += c == '.' ? '_' : c;
+  }
+  return out;
+}
+
 void write_hex(char* to, std::string_view bytes) noexcept {
   static constexpr auto pairs = [] {
     constexpr std::string_view hex_digits = "0123456789abcdef";

@@ -34,6 +34,9 @@ inline bool take(std::string_view& text, char c) noexcept {
 /// Removes spaces and tabs at both ends, as around HTTP header values.
 std::string_view trimmed(std::string_view text) noexcept;
 
+/// A name for SQL: "seller.taxId" becomes "seller_tax_id".
+std::string snake_case(std::string_view name);
+
 /// Two lower-case hexadecimal digits a byte.
 void write_hex(char* to, std::string_view bytes) noexcept;
 void append_hex(std::string& out, std::string_view bytes);

@@ -92,11 +92,13 @@ system_declaration breakfast() {
 
   // Views.
   s.view<my_order>("customer", "myOrder", "myOrders")
+      .per_aggregate()
       .projects<ordered, delivery_ordered, shipped, delivered, delivery_canceled, delivery_put_back>()
       .finder("findByCustomerid", &my_order::customer_id)
       .permits_own("customer", &my_order::customer_id, {"read"});
 
   s.view<catalog_view>("foodCatalog", "foodCatalogView", "foodCatalogViews")
+      .per_aggregate()
       .projects<catalog_registered, catalog_changed, catalog_removed, stock_changed>()
       .finder("findByName", &catalog_view::name)
       .permits("customer", {"read"});

@@ -88,6 +88,7 @@ system_declaration cafeteria() {
 
   // Views.
   s.view<mypage>("customercenter", "mypage", "mypages")
+      .per_aggregate()
       .projects<ordered, order_canceled, order_cancel_reverted, receipted, made>()
       .plain_finder("findByPhoneNumber", &mypage::phone_number)
       .permits_own("customer", &mypage::phone_number, {"read"});
@@ -100,6 +101,7 @@ system_declaration cafeteria() {
       .permits("barista", {"read"});
 
   s.view<sale_page>("customercenter", "salePage", "salePages")
+      .placed_by(&sale_page::phone_number)
       .projects<sale_counted, sale_uncounted>()
       .finder("findByPhoneNumber", &sale_page::phone_number)
       .finder(std::string(ledger_finder), &sale_page::phone_number, &sale_page::yyyymm)

@@ -115,6 +115,7 @@ system_declaration hotel() {
 
   // Views.
   s.view<mypage>("mypage", "mypage", "mypages")
+      .per_aggregate()
       .projects<booked, book_canceled, payment_approved, payment_canceled>()
       .finder("findByGuestId", &mypage::guest_id)
       .finder("findByHostId", &mypage::host_id)
@@ -122,6 +123,7 @@ system_declaration hotel() {
       .permits_own("host", &mypage::host_id, {"read"});
 
   s.view<sent_notification>("alarm", "notification", "notifications")
+      .append_only()
       .projects<notified>()
       .finder("findByBookId", &sent_notification::book_id);
 

@@ -57,6 +57,7 @@ system_declaration preorder() {
 
   // Views.
   s.view<my_reservation>("myreservation", "myReservation", "myReservations")
+      .per_aggregate()
       .projects<reservation_created, reservation_cancelled, payment_created, payment_cancelled, receipt_created, receipt_cancelled>()
       .finder("findByUserId", &my_reservation::user_id)
       .permits_own("customer", &my_reservation::user_id, {"read"});

@@ -61,6 +61,7 @@ system_declaration rewards() {
 
   // Views.
   s.view<mypage>("mypage", "mypage", "mypages")
+      .per_aggregate()
       .projects<mission_achieved, reward_allocated, reward_exchanged, wallet_created, wallet_exchanged, gift_exchanged>()
       .finder("findByMissionId", &mypage::mission_id)
       .finder("findByRewardId", &mypage::reward_id)

@@ -13,7 +13,7 @@ enum class message_kind : std::uint8_t { command = 1, answer = 2 };       // FRO
 enum class shard_message_kind : std::uint8_t { batch = 1, receipt = 2 };  // FROZEN
 
 // Which of a message's optional parts follow. FROZEN
-enum : std::uint8_t { has_id = 1, has_version = 2, has_read_only = 4, has_key = 8, has_state = 16, is_fact = 32 };
+enum : std::uint8_t { has_id = 1, has_version = 2, has_read_only = 4, has_key = 8, has_state = 16, is_fact = 32, has_owners = 64 };
 enum : std::uint8_t { is_remote = 1, is_refused = 2, is_replayed = 4, has_row = 8, has_pending_shards = 16 };
 
 constexpr std::uint8_t flag(bool set, std::uint8_t bit) noexcept { return set ? bit : std::uint8_t{0}; }
@@ -60,6 +60,7 @@ command_request read_request(wire::reader& in, std::uint8_t flags, const type_ca
     for (auto left = in.varint(); left > 0; --left)
       if (const auto at = position_of(r.read_only.row.type().fields, in.varint())) r.read_only.fields.push_back(*at);
   }
+  if ((flags & has_owners) != 0) r.owners = read_owner_claims(in);
   r.command = decode_value(in, types);
   for (auto left = in.varint(); left > 0; --left)
     if (const auto key = in.bytes(); is_required(r.command.type().fields, key))
@@ -137,7 +138,7 @@ stored_row read_stored_row(wire::reader& in, const record_type& type) {
 void put_page_query(std::string& out, const page_query& q, const system_declaration& system) {
   const auto& r = q.request;
   const auto& resource = resource_of(system, q.from);
-  encoder{out}(resource.id.view, resource.id.id, r.offset, r.limit, r.count_limit, r.scan_limit, r.sort.size());
+  encoder{out}(resource.id.view, resource.id.id, r.offset, r.limit, r.count_limit, r.scan_limit, r.may_be_short, r.sort.size());
   for (const auto& key : r.sort) {
     const auto by = key.field ? to_number(resource.row->fields.at(*key.field).id) + 2U : key.by_creation ? 1U : 0U;
     wire::put_varint(out, 2 * by + (key.descending ? 1U : 0U));
@@ -159,7 +160,7 @@ page_query read_page_query(wire::reader& in, const system_declaration& system) {
   q.from = read_collection(in, system);
   const auto& resource = resource_of(system, q.from);
   auto& r = q.request;
-  decoder{in}(r.offset, r.limit, r.count_limit, r.scan_limit);
+  decoder{in}(r.offset, r.limit, r.count_limit, r.scan_limit, r.may_be_short);
   for (auto left = in.varint(); left > 0; --left) {
     const auto key = in.varint();
     r.sort.push_back(
@@ -180,10 +181,10 @@ page_query read_page_query(wire::reader& in, const system_declaration& system) {
 
 std::string encode(const forwarded_command& c) {
   const auto& r = c.request;
-  const auto flags =
-      static_cast<std::uint8_t>(flag(r.id.has_value(), has_id) | flag(r.expected_version.has_value(), has_version) |
-                                flag(static_cast<bool>(r.read_only.row), has_read_only) | flag(r.idempotency.has_value(), has_key) |
-                                flag(r.trace.state != nullptr, has_state) | flag(r.is_external_fact, is_fact));
+  const auto flags = static_cast<std::uint8_t>(flag(r.id.has_value(), has_id) | flag(r.expected_version.has_value(), has_version) |
+                                               flag(static_cast<bool>(r.read_only.row), has_read_only) |
+                                               flag(r.idempotency.has_value(), has_key) | flag(r.trace.state != nullptr, has_state) |
+                                               flag(r.is_external_fact, is_fact) | flag(!r.owners.empty(), has_owners));
   auto out = encode(message_kind::command, c.id.number, c.term, flags, c.id.session, c.oldest_open);
   encoder put{out};
   put(c.context, std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
@@ -199,6 +200,7 @@ std::string encode(const forwarded_command& c) {
     put(r.read_only.fields.size());
     for (const auto at : r.read_only.fields) put(r.read_only.row.type().fields[at].id);
   }
+  if (!r.owners.empty()) out += encode_owner_claims(r.owners);
   encode_value(r.command, out);
   std::vector<std::string> removed;
   add_removed_paths(removed, {}, r.command.type().fields, r.command.type().removed_keys);

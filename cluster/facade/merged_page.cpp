@@ -18,14 +18,25 @@ struct shard_part {
   std::size_t taken = 0;
 
   bool is_used_up() const { return taken == read.rows.size(); }
+  // Its next row is not known, but comes after `stopped_at`.
+  bool has_stopped() const { return is_used_up() && read.stopped_at; }
   const stored_row& head() const { return read.rows[taken]; }
   // In a list by creation. Whatever an empty shard gets later is newer than the page: its position is below all numbers.
   page_position position(const row_order& order) const {
+    if (has_stopped()) return read.end.front();
     if (read.begin.empty()) return {};
     if (taken == 0) return read.begin.front();
     return (read.begin.front().values.empty() ? order.by_number() : order).behind(read.rows[taken - 1]);
   }
 };
+
+// The position up to which the rows of all shards are known. Null: no shard limits it.
+const page_position* earliest_stop(const std::vector<shard_part>& parts, const row_order& order) {
+  const page_position* earliest = nullptr;
+  for (const auto& part : parts)
+    if (part.has_stopped() && (earliest == nullptr || order(*part.read.stopped_at, *earliest))) earliest = &*part.read.stopped_at;
+  return earliest;
+}
 
 }  // namespace
 
@@ -37,12 +48,20 @@ result<page> merged_page(const page_request& request, std::size_t shards, std::u
   const auto end = request.offset + request.limit;
   auto wanted = request;
   wanted.offset = 0;
+  wanted.may_be_short = request.may_be_short && request.offset == 0;
   wanted.limit = static_cast<std::uint32_t>(std::min({end, rows_max, std::max<std::uint64_t>(request.limit, skipped_rows_per_read)}));
   page all;
+  const auto read_shard = [&](std::size_t shard) -> result<page> {
+    auto part = ask(shard, wanted);
+    if (!part || !part->needed_full_sort) return part;
+    if (request.offset > rows_max) return offset_too_high(rows_max);
+    all.needed_full_sort = true;
+    return part;
+  };
   std::vector<shard_part> parts;
   for (std::size_t shard = 0; shard < shards; ++shard) {
     if (request.after.size() > 1) wanted.after = {request.after[shard]};
-    auto part = ask(shard, wanted);
+    auto part = read_shard(shard);
     if (!part || !part->complete) return part;
     all.total += part->total;
     all.is_counted = all.is_counted && part->is_counted;
@@ -61,15 +80,17 @@ result<page> merged_page(const page_request& request, std::size_t shards, std::u
     shard_part* first = nullptr;
     for (std::size_t shard = 0; shard < shards; ++shard) {
       auto& part = parts[shard];
-      if (part.is_used_up() && part.read.has_more) {
+      if (part.is_used_up() && part.read.has_more && !part.has_stopped()) {
         wanted.after = part.read.end;
-        auto next = ask(shard, wanted);
+        auto next = read_shard(shard);
         if (!next || !next->complete) return next;
         part = {std::move(*next)};
       }
       if (!part.is_used_up() && (first == nullptr || order(part.head(), first->head()))) first = &part;
     }
-    if (first == nullptr) break;
+    if (const auto* const stop = earliest_stop(parts, order); stop != nullptr && (first == nullptr || order(*stop, first->head())))
+      all.stopped_at = *stop;
+    if (first == nullptr || all.stopped_at) break;
     if (n >= request.offset) all.rows.push_back(first->head());
     ++first->taken;
   }

@@ -8,6 +8,7 @@
 #include <future>
 #include <map>
 #include <mutex>
+#include <set>
 #include <stop_token>
 #include <utility>
 #include <vector>
@@ -96,6 +97,8 @@ std::string last_entry_of(const storage::snapshot& now, wire::reader& in) {
 // Thread-safe. Requests as cheap as a row read are served inline. The others use two threads, started on first use.
 class shard_server {
  public:
+  using request_id = std::pair<std::string, std::uint64_t>;  ///< the asking node, and its number for the request
+
   explicit shard_server(const shard_reader::parts& p)
       : replica_(p.replica),
         time_(p.time),
@@ -108,19 +111,20 @@ class shard_server {
   }
 
   /// Throws decode_error. A request rejected as `stopped` should be retried on a node that has a replica.
-  void serve(std::string_view asked, reply done) {
+  void serve(request_id id, std::string_view asked, reply done) {
     const auto what = static_cast<question>(wire::reader(asked).byte());
     if (!replica_.is_there()) return done(has_no_replica());
-    replica_.await_linearizable([this, what, asked = std::string(asked), done = std::move(done)](std::optional<rejection> why) {
-      if (why)
-        done(std::move(*why));
-      else if (what == question::value || what == question::view_row)
-        done(answer(asked));
-      else
-        post([this, asked, done, until_ms = time_.steady_ms() + ask_again_after_ms] {
-          if (time_.steady_ms() < until_ms) done(answer(asked));  // else it was asked again, or given up
+    replica_.await_linearizable(
+        [this, what, id = std::move(id), asked = std::string(asked), done = std::move(done)](std::optional<rejection> why) {
+          if (why)
+            done(std::move(*why));
+          else if (what == question::value || what == question::view_row)
+            done(answer(asked));
+          else
+            post([this, id, asked, done, until_ms = time_.steady_ms() + ask_again_after_ms] {
+              if (time_.steady_ms() < until_ms) answer_once(id, asked, done);  // else it was asked again, or given up
+            });
         });
-    });
   }
 
   const storage::derived_catalog& derived() const noexcept { return queries_.derived(); }
@@ -148,6 +152,18 @@ class shard_server {
   }
 
  private:
+  // A long scan is asked for again while it runs. The repeat must not take another thread.
+  void answer_once(const request_id& id, std::string_view asked, const reply& done) {
+    std::unique_lock lock(mutex_);
+    if (!running_.insert(id).second) return;
+    lock.unlock();
+    auto made = answer(asked);
+    lock.lock();
+    running_.erase(id);
+    lock.unlock();
+    done(std::move(made));
+  }
+
   result<std::string> answer(std::string_view asked) try {
     wire::reader in(asked);
     if (!replica_.is_there()) return has_no_replica();
@@ -200,9 +216,10 @@ class shard_server {
     const auto found = wanted.finder != nullptr ? queries_.find(wanted.from, *wanted.finder, wanted.arguments, wanted.request)
                                                 : queries_.list(wanted.from, wanted.request);
     if (!found) return found.why();
-    auto out = encode(found->complete, found->total, found->is_counted, found->has_more);
+    auto out = encode(found->complete, found->total, found->is_counted, found->has_more, found->needed_full_sort);
     put_positions(out, found->begin);
     put_positions(out, found->end);
+    put_positions(out, found->stopped_at ? std::vector{*found->stopped_at} : std::vector<page_position>());
     for (const auto& row : found->rows) put_stored_row(out, row);
     return out;
   }
@@ -291,6 +308,7 @@ class shard_server {
   std::stop_source stop_;
   std::map<std::uint64_t, lent_copy> copies_;  // by the number of their backup
   std::deque<std::function<void()>> work_;
+  std::set<request_id> running_;
   std::array<std::unique_ptr<event_loop>, server_threads> workers_;
 };
 
@@ -336,7 +354,8 @@ class shard_calls {
     const auto number = in.varint();
     switch (kind) {
       case call_kind::question:
-        return server_.serve(in.rest(), [this, node, number](const result<std::string>& a) { parts_.send(node, encode_reply(number, a)); });
+        return server_.serve({node, number}, in.rest(),
+                             [this, node, number](const result<std::string>& a) { parts_.send(node, encode_reply(number, a)); });
       case call_kind::answer: return take(number, std::string(in.rest()));
       case call_kind::refusal: return take(number, read_rejection(in));
     }
@@ -375,7 +394,7 @@ class shard_calls {
 
   void pass_on(std::uint64_t number, const std::string& to, const std::string& asked) {
     if (to == parts_.node)
-      server_.serve(asked, [this, number](result<std::string> answer) { take(number, std::move(answer)); });
+      server_.serve({to, number}, asked, [this, number](result<std::string> answer) { take(number, std::move(answer)); });
     else if (!to.empty())
       parts_.send(to, encode(call_kind::question, number) + asked);
   }
@@ -559,9 +578,10 @@ result<page> shard_reader::ask_for(const page_query& wanted) const try {
   const auto answer = calls_->call(std::move(asked));
   wire::reader in(answer);
   page found;
-  decoder{in}(found.complete, found.total, found.is_counted, found.has_more);
+  decoder{in}(found.complete, found.total, found.is_counted, found.has_more, found.needed_full_sort);
   found.begin = read_positions(in);
   found.end = read_positions(in);
+  if (auto stop = read_positions(in); !stop.empty()) found.stopped_at = std::move(stop.front());
   while (!in.done()) found.rows.push_back(read_stored_row(in, *resource_of(parts_.replica.system, wanted.from).row));
   return found;
 } catch (const query_rejected& e) { return e.why(); }

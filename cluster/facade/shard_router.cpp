@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <crema/placement.hpp>
+#include "cluster/facade/added_page.hpp"
 #include "cluster/facade/command_forwarder.hpp"
 #include "cluster/facade/merged_page.hpp"
 #include "cluster/host/cluster_status.hpp"
@@ -147,22 +148,37 @@ bool shard_router::is_old(std::uint64_t id) const {
          std::any_of(all.begin(), all.end(), [&](const auto& c) { return parts_.shard_map->is_old(c.index, id); });
 }
 
+bool shard_router::may_be_in_any_shard(collection_ref from, std::uint64_t id) const {
+  return (from.view && system().views[from.index].chooses_numbers()) || is_old(id);
+}
+
 std::optional<stored_row> shard_router::get(collection_ref from, std::uint64_t id) const {
+  if (adds_up(from)) {
+    std::optional<stored_row> whole;
+    for (const auto* const s : shards_) add_part(system().views[from.index], whole, s->get(from, id));
+    return whole;
+  }
   auto row = shards_[id % count()]->get(from, id);
-  for (std::size_t s = 0; !row && s < count() && is_old(id); ++s) row = shards_[s]->get(from, id);
+  for (std::size_t s = 0; !row && s < count() && may_be_in_any_shard(from, id); ++s) row = shards_[s]->get(from, id);
   return row;
 }
 
 void shard_router::fetch(collection_ref from, std::uint64_t id, row_handler done) {
   if (is_starting()) return done(still_starting());
-  if (from.view && is_old(id)) return fetch_old(0, from, id, std::move(done));
+  if (from.view && may_be_in_any_shard(from, id)) return fetch_parts(0, from, id, {}, std::move(done));
   (from.view ? *shards_[id % count()] : facade_of(from.index, id)).fetch(from, id, std::move(done));
 }
 
-// Searches this shard and the following ones.
-void shard_router::fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done) {
-  shards_[shard]->fetch(from, id, [this, shard, from, id, done = std::move(done)](result<std::optional<stored_row>> row) {
-    row && !*row && shard + 1 < count() ? fetch_old(shard + 1, from, id, done) : done(std::move(row));
+// Searches this shard and the following ones for a view's row.
+void shard_router::fetch_parts(std::size_t shard, collection_ref from, std::uint64_t id, std::optional<stored_row> so_far,
+                               row_handler done) {
+  if (shard == count() || (so_far && !adds_up(from))) return done(std::move(so_far));
+  shards_[shard]->fetch(from, id, [=, this](result<std::optional<stored_row>> part) mutable {
+    if (!part) return done(std::move(part));
+    try {
+      add_part(system().views[from.index], so_far, std::move(*part));
+    } catch (const query_rejected& e) { return done(e.why()); }
+    fetch_parts(shard + 1, from, id, std::move(so_far), std::move(done));
   });
 }
 
@@ -228,14 +244,17 @@ std::vector<stored_row> shard_router::copied_rows(collection_ref from, std::size
   return storage::reference_rows_of(system().contexts[from.index], newest->rows);
 }
 
-template <class Ask, class Matches>
-result<page> shard_router::merged(collection_ref from, const page_request& request, Ask ask, Matches matches) const {
+// `matches`: the finder's condition; empty for a list.
+template <class Ask>
+result<page> shard_router::merged(collection_ref from, const page_request& request, Ask ask,
+                                  const std::function<bool(const value&)>& matches) const {
   const auto part_of = [&](std::size_t shard, const page_request& wanted) -> result<page> {
     if (request.without_shards[shard]) {
       if (!wanted.after.empty() && !order_in_shard(wanted).fits(wanted.after.front(), *resource_of(system(), from).row))
         return foreign_cursor();
       auto copy = copied_rows(from, shard, request.without_shards);
-      std::erase_if(copy, [&](const stored_row& r) { return !matches(r.row) || !passes(r.row, wanted.filters, system().formats); });
+      std::erase_if(copy,
+                    [&](const stored_row& r) { return (matches && !matches(r.row)) || !passes(r.row, wanted.filters, system().formats); });
       return cut_page(std::move(copy), wanted);
     }
     const auto& facade = *shards_[shard];
@@ -245,12 +264,16 @@ result<page> shard_router::merged(collection_ref from, const page_request& reque
     if (auto* const others = facade.others()) others->mark_unavailable();
     return naming(shard_mask().set(shard), part.why());
   };
-  return merged_page(request, count(), parts_.rows_max, part_of);
+  if (!adds_up(from)) return merged_page(request, count(), parts_.rows_max, part_of);
+  if (request.without_shards.any()) return naming(request.without_shards, has_no_leader());
+  added_source source{part_of, [&](const value& row) { return passes(row, request.filters, system().formats); }};
+  if (matches) source.get = [&](std::size_t shard, std::uint64_t id) { return shards_[shard]->get(from, id); };
+  return added_page(system().views[from.index], request, count(), parts_.rows_max, source);
 }
 
 result<page> shard_router::list(collection_ref from, const page_request& request) const {
   const auto ask = [&](const query_port& s, const page_request& wanted) { return s.list(from, wanted); };
-  return merged(from, request, ask, [](const value&) { return true; });
+  return merged(from, request, ask, {});
 }
 
 result<page> shard_router::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,

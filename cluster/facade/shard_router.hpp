@@ -80,10 +80,12 @@ class shard_router final : public system_facade {
   bool is_old(std::uint64_t id) const;
   bool is_starting() const noexcept;
   void await_shards(std::function<void(shard_mask missing, std::optional<rejection> why)> go);
-  void fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done);
+  bool adds_up(collection_ref from) const { return from.view && system().views[from.index].adds_up(); }
+  bool may_be_in_any_shard(collection_ref from, std::uint64_t id) const;
+  void fetch_parts(std::size_t shard, collection_ref from, std::uint64_t id, std::optional<stored_row> so_far, row_handler done);
   std::vector<stored_row> copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const;
-  template <class Ask, class Matches>
-  result<page> merged(collection_ref from, const page_request& request, Ask ask, Matches matches) const;
+  template <class Ask>
+  result<page> merged(collection_ref from, const page_request& request, Ask ask, const std::function<bool(const value&)>& matches) const;
   event_page events_of(std::size_t shard, event_query query) const;
 
   const parts parts_;

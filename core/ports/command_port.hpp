@@ -12,6 +12,7 @@
 #include <crema/record.hpp>
 #include <crema/result.hpp>
 #include "base/telemetry/trace_context.hpp"
+#include "core/owner_claim.hpp"
 #include "core/ports/caller.hpp"
 #include "core/stored.hpp"
 
@@ -30,6 +31,7 @@ struct command_request {
   /// dead-lettered if `id` names no aggregate. It has no preconditions, and is not deduplicated.
   bool is_external_fact = false;
   std::shared_ptr<const caller> client = {};  ///< set: if it has gone while the request is queued, the request is dropped
+  owner_claims owners = {};
 };
 
 struct command_response {

@@ -45,7 +45,7 @@ class query_port {
 
   /// Each of these three throws query_rejected.
   virtual std::optional<stored_row> get(collection_ref from, std::uint64_t id) const = 0;
-  /// Rejected (invalid) where sorting or filtering would have to look at more rows than the limit allows.
+  /// Rejected (invalid) where the offset is too high for a list that no index serves.
   virtual result<page> list(collection_ref from, const page_request& request) const = 0;
   /// `arguments` in the order of the finder's fields. Rejected as `list`.
   virtual result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,

@@ -6,6 +6,7 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <crema/declaration.hpp>
 #include "core/stored.hpp"
@@ -36,9 +37,10 @@ class view_copy {
 
   struct progress {
     std::string checkpoint;
-    std::uint64_t position = 0;  ///< the first offset that is not in it
-    timestamp up_to;             ///< when the last event in it was recorded; 0: no event was added
-    bool caught_up = false;      ///< nothing is left in the journal
+    std::uint64_t position = 0;             ///< the first offset that is not in it
+    timestamp up_to;                        ///< when the last event in it was recorded; 0: no event was added
+    bool caught_up = false;                 ///< nothing is left in the journal
+    std::vector<std::string> incomplete{};  ///< the collections of the views that lack events before `position`: reading them must fail
   };
   /// Everything since the last commit, in one transaction.
   virtual void commit(const progress& p) = 0;

@@ -41,6 +41,15 @@ groups:
           description: "`crema holds` shows each step with its last error. Fix the cause, and the next attempt succeeds."
           runbook_url: docs/errors/node/undo-fails.md
 
+      - alert: CremaViewIncomplete
+        expr: crema_builds_failed > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} views or finders of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} cannot be read"
+          description: "`crema health` names them, and the log has the error."
+          runbook_url: docs/errors/node/view-incomplete.md
+
       - alert: CremaDataDamaged
         expr: crema_damaged_values > 0
         labels: {severity: critical}

@@ -41,15 +41,24 @@ std::optional<scalar> own_value(const identity::principal& requester, const fiel
   return value ? std::optional(*value) : std::nullopt;
 }
 
+std::optional<owner_claim> matching_claim(const identity::principal& requester, const field_spec& owner, const record_type& type,
+                                          const void* object, const text_formats& formats) {
+  const auto* const field = type.find(owner.name);
+  if (field == nullptr) return std::nullopt;
+  owner_claim claim{owner.id, {}};
+  const auto actual = field->get(object);
+  const auto own = own_value(requester, *field, claim.text);
+  if (!own || !formats.same(*field, actual, *own)) return std::nullopt;
+  // With the stored spelling, the aggregate need not parse the text.
+  if (const auto* const stored = std::get_if<std::string_view>(&actual)) claim.text = *stored;
+  return claim;
+}
+
 bool in_scope(const scope& r, const identity::principal& requester, const record_type& row, const record_type& type, const void* object,
               const text_formats& formats) {
   if (r.all) return true;
-  return std::any_of(r.own.begin(), r.own.end(), [&](std::size_t at) {
-    const auto* const field = type.find(row.fields[at].name);
-    std::string text;
-    const auto own = field == nullptr ? std::nullopt : own_value(requester, *field, text);
-    return own && formats.same(*field, field->get(object), *own);
-  });
+  return std::any_of(r.own.begin(), r.own.end(),
+                     [&](std::size_t at) { return matching_claim(requester, row.fields[at], type, object, formats).has_value(); });
 }
 
 }  // namespace crema::http

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
+#include "core/owner_claim.hpp"
 #include "http/identity/principal.hpp"
 
 namespace crema::http {
@@ -30,6 +31,10 @@ const context_declaration* unreadable_context(const identity::principal& request
 
 /// The principal's claim for this field, valid as long as the principal. Returns nullopt if the claim is missing or invalid.
 std::optional<scalar> own_value(const identity::principal& requester, const field_spec& field, std::string& text);
+
+/// The principal's claim for the row's field `owner`, if the field of that name in `object` has its value.
+std::optional<owner_claim> matching_claim(const identity::principal& requester, const field_spec& owner, const record_type& type,
+                                          const void* object, const text_formats& formats);
 
 /// Whether a row is in scope; also a command, whose fields have the same names.
 bool in_scope(const scope& r, const identity::principal& requester, const record_type& row, const record_type& type, const void* object,

@@ -106,6 +106,8 @@ class engine : public std::enable_shared_from_this<engine> {
   std::optional<query_pool> slow{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
   /// The pool for queries that must not run on an I/O thread. Queries that wait for other nodes have a separate pool.
   query_pool& pool_for(const query_port& facade);
+  /// Likewise for scans and exports. Local ones have a thread with a low priority, so that they delay no other work.
+  query_pool& scan_pool_for(const query_port& facade) { return facade.queries_wait({}) ? pool_for(facade) : *scans_; }
 
   std::atomic<std::size_t> in_flight{0}, streams{0}, connections{0};
 
@@ -133,6 +135,7 @@ class engine : public std::enable_shared_from_this<engine> {
   std::atomic<std::uint64_t> seed_;
   std::atomic<std::size_t> refusing_{0};
 
+  std::optional<query_pool> scans_{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
   std::once_flag began_to_wait_;
   std::optional<query_pool> waiting_;  // for queries that wait for other nodes; created on first use
 

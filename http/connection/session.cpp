@@ -443,7 +443,7 @@ void session::end_wait_early() {
 }
 
 void session::run_in_background(background_plan plan) {
-  auto& pool = at_ != nullptr ? engine_->pool_for(at_->facade) : *engine_->slow;
+  auto& pool = at_ == nullptr ? *engine_->slow : plan.is_scan ? engine_->scan_pool_for(at_->facade) : engine_->pool_for(at_->facade);
   auto work = [this, run = std::move(plan.run)] { return guarded(run); };
   start_off_loop(pool, std::move(work), [this](response r) { answer_waiting(std::move(r)); });
 }

@@ -39,6 +39,7 @@ bool session::begin_stream(const response& head, bool ends_connection) {
   engine_->recorder.streams.add(1);
   stream_ = std::make_unique<stream_state>();
   stream_->chunked = framed == framing::chunked;
+  if (!stream_->chunked) socket_.set_reset_on_close(true);  // HTTP/1.0 has no other way to show that a body is incomplete
   phase_ = phase::streaming;
   status_ = head.status;
   closing_ = !stream_->chunked || !keep_alive_ || ends_connection;
@@ -93,7 +94,7 @@ std::pair<response, bool> session::take_chunk(response into, const chunk_produce
 void session::respond_chunked(chunked_plan plan) {
   const auto pieces = std::make_shared<chunk_producer>(std::move(plan.next));
   auto work = [this, pieces, head = std::move(plan.head)]() mutable { return take_chunk(std::move(head), *pieces); };
-  start_off_loop(engine_->pool_for(at_->facade), std::move(work), [this, pieces](std::pair<response, bool> taken) {
+  start_off_loop(engine_->scan_pool_for(at_->facade), std::move(work), [this, pieces](std::pair<response, bool> taken) {
     auto& [first, more] = taken;
     if (!more) return answer_waiting(std::move(first));
     stop_waiting();
@@ -108,7 +109,7 @@ void session::respond_chunked(chunked_plan plan) {
 void session::next_chunk() {
   no_deadline();
   auto work = [this, pieces = stream_->pieces] { return take_chunk({}, *pieces); };
-  off_loop(engine_->pool_for(at_->facade), std::move(work), [this](std::pair<response, bool> taken) {
+  off_loop(engine_->scan_pool_for(at_->facade), std::move(work), [this](std::pair<response, bool> taken) {
     auto& [made, more] = taken;
     if (made.status != 200) return hard_close();  // without the last chunk: the client can tell that this is not the end
     body_ = std::move(made.body);
@@ -229,6 +230,7 @@ void session::on_chunk_written(const error_code& ec, bool last) {
   stream_->heartbeat_at = steady::now() + std::chrono::milliseconds(engine_->settings.event_heartbeat_ms);
   stream_->confirmed.reset();
   if (!last) return stream_step();
+  if (!stream_->chunked) socket_.set_reset_on_close(false);
   const bool ends = closing_ || engine_->draining();
   leave_stream();
   if (ends) return finish();

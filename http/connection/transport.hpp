@@ -64,6 +64,11 @@ class transport {
   }
   /// The other side. It has gone once it has closed or half-closed the connection, even if input is still unread. It may outlive this.
   std::shared_ptr<const caller> peer() const { return peer_; }
+  /// Whether closing resets the connection, also if the process dies. The other side then reads an error instead of the end.
+  void set_reset_on_close(bool resets) {
+    boost::system::error_code ec;
+    socket_.set_option(net::socket_base::linger(resets, 0), ec);
+  }
   void close() {
     peer_->forget();
     boost::system::error_code ec;

@@ -202,15 +202,15 @@ std::optional<problem> check_id(const record_type& command, const resource_entry
   return invalid_field("id", "the path says " + std::to_string(*id) + ", and an id never changes.");
 }
 
-std::optional<problem> take_body(const site& s, const resource_entry& entry, const verb_declaration* named, const request& r,
+std::optional<problem> take_body(const site& s, const resource_entry& entry, const verb_declaration*& chosen, const request& r,
                                  command_request& command) {
   // An action needs no body. A browser, which names its origin, must send the media type all the same: another site cannot.
-  const bool has_no_body = named != nullptr && r.body.empty();
+  const bool has_no_body = chosen != nullptr && r.body.empty();
   if (auto p = has_no_body && !r.origin.empty() ? reject_form(r) : std::nullopt) return p;
   auto parsed = has_no_body ? json::object() : parse_body(r, s.settings.json_depth_max);
   if (auto* p = std::get_if<problem>(&parsed)) return std::move(*p);
   const auto& body = std::get<json>(parsed);
-  const auto* chosen = named != nullptr ? named : entry.find(verb_of(r.verb));
+  if (chosen == nullptr) chosen = entry.find(verb_of(r.verb));
   std::vector<std::string_view> ignored{"_links", "_embedded"};  // what was read can be written back
   if (r.verb == method::patch) {
     auto choice = choose_patch(entry, body);
@@ -236,10 +236,10 @@ std::optional<problem> take_body(const site& s, const resource_entry& entry, con
   return std::nullopt;
 }
 
-// Fills in the command, whose id is set.
-std::optional<problem> take_request(const site& s, const resource_entry& entry, const verb_declaration* named, const request& r,
+// Fills in the command, whose id is set. `chosen` is the action that the path names; if it is null, it is set to the request's verb.
+std::optional<problem> take_request(const site& s, const resource_entry& entry, const verb_declaration*& chosen, const request& r,
                                     command_request& command) {
-  const auto wanted = named != nullptr ? verb::action : verb_of(r.verb);
+  const auto wanted = chosen != nullptr ? verb::action : verb_of(r.verb);
   if (entry.context == nullptr || !entry.takes(wanted))
     return method_not_allowed(r, command.id ? entry.item_allow : entry.collection_allow);
   if (s.settings.require_idempotency_key && !r.has_idempotency_key) return problem{problem_code::idempotency_key_missing, {}};
@@ -247,10 +247,11 @@ std::optional<problem> take_request(const site& s, const resource_entry& entry, 
   command.trace = r.trace;
   command.time_limit = std::chrono::milliseconds(s.settings.request_time_limit_ms);
   if (wanted == verb::remove) {
-    const auto& type = *entry.find(verb::remove)->command;
+    chosen = entry.find(verb::remove);
+    const auto& type = *chosen->command;
     command.command = value(type, type.make_request());
     if (auto refused = take_idempotency_key(r, json::object(), command)) return refused;
-  } else if (auto p = take_body(s, entry, named, r, command)) {
+  } else if (auto p = take_body(s, entry, chosen, r, command)) {
     return p;
   }
   if (!command.id) return std::nullopt;
@@ -314,8 +315,9 @@ action plan_command(const site& s, const call& c, const resource_entry& entry, s
   if (refused && !c.r.has_idempotency_key) return render(*refused, c.r);
   command_request command;
   command.id = id;
-  if (const auto p = take_request(s, entry, named, c.r, command)) return render(refused ? *refused : *p, c.r);
-  if (!refused) refused = authorize_command(s, c, entry, command);
+  const auto* chosen = named;
+  if (const auto p = take_request(s, entry, chosen, c.r, command)) return render(refused ? *refused : *p, c.r);
+  if (!refused) refused = authorize_command(s, c, entry, *chosen, command);
   if (refused && (!id || !command.idempotency)) return render(*refused, c.r);
   if (refused) command.expected_version = nobodys_version;
   if (c.requester && command.idempotency) keep_key_for(identity::stable_name_of(*c.requester), *command.idempotency);

@@ -254,8 +254,9 @@ action follow_view_row(const site& s, const call_ptr& c, const resource_entry& e
   if (!visible_row(s, *c, entry, id)) return render(no_such_resource(), c->r);
   stream_plan plan;
   if (auto p = read_stream_form(c->r, c->target, plan)) return render(*p, c->r);
-  plan.query.context = s.facade.system().views[entry.ref.index].context;
-  plan.query.id = id;
+  const auto& view = s.facade.system().views[entry.ref.index];
+  plan.query.context = view.context;
+  if (!view.chooses_numbers()) plan.query.id = id;  // one shard is enough
   plan.read_row = [&s, c, &entry, id, sse = plan.sse, times = plan.times]() -> std::optional<std::string> {
     const auto row = visible_row(s, *c, entry, id);
     if (!row) return std::nullopt;

@@ -70,7 +70,8 @@ std::optional<problem> authorize_events(const site& s, const call& c, std::optio
 /// For endpoints that show more than single rows or keep state on the node: traces and consumer groups.
 std::optional<problem> refuse_anonymous(const site& s, const call& c);
 /// Refuses the command, or fills in the fields that the body cannot set: `sender`, and those of modules.
-std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command);
+std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, const verb_declaration& chosen,
+                                         command_request& command);
 /// Sets the hidden field of this name, if the command has one.
 void fill_hidden(value& command, std::string_view name, const scalar& with);
 

@@ -117,25 +117,33 @@ std::optional<problem> authorize_events(const site& s, const call& c, std::optio
                      ". Ask for those of another context (?context=), or of one resource (/{collection}/{id}/events).");
 }
 
-// A new resource must belong to the principal. An existing one was already found to be visible, and is checked against its row.
-std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command) {
+// Selects the grants by the command of a new resource, or by the row of an existing one. That row may be outdated, and a key may find
+// another user's aggregate, so the aggregate checks the owner again.
+std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, const verb_declaration& chosen,
+                                         command_request& command) {
   if (!c.requester) return std::nullopt;
   for (const auto& extension : s.settings.extensions) extension->complete_command(s, c, command.command);
   if (c.requester->has(identity::manager)) return std::nullopt;
-  const auto& type = command.command.type();
-  const auto is_own = [&](std::size_t field) {
+  const auto claim_on = [&](std::size_t field) {
     const auto subject = command.id ? s.facade.get(entry.ref, *command.id).value_or(stored_row{}).row : command.command;
-    return subject &&
-           in_scope({false, {field}}, *c.requester, *entry.declared->row, subject.type(), subject.data(), s.facade.system().formats);
+    return subject
+               ? matching_claim(*c.requester, entry.declared->row->fields[field], subject.type(), subject.data(), s.facade.system().formats)
+               : std::nullopt;
   };
   std::string roles;
-  for (const auto& v : entry.declared->verbs) {
-    if (v.command != &type || (v.on == verb::create) != !command.id) continue;
-    for (const auto& g : entry.declared->grants)
-      if (c.requester->has(g.role) && std::ranges::count(g.allowed_operations, name_of(v)) > 0 && (!g.own || is_own(*g.own)))
-        roles += sender::listed(g.role);
+  bool covers_every_row = false;
+  for (const auto& g : entry.declared->grants) {
+    if (!c.requester->has(g.role) || std::ranges::count(g.allowed_operations, name_of(chosen)) == 0) continue;
+    if (!g.own)
+      covers_every_row = true;
+    else if (auto claim = claim_on(*g.own))
+      command.owners.push_back(std::move(*claim));
+    else
+      continue;
+    roles += sender::listed(g.role);
   }
   if (roles.empty()) return roles_do_not_allow();
+  if (covers_every_row) command.owners.clear();
   fill_hidden(command.command, sender::field_name, std::string_view(roles));
   return std::nullopt;
 }

@@ -16,6 +16,8 @@ namespace {
 
 // Counting takes a step for each match, so beyond this a filtered list has no total.
 constexpr std::uint64_t counted_matches_max = 1000, counted_with_cursor_max = 100;
+// Each piece of such a file reads all rows again, so its pieces are larger.
+constexpr std::uint32_t csv_rows_per_full_sort = 10'000;
 
 problem as_parameter(const rejection& why) { return {problem_code::bad_parameter, why.detail, why.field}; }
 
@@ -28,12 +30,25 @@ problem not_among(const field_spec& field, const finder_declaration& finder) {
   return {problem_code::bad_parameter, "Field '" + name + "' must be one of " + those + ": " + finder.name + " finds no others.", name};
 }
 
+// See context_builder::sets_time_zone. Throws query_rejected.
+std::string time_zone_of(const site& s, const request& r) {
+  for (const auto& context : s.facade.system().contexts) {
+    if (!context.time_zone_field) continue;
+    const auto first = s.facade.list({false, context.index}, {.limit = 1, .sort = {}, .without_shards = r.missing_shards});
+    if (!first) throw query_rejected(first.why());
+    if (first->rows.empty()) break;
+    const auto zone = context.state->fields[*context.time_zone_field].get(first->rows.front().row.data());
+    if (const auto* const name = std::get_if<std::string_view>(&zone); name != nullptr && !name->empty()) return std::string(*name);
+  }
+  return s.settings.time_zone;
+}
+
 // Unlike other preferences, an unknown zone is not ignored: the times in a file do not show their zone.
-result<csv_format> csv_format_of(const site& s, const request& r) {
+result<csv_format> csv_format_of(const site& s, const request& r, const record_type& row) {
   const auto zone = preference_in(r.prefer, "timezone");
   if (zone && !is_time_zone(*zone))
     return rejection::invalid("Prefer", "The preference 'timezone' must be a time zone of the IANA database, such as \"Asia/Seoul\".");
-  return csv_format{std::string(zone.value_or(s.settings.time_zone)), requested_time_format(r.accept)};
+  return csv_format::of(row, r.accept, zone ? std::string(*zone) : time_zone_of(s, r));
 }
 
 response show_item(const site& s, const request& r, const resource_entry& entry, const stored_row& row) {
@@ -63,10 +78,20 @@ result<page> read_stored(const list_call& l, page_request wanted) {
   return l.s.facade.find(l.entry.ref, l.is_sum() ? l.entry.declared->finders[*l.finder->sum_of] : *l.finder, l.arguments, wanted);
 }
 
-// The rows are added up in pieces, so only the number of groups has a limit.
+bool accepts_total(const row_filter& filter, const value& sum) {
+  const auto& f = sum.type().fields[filter.field];
+  const auto total = f.get(sum.data());
+  return filter.accepts(f.is_money ? operand_field(f).get(std::get<nested>(total).object) : total);
+}
+
+// The rows are added up in pieces, so only the number of groups has a limit. A filter on a summed field selects sums, as HAVING does.
 result<page> read_sums(const list_call& l, const page_request& wanted) {
   const auto most = l.s.settings.sum_rows_max;
-  page_request piece{.limit = most, .sort = order_of_range(*l.entry.declared, wanted.filters), .filters = wanted.filters, .count_limit = 0};
+  page_request piece{.limit = most, .sort = {}, .count_limit = 0, .may_be_short = true};
+  std::vector<row_filter> on_totals;
+  for (const auto& filter : wanted.filters)
+    (is_summed(*l.entry.declared->row, *l.finder, filter.field) ? on_totals : piece.filters).push_back(filter);
+  piece.sort = order_of_range(*l.entry.declared, piece.filters);
   piece.sort.push_back({});
   for (std::vector<stored_row> so_far;;) {
     auto found = read_stored(l, piece);
@@ -77,7 +102,10 @@ result<page> read_sums(const list_call& l, const page_request& wanted) {
     if (sums->size() > most)
       return rejection::invalid({},
                                 "There are more than " + std::to_string(most) + " sums (runtime.sortRowsMax); ask for a shorter range.");
-    if (!found->has_more) return cut_page(std::move(*sums), wanted);
+    if (!found->has_more) {
+      for (const auto& filter : on_totals) std::erase_if(*sums, [&](const stored_row& sum) { return !accepts_total(filter, sum.row); });
+      return cut_page(std::move(*sums), wanted);
+    }
     so_far = std::move(*sums);
     piece.after = std::move(found->end);
   }
@@ -91,13 +119,14 @@ result<page> read_rows(const list_call& l, const page_request& wanted) {
 
 // As a file for a spreadsheet: the page that was asked for, or else all rows.
 action rows_as_csv(list_call l) {
-  const auto format = csv_format_of(l.s, l.c->r);
+  const auto format = csv_format_of(l.s, l.c->r, *l.entry.declared->row);
   if (!format) return render(as_parameter(format.why()), l.c->r);
   const auto& target = l.c->target;
   const bool one_page = target.parameter("page") || target.parameter("size") || target.parameter("cursor");
   auto wanted = l.paged.to_request();
   wanted.count_limit = 0;
   if (!one_page) {
+    wanted.may_be_short = true;
     wanted.limit = l.is_sum() ? l.s.settings.sum_rows_max : l.s.settings.page_size_max;
     if (std::exchange(l.paged.newest_page_first, false) || wanted.sort.empty()) wanted.sort = {{{}, false}};
   }
@@ -106,9 +135,10 @@ action rows_as_csv(list_call l) {
   return chunked_plan{std::move(head), [=, is_first = true](std::string& out) mutable -> result<bool> {
                         const auto found = read_rows(l, wanted);
                         if (!found) return found.why();
-                        if (std::exchange(is_first, false)) csv_format::append_names(out, *l.entry.declared->row);
+                        if (std::exchange(is_first, false)) format->append_names(out);
                         for (const auto& row : found->rows) format->append_row(out, row);
                         wanted.after = found->end;
+                        if (found->needed_full_sort) wanted.limit = std::max(wanted.limit, csv_rows_per_full_sort);
                         return !one_page && found->has_more;
                       }};
 }
@@ -137,6 +167,8 @@ response list_answer(const list_call& l, const result<page>& found) {
 action read_list(list_call l) {
   if (prefers_csv(l.c->r.accept)) return rows_as_csv(std::move(l));
   auto wanted = l.paged.to_request();
+  // Page numbers need full pages. A finder's caller may have no right to see the row at which a scan stops.
+  wanted.may_be_short = l.finder == nullptr && l.c->target.parameter("page") == nullptr;
   if (l.paged.cursor) wanted.count_limit = l.s.settings.deep_offset;
   if (!wanted.filters.empty()) wanted.count_limit = l.paged.cursor ? counted_with_cursor_max : counted_matches_max;
   if (!l.is_sum() && wanted.offset <= l.s.settings.deep_offset) {
@@ -144,7 +176,7 @@ action read_list(list_call l) {
     bounded.scan_limit = l.s.settings.deep_offset + wanted.limit;
     if (const auto found = read_rows(l, bounded); !found || found->complete) return list_answer(l, found);
   }
-  return background_plan{[l = std::move(l), wanted] { return list_answer(l, read_rows(l, wanted)); }};
+  return background_plan{[l = std::move(l), wanted] { return list_answer(l, read_rows(l, wanted)); }, true};
 }
 
 action read_finder(const site& s, const call_ptr& c, const resource_entry& entry, const finder_declaration& finder) {
@@ -155,7 +187,7 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
   }
   if (const auto refused = authorize_read(s, *c, entry, &finder)) return render(*refused, c->r);
   const auto size = finder.plain_array ? s.settings.plain_array_max : s.settings.page_size_max;
-  auto paged = parse_paging(c->target, *entry.declared, &finder, size, size);
+  auto paged = parse_paging(c->target, *entry.declared, &finder, size, size, [&] { return time_zone_of(s, c->r); });
   if (!paged) return render(as_parameter(paged.why()), c->r);
   list_call l{s, c, entry, std::move(*paged), &finder};
   for (std::size_t i = 0; i < finder.fields.size(); ++i) {
@@ -172,7 +204,8 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
 
 action read_collection(const site& s, const call_ptr& c, const resource_entry& entry) {
   if (const auto refused = authorize_read(s, *c, entry, nullptr)) return render(*refused, c->r);
-  auto paged = parse_paging(c->target, *entry.declared, nullptr, s.settings.page_size_default, s.settings.page_size_max);
+  auto paged = parse_paging(c->target, *entry.declared, nullptr, s.settings.page_size_default, s.settings.page_size_max,
+                            [&] { return time_zone_of(s, c->r); });
   if (!paged) return render(as_parameter(paged.why()), c->r);
   return read_list({s, c, entry, std::move(*paged)});
 }

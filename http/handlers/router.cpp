@@ -144,7 +144,7 @@ std::optional<site::item> site::item_in(const request& r) const {
   const auto path = r.path().substr(prefix.size());
   const auto slash = path.find('/', 1);
   const auto* const entry = slash == std::string_view::npos ? nullptr : table.find(path.substr(1, slash - 1));
-  if (entry == nullptr) return std::nullopt;
+  if (entry == nullptr || (entry->ref.view && facade.system().views[entry->ref.index].chooses_numbers())) return std::nullopt;
   const auto end = path.find('/', slash + 1);
   const auto id = parse_number(path.substr(slash + 1, end - slash - 1));
   return id ? std::optional(item{entry->ref, *id, end == std::string_view::npos}) : std::nullopt;

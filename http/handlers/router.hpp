@@ -65,6 +65,7 @@ struct wait_plan {
 /// A query that may be slow: to be run on another thread than the io threads.
 struct background_plan {
   std::function<response()> run;
+  bool is_scan = false;  ///< it may read a whole collection
 };
 /// An asynchronous runtime operation without a time limit. It completes on any thread, when the connection may be gone. So it returns a
 /// function that builds the response where the request is available.

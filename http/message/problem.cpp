@@ -35,7 +35,8 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "Send `Authorization: Bearer <token>`. For management, use the value of http.managementToken, or a token with the role operator. "
      "Operators: security.keysFile, and docs/access.md."},
     {forbidden, "forbidden", 403, "Forbidden",
-     "The token's roles do not allow this. Or a web page sent a change with the cookie of /session, from another origin or without "
+     "The token's roles do not allow this, or the resource is or would become another user's. Or a web page sent a change with the cookie "
+     "of /session, from another origin or without "
      "`Crema-Page: 1`. Or this is a management request, no http.managementToken is set, and the request was not local: it came from "
      "another machine, a proxy, a foreign Host, or a web page of another origin.",
      "Request your own resources, or use a role with the permission: /actuator/permissions lists the roles. Send management requests from "
@@ -98,7 +99,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
     {stopped, "stopped", 503, "Stopped", "A context that this request needs is stopped. Steps that were taken for the request are undone.",
      "Repeat later. Operators: POST /actuator/contexts/{name}/start."},
     {being_built, "being-built", 503, "Being built",
-     "The view or finder is new or has changed, and is being built from the stored data. It cannot be read until it is complete. The "
+     "The view or finder is new, has changed, or could not apply an event. It cannot be read until it is complete. The "
      "detail has the progress.",
      "Wait as long as Retry-After says, and repeat. Operators: the command `health` lists the builds; docs/views.md."},
     {outcome_unknown, "outcome-unknown", 503, "Outcome unknown",
@@ -135,6 +136,7 @@ problem_code code_of(const rejection& why) {
     case rejection_kind::invalid:
       return why.field == "Idempotency-Key" ? problem_code::idempotency_key_reused : problem_code::invalid_field;
     case rejection_kind::not_found: return problem_code::not_found;
+    case rejection_kind::forbidden: return problem_code::forbidden;
     case rejection_kind::conflict: return problem_code::conflict;
     case rejection_kind::stale: return problem_code::stale;
     case rejection_kind::overloaded: return problem_code::overloaded;

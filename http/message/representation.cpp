@@ -154,18 +154,22 @@ bool prefers_event_stream(std::string_view accept) {
   return is_preferred(preference_for(accept, "text", "event-stream"), preference_for(accept, "application", "x-ndjson"));
 }
 
-time_format requested_time_format(std::string_view accept) {
-  if (accept.find('=') == std::string_view::npos) return time_format::basic;  // by far the most frequent
+std::optional<std::string_view> media_parameter(std::string_view accept, std::string_view name) {
+  if (accept.find('=') == std::string_view::npos) return std::nullopt;  // by far the most frequent
   while (!accept.empty()) {
     auto range = take(accept, ',');
     take(range, ';');
     while (!range.empty()) {
       auto parameter = take(range, ';');
-      if (!equal_ignoring_case(take(parameter, '='), "times")) continue;
-      if (equal_ignoring_case(unquoted(trimmed(parameter)), "rfc3339")) return time_format::rfc3339;
+      if (equal_ignoring_case(take(parameter, '='), name)) return unquoted(trimmed(parameter));
     }
   }
-  return time_format::basic;
+  return std::nullopt;
+}
+
+time_format requested_time_format(std::string_view accept) {
+  const auto times = media_parameter(accept, "times");
+  return times && equal_ignoring_case(*times, "rfc3339") ? time_format::rfc3339 : time_format::basic;
 }
 
 std::string_view rows_media(std::string_view accept) {

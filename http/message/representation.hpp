@@ -20,6 +20,8 @@ bool prefers_page(std::string_view accept);
 bool prefers_event_stream(std::string_view accept);
 /// text/csv rather than JSON? Only where it is named.
 bool prefers_csv(std::string_view accept);
+/// The value of the first parameter with this name, in any media type of `accept`.
+std::optional<std::string_view> media_parameter(std::string_view accept, std::string_view name);
 /// Which times an answer has: RFC 3339 where a media type of `accept` has the parameter times=rfc3339.
 time_format requested_time_format(std::string_view accept);
 /// The constant media type for HAL or plain JSON, including the time format.

@@ -65,7 +65,10 @@ std::string operation_id(std::string method, const std::string& path) {
 
 json as_json(const json& schema) { return content("application/json", schema); }
 json as_hal(const std::string& name) { return with(as_json(schema_ref(name)), "application/hal+json", {{"schema", schema_ref(name)}}); }
-json or_csv(json media) { return with(std::move(media), "text/csv", {{"schema", text}}); }
+json or_csv(json media) {
+  constexpr auto options = "`text/csv;items=LIST` has a line for each item of a list. `text/csv;decimal=comma` has decimal commas.";
+  return with(std::move(media), "text/csv", {{"schema", described(text, options)}});
+}
 json as_text() { return content("text/plain", text); }
 json body_of(json media) { return {{"required", true}, {"content", std::move(media)}}; }
 json ok(const std::string& description, json media) { return {{"200", answer(description, std::move(media))}}; }
@@ -116,8 +119,10 @@ operation page_operation(const resource_declaration& r, const std::string& summa
                     "first, or ascending by an indexed field that has a range filter.");
   sort["style"] = "form";
   sort["explode"] = true;
-  auto found = ok("One page, with links to the others. As CSV: all rows, if neither page, size nor cursor is given.",
-                  or_csv(as_hal(r.collection + "Page")));
+  auto found =
+      ok("One page, with links to the others. A filtered page may be short or empty: the list ends where `next` is absent. As CSV: all "
+         "rows, if neither page, size nor cursor is given.",
+         or_csv(as_hal(r.collection + "Page")));
   found["200"]["headers"]["Crema-Missing-Shards"] = header_ref("Crema-Missing-Shards");
   return {
       r.collection, summary, found, {422}, json::array({parameter_ref("page"), parameter_ref(size), sort, parameter_ref("PreferPartial")})};
@@ -132,10 +137,14 @@ operation with_filters(operation o, const resource_declaration& r, const finder_
   }
   constexpr const char* meanings[] = {"Equal to this value.", "Greater than this value.", "Greater than or equal to this value.",
                                       "Less than this value.", "Less than or equal to this value."};
-  for (const auto& filter : filter_parameters(r)) {
-    auto schema = parameter_schema(r.row->fields[filter.field]);
+  for (const auto& filter : filter_parameters(r, f)) {
+    const auto& field = r.row->fields[filter.field];
+    auto schema = parameter_schema(operand_field(field));
     for (const auto* of_the_field : {"description", "examples", "default"}) schema.erase(of_the_field);
-    o.parameters.push_back(query(filter.name.c_str(), std::move(schema), meanings[static_cast<std::size_t>(filter.is)]));
+    std::string meaning = meanings[static_cast<std::size_t>(filter.is)];
+    if (field.kind == field_kind::time) meaning += " A date means that whole day in the system's time zone.";
+    if (field.is_money) meaning += " In minor units.";
+    o.parameters.push_back(query(filter.name.c_str(), std::move(schema), meaning.c_str()));
   }
   return o;
 }
@@ -167,7 +176,7 @@ operation finder_operation(const resource_declaration& r, const finder_declarati
   o.description = "An array: the numeric fields of the rows that " +
                   (f.fields.empty() ? "the filters select" : r.finders[*f.sum_of].name + " finds") + ", added up";
   for (const auto at : f.group_by) o.description.append(at == f.group_by.front() ? " for each " : " and ").append(r.row->fields[at].name);
-  o.description += ". An `id` is the position in this response.";
+  o.description += ". A filter on a summed field selects sums; any other selects rows. An `id` is the position in this response.";
   return o;
 }
 

@@ -3,27 +3,16 @@
 #include <algorithm>
 #include <string_view>
 
-#include <crema/money.hpp>
 #include "base/calendar/utc_offset.hpp"
+#include "http/message/representation.hpp"
 
 namespace crema::http {
 
 namespace {
 
-constexpr std::string_view end_of_line = "\r\n";
-
-bool has_column(const field_spec& f) { return !f.hidden && !f.sparse; }
-
-std::string in_major_units(const money& m) {
-  if (m.currency == no_currency) return std::to_string(m.amount);
-  const auto text = to_text(m);
-  return text.substr(0, text.find(' '));
-}
-
 // With a blank in place of the T, LibreOffice 7.4 reads a text.
-std::string time_cell(timestamp t, const csv_format& format) {
-  if (format.times == time_format::rfc3339) return to_iso_text(t, format.times);
-  const auto text = to_iso_text({t.ms + utc_offset_ms(format.time_zone, t.ms)}, format.times);
+std::string local_time_cell(std::int64_t ms, const std::string& time_zone) {
+  const auto text = to_iso_text({ms + utc_offset_ms(time_zone, ms)});
   return text.substr(0, text.find('.'));
 }
 
@@ -38,84 +27,63 @@ std::string text_cell(const field_spec& f, const std::string& text) {
   return begin_formulas.find(text[0]) == std::string_view::npos ? text : "'" + text;
 }
 
-// The JSON of a list. Its amounts and times are written as in the other cells.
-std::string json_cell(const field_spec& f, const scalar& s, const csv_format& format) {
-  const auto* const number = std::get_if<std::int64_t>(&s);
-  if (number != nullptr && f.kind == field_kind::time) return '"' + time_cell({*number}, format) + '"';
-  const auto* const inner = std::get_if<nested>(&s);
-  if (inner == nullptr) return to_json_text(f, s, format.times);
-  if (f.is_money) {
-    const auto& m = *static_cast<const money*>(inner->object);
-    return R"({"amount":)" + in_major_units(m) + R"(,"currency":")" + m.currency + "\"}";
-  }
-  std::string parts;
-  const auto add = [&](const std::string& part) { parts.append(parts.empty() ? "" : ",").append(part); };
-  if (f.kind == field_kind::list) {
-    const auto& item = f.parts.front();
-    for (std::size_t i = 0; i < inner->size(); ++i) add(json_cell(item, item.get(inner->holder_at(i)), format));
-    return "[" + parts + "]";
-  }
-  for (const auto& part : f.parts)
-    if (const auto held = part.get(inner->object); !part.hidden && (!part.sparse || held != scalar()))
-      add('"' + std::string(part.name) + "\":" + json_cell(part, held, format));
-  return "{" + parts + "}";
-}
-
-std::string cell_of(const field_spec& f, const void* object, const csv_format& format) {
-  const auto s = object == nullptr ? scalar() : f.get(object);
-  if (s == scalar()) return {};
-  if (f.kind == field_kind::time) return time_cell({std::get<std::int64_t>(s)}, format);
-  if (f.kind == field_kind::text) return text_cell(f, std::string(std::get<std::string_view>(s)));
-  return f.kind == field_kind::list ? json_cell(f, s, format) : to_text(f, object, format.times);
-}
-
-void append_cell(std::string& out, std::string_view text) {
-  const auto* const quote = text.find_first_of(",;\t\"\r\n") == std::string_view::npos ? "" : "\"";  // a spreadsheet may split at ; and tab
-  out.append(",").append(quote);
-  for (const char c : text) out.append(c == '"' ? 2 : 1, c);
-  out.append(quote);
-}
-
-// A record has a column for each of its fields, "price.amount".
-void append_column_names(std::string& out, const field_list& fields, const std::string& outer) {
-  for (const auto& f : fields) {
-    if (!has_column(f)) continue;
-    if (f.kind == field_kind::record)
-      append_column_names(out, f.parts, outer + std::string(f.name) + ".");
-    else
-      out.append(",").append(outer).append(f.name);
-  }
-}
-
-// `object`: nullptr for a record that is null.
-void append_cells(std::string& out, const field_list& fields, const void* object, const csv_format& format) {
-  for (const auto& f : fields) {
-    if (!has_column(f)) continue;
-    const auto s = object == nullptr ? scalar() : f.get(object);
-    if (f.kind != field_kind::record) {
-      append_cell(out, cell_of(f, object, format));
-    } else if (f.is_money && s != scalar()) {
-      const auto& m = *static_cast<const money*>(std::get<nested>(s).object);
-      append_cell(out, in_major_units(m));
-      append_cell(out, m.currency);
-    } else {
-      append_cells(out, f.parts, s == scalar() ? nullptr : std::get<nested>(s).object, format);
-    }
-  }
+rejection unknown_list(const std::vector<flat_table>& tables) {
+  std::string lists;
+  for (const auto& table : tables) lists.append(lists.empty() ? "" : ", ").append(table.list);
+  return rejection::invalid("Accept", "The parameter 'items' must name a list" +
+                                          (lists.empty() ? ", and these rows have none; leave it out." : ": " + lists + "."));
 }
 
 }  // namespace
 
-void csv_format::append_names(std::string& out, const record_type& type) {
-  out += "id";
-  append_column_names(out, type.fields, {});
-  out += end_of_line;
+result<csv_format> csv_format::of(const record_type& row, std::string_view accept, std::string_view time_zone) {
+  const auto sign = media_parameter(accept, "decimal").value_or("point");
+  if (sign != "point" && sign != "comma") return rejection::invalid("Accept", "The parameter 'decimal' must be 'point' or 'comma'.");
+  auto tables = flat_tables_of(row);
+  const auto table = std::ranges::find(tables, std::string(media_parameter(accept, "items").value_or("")), &flat_table::list);
+  if (table == tables.end()) return unknown_list(tables);
+  // The sum of a repeated amount would count it once for each item. Integers stay, because they may identify the row.
+  std::erase_if(table->columns, [&](const auto& c) {
+    return table->repeats(c) && !c.is_key() && (c.is != flat_table::role::plain || c.holds(field_kind::decimal));
+  });
+  csv_format format;
+  format.table_ = std::move(*table);
+  format.time_zone_ = time_zone;
+  format.times_ = requested_time_format(accept);
+  format.has_decimal_comma_ = sign == "comma";
+  return format;
+}
+
+void csv_format::append_names(std::string& out) const {
+  std::set<std::string> taken;
+  for (const auto& c : table_.columns) append_cell(out, c, distinct_name(c.prefix + c.name, taken));
 }
 
 void csv_format::append_row(std::string& out, const stored_row& row) const {
-  out += std::to_string(row.id);
-  append_cells(out, row.row.type().fields, row.row.data(), *this);
-  out += end_of_line;
+  table_.for_each_line(row.id, row.row, [&](const flat_table::line& line) {
+    for (const auto& c : table_.columns) append_cell(out, c, cell_of(line, c));
+  });
+}
+
+std::string csv_format::cell_of(const flat_table::line& line, const flat_table::column& c) const {
+  auto cell = line.text(c);
+  if (!cell) return {};
+  if (c.holds(field_kind::text)) return text_cell(*c.path.back(), *cell);
+  if (c.holds(field_kind::time) && times_ == time_format::basic) return local_time_cell(std::get<std::int64_t>(line.get(c)), time_zone_);
+  if (has_decimal_comma_ && (c.is == flat_table::role::amount || c.holds(field_kind::decimal))) std::ranges::replace(*cell, '.', ',');
+  return std::move(*cell);
+}
+
+// A spreadsheet may split at commas, semicolons and tabs alike, whichever the file uses.
+void csv_format::append_cell(std::string& out, const flat_table::column& c, std::string_view text) const {
+  if (text.find_first_of(",;\t\"\r\n") == std::string_view::npos)
+    out += text;
+  else
+    out += enclosed(text, '"');
+  if (&c == &table_.columns.back())
+    out += "\r\n";
+  else
+    out += has_decimal_comma_ ? ';' : ',';
 }
 
 }  // namespace crema::http

@@ -2,19 +2,32 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
+#include "core/flat_table.hpp"
 #include "core/json.hpp"
 #include "core/stored.hpp"
 
 namespace crema::http {
 
-struct csv_format {
-  std::string time_zone = "UTC";
-  time_format times = time_format::basic;  ///< rfc3339: exact and in UTC, for programs
+class csv_format {
+ public:
+  /// Reads the parameters `items`, `decimal` and `times` of the Accept header. Rejects an unknown list or decimal sign.
+  static result<csv_format> of(const record_type& row, std::string_view accept, std::string_view time_zone);
 
   /// The first line: `id,productName,price.amount,price.currency`
-  static void append_names(std::string& out, const record_type& type);
+  void append_names(std::string& out) const;
+  /// One line, or one for each item.
   void append_row(std::string& out, const stored_row& row) const;
+
+ private:
+  std::string cell_of(const flat_table::line& line, const flat_table::column& c) const;
+  void append_cell(std::string& out, const flat_table::column& c, std::string_view text) const;
+
+  flat_table table_;
+  std::string time_zone_;
+  time_format times_ = time_format::basic;  // rfc3339: exact and in UTC, for programs
+  bool has_decimal_comma_ = false;
 };
 
 }  // namespace crema::http

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/calendar/utc_offset.hpp"
 #include "base/text/text.hpp"
 #include "core/json.hpp"
 #include "core/row_order.hpp"
@@ -71,20 +72,23 @@ bool has_ranges(const resource_declaration& resource, std::size_t field) {
   return kind == field_kind::text ? ends_an_index(resource, field) : kind != field_kind::boolean && kind != field_kind::literal;
 }
 
-void add_parameters_of(const resource_declaration& resource, std::size_t field, std::vector<filter_parameter>& all) {
+void add_parameters_of(const resource_declaration& resource, const finder_declaration* finder, std::size_t field,
+                       std::vector<filter_parameter>& all) {
   const auto& f = resource.row->fields[field];
-  if (f.hidden || f.has_parts()) return;
+  const bool is_total = finder != nullptr && finder->sum_of && is_summed(*resource.row, *finder, field);
+  if (f.hidden || (f.has_parts() && !is_total)) return;
   const bool is_taken = std::ranges::count(paging_names, f.name) > 0;
   for (std::size_t i = 0; i < (has_ranges(resource, field) ? comparison_suffixes.size() : 1); ++i)
     all.push_back({std::string(f.name).append(i > 0 || is_taken ? comparison_suffixes[i] : ""), field, static_cast<comparison>(i)});
 }
 
 // `known`: the parameters that are no filters.
-rejection unknown_parameter(const std::string& name, const resource_declaration& resource, std::vector<std::string_view> known) {
+rejection unknown_parameter(const std::string& name, const resource_declaration& resource, const finder_declaration* finder,
+                            std::vector<std::string_view> known) {
   std::string plain, ranged;
   const auto add = [](std::string& list, std::string_view one) { list.append(list.empty() ? "" : ", ").append(one); };
   for (const auto one : known) add(plain, one);
-  const auto filters = filter_parameters(resource);
+  const auto filters = filter_parameters(resource, finder);
   for (const auto& f : filters) {
     if (f.is == comparison::equal && std::ranges::count(known, f.name) == 0) add(plain, f.name);
     if (f.is == comparison::less) add(ranged, resource.row->fields[f.field].name);
@@ -95,17 +99,38 @@ rejection unknown_parameter(const std::string& name, const resource_declaration&
                                       (ranged.empty() ? "" : " For a range, add [gt], [gte], [lt] or [lte] to " + ranged + "."));
 }
 
-std::optional<rejection> add_filter(const std::string& name, std::string_view text, const resource_declaration& resource,
-                                    const std::vector<std::string_view>& others, std::vector<row_filter>& filters) {
+std::optional<filter_parameter> find_filter(const std::string& name, const resource_declaration& resource,
+                                            const finder_declaration* finder) {
   const auto& fields = resource.row->fields;
   std::vector<filter_parameter> candidates;
   for (std::size_t at = 0; at < fields.size(); ++at)
-    if (name.starts_with(fields[at].name)) add_parameters_of(resource, at, candidates);
+    if (name.starts_with(fields[at].name)) add_parameters_of(resource, finder, at, candidates);
   const auto meant = std::ranges::find(candidates, name, &filter_parameter::name);
-  if (meant == candidates.end()) return unknown_parameter(name, resource, others);
-  const auto operand = from_text(fields[meant->field], text);
-  if (!operand) return malformed(name, operand.why().detail);
-  filters.push_back({meant->field, meant->is, owned_scalar(*operand)});
+  return meant == candidates.end() ? std::nullopt : std::optional(std::move(*meant));
+}
+
+// Compares the day on which a time falls.
+void add_day_filter(const filter_parameter& p, std::int64_t yyyymmdd, const std::string& time_zone, std::vector<row_filter>& filters) {
+  const auto [begin_ms, end_ms] = day_bounds_ms(time_zone, yyyymmdd);
+  if (p.is != comparison::less && p.is != comparison::at_most)
+    filters.push_back({p.field, comparison::at_least, owned_scalar(p.is == comparison::greater ? end_ms : begin_ms)});
+  if (p.is != comparison::greater && p.is != comparison::at_least)
+    filters.push_back({p.field, comparison::less, owned_scalar(p.is == comparison::less ? begin_ms : end_ms)});
+}
+
+std::optional<rejection> add_filter(const filter_parameter& p, std::string_view text, const record_type& row,
+                                    const time_zone_source& time_zone, std::vector<row_filter>& filters) {
+  const auto& f = row.fields[p.field];
+  const bool is_day = f.kind == field_kind::time && text.size() == 10 && text[4] == '-';  // digits alone are milliseconds
+  auto read_as = operand_field(f);
+  read_as.name = f.name;
+  if (is_day) read_as.kind = field_kind::date;
+  const auto operand = from_text(read_as, text);
+  if (!operand) return malformed(p.name, operand.why().detail);
+  if (is_day)
+    add_day_filter(p, std::get<std::int64_t>(*operand), time_zone(), filters);
+  else
+    filters.push_back({p.field, p.is, owned_scalar(*operand)});
   return std::nullopt;
 }
 
@@ -184,7 +209,7 @@ std::string paging::encode(const page_cursor& to) const {
 }
 
 result<paging> parse_paging(const uri& target, const resource_declaration& resource, const finder_declaration* finder,
-                            std::uint32_t size_default, std::uint32_t size_max) {
+                            std::uint32_t size_default, std::uint32_t size_max, const time_zone_source& time_zone) {
   const bool is_sum = finder != nullptr && finder->sum_of;
   paging p{.size = size_default, .has_cursors = !is_sum};
   std::vector<std::string_view> others(paging_names.begin(), paging_names.end() - (is_sum ? 1 : 0));
@@ -192,12 +217,15 @@ result<paging> parse_paging(const uri& target, const resource_declaration& resou
   for (const auto& [name, text] : target.parameters) {
     if (name.empty() && text.empty()) continue;  // "?" or "&&"
     std::optional<rejection> why;
-    if (name == "sort")
+    if (name == "sort") {
       why = add_sort_keys(text, *resource.row, p.sort);
-    else if (target.parameter(name) != &text)
+    } else if (target.parameter(name) != &text) {
       why = malformed(name, name + ": this parameter is repeated; give it once.");
-    else if (std::ranges::count(others, name) == 0)
-      why = add_filter(name, text, resource, others, p.filters);
+    } else if (std::ranges::count(others, name) == 0) {
+      const auto filter = find_filter(name, resource, finder);
+      if (!filter) return unknown_parameter(name, resource, finder, others);
+      why = add_filter(*filter, text, *resource.row, time_zone, p.filters);
+    }
     if (why) return std::move(*why);
     if (std::ranges::count(paging_names, name) == 0) p.list_hash += cursor_hash(text, cursor_hash(name));  // in any order
   }
@@ -215,9 +243,9 @@ result<paging> parse_paging(const uri& target, const resource_declaration& resou
   return p;
 }
 
-std::vector<filter_parameter> filter_parameters(const resource_declaration& resource) {
+std::vector<filter_parameter> filter_parameters(const resource_declaration& resource, const finder_declaration* finder) {
   std::vector<filter_parameter> all;
-  for (std::size_t at = 0; at < resource.row->fields.size(); ++at) add_parameters_of(resource, at, all);
+  for (std::size_t at = 0; at < resource.row->fields.size(); ++at) add_parameters_of(resource, finder, at, all);
   return all;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -39,10 +40,13 @@ struct paging {
   std::string encode(const page_cursor& to) const;
 };
 
+/// Called only if a filter needs the zone.
+using time_zone_source = std::function<std::string()>;
+
 /// Sizes above `size_max` are cut to it. `finder` may be null; its own parameters are left to the caller. Rejects a malformed, unknown or
-/// repeated parameter by name.
+/// repeated parameter by name. A date that is compared with a time means that day in `time_zone`.
 result<paging> parse_paging(const uri& target, const resource_declaration& resource, const finder_declaration* finder,
-                            std::uint32_t size_default, std::uint32_t size_max);
+                            std::uint32_t size_default, std::uint32_t size_max, const time_zone_source& time_zone);
 
 /// The part before the next separator, taken off `rest`. Unlike a header field, a query knows no quotes.
 std::string_view take_part(std::string_view& rest, char separator);
@@ -52,7 +56,10 @@ struct filter_parameter {
   std::size_t field = 0;
   comparison is = comparison::equal;
 };
-std::vector<filter_parameter> filter_parameters(const resource_declaration& resource);
+/// `finder` may be null.
+std::vector<filter_parameter> filter_parameters(const resource_declaration& resource, const finder_declaration* finder);
+/// The field that describes a filter's operand: for money, its amount.
+inline const field_spec& operand_field(const field_spec& f) { return f.is_money ? f.parts.front() : f; }
 
 /// By the first indexed field that has a range. Empty: there is none.
 std::vector<sort_key> order_of_range(const resource_declaration& resource, const std::vector<row_filter>& filters);

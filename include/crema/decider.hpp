@@ -238,6 +238,7 @@ outcome record_event(From&&... from) {
 }
 
 /// Succeeds without a change, for example for a duplicate command. Steps that partners took for this decision are undone.
+/// Return it for a timer or a policy's command that no longer applies: a rejection would make that a dead letter.
 inline outcome nothing() { return {}; }
 
 /// Records a transition to `next`, unless the aggregate already has that status or does not exist. Use it for messages and undos, which may

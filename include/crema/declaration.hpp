@@ -4,6 +4,7 @@
 // Built once at start (system_builder.hpp), checked by `check()`, immutable afterwards: any thread may read it.
 #pragma once
 
+#include <algorithm>
 #include <concepts>
 #include <cstdint>
 #include <functional>
@@ -15,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include <crema/builder_log.hpp>
 #include <crema/decider.hpp>
 #include <crema/external/service_declaration.hpp>
 #include <crema/placement.hpp>
@@ -146,10 +148,12 @@ struct context_declaration {
   std::function<std::string(const value& command)> key_of;  ///< set: aggregates are found by this text, not by the sender's number
   /// Compute the home (placement.hpp) from a creating or keyed command, and from the state. nullopt allows any shard.
   std::function<std::optional<std::uint64_t>(const value& command)> placement_hash;
+  std::vector<const record_type*> keyed_commands, placed_commands;  ///< those that `key_of` and `placement_hash` accept
   std::vector<ask_declaration> asks;
   std::function<bool(const void* state)> archived;  ///< set: such a state is 404 and leaves the collection
   std::string bulkhead;                             ///< the name under which its bulkhead is configured; by default the context's name
   bool is_reference_data = false;
+  std::optional<std::size_t> time_zone_field;             ///< see context_builder::sets_time_zone
   std::string stored_name;                                ///< the name under which it was first stored
   stored_id id{};                                         ///< of stored_name; set by system_declaration::identify()
   bool is_removed = false;                                ///< declared only so that the journal can be read
@@ -238,9 +242,11 @@ class row_store {
   virtual std::uint64_t next_id() = 0;  ///< 1, 2, 3 …
   /// The row with the highest number that the finder matches; empty if there is none.
   virtual value last(std::string_view finder, const std::vector<scalar>& arguments) = 0;
+  /// `change` gets the row, or an empty value, and returns the new row.
+  virtual void upsert(std::uint64_t id, const std::function<value(const value&)>& change) { put(id, change(get(id))); }
 };
 
-/// The rows of a view as its projection sees them.
+/// The rows of a view as its projection sees them. The view's placement (view_builder) says which of them an event may use.
 template <record Row>
 class rows {
  public:
@@ -255,11 +261,14 @@ class rows {
     return row_in(store_->last(finder, arguments));
   }
   /// Changes the row, or a new one with its fields' defaults: for rows to which several contexts contribute, in whatever order.
+  /// In a view that adds up, `change` always gets a new row, which is then added to the stored one.
   template <std::invocable<Row&> Change>
   void upsert(std::integral auto id, Change change) {
-    auto row = get(id).value_or(Row{});
-    change(row);
-    put(id, std::move(row));
+    store_->upsert(number(id), [&change](const value& found) {
+      auto row = row_in(found).value_or(Row{});
+      change(row);
+      return value::of(std::move(row));
+    });
   }
   /// Changes the row if it is there. `change` gets a Row&.
   template <std::invocable<Row&> Change>
@@ -282,6 +291,16 @@ struct projection_declaration {
   std::function<void(row_store&, const void* event, const event_meta&)> apply;
 };
 
+/// Named after the methods of view_builder. The values are part of a view's fingerprint.
+enum class placement_kind : std::uint8_t { per_aggregate, append_only, lives_with, placed_by, of_one_aggregate, adds_up };
+
+/// How the rows of a view are placed in shards, or merged from them.
+struct placement_declaration {
+  placement_kind kind = placement_kind::per_aggregate;
+  std::vector<std::size_t> fields{};  ///< positions in the row's field list: the key, or the totals
+  std::uint64_t aggregate = 0;        ///< for of_one_aggregate
+};
+
 struct view_declaration {
   std::string name;           ///< "mypage"; unique in the system
   std::uint16_t index = 0;    ///< position in the system; never stored
@@ -290,7 +309,14 @@ struct view_declaration {
   std::vector<projection_declaration> projections;
   std::uint32_t version = 1;              ///< of the projections' logic: see view_builder::version
   std::optional<std::uint16_t> source{};  ///< set: it stores no rows, and reads those of this context (view_builder::selects_from)
+  std::optional<placement_declaration> placement{};
 
+  /// Whether each shard has a part of each row.
+  bool adds_up() const noexcept { return placement && placement->kind == placement_kind::adds_up; }
+  /// Whether the field at this position is one of its totals.
+  bool adds_up(std::size_t position) const noexcept { return adds_up() && std::ranges::count(placement->fields, position) > 0; }
+  /// Whether the projection chooses the rows' numbers, so that a number does not tell the shard.
+  bool chooses_numbers() const noexcept { return adds_up() || (placement && placement->kind == placement_kind::of_one_aggregate); }
   const projection_declaration* projection_of(const record_type& event) const noexcept;
 };
 
@@ -339,6 +365,7 @@ class system_declaration {
   text_formats formats;                                        ///< set by the command that serves or restores the system
 
   std::vector<std::shared_ptr<const record_type>> removed_types;  ///< stand-ins without fields, so that the journal can be read
+  detail::builder_log log;
 
   /// Sets the ids of contexts, views and finders from their names. system_builder::build() calls it.
   void identify();
@@ -360,7 +387,7 @@ class system_declaration {
   std::vector<const record_type*> all_types() const;
   /// The formats of all fields, at any depth, each once.
   std::vector<const text_format*> used_formats() const;
-  /// Throws std::logic_error if the declaration is invalid, for example an unhandled command or event, or a duplicate context name.
+  /// Throws std::logic_error with one line for each mistake, such as an unhandled command or a duplicate context name.
   void check() const;
   /// Whether a policy or a schedule may send this context a message from another shard.
   bool receives_cross_shard(const context_declaration& receiver) const noexcept;

@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cstddef>
+#include <stdexcept>
 #include <string_view>
 
 namespace crema {
@@ -17,8 +18,9 @@ namespace crema {
 struct literal {
   constexpr explicit literal(std::string_view t) : text(t), stored_name(t) {}
 
-  /// The value was renamed. `first_text` is the text under which it was first stored.
+  /// The value was renamed. `first_text` is the text under which it was first stored. A second call does not compile.
   constexpr literal stored_as(std::string_view first_text) const {
+    if (stored_name != text) throw std::logic_error("a literal has stored_as twice; keep the one with its first text");
     auto changed = *this;
     changed.stored_name = first_text;
     return changed;

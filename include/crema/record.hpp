@@ -42,6 +42,7 @@
 #include <variant>
 #include <vector>
 
+#include <crema/builder_log.hpp>
 #include <crema/decimal.hpp>
 #include <crema/literal.hpp>
 #include <crema/stored_id.hpp>
@@ -138,6 +139,7 @@ struct field_spec {
   bool has_declared_default = false;                ///< by formerly_defaulted_to() or upcast_from()
   bool is_removed = false;                          ///< made by removed_field(); record_type::fields and `parts` have none of these
   std::shared_ptr<const void> default_owner;        ///< owns the data that stored_default refers to
+  detail::builder_log log;
 
   /// "price", or "price#2" for the second type that the field has had.
   std::string stored_key() const;
@@ -158,28 +160,23 @@ struct field_spec {
   /// The bounds of a list's length; every list needs them. A request outside them is invalid, and a command that would make a list
   /// in the state longer than `most` is a conflict. A view must keep the bounds of its rows itself.
   /// For a list of lists, call it once for each, from the outside in.
-  /// Throws std::logic_error where no list is left to bound.
   field_spec&& items(std::size_t fewest, std::size_t most) &&;
   // On a list, at_least, at_most, length, with_format and sanitized_by apply to each item. On money, at_least and at_most apply to the
   // amount.
-  field_spec&& at_least(std::int64_t v) && { return with(limited().min, v); }
-  field_spec&& at_most(std::int64_t v) && { return with(limited().max, v); }
-  field_spec&& length(std::size_t shortest, std::size_t longest) && {
-    return with(limited().min_length, shortest).with(limited().max_length, longest);
-  }
+  field_spec&& at_least(std::int64_t v) &&;
+  field_spec&& at_most(std::int64_t v) &&;
+  field_spec&& length(std::size_t shortest, std::size_t longest) &&;
   field_spec&& mandatory() && { return with(required, true); }
   field_spec&& hide() && { return with_flag(&field_spec::hidden); }
   field_spec&& is_personal() && { return with_flag(&field_spec::personal); }
-  field_spec&& with_format(const text_format& f) && { return with(limited().format, &f); }
+  field_spec&& with_format(const text_format& f) &&;
   field_spec&& allow_omitted() && { return with(omittable, true); }
-  /// For an optional field that few records have. JSON answers leave it out while it is null, and CSV files have no column for it.
+  /// For an optional field that few records have. JSON answers leave it out while it is null.
   field_spec&& omitted_if_null() && { return with(sparse, true); }
-  field_spec&& with_example(std::string_view json_text) && { return with(example, json_text); }
-  field_spec&& described_as(std::string_view text) && { return with(meaning, text); }
+  field_spec&& with_example(std::string_view json_text) && { return once("with_example").with(example, json_text); }
+  field_spec&& described_as(std::string_view text) && { return once("described_as").with(meaning, text); }
   /// Sanitizes input that must not be stored as sent. For example, a card number is masked before any other code sees it.
-  field_spec&& sanitized_by(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) && {
-    return with(limited().keep, f).with(limited().sanitize_rule, rule).with(limited().sanitized_pattern, form);
-  }
+  field_spec&& sanitized_by(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) &&;
   field_spec&& alias(std::string_view other) && {
     aliases.push_back(other);
     return std::move(*this);
@@ -190,18 +187,21 @@ struct field_spec {
   /// The field was renamed. `first_name` is the name under which it was first stored. Callers see the new name only; see alias().
   field_spec&& stored_as(std::string_view first_name) &&;
   /// The member had the type Old. `convert(const Old&)` returns its present type; it is pure, and accepts every Old, also Old{}.
-  /// Call this once for each former type, the oldest first. Throws std::logic_error if `convert` returns another type.
+  /// Call this once for each former type, the oldest first.
   template <class Old, class Convert>
   field_spec&& upcast_from(Convert convert) &&;
   /// The member had another default. Stored records and new states keep `former`; a request that leaves the field out gets the present
-  /// default. `former` is of the member's type, std::nullopt, or the text of a literal. Throws std::logic_error for another type.
+  /// default. `former` is of the member's type, std::nullopt, or the text of a literal.
   template <class T>
   field_spec&& formerly_defaulted_to(T former) &&;
 
  private:
   void add_former_type(former_type former, const field_spec& converted);
   void set_former_default(const scalar& former, std::shared_ptr<const void> owner);
-  field_spec& limited();
+  field_spec& once(std::string_view method);
+  void report(std::string_view predicate);
+  /// The part to which a limit applies.
+  field_spec& limited(std::string_view method, bool is_for_text);
   field_spec&& with_flag(bool field_spec::*flag) {
     mark(flag);
     return std::move(*this);
@@ -421,6 +421,7 @@ field_spec&& field_spec::upcast_from(Convert convert) && {
 
 template <class T>
 field_spec&& field_spec::formerly_defaulted_to([[maybe_unused]] T former) && {
+  once("formerly_defaulted_to");
   if constexpr (std::is_same_v<T, std::nullopt_t>) {
     set_former_default({}, nullptr);
   } else {

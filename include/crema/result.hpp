@@ -23,12 +23,13 @@ enum class rejection_kind : std::uint8_t {
   failed,           ///< 500 a partner or a handler failed
   outcome_unknown,  ///< 503 the command may have been executed; a retry may resolve this
   internal,         ///< 500 likewise, but only an operator can resolve it
+  forbidden,        ///< 403 the sender does not own the aggregate, or would not own it afterwards
   building,         ///< 503 the view or finder that is read is still being built
 };
 
 constexpr std::string_view name_of(rejection_kind k) noexcept {
-  constexpr std::string_view names[] = {"malformed", "invalid",   "not found", "conflict",        "stale",    "overloaded",
-                                        "stopped",   "timed out", "failed",    "outcome unknown", "internal", "building"};
+  constexpr std::string_view names[] = {"malformed", "invalid", "not found",       "conflict", "stale",     "overloaded", "stopped",
+                                        "timed out", "failed",  "outcome unknown", "internal", "forbidden", "building"};
   return names[static_cast<std::size_t>(k)];
 }
 

@@ -38,34 +38,6 @@ struct schedule_declaration {
   std::string time_zone_setting() const { return name + ".timeZone"; }
 };
 
-/// Options to chain to system_builder::schedule() or after_restore().
-class schedule_builder {
- public:
-  explicit schedule_builder(schedule_declaration& schedule) : schedule_(&schedule) {}
-
-  /// The command goes to the aggregate with this number. By default it goes to the one that its key finds, or, in a context without
-  /// keys, to a new one.
-  schedule_builder& at(std::uint64_t number) {
-    schedule_->to = number;
-    return *this;
-  }
-  /// If due times were missed because no node ran or the clock jumped, the latest `most` are sent, oldest first. The default is 1, and the
-  /// limit 1,000. A due time is missed when it is more than a minute ago.
-  schedule_builder& catches_up(std::uint32_t most) {
-    schedule_->catches_up = most;
-    return *this;
-  }
-  schedule_builder& skips_missed() { return catches_up(0); }
-  /// It also fires once when restored data are first served.
-  schedule_builder& also_after_restore() {
-    schedule_->fires_after_restore = true;
-    return *this;
-  }
-
- private:
-  schedule_declaration* schedule_;
-};
-
 namespace detail {
 template <record Command, class Make>
 auto erased_schedule(Make make) {

@@ -1,6 +1,7 @@
 // The builder API for declaring a system. It type-erases the rules and produces a system_declaration.
 //
-// Start with the example in behaviors/cafeteria/cafeteria.cpp.
+// Start with the example in behaviors/cafeteria/cafeteria.cpp. No call overwrites another: a repeated or misplaced call adds up, does not
+// compile, or is refused by build() (docs/library.md).
 #pragma once
 
 #include <algorithm>
@@ -16,8 +17,10 @@
 #include <utility>
 #include <vector>
 
+#include <crema/builder_base.hpp>
 #include <crema/declaration.hpp>
 #include <crema/external/service_builder.hpp>
+#include <crema/schedule_builder.hpp>
 
 namespace crema {
 
@@ -28,7 +31,12 @@ requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member)
   const Row probe{};
   return position_at(type_of<Row>(), offset_in(&probe, &(probe.*member)));
 }
-finder_declaration sum_of(const resource_declaration& r, std::string name, std::string_view finder, std::vector<std::size_t> group_by);
+/// Reports an unknown name, and then returns nullopt.
+std::optional<std::uint16_t> context_index(system_declaration& system, std::string_view name);
+finder_declaration sum_of(const resource_declaration& r, std::string name, std::string_view finder, std::vector<std::size_t> group_by,
+                          builder_log& log);
+finder_declaration among(const record_type& row, std::string name, std::size_t field, std::initializer_list<std::string_view> literals,
+                         builder_log& log);
 finder_declaration index_on(const resource_declaration& r, std::vector<std::size_t> fields);
 
 /// The record type of a member, or of its items.
@@ -102,7 +110,7 @@ detail::member_path<T Facts::*> inside(T Facts::*outermost, Member... members) {
 
 /// Adds finders and grants to a collection.
 template <record Row, class Self>
-class resource_builder {
+class resource_builder : protected detail::builder_base {
  public:
   /// Equality on the given members; the query parameters carry the fields' names. A member may be `inside(…)`.
   /// One of them may be in a list: a row is then found, once, if any item is equal.
@@ -123,10 +131,7 @@ class resource_builder {
   /// Equality on a status, restricted to these values, such as the open ones.
   template <class Member>
   Self& finder_among(std::string finder_name, Member member, std::initializer_list<std::string_view> literals) {
-    finder_declaration f{std::move(finder_name), {detail::position_of<Row>(member)}};
-    const auto& all = type_of<Row>().fields.at(f.fields.front()).literals;
-    for (const auto literal : literals) f.among.push_back(std::ranges::find(all, literal) - all.begin());  // check() reports an unknown one
-    return add(std::move(f));
+    return add(detail::among(type_of<Row>(), std::move(finder_name), detail::position_of<Row>(member), literals, system_->log));
   }
   /// Declares an index. With equality filters on the leading members, lists of any length can be sorted and range-filtered by the last.
   template <class... Member>
@@ -137,7 +142,7 @@ class resource_builder {
   /// Money is added up too, with one sum for each currency. Optional fields are left out.
   template <class... Member>
   Self& sum(std::string sum_name, std::string_view of_finder, Member... group_by) {
-    return add(detail::sum_of(builder().resource(), std::move(sum_name), of_finder, {detail::position_of<Row>(group_by)...}));
+    return add(detail::sum_of(builder().resource(), std::move(sum_name), of_finder, {detail::position_of<Row>(group_by)...}, system_->log));
   }
   /// As `sum`, of all rows that the request's filters select.
   template <class... Member>
@@ -148,11 +153,15 @@ class resource_builder {
   Self& permits(std::string role, std::vector<std::string> allowed_operations) {
     return grant({std::move(role), std::nullopt, std::move(allowed_operations)});
   }
-  /// Grants the role these operations on rows whose member `own` matches the principal.
+  /// Grants the role these operations on rows whose member `own` matches the principal, both before and after a command.
   template <class Member>
   Self& permits_own(std::string role, Member own, std::vector<std::string> allowed_operations) {
     return grant({std::move(role), detail::position_of<Row>(own), std::move(allowed_operations)});
   }
+
+ protected:
+  resource_builder(system_declaration& system, std::size_t at, std::string_view kind, std::string_view name)
+      : builder_base(system, at, kind, name) {}
 
  private:
   template <class... Member>
@@ -174,7 +183,8 @@ class resource_builder {
 template <record State>
 class context_builder : public resource_builder<State, context_builder<State>> {
  public:
-  context_builder(system_declaration& system, std::size_t at) : system_(&system), at_(at) {}
+  context_builder(system_declaration& system, std::size_t at)
+      : resource_builder<State, context_builder>(system, at, "context", system.contexts.at(at).name) {}
 
   /// Commands that decide(const State&, const Command&, const given&) takes.
   template <record... Command>
@@ -195,6 +205,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   }
   template <record Command>
   context_builder& on_status(std::string status) {
+    if (status.empty()) this->report("has on_status without a status; name one, or use on_patch");
     return on(verb::patch, std::move(status), type_of<Command>());
   }
   template <record Command>
@@ -228,17 +239,21 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return *this;
   }
 
-  /// Addresses aggregates by a key computed from the command (for a sale: customer and month), instead of the sender's number.
+  /// Addresses aggregates by a key computed from the command (for a sale: customer and month), instead of the sender's number. List
+  /// every command that a request, a policy, an ask, a schedule or a webhook sends. Calls add up. A command with an empty key is rejected.
   template <record... Command, class Key>
-  context_builder& keyed_by(Key key) {
-    self().key_of = [key](const value& c) {
+  requires(sizeof...(Command) > 0) context_builder& keyed_by(Key key) {
+    (self().keyed_commands.push_back(&type_of<Command>()), ...);
+    self().key_of = [key, earlier = std::move(self().key_of)](const value& c) {
       std::string text;
-      (void)((c.as<Command>() != nullptr ? (text = key(*c.as<Command>()), true) : false) || ...);
+      const bool is_listed = ((c.as<Command>() != nullptr ? (text = std::invoke(key, *c.as<Command>()), true) : false) || ...);
+      if (!is_listed && earlier) text = earlier(c);
       return text;
     };
     return *this;
   }
-  /// Places new or keyed aggregates with equal values of this member in the same shard. `Command` creates or addresses the aggregate.
+  /// Places new or keyed aggregates with equal values of this member in the same shard. List the command of on_create(), or all
+  /// commands of keyed_by(). A context has one placed_by() or lives_with().
   template <record... Command, class Member>
   context_builder& placed_by(Member member) {
     return with_placement<Member, Command...>([member](const auto& c) { return placement_hash(std::invoke(member, c)); });
@@ -265,23 +280,34 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     self().is_reference_data = true;
     return *this;
   }
+  /// This field of the first aggregate replaces node.timeZone in filters and CSV files, unless it is null. For reference data.
+  template <class Member>
+  context_builder& sets_time_zone(Member member) {
+    this->once("sets_time_zone");
+    self().time_zone_field = detail::position_of<State>(member);
+    return *this;
+  }
   /// While test(const State&) holds, the aggregate waits for a result. A request with `Prefer: wait=5` is answered when that ends.
   template <std::predicate<const State&> Test>
   context_builder& pending_while(Test test) {
+    this->once("pending_while");
     self().is_pending = [test](const void* s) -> bool { return std::invoke(test, *static_cast<const State*>(s)); };
     return *this;
   }
   /// While `test` is false and the context has no data, it is omitted from health, management reports and the console. It still runs.
   context_builder& used_when(std::function<bool(const system_settings&)> test) {
+    this->once("used_when");
     self().used_when = std::move(test);
     return *this;
   }
   context_builder& guarded_by(std::string bulkhead) {
+    this->once("guarded_by");
     self().bulkhead = std::move(bulkhead);
     return *this;
   }
   /// The context was renamed. `first_name` is the name under which it was first stored.
   context_builder& stored_as(std::string first_name) {
+    this->once("stored_as");
     self().stored_name = std::move(first_name);
     return *this;
   }
@@ -289,7 +315,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   resource_declaration& resource() { return *self().resource; }
 
  private:
-  context_declaration& self() { return system_->contexts[at_]; }
+  context_declaration& self() { return this->system_->contexts.at(this->at_); }
   template <record Command>
   static result<outcome> decide_erased(const void* s, const void* c, const given& g) {
     return decide(*static_cast<const State*>(s), *static_cast<const Command*>(c), g);
@@ -301,6 +327,9 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   // The state has the member too, so the home of an existing aggregate can be computed.
   template <class Member, record... Command, class Home>
   context_builder& with_placement(Home home) {
+    static_assert(sizeof...(Command) > 0, "name the commands that create or address the aggregate: placed_by<place_order>(…)");
+    this->once("placed_by or lives_with");
+    (self().placed_commands.push_back(&type_of<Command>()), ...);
     self().placement_hash = [home](const value& c) {
       std::optional<std::uint64_t> found;
       (void)((c.as<Command>() != nullptr ? (found = home(*c.as<Command>()), true) : false) || ...);
@@ -314,14 +343,13 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     resource().verbs.push_back({v, std::move(status), &command});
     return *this;
   }
-  system_declaration* system_;
-  std::size_t at_;
 };
 
 template <record Row>
 class view_builder : public resource_builder<Row, view_builder<Row>> {
  public:
-  view_builder(system_declaration& system, std::size_t at) : system_(&system), at_(at) {}
+  view_builder(system_declaration& system, std::size_t at)
+      : resource_builder<Row, view_builder>(system, at, "view", system.views.at(at).name) {}
 
   /// Events that apply(rows<Row>&, const Event&, const event_meta&) handles.
   template <record... Event>
@@ -329,7 +357,7 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
     (on<Event>([](rows<Row>& all, const Event& e, const event_meta& m) { apply(all, e, m); }), ...);
     return *this;
   }
-  /// Like takes(), with any function as the projection.
+  /// Like projects(), with any function as the projection.
   template <record Event, class Apply>
   view_builder& on(Apply apply) {
     self().projections.push_back({&type_of<Event>(), [apply](row_store& store, const void* e, const event_meta& m) {
@@ -338,9 +366,38 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
                                   }});
     return *this;
   }
+
+  // Each shard projects its own events. So a view needs one of these six placements, also with one shard (docs/views.md). A projection
+  // that breaks its placement throws.
+
+  /// An event uses only the row with the number of its aggregate (event_meta::id).
+  view_builder& per_aggregate() { return place({placement_kind::per_aggregate}); }
+  /// An event appends rows, and uses no others.
+  view_builder& append_only() { return place({placement_kind::append_only}); }
+  /// An event appends, finds and changes only rows in which this member is the number of its aggregate.
+  template <class Member>
+  view_builder& lives_with(Member number) {
+    return place({placement_kind::lives_with, {detail::position_of<Row>(number)}});
+  }
+  /// An event appends, finds and changes only rows in which this member equals the event's field of the same name. The contexts that
+  /// record the events must be placed by that field, and never change it.
+  template <class Member>
+  view_builder& placed_by(Member key) {
+    return place({placement_kind::placed_by, {detail::position_of<Row>(key)}});
+  }
+  /// All events come from the aggregate with this number, and may use any row.
+  view_builder& of_one_aggregate(std::uint64_t number) { return place({placement_kind::of_one_aggregate, {}, number}); }
+  /// An event adds to these integers or amounts of money, in any row, by rows::upsert(). It gives each other member the same value as all
+  /// events of that row do. Reads add up the parts of all shards.
+  template <class... Member>
+  requires(sizeof...(Member) > 0) view_builder& adds_up(Member... totals) {
+    return place({placement_kind::adds_up, {detail::position_of<Row>(totals)...}});
+  }
+
   /// Raise it (from 1) when a projection changes its logic: the view is then rebuilt from the journal. A new view, a change of the row's
   /// fields and a change of the events that it takes need no new version.
   view_builder& version(std::uint32_t logic_version) {
+    this->once("version");
     self().version = logic_version;
     return *this;
   }
@@ -348,15 +405,19 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
   /// and reads the aggregates instead. The context must have all of the view's fields and finders. External copies still use the
   /// projections.
   view_builder& selects_from(std::string_view context) {
-    self().source = system_->context_named(context).index;
+    this->once("selects_from");
+    self().source = detail::context_index(*this->system_, context);
     return *this;
   }
   resource_declaration& resource() { return self().resource; }
 
  private:
-  view_declaration& self() { return system_->views[at_]; }
-  system_declaration* system_;
-  std::size_t at_;
+  view_declaration& self() { return this->system_->views.at(this->at_); }
+  view_builder& place(placement_declaration placement) {
+    if (self().placement) this->report("has two placements; keep one");
+    self().placement = std::move(placement);
+    return *this;
+  }
 };
 
 /// In a policy: the number of the aggregate that recorded the event is this field of the command.
@@ -365,88 +426,55 @@ struct number_as_field {};
 template <class Field>
 inline constexpr number_as_field<Field> number_as{};
 
-/// Options to chain to tell_each().
-template <record Command>
-class receiver_builder {
- public:
-  explicit receiver_builder(policy_declaration& policy) : policy_(&policy) {}
+template <record Event, record Source>
+class receiver_builder;
 
-  /// Each command goes to the aggregate whose number is this member of the command, or this function of it. By default, it goes to the
-  /// aggregate that its key finds, or to the sender's own number.
-  template <class To>
-  void at(To to) && {
-    policy_->to = [to](const void*, const void* c) { return static_cast<std::uint64_t>(std::invoke(to, *static_cast<const Command*>(c))); };
-  }
-
- private:
-  policy_declaration* policy_;
-};
-
-/// Declares the commands and notifications that an event causes. Conditions and receivers are members or functions of the event.
+/// Declares the commands and notifications that an event causes.
 template <record Event>
-class policy_builder {
+class reaction_builder {
  public:
-  explicit policy_builder(system_declaration& system) : system_(&system) {}
-
-  /// Restricts the rest of this expression to events that pass the test.
-  template <class Test>
-  policy_builder& when(Test test) {
-    applies_ = [test](const Event& e) -> bool { return std::invoke(test, e); };
-    return *this;
-  }
-  template <class Test>
-  policy_builder& unless(Test test) {
-    return when(std::not_fn(test));
-  }
+  explicit reaction_builder(system_declaration& system) : system_(&system) {}
 
   /// Sends a Command composed from the event.
   template <record Command>
-  policy_builder& tell() {
+  receiver_builder<Event, Event> tell() {
     return tell<Command>([](const Event& e) { return compose<Command>(e); });
   }
   template <record Command, class Field>
-  policy_builder& tell(number_as_field<Field>) {
+  receiver_builder<Event, Event> tell(number_as_field<Field>) {
     return tell<Command>([](const Event& e, const event_meta& m) { return compose<Command>(e, Field{m.number()}); });
   }
   /// make(const Event&) or make(const Event&, const event_meta&) → Command or std::optional<Command>
   template <record Command, class Make>
-  policy_builder& tell(Make make) {
+  receiver_builder<Event, Event> tell(Make make) {
     add<Command>([make = with_condition<Command>(std::move(make))](const void* e, const event_meta& m) {
       std::vector<policy_command> all;
       if (auto c = make(e, m)) all.push_back({value::of(std::move(*c))});
       return all;
     });
-    return *this;
-  }
-  /// Sets the receiver's number for the preceding tell(). The default is the sender's number, or the command's key.
-  template <class To>
-  policy_builder& at(To to) {
-    system_->policies.back().to = [to](const void* e, const void*) {
-      return static_cast<std::uint64_t>(std::invoke(to, *static_cast<const Event*>(e)));
-    };
-    return *this;
+    return {*this, system_->policies.size() - 1};
   }
   /// Sends several commands: make(const Event&[, const event_meta&]) → std::vector<Command>. They are recorded with the event, and each is
   /// delivered separately. Those for one aggregate keep their order.
   template <record Command, class Make>
-  receiver_builder<Command> tell_each(Make make) {
+  receiver_builder<Event, Command> tell_each(Make make) {
     add<Command>([make = with_condition<std::vector<Command>>(std::move(make))](const void* e, const event_meta& m) {
       std::vector<policy_command> all;
       for (auto& c : make(e, m).value_or(std::vector<Command>())) all.push_back({value::of(std::move(c))});
       return all;
     });
-    return receiver_builder<Command>(system_->policies.back());
+    return {*this, system_->policies.size() - 1};
   }
   /// Sends a Command composed from the event to every aggregate that a finder of the receiving context finds, in all shards. Each argument
   /// is a constant (a status by its name), or a member or function of the Command. The aggregates are found page by page, some time after
   /// the event; one whose members in the finder do not change meanwhile gets the command exactly once.
   template <record Command, class... Argument>
-  policy_builder& tell_all(std::string finder, Argument... arguments) {
+  reaction_builder tell_all(std::string finder, Argument... arguments) {
     return tell_all<Command>([](const Event& e) { return compose<Command>(e); }, std::move(finder), arguments...);
   }
   /// make(const Event&[, const event_meta&]) → Command or std::optional<Command>
   template <record Command, class Make, class... Argument>
-  requires(!std::convertible_to<Make, std::string>) policy_builder& tell_all(Make make, std::string finder, Argument... arguments) {
+  requires(!std::convertible_to<Make, std::string>) reaction_builder tell_all(Make make, std::string finder, Argument... arguments) {
     const auto erased = [make = with_condition<Command>(std::move(make))](const void* e, const event_meta& m) {
       auto c = make(e, m);
       return c ? value::of(std::move(*c)) : value();
@@ -457,11 +485,20 @@ class policy_builder {
   }
   /// make(const Event&[, const event_meta&]) → notification or std::optional<notification>; it waits while `context` is stopped.
   template <class Make>
-  policy_builder& notify(std::string_view context, Make make) {
-    const auto index = system_->context_named(context).index;
+  reaction_builder notify(std::string_view context, Make make) {
+    const auto index = detail::context_index(*system_, context).value_or(0);
     system_->notifications.push_back({&type_of<Event>(), index, with_condition<notification>(std::move(make))});
     return *this;
   }
+
+ protected:
+  void use_condition() const {
+    if (applies_) system_->log.withdraw(unused_condition_);
+  }
+
+  system_declaration* system_;
+  std::function<bool(const Event&)> applies_;  ///< empty: always
+  std::size_t unused_condition_ = 0;           ///< the mistake that `applies_` is until something uses it
 
  private:
   template <record Command>
@@ -470,6 +507,7 @@ class policy_builder {
   }
   template <class Made, class Make>
   auto with_condition(Make make) const {
+    use_condition();
     return [make = std::move(make), applies = applies_](const void* event, const event_meta& m) -> std::optional<Made> {
       const auto& e = *static_cast<const Event*>(event);
       if (applies && !applies(e)) return std::nullopt;
@@ -479,9 +517,52 @@ class policy_builder {
         return make(e);
     };
   }
+};
 
-  system_declaration* system_;
-  std::function<bool(const Event&)> applies_;  ///< empty: always
+/// What follows tell() or tell_each().
+template <record Event, record Source>
+class receiver_builder : public reaction_builder<Event> {
+ public:
+  receiver_builder(const reaction_builder<Event>& so_far, std::size_t policy) : reaction_builder<Event>(so_far), policy_(policy) {}
+
+  /// Sets the receiver's number: a member or function of the event after tell(), and of each command after tell_each(). By default, a
+  /// command goes to the aggregate that its key finds, or to the sender's own number.
+  template <class To>
+  reaction_builder<Event> at(To to) {
+    auto& policy = this->system_->policies.at(policy_);
+    if (policy.to) this->system_->log.report("a policy of '" + std::string(Event::type_name) + "' has at twice; keep one");
+    policy.to = [to](const void* event, const void* command) {
+      return static_cast<std::uint64_t>(std::invoke(to, *static_cast<const Source*>(std::same_as<Source, Event> ? event : command)));
+    };
+    return *this;
+  }
+
+ private:
+  std::size_t policy_;
+};
+
+/// What follows whenever(): first the conditions, which are members or functions of the event, and then the reactions.
+template <record Event>
+class policy_builder : public reaction_builder<Event> {
+ public:
+  using reaction_builder<Event>::reaction_builder;
+
+  /// Restricts the rest of this expression to events that pass the test. All conditions must hold, and they are tested in their order.
+  template <class Test>
+  [[nodiscard]] policy_builder when(Test test) const {
+    this->use_condition();
+    policy_builder narrower(*this->system_);
+    narrower.applies_ = [earlier = this->applies_, test](const Event& e) {
+      return (!earlier || earlier(e)) && static_cast<bool>(std::invoke(test, e));
+    };
+    narrower.unused_condition_ = this->system_->log.report("a condition on '" + std::string(Event::type_name) +
+                                                           "' restricts nothing; continue its expression with tell or notify");
+    return narrower;
+  }
+  template <class Test>
+  [[nodiscard]] policy_builder unless(Test test) const {
+    return when(std::not_fn(test));
+  }
 };
 
 namespace detail {
@@ -502,9 +583,8 @@ struct book_line {
 
   /// Overrides the book's amount for these events. A bool counts as 1 or 0.
   template <class Other>
-  constexpr book_line<Other, Event...> operator()(Other other) const {
-    return {sign, other};
-  }
+  requires std::same_as<Amount, default_amount>
+  constexpr book_line<Other, Event...> operator()(Other other) const { return {sign, other}; }
 };
 
 template <class Member>
@@ -532,36 +612,48 @@ constexpr detail::numbered<Member> numbered_by(Member member) {
 ///       .left("orders", adds<ordered, order_cancel_reverted>, subtracts<order_canceled>)
 ///       .right("payments", adds<payment_approved>, subtracts<payment_canceled>);
 template <class Amount>
-class book_builder {
+class book_builder : detail::builder_base {
  public:
-  book_builder(std::vector<book_declaration>& books, std::size_t at, Amount amount) : books_(&books), at_(at), amount_(amount) {}
+  book_builder(system_declaration& system, std::size_t at, Amount amount)
+      : builder_base(system, at, "book", system.books.at(at).name), amount_(amount) {}
 
-  /// Sums this member of the events instead of counting them.
+  /// Sums this member of the events instead of counting them. Both sides follow it in the same expression.
   template <class Member>
   book_builder<Member> sums(Member member) {
-    return {*books_, at_, member};
+    once("sums");
+    if (has_call("left") || has_call("right")) report(sums_misplaced);
+    return {*system_, at_, member};
   }
   template <class... Line>
   book_builder& left(std::string name, const Line&... lines) {
+    begin_side("left");
     self().left = std::move(name);
     (add(book_side::left, lines, nullptr), ...);
     return *this;
   }
   template <class... Line>
   book_builder& right(std::string name, const Line&... lines) {
+    begin_side("right");
     self().right = std::move(name);
     (add(book_side::right, lines, nullptr), ...);
     return *this;
   }
   template <class Member, class... Line>
   book_builder& right(std::string name, detail::numbered<Member> by, const Line&... lines) {
+    begin_side("right");
     self().right = std::move(name);
     (add(book_side::right, lines, by.number), ...);
     return *this;
   }
 
  private:
-  book_declaration& self() { return (*books_)[at_]; }
+  static constexpr std::string_view sums_misplaced = "has a side to which sums does not apply; write .sums(…).left(…).right(…)";
+
+  book_declaration& self() { return system_->books.at(at_); }
+  void begin_side(std::string_view side) {
+    once(side);
+    if (std::same_as<Amount, detail::unit_amount> && has_call("sums")) report(sums_misplaced);
+  }
 
   template <class Number, class Own, record... Event>
   void add(book_side side, const detail::book_line<Own, Event...>& line, Number number) {
@@ -578,8 +670,6 @@ class book_builder {
       e.number = [=](const void* event) { return static_cast<std::uint64_t>(std::invoke(number, *static_cast<const Event*>(event))); };
   }
 
-  std::vector<book_declaration>* books_;
-  std::size_t at_;
   Amount amount_;
 };
 
@@ -615,7 +705,7 @@ class system_builder {
   view_builder<Row> view(std::string_view context, std::string singular, std::string collection) {
     const auto index = static_cast<std::uint16_t>(system_.views.size());
     const resource_declaration shown{std::move(collection), singular, &type_of<Row>()};
-    system_.views.push_back({std::move(singular), index, system_.context_named(context).index, shown, {}});
+    system_.views.push_back({std::move(singular), index, detail::context_index(system_, context).value_or(0), shown, {}});
     return {system_, index};
   }
   template <record Event>
@@ -640,7 +730,7 @@ class system_builder {
   /// Declares a consistency check (book_declaration). `invariant_text` states in one sentence what holds whenever no saga is in progress.
   book_builder<detail::unit_amount> book(std::string name, std::string invariant_text) {
     system_.books.push_back({std::move(name), std::move(invariant_text)});
-    return {system_.books, system_.books.size() - 1, {}};
+    return {system_, system_.books.size() - 1, {}};
   }
 
   void setting(setting_declaration s) { system_.settings.push_back(std::move(s)); }
@@ -649,7 +739,7 @@ class system_builder {
   /// Adds a constant member to every object of the event feed, for consumers that expect it.
   void add_event_attribute(std::string member, bool is) { system_.event_attributes.emplace_back(std::move(member), is); }
 
-  /// Resolves receivers and checks the whole. Throws std::logic_error naming the mistake.
+  /// Resolves receivers and checks the whole. Throws std::logic_error with one line for each mistake.
   system_declaration build() &&;
 
  private:

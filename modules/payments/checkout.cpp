@@ -41,9 +41,18 @@ void close_as(checkout_step& d, checkout_status how, std::string why = {}) {
   d.record<checkout_closed>(status{how}, reason{std::move(why)});
 }
 
+template <class Event, class... From>
+void record_with_balance(checkout_step& d, const From&... from) {
+  auto after = d.s;
+  evolve(after, compose<Event>(from..., refund_balance{}));
+  const auto in_money = [&](std::int64_t amount) { return money{std::max<std::int64_t>(0, amount), after.price.currency}; };
+  d.record<Event>(from..., refund_balance{in_money(after.refunded + after.waived), in_money(after.committed() - after.refunded),
+                                          in_money(outstanding(after))});
+}
+
 void send_refund(checkout_step& d, std::int64_t amount, std::int64_t due, refund_cause cause) {
   const refund wanted{{d.g.random_token(), {}, amount, refund_status::requested, cause, d.g.now}};
-  d.record<refund_requested>(wanted, refund_due{due});
+  record_with_balance<refund_requested>(d, wanted, refund_due{due});
   d.call<create_refund>(by::refund, wanted);
 }
 
@@ -124,16 +133,13 @@ void note_refunds(checkout_step& d, const provider_statement& told) {
   if (is_excerpt && may_replace_another(d.s, changes)) return d.call<fetch_refunds>(by::audit);
   for (const auto& changed : changes) {
     if (changed.status == refund_status::succeeded)
-      d.record<refund_succeeded>(refund{changed});
+      record_with_balance<refund_succeeded>(d, refund{changed});
     else if (changed.status == refund_status::failed)
-      d.record<refund_failed>(refund{changed}, reason{told.reason});
+      record_with_balance<refund_failed>(d, refund{changed}, reason{told.reason});
     else
-      d.record<refund_unsettled>(refund{changed});
+      record_with_balance<refund_unsettled>(d, refund{changed});
   }
-  if (refunded_before < d.s.price.amount && d.s.refunded >= d.s.price.amount)
-    d.record<checkout_refunded>();
-  else if (refunded_before < d.s.refunded && d.s.refund_state == refund_summary::succeeded)
-    d.record<checkout_partly_refunded>();
+  if (refunded_before < d.s.price.amount && d.s.refunded >= d.s.price.amount) d.record<checkout_refunded>();
 
   // A refund may have been refused because the provider has one that the checkout does not know of.
   const bool was_refused = told.source == by::refund && !changes.empty() && changes.front().status == refund_status::failed;
@@ -303,7 +309,7 @@ result<outcome> decide(const checkout& s, const retry_refund&, const given& g) {
 result<outcome> decide(const checkout& s, const waive_refund&, const given& g) {
   if (outstanding(s) <= 0) return rejection::conflict("No failed refund of this checkout is due.");
   checkout_step d(s, g);
-  d.record<refund_waived>();
+  record_with_balance<refund_waived>(d);
   if (s.comparison == comparison_status::different) audit(d);
   return std::move(d.decided);
 }

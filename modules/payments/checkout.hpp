@@ -37,8 +37,6 @@ struct session_ended : event<"PaymentSessionEnded", reason> {};
 struct hint_followed : event<"PaymentHintFollowed"> {};
 struct confirm_requested : event<"PaymentConfirmRequested"> {};
 struct result_unknown : event<"PaymentResultUnknown", reason> {};
-/// It is now Pending or Unknown.
-struct refund_unsettled : event<"RefundUnsettled", refund> {};
 /// The statement names this checkout's number, but is about another payment.
 struct payment_unmatched : event<"PaymentUnmatched", statement> {};
 /// By how much the amounts have changed since the comparison before.

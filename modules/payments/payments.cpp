@@ -43,8 +43,8 @@ void declare_contexts(system_builder& s) {
                refund_checkout, refund_checkout_up_to, retry_refund, waive_refund>()
       .records<checkout_requested, checkout_voided, checkout_opened, session_noted, session_ended, hint_followed, confirm_requested,
                expiry_began, result_unknown, checkout_closed, checkout_paid, checkout_paid_late, payment_revoked, refund_requested,
-               refund_unsettled, refund_succeeded, refund_failed, refund_waived, checkout_partly_refunded, checkout_refunded,
-               payment_unmatched, payment_compared, refunds_compared>()
+               refund_unsettled, refund_succeeded, refund_failed, refund_waived, checkout_refunded, payment_unmatched, payment_compared,
+               refunds_compared>()
       .on_action<refund_checkout>("refund", [](const checkout& c) { return is_paid(c) && c.refund_due < c.price.amount; })
       .on_action<retry_refund>("retry-refund", has_failed_refund)
       .on_action<waive_refund>("waive-refund", has_failed_refund)

@@ -5,7 +5,6 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
 #include <cstdio>
 #include <functional>
@@ -21,6 +20,7 @@
 #include <unordered_map>
 
 #include <crema/declaration.hpp>
+#include <crema/money.hpp>
 #include "base/text/text.hpp"
 #include "core/derived_definition.hpp"
 #include "core/json.hpp"
@@ -224,15 +224,7 @@ scalar scalar_from(const field_spec& f, const std::string& text) {
 }
 
 // "phoneNumber" → "\"phone_number\"": an identifier in SQL.
-std::string sql_name(std::string_view name) {
-  std::string out = "\"";
-  for (const char c : name) {
-    const auto code = static_cast<unsigned char>(c);
-    if (std::isupper(code) != 0) out += '_';
-    out += static_cast<char>(std::tolower(code));
-  }
-  return out + '"';
-}
+std::string sql_name(std::string_view name) { return '"' + snake_case(name) + '"'; }
 
 // ",\"phone_number\",\"created\"": as SELECT wants them, so that row_from_columns reads them.
 std::string column_readings(const record_type& type) {
@@ -490,6 +482,22 @@ std::string bytea_bytes(const std::string& hex) {
   return out;
 }
 
+std::string union_of(const std::string& table, const std::vector<std::string>& schemas) {
+  std::string sql;
+  for (const auto& schema : schemas)
+    sql += (sql.empty() ? "SELECT * FROM " : " UNION ALL SELECT * FROM ") + sql_name(schema) + "." + sql_name(table);
+  return sql;
+}
+
+// Adds up the shards' parts of a row. Money in several currencies gives NULL.
+std::string total_of(const field_spec& f) {
+  const auto column = sql_name(f.name), none = "'" + std::string(no_currency) + "'";
+  if (!f.is_money) return "sum(" + column + ")::bigint";
+  const auto currency = "nullif(" + column + "->>'currency', " + none + ")";
+  return "CASE WHEN count(DISTINCT " + currency + ") < 2 THEN jsonb_build_object('amount', sum((" + column +
+         "->>'amount')::bigint), 'currency', coalesce(max(" + currency + "), " + none + ")) END";
+}
+
 class postgresql_copy final : public view_copy {
  public:
   postgresql_copy(const system_declaration& system, copy_settings settings, shard_position in)
@@ -550,8 +558,9 @@ class postgresql_copy final : public view_copy {
     events_.clear();
     const auto up_to = p.up_to.ms == 0 ? std::nullopt : connection::value(to_iso_text(p.up_to));
     server_.query("UPDATE " + copies_ + " SET position = $2, up_to = coalesce($3::timestamptz, up_to), checkpoint = $4::bytea," +
-                      " numbers = $5::jsonb WHERE schema = $1",
-                  {schema_, std::to_string(p.position * in_.shards + in_.shard), up_to, bytea_text(p.checkpoint), dump_json(numbers)});
+                      " numbers = $5::jsonb, incomplete = $6::jsonb WHERE schema = $1",
+                  {schema_, std::to_string(p.position * in_.shards + in_.shard), up_to, bytea_text(p.checkpoint), dump_json(numbers),
+                   dump_json(nlohmann::json(p.incomplete))});
     if (p.caught_up && !is_published_) publish();
     server_.query("COMMIT");
     in_transaction_ = false;
@@ -573,7 +582,11 @@ class postgresql_copy final : public view_copy {
     server_.query(
         "CREATE TABLE IF NOT EXISTS " + copies_ +
         " (schema text PRIMARY KEY, published boolean NOT NULL, position bigint NOT NULL, up_to timestamptz, history text NOT NULL,"
-        " made_by text NOT NULL, checkpoint bytea, numbers jsonb)");
+        " made_by text NOT NULL, checkpoint bytea, numbers jsonb, incomplete jsonb)");
+    server_.query("CREATE OR REPLACE FUNCTION " + require_complete_ +
+                  "(view_name text, is_incomplete boolean) RETURNS boolean STABLE PARALLEL SAFE LANGUAGE plpgsql AS $$ BEGIN"
+                  " IF is_incomplete THEN RAISE 'the view % is incomplete; the log of the node says why', view_name; END IF;"
+                  " RETURN true; END $$");
     server_.query("ALTER TABLE " + copies_ + " ADD COLUMN IF NOT EXISTS shard integer NOT NULL DEFAULT 0," +
                   " ADD COLUMN IF NOT EXISTS shards integer NOT NULL DEFAULT 1");
     auto made_by = definition("");
@@ -616,8 +629,8 @@ class postgresql_copy final : public view_copy {
     for (const auto& row : server_.query("SELECT schema FROM " + copies_ + " WHERE published AND shards = $1 ORDER BY shard", {shards}))
       schemas.push_back(*row.front());
     if (schemas.size() < in_.shards) return;
-    publish("events", schemas);
-    for (const auto& v : system_.views) publish(v.resource.collection, schemas);
+    publish("events", union_of("events", schemas));
+    for (const auto& v : system_.views) publish(v.resource.collection, query_of(v, schemas));
     server_.query("DELETE FROM " + copies_ + " WHERE shards <> $1", {shards});
     const auto replaced = server_.query(
         "SELECT nspname FROM pg_namespace WHERE starts_with(nspname, $1) AND obj_description(oid, 'pg_namespace') = $2 AND nspname NOT IN"
@@ -627,13 +640,26 @@ class postgresql_copy final : public view_copy {
     for (const auto& other : replaced) server_.query("DROP SCHEMA " + sql_name(*other.front()) + " CASCADE");
   }
 
+  std::string query_of(const view_declaration& view, const std::vector<std::string>& schemas) const {
+    const auto name = "'" + view.resource.collection + "'";
+    const auto from = " FROM (" + union_of(view.resource.collection, schemas) + ") parts WHERE " + require_complete_ + "(" + name +
+                      ", EXISTS (SELECT FROM " + copies_ + " WHERE published AND incomplete ? " + name + "))";
+    if (!view.adds_up()) return "SELECT *" + from;
+    std::string columns = "id", groups = "id";
+    const auto& fields = view.resource.row->fields;
+    for (std::size_t at = 0; at < fields.size(); ++at) {
+      const auto column = sql_name(fields[at].name);
+      columns += "," + (view.adds_up(at) ? total_of(fields[at]) + " AS " + column : column);
+      if (!view.adds_up(at)) groups += "," + column;
+    }
+    return "SELECT " + columns + from + " GROUP BY " + groups;
+  }
+
   // A new version only appends columns, which preserves dependent objects and grants. Other column changes, as before a release, recreate
   // the SQL view unless a user's object depends on it.
-  void publish(const std::string& name, const std::vector<std::string>& schemas) {
+  void publish(const std::string& name, const std::string& query) {
     const auto view = sql_name(system_.name) + "." + sql_name(name);
-    auto definition = " VIEW " + view + " AS ";
-    for (const auto& schema : schemas)
-      definition += (schema == schemas.front() ? "SELECT * FROM " : " UNION ALL SELECT * FROM ") + sql_name(schema) + "." + sql_name(name);
+    const auto definition = " VIEW " + view + " AS " + query;
     server_.query("SAVEPOINT before");
     try {
       server_.query("CREATE OR REPLACE" + definition);
@@ -644,6 +670,7 @@ class postgresql_copy final : public view_copy {
   const copy_settings settings_;
   const shard_position in_;
   const std::string copies_ = sql_name(system_.name) + ".copies";  // the table that lists them
+  const std::string require_complete_ = sql_name(system_.name) + ".require_complete";
   connection server_;
 
   // Of the present connection.

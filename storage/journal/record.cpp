@@ -82,22 +82,25 @@ idempotency_key read_key(wire::reader& in) {
 }
 
 // Flags of a dead-lettered request. FROZEN.
-constexpr unsigned request_creates = 1, request_has_version = 2, request_has_key = 4;
+constexpr unsigned request_creates = 1, request_has_version = 2, request_has_key = 4, request_has_owners = 8;
 
 void put_request(wire::writer& out, const dead_letter& d) {
-  const unsigned flags =
-      (d.creates ? request_creates : 0U) | (d.expected_version ? request_has_version : 0U) | (d.idempotency ? request_has_key : 0U);
+  const unsigned flags = (d.creates ? request_creates : 0U) | (d.expected_version ? request_has_version : 0U) |
+                         (d.idempotency ? request_has_key : 0U) | (d.owners.empty() ? 0U : request_has_owners);
   out.byte(static_cast<char>(flags));
   if (d.expected_version) out.varint(*d.expected_version);
   if (d.idempotency) put_key(out, *d.idempotency);
+  if (!d.owners.empty()) out.raw(encode_owner_claims(d.owners));
 }
 
 void read_request(wire::reader& in, dead_letter& d) {
   const unsigned flags = in.byte();
-  if (flags > (request_creates | request_has_version | request_has_key)) throw decode_error("a dead request has an unknown flag");
+  if (flags > (request_creates | request_has_version | request_has_key | request_has_owners))
+    throw decode_error("a dead request has an unknown flag");
   d.creates = (flags & request_creates) != 0;
   if ((flags & request_has_version) != 0) d.expected_version = in.varint();
   if ((flags & request_has_key) != 0) d.idempotency = read_key(in);
+  if ((flags & request_has_owners) != 0) d.owners = read_owner_claims(in);
 }
 
 // The record or hold that carries a message or a hold. Sender, conversation and trace are written only where they differ from its own.

@@ -17,6 +17,7 @@
 #include <crema/placement.hpp>
 #include <crema/record.hpp>
 #include "core/codec.hpp"
+#include "core/owner_claim.hpp"
 #include "core/ports/feed_source.hpp"
 #include "core/stored.hpp"
 
@@ -85,7 +86,7 @@ struct stored_message {
   address correlation;          ///< the aggregate with which the conversation began
   trace_context trace;
   bool compensating = false;        ///< part of undoing a failed chain: views skip its effects
-  bool is_external_fact = false;    ///< a call's result or a webhook: a dead letter if the decider refuses it
+  bool is_external_fact = false;    ///< a call's result or a webhook
   std::int64_t due_ms = 0;          ///< > 0: a timer, not deliverable before this wall-clock time
   message_id first_id;              ///< its earlier id, in the source shard or as a dead letter; else 0
   std::uint64_t first_history = 0;  ///< of a notification that was restored: the history to which `first_id` belongs; else 0
@@ -138,6 +139,7 @@ struct dead_letter {
   bool creates = false;
   std::optional<std::uint64_t> expected_version = std::nullopt;
   std::optional<idempotency_key> idempotency = std::nullopt;
+  owner_claims owners = {};
 };
 
 /// Like std::optional, for large values that are usually absent.

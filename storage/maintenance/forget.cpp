@@ -174,6 +174,12 @@ bool eraser::erase(journal_record& r) const {
   for_each_address(r, [&](address& a) {
     for (const auto& p : persons_) changed = replace_in(a.key, p.text, p.instead) || changed;
   });
+  if (r.dead_lettered)
+    for (auto& claim : r.dead_lettered->owners)
+      if (own || changed || std::ranges::any_of(persons_, [&](const auto& p) { return p.text == claim.text; })) {
+        claim.text.clear();  // it matches nobody, so the request cannot be replayed
+        changed = true;
+      }
   // The fingerprint hashes the whole request, so brute force could recover personal data.
   if (changed && r.idempotency) r.idempotency->fingerprint = 0;
   if (changed && r.dead_lettered && r.dead_lettered->idempotency) r.dead_lettered->idempotency->fingerprint = 0;

@@ -73,9 +73,10 @@ struct verify_report {
   std::chrono::milliseconds elapsed{0};
   std::vector<std::string> faults;  ///< one sentence each, with the place; at most faults_max
   std::uint64_t faults_total = 0;
-  std::string advice;              ///< how to repair them, if the usual advice does not apply
-  std::vector<std::string> notes;  ///< no faults, but worth knowing: records that were dated by a wrong clock; at most notes_max
-  bool readable = true;            ///< false: the file's pages are damaged, and nothing else was looked at; then there are faults
+  std::uint64_t failed_builds = 0;  ///< faults that are no damage: a node starts, and retries them
+  std::string advice;               ///< how to repair them, if the usual advice does not apply
+  std::vector<std::string> notes;   ///< no faults, but worth knowing: records that were dated by a wrong clock; at most notes_max
+  bool readable = true;             ///< false: the file's pages are damaged, and nothing else was looked at; then there are faults
 
   static constexpr std::size_t faults_max = 100, notes_max = 100;
   bool clean() const noexcept { return faults_total == 0; }
@@ -123,8 +124,8 @@ struct restore_report {
 
 /// Converts a target to an offset. A time selects the last record at or before it; backward clock steps under a second are tolerated. Reads
 /// the whole journal for a time, and none of it for an offset.
-/// Throws storage_error (format) with the valid range if the offset is not in the journal, or the time is after `now` or before the first
-/// record. For an ambiguous time, the error lists the candidate offsets.
+/// Throws storage_error (format) with the valid range if the offset is not in the journal, or the time is after `now`, before the first
+/// record or after the last. For an ambiguous time, the error lists the candidate offsets.
 restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now);
 
 /// What `restore` would keep. Writes nothing, and throws as it does. `shards`: into how many; 0: as before.

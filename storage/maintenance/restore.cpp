@@ -48,7 +48,8 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
   const auto types = system.catalog();
   std::vector<std::pair<std::uint64_t, timestamp>> ends;  // the offset of a record's last event, and when it was recorded
   auto earliest_ms = std::numeric_limits<std::int64_t>::max(), latest_ms = std::numeric_limits<std::int64_t>::min();
-  bool inside = false;  // of a run of records that are not later
+  bool inside = false;      // of a run of records that are not later
+  bool is_reached = false;  // by a record of the last such run, or after it
   for (merged_log log(from); const auto next = log.next();) {
     const auto& raw = next->raw;
     const auto offset = log.offset_of(*next);
@@ -58,12 +59,16 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
     earliest_ms = std::min(earliest_ms, record.at.ms);
     latest_ms = std::max(latest_ms, record.at.ms);
     if (record.at.ms <= time.ms) {
-      if (!inside) ends.emplace_back();
+      if (!inside) {
+        ends.emplace_back();
+        is_reached = false;
+      }
       inside = true;
       ends.back() = {offset + (std::max(record.events, 1U) - 1) * from.size(), record.at};
     } else if (record.at.ms > time.ms + jitter_ms) {
       inside = false;
     }
+    if (record.at.ms >= time.ms) is_reached = true;
   }
   const auto asked = "--to " + to_iso_text(time);
   const bool has_records = earliest_ms <= latest_ms;
@@ -71,6 +76,9 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
   const auto range = "the records are from " + to_iso_text({earliest_ms}) + " to " + to_iso_text({latest_ms});
   if (now.ms < time.ms) throw_format_error(asked + " is in the future; " + range);
   if (ends.empty()) throw_format_error(asked + " is before the first record; " + range);
+  if (ends.size() == 1 && !is_reached)
+    throw_format_error(asked + " is after the last record, of " + to_iso_text(ends.front().second) +
+                       ", so changes in between may be missing; use a later backup, or leave --to out to restore all of this one");
   if (ends.size() == 1) return ends.front().first;
   std::string list;
   for (std::size_t i = 0; i < std::min(ends.size(), candidates_shown); ++i)

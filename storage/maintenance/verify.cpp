@@ -531,6 +531,12 @@ verify_report verify(const store& s, const system_declaration& system, const job
     in.guarded([&] { walk_journal(in, job, "verifying more aggregates", nullptr, [&](const auto& batch) { rows.take(batch); }); });
   rows.finish();
   in.guarded([&] { books.finish(); });
+  for (const auto& [what, build] : in.builds) {
+    if (!build.failed) continue;
+    if (report.clean()) report.advice = "the node's log has the error; see docs/errors/node/view-incomplete.md";
+    in.fault("/" + build.name + " is incomplete, because a step of its build failed: " + build.progress() + ".");
+    ++report.failed_builds;
+  }
   report.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
   return report;
 }
@@ -552,7 +558,7 @@ void check_integrity(store& s, const system_declaration& system, const job_optio
   const auto integrity_warning = s.integrity_warning();
   if (integrity_warning.empty()) return;
   const auto report = verify(s, system, job);
-  if (!report.clean()) throw_integrity_error(integrity_warning, report);
+  if (report.faults_total > report.failed_builds) throw_integrity_error(integrity_warning, report);
   s.accept();
 }
 

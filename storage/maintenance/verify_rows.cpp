@@ -275,7 +275,7 @@ void inspect_builds(verify_context& in) {
     } else if (declared->complete.fingerprint != state.fingerprint) {
       note(declared->complete.name, "has changed and was not compared; a node rebuilds it");
       state.phase = build_phase::clearing;
-    } else if (state.phase != build_phase::complete) {
+    } else if (state.phase != build_phase::complete && !state.failed) {
       note(state.name, "is being built, and a node continues the build: " + state.progress());
     }
     in.builds.emplace(state.of, std::move(state));

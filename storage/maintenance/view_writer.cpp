@@ -3,6 +3,7 @@
 #include <stdexcept>
 
 #include "storage/maintenance/progress_meter.hpp"
+#include "storage/tables/build.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/format.hpp"
 
@@ -52,53 +53,46 @@ void forget_views(store& s, const system_declaration& system) {
 
 view_writer::view_writer(store& s, std::mutex& writing, const system_declaration& system, const job_options& job)
     : store_(s), writing_(writing), journal_(s, system) {
-  for (const auto& c : system.contexts)
-    if (!views_of(system, c.index).empty()) contexts_.emplace_back(*this, c, system, job);
+  for (const auto& v : system.views)
+    if (!v.source) views_.emplace_back(*this, v, job);
 }
 
 void view_writer::take(const std::shared_ptr<const record_batch>& batch) {
-  for (auto& views : contexts_) views.stage.post([this, &views, batch] { apply(views, *batch); });
+  for (auto& view : views_) view.stage.post([this, &view, batch] { apply(view, *batch); });
 }
 
-void view_writer::apply(context_views& views, const record_batch& batch) {
+void view_writer::apply(view_build& view, const record_batch& batch) try {
   constexpr std::size_t records_per_commit = 5000;
-  if (views.failure) return;
+  if (view.failure) return;
   for (const auto& r : batch) {
-    const auto& record = r.decoded();
-    try {
-      views.made.apply(record);
-    } catch (const storage_error&) { throw; } catch (const std::exception& e) {
-      views.failure = "the views of '" + views.name + "' cannot apply record " + std::to_string(record->sequence) + " (" + e.what() +
-                      "); they stopped before it. Fix the projection, then rebuild again";
-      return;
-    }
-    if (++views.unwritten == records_per_commit) write(views);
+    view.made.apply(r.decoded());
+    if (++view.unwritten == records_per_commit) write(view);
   }
-}
+} catch (const view_failure& e) { view.failure = e; }
 
-void view_writer::write(context_views& views) {
-  views.unwritten = 0;
-  auto item = views.failure ? std::nullopt : views.made.take();
-  if (!item) return;
+void view_writer::write(view_build& view) {
+  view.unwritten = 0;
+  if (view.failure) return;
+  auto item = view.made.take_with_checkpoint();  // also without new rows, or a node would read these records again
   const std::lock_guard lock(writing_);
-  journal_.write({&*item, 1});
+  journal_.write({&item, 1});
 }
 
 std::optional<std::string> view_writer::finish() {
-  for (auto& views : contexts_) views.stage.post([this, &views] { write(views); });
-  for (auto& views : contexts_) views.stage.wait();
-  std::optional<std::string> failure;
+  for (auto& view : views_) view.stage.post([this, &view] { write(view); });
+  for (auto& view : views_) view.stage.wait();
+  std::string failures;
   const std::lock_guard lock(writing_);
   const auto tx = store_.write();
-  for (const auto& views : contexts_) {
-    if (!failure) failure = views.failure;
-    for (const auto* const v : views.declared) {
-      const auto state = read_build_state(*tx, {v->resource.id}).value();
-      tx->put(table::meta, state.of.key(), state.entering(views.failure ? build_phase::filling : build_phase::complete).encode());
-    }
+  for (const auto& view : views_) {
+    if (view.failure) failures.append(view.failure->what()).append("; ");
+    const auto state = view.failure ? state_after(*view.failure, *tx)
+                                    : read_build_state(*tx, {view.declared.resource.id}).value().entering(build_phase::complete);
+    tx->put(table::meta, state.of.key(), state.encode());
   }
   tx->commit();
-  return failure;
+  if (failures.empty()) return std::nullopt;
+  return failures + "the other views are complete. Fix the projection, and a node completes the view";
 }
 
 void rebuild_views(store& s, const system_declaration& system, const job_options& job) {

@@ -12,37 +12,35 @@
 
 namespace crema::storage {
 
-/// Builds all views of a store from one pass over its records: a pipeline stage for the views of each context.
+/// Builds all views of a store from one pass over its records: a pipeline stage for each view.
 class view_writer {
  public:
   /// The store has no views yet. Whoever else writes to it meanwhile holds `writing`.
   view_writer(store& s, std::mutex& writing, const system_declaration& system, const job_options& job);
 
   void take(const std::shared_ptr<const record_batch>& batch);
-  /// Writes the rest. If a view has thrown, returns what to tell the operator: the views of its context stand before that record, and are
-  /// left to a node to build.
+  /// Writes the rest. If a view has thrown, returns what to tell the operator: that view is incomplete, and left to a node to build.
   std::optional<std::string> finish();
 
  private:
-  struct context_views {
-    context_views(const view_writer& all, const context_declaration& c, const system_declaration& system, const job_options& job)
-        : name(c.name), declared(views_of(system, c.index)), made(declared, all.store_, all.journal_.types()), stage(job) {}
+  struct view_build {
+    view_build(const view_writer& all, const view_declaration& v, const job_options& job)
+        : declared(v), made({&v}, all.store_, all.journal_.types()), stage(job) {}
 
-    const std::string& name;
-    const std::vector<const view_declaration*> declared;
+    const view_declaration& declared;
     projection made;
     std::size_t unwritten = 0;  // records
-    std::optional<std::string> failure;
+    std::optional<view_failure> failure;
     pipeline_stage stage;
   };
 
-  void apply(context_views& views, const record_batch& batch);
-  void write(context_views& views);
+  void apply(view_build& view, const record_batch& batch);
+  void write(view_build& view);
 
   store& store_;
   std::mutex& writing_;
   journal_writer journal_;
-  std::deque<context_views> contexts_;
+  std::deque<view_build> views_;
 };
 
 }  // namespace crema::storage

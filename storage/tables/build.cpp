@@ -1,7 +1,6 @@
 #include "storage/tables/build.hpp"
 
 #include <algorithm>
-#include <stdexcept>
 #include <utility>
 #include <vector>
 
@@ -24,6 +23,14 @@ bool is_entry_of(const derived_ref& what, std::string_view index_key) {
 }
 
 }  // namespace
+
+build_state state_after(const view_failure& failure, const snapshot& s) {
+  auto state = read_build_state(s, {failure.view->resource.id}).value().entering(build_phase::filling);
+  state.failed = true;
+  state.done = failure.sequence - 1;
+  state.total = std::max(next_sequence(s) - 1, failure.sequence);
+  return state;
+}
 
 build::build(build_state from, const derived_catalog& catalog, const store& s, const type_catalog& types)
     : state_(std::move(from)), declared_(catalog.find(state_.of)), store_(s), types_(types) {}
@@ -99,12 +106,7 @@ build_state build::fill_view(commit_item& item, std::uint64_t size) {
     const auto raw = log.next();
     if (!raw) break;
     if (raw->sequence < view->position()) continue;
-    const auto record = std::make_shared<journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types_));
-    try {
-      view->apply(record);
-    } catch (const std::exception& e) {
-      throw std::runtime_error("the view cannot apply record " + std::to_string(view->failed_at()) + ": " + e.what());
-    }
+    view->apply(std::make_shared<journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types_)));
     --left;
   }
   item = view->take_with_checkpoint();

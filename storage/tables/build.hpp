@@ -42,4 +42,7 @@ class build {
   std::unique_ptr<projection> view_;          // while a view is filling
 };
 
+/// A view that has failed becomes a failed build, which resumes at the view's checkpoint. Once this is stored, reads are refused.
+build_state state_after(const view_failure& failure, const snapshot& s);
+
 }  // namespace crema::storage

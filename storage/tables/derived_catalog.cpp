@@ -84,8 +84,8 @@ std::optional<rejection> derived_catalog::refusal(const snapshot& s, collection_
   const auto state = state_of(s, declared->complete.of);
   if (!state) return next_sequence(s) == 1 ? std::nullopt : std::optional(declaration_mismatch());
   if (state->phase == build_phase::complete) return std::nullopt;
-  auto detail = "/" + declared->complete.name + " is being built: " + state->progress() + ".";
-  if (state->failed) detail += " The last step failed; the node's log says why.";
+  auto detail = "/" + declared->complete.name + (state->failed ? " is incomplete: " : " is being built: ") + state->progress() + ".";
+  if (state->failed) detail += " The next step failed and is retried; the node's log says why.";
   return rejection{rejection_kind::building, std::move(detail), {}, read_again_after_ms};
 }
 
@@ -105,7 +105,8 @@ void plan_builds(transaction& tx, const system_declaration& system) {
   const auto finders_differ = [&](collection_id view) {
     const auto is_changed = [&](const auto& s) {
       const auto* const declared = catalog.find(s.first);
-      return s.first.collection == view && (declared == nullptr || declared->complete.fingerprint != s.second.fingerprint);
+      const bool is_half_built = s.first.finder && s.second.phase != build_phase::complete;  // its view has failed meanwhile
+      return s.first.collection == view && (declared == nullptr || declared->complete.fingerprint != s.second.fingerprint || is_half_built);
     };
     const auto is_new = [&](const auto& e) { return e.first.collection == view && !stored.contains(e.first); };
     return std::ranges::any_of(stored, is_changed) || std::ranges::any_of(catalog.entries(), is_new);

@@ -1,6 +1,8 @@
 #include "storage/tables/layout.hpp"
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
 #include <stdexcept>
 
 #include "base/text/text.hpp"
@@ -153,7 +155,9 @@ stored_id collection_of_row(std::string_view key) { return static_cast<stored_id
 
 std::uint64_t tail_number(std::string_view key) {
   if (key.size() < 8) throw decode_error("a key has no number at its end");
-  return read_big_endian(key.substr(key.size() - 8));
+  std::uint64_t n = 0;
+  std::memcpy(&n, key.data() + key.size() - sizeof n, sizeof n);
+  return std::endian::native == std::endian::big ? n : __builtin_bswap64(n);
 }
 
 void encode_row(const row_header& header, const value& row, wire::writer& out) {
@@ -189,6 +193,14 @@ stored_row decode_row(const record_type& type, std::uint64_t id, std::string_vie
   row_header header;
   const auto type_version = read_row_header(in, header);
   return {id, header.version, decode_fields(type, type_version, in.rest()), header.created};
+}
+
+row_header decode_part_of_row(const record_type& type, std::string_view bytes, std::span<const field_spec* const> wanted, void* object) {
+  wire::reader in(bytes);
+  row_header header;
+  const auto type_version = read_row_header(in, header);
+  decode_some_fields(type, type_version, in.rest(), wanted, object);
+  return header;
 }
 
 std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_id from, std::uint64_t id) {

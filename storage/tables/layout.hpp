@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -48,6 +49,8 @@ std::string encode_row(const row_header& header, const value& row);
 void stamp_row(char* row, std::uint64_t sequence) noexcept;
 row_header decode_row_header(std::string_view bytes);
 stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes);
+/// See decode_some_fields().
+row_header decode_part_of_row(const record_type& type, std::string_view bytes, std::span<const field_spec* const> wanted, void* object);
 std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_id from, std::uint64_t id);
 
 /// Texts from this length on are cut and told apart by a hash, so that a key stays below max_key_bytes.

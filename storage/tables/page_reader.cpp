@@ -1,10 +1,12 @@
-// Plans and reads one page of one shard: list_rows and find_rows of queries.hpp. The reasons are in ADR 109.
+// Plans and reads one page of one shard: list_rows and find_rows of queries.hpp. The reasons are in ADR 109 and ADR 121.
 //
 // There are two plans: walk a path that is in the wanted order and pass over what does not match, or read all of a narrow path and sort
-// it. There are no statistics to choose by. So both are tried with a budget of rows, which grows up to `sort_rows_max`.
+// it. There are no statistics to choose by. So both are tried with a budget of rows, which grows up to `sort_rows_max`. Beyond
+// that, the walk returns a short page if it can. Otherwise the narrowest path is read to its end.
 #include <algorithm>
 #include <functional>
 #include <limits>
+#include <set>
 
 #include "core/row_order.hpp"
 #include "storage/tables/access_path.hpp"
@@ -21,6 +23,32 @@ constexpr std::uint64_t index_entries_per_row = 100;  // of a budget, where no r
 // Within a shard, numbers are in the order of time, so a walk finds the oldest and the newest of any number of rows. But a restore into
 // another number of shards brings numbers together that were counted apart. So up to this many rows are sorted by their times.
 constexpr std::uint64_t sorted_by_creation_max = 1000;
+
+// Decodes only the fields that a query compares, into one object that it reuses.
+class row_probe {
+ public:
+  row_probe(const record_type& type, const std::vector<row_filter>& conditions, const std::vector<sort_key>& sort)
+      : object_(type.make()), row_{0, 0, value(type, object_)} {
+    for (std::size_t at = 0; at < type.fields.size(); ++at) {
+      const auto names_it = [at](const auto& part) { return part.field == at; };
+      if (!type.fields[at].has_parts() && (std::ranges::any_of(conditions, names_it) || std::ranges::any_of(sort, names_it)))
+        fields_.push_back(&type.fields[at]);
+    }
+  }
+
+  /// Valid until the next call.
+  const stored_row& read(std::uint64_t id, std::string_view bytes) {
+    row_.id = id;
+    row_.created = decode_part_of_row(row_.row.type(), bytes, fields_, object_.get()).created;
+    return row_;
+  }
+  const stored_row& last() const { return row_; }
+
+ private:
+  std::shared_ptr<void> object_;
+  stored_row row_;
+  std::vector<const field_spec*> fields_;
+};
 
 class page_reader {
  public:
@@ -41,13 +69,14 @@ class page_reader {
     if (request_.after.size() > 1 || (after() != nullptr && !order_.fits(*after(), *resource_.row))) return foreign_cursor();
     for (const auto& filter : request_.filters) add_condition(filter, resource_.row->fields[filter.field]);
     auto found = order_.is_by_creation() ? read_by_creation() : read_in_order();
-    if (!found) return is_quick() ? result<page>(page{{}, 0, false}) : refusal();
+    if (!found) return is_quick() ? result<page>(page{{}, 0, false}) : offset_too_high(sort_rows_max_);
     order_.set_bounds(*found, request_);
     return std::move(*found);
   }
 
  private:
   const page_position* after() const { return request_.after.empty() ? nullptr : &request_.after.front(); }
+  bool is_ahead(const stored_row& r) const { return after() == nullptr || order_(*after(), r); }
   bool is_quick() const { return request_.scan_limit != std::numeric_limits<std::uint64_t>::max(); }
   bool is_exact(const access_path& path) const { return path.conditions_met == conditions_.size(); }
 
@@ -103,10 +132,8 @@ class page_reader {
       auto path = access_path::of_index(resource_, other, conditions_);
       const auto is_compared = [&](const row_filter& c) { return c.field == other.fields.front(); };
       if (!path || !(is_ordered(*path) || std::ranges::any_of(conditions_, is_compared))) continue;
-      if (auto why = context_.unfinished ? context_.unfinished(other) : std::nullopt)
-        awaited_index_ = std::move(why);
-      else if (add(std::move(path)))
-        return;
+      if (context_.unfinished && context_.unfinished(other)) continue;
+      if (add(std::move(path))) return;
     }
   }
 
@@ -120,9 +147,9 @@ class page_reader {
     while (there && inside() && visit(*c)) there = backwards ? c->prev() : c->next();
   }
 
-  std::optional<stored_row> row_at(const access_path& path, const cursor& at) const {
-    const auto id = tail_number(at.key());
-    return path.finder == nullptr ? decode_row(*resource_.row, id, at.value()) : read_row(s_, *resource_.row, resource_.id, id);
+  std::optional<std::string_view> bytes_of_row(const access_path& path, const cursor& at, std::uint64_t id) const {
+    if (path.finder == nullptr) return at.value();
+    return s_.get(table_of(resource_.id), row_key(resource_.id, id));
   }
 
   // Exact up to `most`, and always for a whole collection.
@@ -145,19 +172,39 @@ class page_reader {
         budget = size;
       }
     if (narrowest == nullptr) return std::nullopt;
+    const auto end = request_.offset + request_.limit;
     page found;
-    std::vector<page_position> rest;
-    scan(*narrowest, narrowest->range, false, [&](const cursor& at) {
-      const auto row = row_at(*narrowest, at);
-      if (!row || !matches(*row)) return true;
+    std::vector<page_position> first;  // a heap of the first `end` rows so far, with the last of them on top
+    row_probe probe(*resource_.row, conditions_, order_.keys());
+    // Times grow with the numbers, so in this direction few rows enter the heap.
+    scan(*narrowest, narrowest->range, order_.keys().front().descending, [&](const cursor& at) {
+      const auto id = tail_number(at.key());
+      const auto bytes = bytes_of_row(*narrowest, at, id);
+      if (!bytes || !matches(probe.read(id, *bytes))) return true;
       ++found.total;
-      if (after() == nullptr || order_(*after(), *row)) rest.push_back({row->id, order_.behind(*row).values});
+      const auto& row = probe.last();
+      if (!is_ahead(row)) return true;
+      if (first.size() == end) {
+        found.has_more = true;
+        if (first.empty() || order_(first.front(), row)) return true;
+        std::pop_heap(first.begin(), first.end(), std::cref(order_));
+        first.pop_back();
+      }
+      first.push_back({id, order_.behind(row).values});
+      std::push_heap(first.begin(), first.end(), std::cref(order_));
       return true;
     });
-    const auto end = std::min<std::uint64_t>(rest.size(), request_.offset + request_.limit);
-    std::partial_sort(rest.begin(), rest.begin() + static_cast<std::ptrdiff_t>(end), rest.end(), std::cref(order_));
-    for (auto i = request_.offset; i < end; ++i) found.rows.push_back(read_row(s_, *resource_.row, resource_.id, rest[i].id).value());
-    found.has_more = end < rest.size();
+    std::sort_heap(first.begin(), first.end(), std::cref(order_));
+    for (auto i = request_.offset; i < first.size(); ++i)
+      found.rows.push_back(read_row(s_, *resource_.row, resource_.id, first[i].id).value());
+    return found;
+  }
+
+  // Nothing: the rows that the offset skips would take too much memory.
+  std::optional<page> sort_fully() const {
+    if (request_.offset > sort_rows_max_) return std::nullopt;
+    auto found = sort_narrowest(std::numeric_limits<std::uint64_t>::max()).value();
+    found.needed_full_sort = true;
     return found;
   }
 
@@ -198,7 +245,14 @@ class page_reader {
     return {std::max(range.first, key), range.end, range.leading};
   }
 
-  // Nothing: more rows than the budget had to be passed over, or to be sorted as ties.
+  // Whether any row of an ordered path, matching or not, is a position to continue from. A text may be cut, or too long for a cursor.
+  bool can_stop_in(const access_path& path) const {
+    if (!request_.may_be_short || request_.offset > 0 || is_exact(path) || !orders_ties(path)) return false;
+    if (!path.ordered_by) return order_.keys().size() == 1;
+    return order_.keys().size() == 2 && resource_.row->fields[*path.ordered_by].kind != field_kind::text;
+  }
+
+  // Nothing, or a short page: more rows than the budget had to be passed over, or to be sorted as ties.
   std::optional<page> walk(const access_path& path, std::uint64_t budget) const {
     const bool backwards = order_.keys()[deciding_key()].descending, has_ties_in_order = orders_ties(path);
     const auto* const field = path.ordered_by ? &resource_.row->fields[*path.ordered_by] : nullptr;
@@ -218,12 +272,18 @@ class page_reader {
       ties.clear();
     };
     std::uint64_t passed_over = 0;
+    std::optional<row_probe> probe;
+    if (!is_exact(path)) probe.emplace(*resource_.row, conditions_, order_.keys());
     scan(path, rest_of(path, backwards), backwards, [&](const cursor& at) {
       if (skips_unread && !is_on_page()) return ++found.total <= end;
-      if (!at.key().starts_with(prefix_of_ties)) take_ties();
-      auto row = row_at(path, at);
-      if (row && matches(*row) && (after() == nullptr || order_(*after(), *row))) {
-        ties.push_back(std::move(*row));
+      if (!ties.empty() && !at.key().starts_with(prefix_of_ties)) take_ties();
+      const auto id = tail_number(at.key());
+      const auto bytes = bytes_of_row(path, at, id);
+      if (!bytes) return true;
+      if (probe && !matches(probe->read(id, *bytes))) {
+        ++passed_over;
+      } else if (auto row = decode_row(*resource_.row, id, *bytes); matches(row) && is_ahead(row)) {
+        ties.push_back(std::move(row));
         const auto own = field != nullptr ? field->get(ties.back().row.data()) : scalar();
         if (has_ties_in_order && !is_cut_in_index(own))
           take_ties();
@@ -237,10 +297,16 @@ class page_reader {
     if (passed_over + ties.size() <= budget)
       take_ties();
     else if (found.total <= end)
-      return std::nullopt;
+      return can_stop_in(path) ? std::optional(stopped_behind(probe->last(), std::move(found.rows))) : std::nullopt;
     found.has_more = found.total > end;
     if (found.has_more || after() != nullptr) count_matches(found);
     return found;
+  }
+
+  // A list by creation is walked by number, but its shards are merged by time.
+  page stopped_behind(const stored_row& last, std::vector<stored_row> rows) const {
+    const auto order = order_.keys().size() == 1 ? row_order(request_.sort) : order_;
+    return {.rows = std::move(rows), .is_counted = false, .has_more = true, .stopped_at = order.behind(last)};
   }
 
   void count_matches(page& found) const {
@@ -257,14 +323,22 @@ class page_reader {
     const bool can_walk = ordered != paths_.end(), walks_only_matches = can_walk && is_exact(*ordered);
     auto budget = std::min(first_row_budget, sort_rows_max_);
     if (is_quick()) return walks_only_matches ? walk(*ordered, budget) : std::nullopt;
-    if (!can_walk) return sort_narrowest(sort_rows_max_);
     if (!walks_only_matches)
-      if (auto found = sort_narrowest(budget)) return found;  // this also counts them
+      if (auto found = sort_narrowest(can_walk ? budget : sort_rows_max_)) return found;  // this also counts them
+    if (!can_walk) return sort_fully();
+    if (paths_.size() == 1) budget = sort_rows_max_;
     for (;; budget = std::min(budget * row_budget_factor, sort_rows_max_)) {
-      if (auto found = walk(*ordered, budget)) return found;
+      auto walked = walk(*ordered, budget);
+      if (walked && !walked->stopped_at) return walked;
       if (auto found = sort_numbers(budget * index_entries_per_row)) return found;
-      if (auto found = sort_narrowest(budget); found || budget == sort_rows_max_) return found;
+      if (auto found = sort_narrowest(budget)) return found;
+      if (budget == sort_rows_max_) return walked ? std::move(walked) : sort_fully();
     }
+  }
+
+  static bool has_creation_times(const page& found) {
+    if (found.stopped_at) return found.stopped_at->values.front().view() != scalar(std::int64_t{0});
+    return !found.rows.empty() && found.rows.front().created.ms != 0;
   }
 
   // A list that began by time continues so, also after it has grown.
@@ -275,27 +349,11 @@ class page_reader {
     }
     auto other = std::exchange(order_, order_.by_number());
     auto found = read_in_order();
-    if (!found || !found->complete || found->rows.empty() || found->rows.front().created.ms == 0) return found;
+    if (!found || !found->complete || !has_creation_times(*found)) return found;
     std::swap(order_, other);
     if (auto by_time = sort_narrowest(sorted_by_creation_max)) return by_time;
     std::swap(order_, other);
     return found;
-  }
-
-  rejection refusal() const {
-    if (awaited_index_) return *awaited_index_;
-    std::string indexes;
-    for (const auto& f : resource_.finders) {
-      if (f.sum_of || !f.among.empty() || f.has_nested_path(*resource_.row)) continue;
-      for (std::size_t i = 0; i < f.fields.size(); ++i) indexes.append(i == 0 ? " (" : ", ").append(f.path(*resource_.row, i));
-      indexes += ')';
-    }
-    const bool blames_sort = request_.filters.empty() || order_.keys().front().field;
-    return rejection::invalid(blames_sort ? "sort" : std::string(resource_.row->fields[request_.filters.front().field].name),
-                              "This page needs more rows of '" + resource_.collection + "' than may be read (runtime.sortRowsMax " +
-                                  std::to_string(sort_rows_max_) +
-                                  "). Narrow the filters, or sort by the last field of an index and give its other fields." +
-                                  (indexes.empty() ? "" : " There are:" + indexes + "."));
   }
 
   const snapshot& s_;
@@ -306,8 +364,7 @@ class page_reader {
   row_order order_;
   const finder_declaration* finder_ = nullptr;
   std::vector<row_filter> conditions_;
-  std::vector<access_path> paths_;          // they view the conditions
-  std::optional<rejection> awaited_index_;  // one that might serve is being built
+  std::vector<access_path> paths_;  // they view the conditions
 };
 
 }  // namespace

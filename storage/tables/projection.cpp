@@ -18,6 +18,11 @@
 
 namespace crema::storage {
 
+bool is_store_failure(const std::exception& e) noexcept {
+  const auto* const of_store = dynamic_cast<const storage_error*>(&e);
+  return of_store != nullptr && of_store->code() != storage_errc::corrupt;
+}
+
 visible_records::visible_records(std::vector<const view_declaration*> views) : views_(std::move(views)) {
   for (const auto* const v : views_)
     for (const auto& p : v->projections) wanted_.push_back(p.event);
@@ -200,7 +205,7 @@ class projection::overlay final {
       if (const auto known = remembered(view, asked.position, row); known != last_rows_.end() && known->second.id <= id)
         known->second = {id, row};
     }
-    if (!e.row) e.created = creation_time_;
+    if (!e.row && !view.chooses_numbers()) e.created = creation_time_;  // others are listed by number, as with one shard
     e.row = std::move(row);
   }
 
@@ -331,12 +336,24 @@ projection::~projection() = default;
 void projection::add(const std::vector<const view_declaration*>& views) {
   const auto now = store_.read();
   std::map<std::string, std::vector<const view_declaration*>> by_checkpoint;
+  const auto blaming = [](const view_declaration& v, const auto& read) {
+    try {
+      read();
+    } catch (const std::exception& e) {
+      if (is_store_failure(e)) throw;
+      throw view_failure(v, 1, e);  // its position is not known
+    }
+  };
   for (const auto* const v : views)
-    by_checkpoint[std::string(now->get(table::meta, checkpoint_key(v->resource.id.id)).value_or(""))].push_back(v);
-  for (const auto& [checkpoint, group] : by_checkpoint) {
-    groups_.emplace_back(group);
-    if (!checkpoint.empty()) groups_.back().resume(checkpoint, *now, types_);
+    blaming(*v, [&] { by_checkpoint[std::string(now->get(table::meta, checkpoint_key(v->resource.id.id)).value_or(""))].push_back(v); });
+  for (const auto& group : by_checkpoint) {
+    groups_.emplace_back(group.second);
+    if (!group.first.empty()) blaming(*group.second.front(), [&] { groups_.back().resume(group.first, *now, types_); });
   }
+}
+
+const view_declaration& projection::furthest_behind() const {
+  return *std::ranges::min_element(groups_, {}, &visible_records::position)->views().front();
 }
 
 std::uint64_t projection::position() const noexcept {
@@ -351,16 +368,23 @@ std::uint64_t projection::changes() const noexcept {
   return all;
 }
 
+void projection::show(const visible_records& group, const journal_record& r) {
+  const view_declaration* current = group.views().front();
+  try {
+    group.show(r, [&](const view_declaration& v) { return overlay::rows_of(*changes_, *(current = &v)); });
+  } catch (const finder_unfinished&) { throw; } catch (const std::exception& e) {
+    if (is_store_failure(e)) throw;
+    throw view_failure(*current, r.sequence, e);
+  }
+}
+
 void projection::apply(const std::shared_ptr<const journal_record>& record) {
-  at_ = record->sequence;
   for (auto& group : groups_)
     for (const auto& r : group.receive_batch(record)) {
-      at_ = r->sequence;
-      if (skipped_.contains(at_)) continue;
       changes_->begin();
       changes_->set_time(r->at);
       try {
-        group.show(*r, [this](const view_declaration& v) { return overlay::rows_of(*changes_, v); });
+        show(group, *r);
       } catch (...) {
         changes_->end();  // on the thread that took the snapshot
         throw;

@@ -8,7 +8,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -21,6 +20,19 @@
 #include "storage/store.hpp"
 
 namespace crema::storage {
+
+/// A view cannot apply a record: its projection threw, or data that it needs is corrupt.
+struct view_failure : std::runtime_error {
+  view_failure(const view_declaration& v, std::uint64_t record, const std::exception& cause)
+      : std::runtime_error("the view '" + v.name + "' cannot apply record " + std::to_string(record) + " (" + cause.what() + ")"),
+        view(&v),
+        sequence(record) {}
+  const view_declaration* view;
+  std::uint64_t sequence;
+};
+
+/// Whether the store as a whole failed, or a read expired. That is no view_failure.
+bool is_store_failure(const std::exception& e) noexcept;
 
 /// Which records views may show, and when: the one rule for views in the store and copies elsewhere (actors/view_copier.hpp).
 ///
@@ -78,7 +90,7 @@ class projection {
     const view_declaration* view;
   };
 
-  /// Reads the checkpoints. Throws storage_error or decode_error where one cannot be read. All arguments outlive it.
+  /// Reads the checkpoints. Throws view_failure where one cannot be read. All arguments outlive it.
   projection(const std::vector<const view_declaration*>& views, const store& s, const type_catalog& types);
   ~projection();
 
@@ -87,16 +99,14 @@ class projection {
 
   /// Every view has applied all records before this sequence. Without views, it is beyond every record.
   std::uint64_t position() const noexcept;
+  /// A view that is at position(). There must be views.
+  const view_declaration& furthest_behind() const;
 
-  /// Applies one record; ignores records before position(). Exceptions from a view propagate. Then discard this object; a new one starts
-  /// from the last written checkpoint.
+  /// Applies one record; ignores records before position(). Throws view_failure, finder_unfinished or storage_error. Then discard this
+  /// object; a new one starts from the last written checkpoint.
   void apply(const std::shared_ptr<const journal_record>& record);
-  /// Where apply() threw: the offset of the record that came, or of one that had waited for it.
-  std::uint64_t failed_at() const noexcept { return at_; }
   /// Called with each record whose events were shown just now.
   void on_visible(std::function<void(const journal_record&)> tell) { tell_ = std::move(tell); }
-  /// Leaves this record's events out of every view: for an event on which a view always throws.
-  void skip(std::uint64_t sequence) { skipped_.insert(sequence); }
 
   /// The changes since the last take, with the new checkpoint. Nothing if no row changed and no step is pending or was resolved.
   std::optional<commit_item> take();
@@ -106,14 +116,13 @@ class projection {
  private:
   class overlay;
 
+  void show(const visible_records& group, const journal_record& r);
   std::uint64_t changes() const noexcept;
 
   const store& store_;
   const type_catalog& types_;
   std::vector<visible_records> groups_;  // views with equal checkpoints share one
-  std::uint64_t at_ = 0;                 // the record that is shown
   std::uint64_t changes_written_ = 0;    ///< of groups_
-  std::set<std::uint64_t> skipped_;
   std::unique_ptr<overlay> changes_;
   std::function<void(const journal_record&)> tell_;
 };

@@ -21,7 +21,7 @@ struct query_context {
   std::function<std::optional<rejection>(const finder_declaration&)> unfinished{};  ///< why this index cannot be used yet
 };
 
-/// Refused (invalid, naming the limit) where more than `sort_rows_max` rows would have to be sorted or passed over.
+/// `sort_rows_max` is the budget of a scan, and the highest offset of a page that needs a full sort. A higher one is invalid.
 result<page> list_rows(const snapshot& s, const resource_declaration& resource, const page_request& request, std::uint64_t sort_rows_max,
                        const query_context& context = {});
 

@@ -1,5 +1,6 @@
 #include "testkit/sim/asked.hpp"
 
+#include <cctype>
 #include <charconv>
 
 namespace crema::sim {
@@ -20,6 +21,22 @@ std::size_t asked::number_of(const std::array<std::uint8_t, 16>& trace_id) noexc
   std::size_t n = 0;
   for (std::size_t i = 8; i < 16; ++i) n = (n << 8U) | trace_id[i];
   return n;
+}
+
+std::string parameter_text(const nlohmann::json& v) { return v.is_string() ? v.get<std::string>() : v.dump(); }
+
+std::string percent_encoded(std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    constexpr std::string_view hex = "0123456789ABCDEF";
+    if (std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '.') {
+      out += c;
+    } else {
+      const auto byte = static_cast<unsigned char>(c);
+      out.append({'%', hex[byte >> 4U], hex[byte & 15U]});
+    }
+  }
+  return out;
 }
 
 std::string resource_path(std::string_view path) {

@@ -40,6 +40,7 @@ struct asked {
   const record_type* command = nullptr;  ///< copied from the operation
   std::string last_problem;              ///< the detail of the last error response
   std::optional<missed_row> missed;
+  std::string role{}, token{};  ///< no role: it is sent by staff
 
   std::string key() const { return "sim-" + std::to_string(number); }
   trace_context trace() const;
@@ -47,6 +48,9 @@ struct asked {
   static std::size_t number_of(const std::array<std::uint8_t, 16>& trace_id) noexcept;
 };
 
+/// A JSON value as a query parameter or a claim has it.
+std::string parameter_text(const nlohmann::json& v);
+std::string percent_encoded(std::string_view text);
 /// "/orders/11" of "/orders/11/refund".
 std::string resource_path(std::string_view path);
 /// The number at a path's end, as in "/orders/11".

@@ -5,13 +5,14 @@
 
 namespace crema::sim {
 
-/// The end of a run, as invariants and fake services read it. Of several shards, notifications and dead letters are those of the first.
+/// The end of a run, as invariants and fake services read it.
 class data_at_end final : public testing::system_data {
  public:
   explicit data_at_end(const final_state& end) : end_(end) {}
 
  private:
-  testing::virtual_node& source() const override { return *end_.node; }
+  testing::virtual_node& source() const override { return *end_.shards.front(); }
+  std::vector<testing::virtual_node*> shards() const override { return end_.shards; }
   const system_facade& facade() const override { return end_.facade; }
   const final_state& end_;
 };

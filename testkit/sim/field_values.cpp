@@ -19,8 +19,8 @@ const timestamp run_begins = testing::virtual_clock().wall();
 
 std::string letters_of(std::string_view name) {
   std::string letters;
-  for (const unsigned char c : name)
-    if (std::isalnum(c) != 0) letters += static_cast<char>(std::tolower(c));
+  for (const char c : name)
+    if (const auto byte = static_cast<unsigned char>(c); std::isalnum(byte) != 0) letters += static_cast<char>(std::tolower(byte));
   return letters;
 }
 

@@ -23,14 +23,13 @@ struct final_state {
   const system_settings& settings;
   const system_facade& facade;
   const storage::store& store;
-  std::vector<storage::journal_record>
-      journal;  ///< of several shards: one after the other, and `store`, `letters` and `node` are the first one's
+  std::vector<storage::journal_record> journal;  ///< of several shards: one after the other, and `store` and `letters` are the first one's
   const std::vector<asked>& requests;
   const std::vector<testing::recording_sink::letter>& letters;
   bool of_cluster = false;
   bool refusal_may_be_one_event = false;                                  ///< copied from the workload
   std::int64_t timers_end_ms = std::numeric_limits<std::int64_t>::max();  ///< wall clock: timers that are due later still wait
-  testing::virtual_node* node = nullptr;
+  std::vector<testing::virtual_node*> shards = {};
   std::vector<sent_request> sent = {};        ///< to external services
   std::vector<std::string> of_services = {};  ///< external_world::transcript()
 

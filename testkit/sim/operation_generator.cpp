@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include <crema/sender.hpp>
+
 namespace crema::sim {
 
 namespace {
@@ -40,6 +42,17 @@ std::optional<std::uint64_t> some_number(const std::vector<std::string>& collect
   // A workflow of several steps needs several commands for one aggregate.
   if (random.one_in(2)) return from->second[(from->second.size() - 1) / 4 * 4];
   return known.some(from->first, random);
+}
+
+// Staff, or any role with a grant for the operation.
+void choose_sender(client_operation& w, const resource_declaration& resource, const verb_declaration& v, testing::rng& random) {
+  std::vector<const grant_declaration*> grants{nullptr};
+  for (const auto& g : resource.grants)
+    if (g.role != anonymous_role && std::ranges::count(g.allowed_operations, name_of(v)) > 0) grants.push_back(&g);
+  const auto* const chosen = grants[random.below(grants.size())];
+  if (chosen == nullptr) return;
+  w.role = chosen->role;
+  if (chosen->own) w.owner_field = resource.row->fields[*chosen->own].name;
 }
 
 }  // namespace
@@ -87,6 +100,7 @@ client_operation operation_generator::operator()(testing::rng&, const client_kno
       break;
     case verb::action: w.path.append("/").append(declared->action); break;
   }
+  choose_sender(w, *resource, *declared, random);
   return w;
 }
 

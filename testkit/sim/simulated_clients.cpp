@@ -4,6 +4,8 @@
 #include <array>
 #include <charconv>
 
+#include "testkit/sim/tokens.hpp"
+
 namespace crema::sim {
 
 using http::method;
@@ -24,20 +26,6 @@ std::string header_of(const http::response& r, std::string_view name) {
 }
 
 bool is_read(method m) { return m == method::get || m == method::head; }
-
-std::string in_url(const json& v) {
-  std::string out;
-  for (const char c : v.is_string() ? v.get<std::string>() : v.dump()) {
-    constexpr std::string_view hex = "0123456789ABCDEF";
-    if (std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '.') {
-      out += c;
-    } else {
-      const auto byte = static_cast<unsigned char>(c);
-      out.append({'%', hex[byte >> 4U], hex[byte & 15U]});
-    }
-  }
-  return out;
-}
 
 }  // namespace
 
@@ -87,6 +75,7 @@ asked& simulated_clients::begin(const client_operation& w) {
   a.path = w.path;
   a.body = w.body;
   a.command = w.command;
+  if (workload_.uses_tokens) sign(a, w);
   a.keyed = (w.verb == method::post || w.verb == method::patch) && !random_.one_in(5);
   if (w.verb == method::patch || w.verb == method::put || w.verb == method::remove) {
     const auto known = versions_.find(w.path);
@@ -97,10 +86,22 @@ asked& simulated_clients::begin(const client_operation& w) {
   return a;
 }
 
+// The sender owns the resource that the path names, if a client has created it, or else what the body describes.
+void simulated_clients::sign(asked& a, const client_operation& w) const {
+  a.role = w.role;
+  const auto path = resource_path(w.path);
+  const auto made = std::ranges::find_if(asked_, [&](const asked& other) { return other.granted && other.granted->location == path; });
+  const auto& resource = made == asked_.end() ? w.body : made->granted->body;
+  std::vector<std::pair<std::string, std::string>> owned;
+  if (resource.contains(w.owner_field)) owned.emplace_back(w.owner_field, parameter_text(resource[w.owner_field]));
+  a.token = w.role.empty() ? staff_token() : token_for({w.role}, owned);
+}
+
 std::string simulated_clients::bytes_of(const asked& a) const {
   std::string out(http::name_of(a.verb));
   out.append(" ").append(a.path).append(" HTTP/1.1\r\nHost: localhost\r\n");
   out.append("traceparent: ").append(to_traceparent(a.trace())).append("\r\n");
+  if (!a.token.empty()) out.append("Authorization: Bearer ").append(a.token).append("\r\n");
   if (a.keyed) out.append("Idempotency-Key: ").append(a.key()).append("\r\n");
   if (a.if_match) out.append("If-Match: \"").append(std::to_string(*a.if_match)).append("\"\r\n");
   if (a.body.is_null()) return out.append("\r\n");
@@ -156,7 +157,7 @@ bool simulated_clients::hear(std::int64_t now_ms) {
 // The statuses that a correct client may receive.
 void simulated_clients::expect_usual(const person& p, const asked& a, const http::response& r) {
   constexpr std::array usual{200U, 201U, 204U, 304U, 404U, 409U, 412U, 422U, 500U, 503U, 504U};
-  const bool known = std::find(usual.begin(), usual.end(), r.status) != usual.end();
+  const bool known = std::find(usual.begin(), usual.end(), r.status) != usual.end() || (r.status == 403 && !a.role.empty());
   if (a.path.starts_with(follow_from)) return expect_events(p, a, r);
   const bool owed_to_faults = r.status != 500 || faults_;
   found_.expect(known && owed_to_faults, "request ", a.number, " (", http::name_of(a.verb), " ", a.path, ") was answered ", r.status, " ",
@@ -257,7 +258,7 @@ client_operation simulated_clients::search_for(person& p, const asked& made) {
       if (field.has_parts() || !finder.among.empty()) return {};
       const std::string name(field.name);
       if (!made.granted->body.contains(name) || made.granted->body[name].is_null()) return {};
-      path += "&" + name + "=" + in_url(made.granted->body[name]);
+      path += "&" + name + "=" + percent_encoded(parameter_text(made.granted->body[name]));
     }
     p.must_find = missed_row{made.granted->location, &finder};
     return {method::get, path};

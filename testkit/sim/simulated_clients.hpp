@@ -48,6 +48,7 @@ class simulated_clients {
   void send(person& p, transport& through, std::int64_t now_ms);
   void disconnect(person& p);
   asked& begin(const client_operation& w);
+  void sign(asked& a, const client_operation& w) const;
   client_operation random_read(person& p);
   client_operation search_for(person& p, const asked& made);
   void expect_usual(const person& p, const asked& a, const http::response& r);

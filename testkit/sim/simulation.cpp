@@ -7,6 +7,7 @@
 #include "config/text_formats.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "testkit/service_requests.hpp"
+#include "testkit/sim/answer_checks.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/data_at_end.hpp"
 #include "testkit/sim/external_world.hpp"
@@ -14,6 +15,7 @@
 #include "testkit/sim/simulated_clients.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
+#include "testkit/sim/tokens.hpp"
 
 namespace crema::sim {
 
@@ -25,7 +27,7 @@ namespace {
 constexpr std::uint64_t steps = 1500;                // scheduler steps during which clients send requests
 constexpr std::uint64_t steps_of_schedules = 50;     // enough for a due schedule to fire; quiescence does not wait for schedules
 constexpr milliseconds rest_limit{20 * 60 * 1000};   // of virtual time, without what is skipped for a timer
-constexpr std::chrono::hours timer_delay_max{6};     // a timer moves with the wall clock, and all jumps of a run are less than this
+constexpr std::chrono::hours timer_delay_max{6};     // a node adopts a jump of the clock late; all jumps of a run are less than this
 constexpr std::chrono::minutes clock_error_max{25};  // with services: two clocks differ by less than the hour that calls leave as a margin
 constexpr std::chrono::hours service_retry_max{12};  // a call whose error is stored is repeated for days
 constexpr std::uint64_t rest_steps_max = 500000;     // also catches a livelock in which time does not advance
@@ -169,6 +171,7 @@ class seeded_run {
     p.commit_one_in = furniture_.commit_one_in;
     p.transport_of = [this](testing::virtual_node& node, shard_id shard) { return external_world_.transport_of(node, shard); };
     p.webhooks = testing::webhook_dependencies_of(furniture_.node.system, external_world_.secrets());
+    if (workload_.uses_tokens) p.server.tokens = required_tokens();
     if (external_world_.has_services()) p.clock_error_max = clock_error_max;
     if (plan_.nodes > 1) return make_cluster(p, plan_.nodes, schedule_, out_.found);
     return make_one_node(p, plan_.on_files, plan_.shards, schedule_, out_.found);
@@ -240,6 +243,7 @@ class seeded_run {
     if (shards.empty()) return;
     if (plan_.tamper) plan_.tamper(*shards.front()->disk());
     auto end = state_of(*shards.front(), site_->facade());
+    end.shards = shards;
     end.of_services = external_world_.transcript();
     std::vector<final_state> by_shard;
     for (auto* n : shards) {
@@ -252,6 +256,8 @@ class seeded_run {
     out_.records = end.journal.size();
     out_.hash = hash_of(end);
     check_exchanges(simulated_clients_.exchanges(), out_.found);
+    if (!check_views_complete(by_shard, out_.found)) return;
+    if (shards.size() > 1 && out_.found.none()) check_same_as_one_shard(by_shard, *site_->facades().front(), out_.found);
     external_world_.check(data_at_end(end));
     check_system(end, out_.found);
     for (const auto& own : by_shard) check_shard(own, out_.found);
@@ -264,7 +270,7 @@ class seeded_run {
                     n.sink->delivered, plan_.nodes > 1};
     end.refusal_may_be_one_event = workload_.refusal_may_be_one_event;
     if (timers_end_ms_) end.timers_end_ms = n.clock().wall().ms;
-    end.node = &n;
+    end.shards = {&n};
     return end;
   }
   std::uint64_t hash_of(const final_state& end) const {

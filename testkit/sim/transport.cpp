@@ -36,8 +36,10 @@ bool parse(std::string_view bytes, request& into, const server_settings& limits)
 
 }  // namespace
 
-transport::transport(system_facade& facade, const actors::clock& time, std::uint64_t seed, webhook_dependencies webhooks)
-    : facade_(facade),
+transport::transport(system_facade& facade, const actors::clock& time, std::uint64_t seed, webhook_dependencies webhooks,
+                     server_settings settings)
+    : settings_(std::move(settings)),
+      facade_(facade),
       time_(time),
       systems_(settings_, {{.prefix = "", .facade = &facade, .webhooks = std::move(webhooks)}}),
       id_state_(seed) {

@@ -30,7 +30,8 @@ using exchange_ptr = std::shared_ptr<exchange>;
 
 class transport {
  public:
-  transport(system_facade& facade, const actors::clock& time, std::uint64_t seed, http::webhook_dependencies webhooks = {});
+  transport(system_facade& facade, const actors::clock& time, std::uint64_t seed, http::webhook_dependencies webhooks = {},
+            http::server_settings settings = {});
   ~transport();
   transport(const transport&) = delete;
   transport& operator=(const transport&) = delete;

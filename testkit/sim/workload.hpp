@@ -26,8 +26,9 @@ namespace crema::sim {
 struct client_operation {
   http::method verb = http::method::get;
   std::string path;
-  nlohmann::json body = {};              ///< null: none
-  const record_type* command = nullptr;  ///< its command type, if the workload names it
+  nlohmann::json body = {};                 ///< null: none
+  const record_type* command = nullptr;     ///< its command type, if the workload names it
+  std::string role = {}, owner_field = {};  ///< the grant that it uses, in a run with tokens. No role: it is sent by staff
 };
 
 /// The clients' shared knowledge: the numbers of created aggregates by collection, and the request count.
@@ -66,6 +67,7 @@ struct workload {
   bool refusal_may_be_one_event = false;
   /// A workload with services must set `timers_run_for`.
   fake_factories services = {};
+  bool uses_tokens = false;  ///< the nodes require a token
 };
 
 }  // namespace crema::sim

@@ -352,9 +352,10 @@ TEST_CASE("builds: given a projection that throws on an old event, then the view
       n.pass_time(milliseconds(5000));
       n.run_until_idle();
     }
-    CHECK_THAT(n.list("sales").why().detail, Contains("10 of 11") && Contains("The last step failed"));
+    CHECK_THAT(n.list("sales").why().detail, Contains("10 of 11") && Contains("step failed"));
     CHECK(n.node().health().at("builds").at("unfinished").at(0).at("state") == "failed");
     CHECK_THAT(n.node().metrics(), Contains("crema_builds_failed 1\n"));
+    CHECK_THAT(storage::to_text(n.verify()), Contains("FAULT: /sales is incomplete") && Contains("1 fault "));
     CHECK(n.check_finder("orders", "findBy", "price", std::int64_t{13}));
     REQUIRE_FALSE(n.ask("order", {}, office::order_of(1)).refused);
     CHECK(n.list("tickets")->total == old_orders + 2);
@@ -366,16 +367,37 @@ TEST_CASE("builds: given a projection that throws on an old event, then the view
   n.check_finished();
 }
 
+TEST_CASE("builds: given a view that throws on a new event and a crash at any commit, then no view loses the event") {
+  const bool builds_finder = GENERATE(false, true);
+  const auto before = data_of({.sales = true});
+  for (int commits = 0; commits < 12; ++commits) {
+    CAPTURE(builds_finder, commits);
+    office n({.sales = true, .sales_by_price = builds_finder, .throws_at_price = 13}, copy_of(*before));
+    n.send("order", {}, office::order_of(13));
+    while (n.list("orders")->total == old_orders) n.round();
+    for (int i = 0; i < commits; ++i) n.round();
+
+    office mended({.sales = true, .sales_by_price = builds_finder}, copy_of(*n.disk()));
+    mended.finish();
+    CHECK(mended.revenue() == 25'013);
+    mended.check_finished();
+
+    n.finish();
+    CHECK_FALSE(n.revenue());
+    CHECK(n.list("tickets")->total == old_orders + 1);
+  }
+}
+
 TEST_CASE("builds: a projection that searches a new finder waits until its index is complete") {
-  auto disk = data_of({});
+  auto disk = data_of({.sales = true});
   {
-    office n({}, disk);
+    office n({.sales = true}, disk);
     REQUIRE_FALSE(n.ask("order", {}, office::order_of(13)).refused);  // the last row to be indexed
   }
-  office n({.tickets_by_price = true, .compares_prices = true}, disk);
-  n.send("order", {}, office::order_of(13));
+  office n({.sales = true, .compares_prices = true}, disk);
+  for (const auto amount : {13, 1}) n.send("order", {}, office::order_of(amount));
   n.finish();
-  CHECK(n.view_row<ticket>(0, old_orders + 2)->flag);
+  CHECK(n.revenue() == 25'014);
 }
 
 TEST_CASE("builds: a step that waits for its confirmation when the build ends is shown once, and one that is undone never") {

@@ -127,15 +127,14 @@ TEST_CASE("damaged value: given an unreadable idempotency key, then the housekee
   CHECK(n.failed_with.empty());
 }
 
-TEST_CASE("damaged value: given a view row that cannot be read, then the other rows continue") {
+TEST_CASE("damaged value: given a view row that cannot be read, then its next change stops the view") {
   node_on_damage n;
   const auto damaged = n.opened(), sound = n.opened();
   n.spoilt->damage(table::views, storage::row_key({true, stored_id_of("statement")}, damaged));
   CHECK_FALSE(n.ask("account", damaged, deposit{1, "a"}).refused);
   CHECK_FALSE(n.ask("account", sound, deposit{1, "b"}).refused);
   n.advance(milliseconds(5000));
-  CHECK(n.view_row<statement>(statements, sound)->sum == 101);
-  CHECK_THROWS_AS(n.node().get({true, statements}, damaged), storage::storage_error);
+  CHECK_THROWS_WITH(n.node().get({true, statements}, sound), Catch::Contains("is incomplete"));
   CHECK(n.failed_with.empty());
 }
 
@@ -158,7 +157,7 @@ TEST_CASE("damaged value: given an unreadable outbox entry, then startup fails a
   CHECK(n.node().ready());
 }
 
-TEST_CASE("damaged value: given an unreadable row that a view depends on, then its next update is skipped, and the other rows are shown") {
+TEST_CASE("damaged value: given an unreadable row or checkpoint of a view, then only that view stops") {
   const auto spoilt = std::make_shared<damaged_store>(std::shared_ptr<storage::store>(storage::make_memory_store()));
   stepped_node n(cafeteria::cafeteria(), settings(), spoilt);
   constexpr std::uint16_t sale_pages = 2;
@@ -168,12 +167,16 @@ TEST_CASE("damaged value: given an unreadable row that a view depends on, then i
   };
   n.run_until_idle();
   order_of("010");
-  n.crash();  // so that the projector does not remember the row
+  if (GENERATE(true, false))
+    spoilt->damage(table::views, storage::row_key({true, stored_id_of("salePage")}, 1));
+  else
+    spoilt->damage(table::meta, storage::checkpoint_key(stored_id_of("salePage")));
+  n.crash();  // so that the projector does not remember them
   n.run_until_idle();
-  spoilt->damage(table::views, storage::row_key({true, stored_id_of("salePage")}, 1));
   order_of("010");  // its view row comes from a sale, a partner's step that other records confirm
   order_of("020");
-  CHECK(n.view_row<cafeteria::sale_page>(sale_pages, 2)->phone_number == "020");
+  CHECK(n.node().list({true, sale_pages}, {}).why().kind == rejection_kind::building);
+  CHECK(n.view_row<cafeteria::mypage>(0, 3).value().phone_number == "020");
 }
 
 TEST_CASE("cached states: as many aggregates as runtime.cachedStatesMax says come back without a read, each as it was left") {

@@ -13,7 +13,26 @@ namespace {
 
 const idempotency_key its_key{{4, 2}, 7};
 
+bool is_rule_mended = false;
+
+// The test system, with a rule that rejects every `Command` until it is mended.
+template <record Command>
+system_declaration rejecting() {
+  static command_handler original;
+  is_rule_mended = false;
+  auto system = test_system();
+  auto& handlers = system.contexts[system.receiver_of(type_of<Command>())->index].commands;
+  auto& handler = *std::ranges::find(handlers, &type_of<Command>(), &command_handler::type);
+  original = handler;
+  handler.decide = [](const void* state, const void* command, const given& g) -> result<outcome> {
+    if (!is_rule_mended) return rejection::conflict("Not today.");
+    return original.decide(state, command, g);
+  };
+  return system;
+}
+
 struct post_office : stepped_node {
+  explicit post_office(system_declaration system) : stepped_node(std::move(system)) { run_until_idle(); }
   explicit post_office(actors::runtime_settings s = {}) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
 
   nlohmann::json letter() {
@@ -38,6 +57,20 @@ struct post_office : stepped_node {
     CHECK_THAT(why->detail, Catch::Contains("cannot be replayed") && Catch::Contains(reason));
     CHECK(node().inspect("deadletters").size() == 1);
   }
+  /// The rejected command survives a restart and a second rejection. It is handled once its rule is mended.
+  void check_keeps_until_mended(const std::string& command) {
+    advance(milliseconds(1000));
+    check_at_rest(*this);
+    crash();
+    run_until_idle();
+    CHECK_FALSE(replay());
+    CHECK(letter()["message"] == command);
+    CHECK(letter()["error"] == "Not today.");
+    is_rule_mended = true;
+    CHECK_FALSE(replay());
+    CHECK(node().inspect("deadletters").empty());
+    check_at_rest(*this);
+  }
   /// A request that failed so often that it is a dead letter.
   void give_up(idempotency_key key) {
     const fault five_times("decide:t", 5);
@@ -49,6 +82,30 @@ struct post_office : stepped_node {
 };
 
 }  // namespace
+
+TEST_CASE("dead letters: a timer that its rule rejects is kept, and the trace shows it") {
+  post_office n(rejecting<ring>());
+  const auto id = n.ask("account", {}, deposit{1, "open"}).resource.id;
+  REQUIRE_FALSE(n.ask("account", id, remind_later{300, "renew"}).refused);
+  n.check_keeps_until_mended("ring");
+  CHECK(n.row<account>("account", id)->tags == "open,(renew),renew,");
+  CHECK_THAT(n.node().causal_tree(n.system().context_named("account").index, id).dump(), Catch::Contains("deadLetter"));
+}
+
+TEST_CASE("dead letters: a policy's command that its rule rejects is kept") {
+  post_office n(rejecting<note>());
+  const auto id = n.ask("account", {}, deposit{7, "t"}).resource.id;
+  n.check_keeps_until_mended("note");
+  CHECK(n.row<shadow>("shadow", id)->sum == 7);
+}
+
+TEST_CASE("dead letters: an undo that its rule rejects is kept") {
+  post_office n(rejecting<unbook>());
+  const auto id = n.ask("account", {}, deposit{100, "open"}).resource.id;
+  REQUIRE_FALSE(n.ask("account", id, transfer{7, "only a look", "l"}).refused);
+  n.check_keeps_until_mended("unbook");
+  CHECK(n.row<ledger>("ledger", 1)->sum == 0);
+}
 
 TEST_CASE("dead letters: given an ask, when its caller asked again since, then it is given up and books nothing more") {
   post_office n;

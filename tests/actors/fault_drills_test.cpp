@@ -381,7 +381,8 @@ TEST_CASE("faults: given slow commits, then each takes so much longer") {
   check_at_rest(n);
 }
 
-TEST_CASE("faults: given a wall clock that jumps ahead and back again, then timers take their time") {
+TEST_CASE(
+    "faults: given a wall clock that jumps ahead and back again, then the timers that it passes fire, and later ones take their time") {
   stepped_node n(test_system(), drill());
   open_accounts(n, 1);
   const auto began = n.clock().steady_ms();
@@ -390,17 +391,19 @@ TEST_CASE("faults: given a wall clock that jumps ahead and back again, then time
   REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "first"}).refused);
   const auto id = add(n, {{"target", "node"}, {"kind", "jump"}, {"byMs", 40 * 24 * 3'600'000LL}});
   until(5'000);
-  (void)n.shared().time.wall();  // read the clock now, and again after the jump has persisted
+  CHECK(rang(",first,") == 0);  // the jump has not persisted yet
+  REQUIRE_FALSE(n.ask("account", 1, remind_later{14'000, "between"}).refused);
+  until(18'000);
+  CHECK(rang(",between,") == 0);
   until(20'000);
+  CHECK(rang(",between,") == 1);
+  CHECK(rang(",first,") == 1);
   REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "second"}).refused);
   CHECK(n.shared().time.jumped_ms() > 0);
   CHECK(n.node().health()["clock"]["jumps"] == 1);
   CHECK(fired(n, id) == 1);
   heal(n);
-  until(99'000);
-  CHECK(rang(",first,") == 0);
   until(101'000);
-  CHECK(rang(",first,") == 1);
   CHECK(rang(",second,") == 0);
   SECTION("in the same run") {}
   SECTION("over a restart") { n.crash(); }
@@ -410,6 +413,22 @@ TEST_CASE("faults: given a wall clock that jumps ahead and back again, then time
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "today"}).refused);
   CHECK(n.shared().records.last() == n.clock().wall());
   CHECK_FALSE(n.node().health()["clock"].contains("recordsAheadMs"));
+  check_at_rest(n);
+}
+
+TEST_CASE("faults: given a wall clock that is wrong for a while, then a timer that it did not pass fires at its stored time") {
+  stepped_node n(test_system(), drill());
+  open_accounts(n, 1);
+  const auto began = n.clock().steady_ms();
+  REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "due"}).refused);
+  (void)add(n, {{"target", "node"}, {"kind", "jump"}, {"byMs", GENERATE(-3'600'000, 50'000)}});
+  n.advance(milliseconds(20'000));
+  heal(n);
+  n.advance(milliseconds(began + 99'000 - n.clock().steady_ms()));
+  CHECK(n.node().health()["clock"]["jumps"] == 2);
+  CHECK(times(n.row<account>("account", 1)->tags, ",due,") == 0);
+  n.advance(milliseconds(2'000));
+  CHECK(times(n.row<account>("account", 1)->tags, ",due,") == 1);
   check_at_rest(n);
 }
 

@@ -59,7 +59,12 @@ TEST_CASE("schedules: each due time fires once in all shards together, for a num
   const auto shards = GENERATE(1U, 3U);
   const auto [to, is_keyed, expected] =
       GENERATE(table<unsigned, bool, const char*>({{2, false, "05:00 06:00 "}, {0, true, "05:00 06:00 "}, {0, false, "05:00 | 06:00 "}}));
-  diaries n(hourly([number = to](schedule_builder b) { b.at(number); }, is_keyed), shards);
+  diaries n(hourly(
+                [number = to](schedule_builder b) {
+                  if (number != 0) b.at(number);
+                },
+                is_keyed),
+            shards);
   n.wait(1h - 1ms, 1h - 1ms);
   CHECK(n.text().empty());
   n.wait(10s, 10s);

@@ -127,7 +127,7 @@ system_declaration test_system() {
     ++row.lines;
     all.put(m.id, row);
   };
-  s.view<statement>("desk", "statement", "statements").on<deposited>(show).on<transferred>(show);
+  s.view<statement>("desk", "statement", "statements").per_aggregate().on<deposited>(show).on<transferred>(show);
   return std::move(s).build();
 }
 

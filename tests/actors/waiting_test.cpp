@@ -89,6 +89,8 @@ TEST_CASE("outbox: given a timer, then it is listed last, with the time when it 
   CHECK(all[1]["state"] == "not due");
   CHECK(all[1]["dueAt"] == due);
   CHECK(all[1]["to"] == "account/1");
+  n.clock().jump(milliseconds(300));  // no actor runs
+  CHECK(n.messages()[1]["state"] == "in transit");
 }
 
 TEST_CASE("outbox: given more messages than are listed, then failing ones come first, then the oldest, and the rest are counted") {

@@ -1,4 +1,4 @@
-// The program that the tests in this directory run. BOX_OFFICE lists the features of its edition: "sales,finder,fee,throws".
+// The program that the tests in this directory run. BOX_OFFICE lists the features of its edition: "sales,finder,fee,throws,tiers".
 #include "tests/builds/box_office.hpp"
 
 #include <cstdlib>
@@ -15,7 +15,8 @@ crema::system_declaration chosen() {
                                          .sales = has("sales"),
                                          .fee = has("fee") ? 100 : 0,
                                          .version = has("fee") ? 2U : 1U,
-                                         .throws_at_price = has("throws") ? 2500 : -1});
+                                         .throws_at_price = has("throws") ? 2500 : -1,
+                                         .tiers = has("tiers")});
 }
 
 }  // namespace

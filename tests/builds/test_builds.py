@@ -15,6 +15,7 @@ from postgresql import PROGRAMS, Database
 PROGRAM = BINARY.parent / "tests" / "box_office"
 SUM = "/sales/search/sumByBuyer?buyer=ann"
 READS = ["/sales", "/sales?sort=price", "/sales/1", "/sales/2", "/sales/search/findByBuyer?buyer=ann", SUM]
+BUYERS = [f"buyer{n}" for n in range(8)]  # in both of two shards
 STEPS = {"runtime.buildStepSize": 2}
 
 
@@ -28,10 +29,10 @@ def upgrade(node, edition):
     choose(node, edition).start()
 
 
-def run(*arguments, edition=""):
+def run(*arguments, edition="", code=0):
     done = subprocess.run([PROGRAM, *map(str, arguments)], capture_output=True, text=True, timeout=60, env={**os.environ, "BOX_OFFICE": edition})
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+    assert done.returncode == code, done.stdout + done.stderr
+    return done.stdout + (done.stderr if code else "")
 
 
 def order(node, price, buyer="ann", times=1):
@@ -63,19 +64,20 @@ def test_a_view_says_that_it_is_being_built_and_then_has_all_history(node, tmp_p
     for path in READS:
         refused = await_failed_build(node, path)
         assert (refused.status_code, refused.headers["Retry-After"], refused.json()["type"]) == (503, "1", "/problems/being-built")
-        assert "/sales is being built: 50 % (10 of 20 journal offsets)" in refused.json()["detail"]
+        assert "/sales is incomplete: 50 % (10 of 20 journal offsets)" in refused.json()["detail"]
         if path not in ("/sales/1", "/sales/2"):
             assert node.get(path, headers={"Accept": "text/csv"}).status_code == 503
     assert node.get("/problems/being-built").ok
-    assert node.get("/actuator/health").ok and node.is_ready()
-    assert "builds: /sales: failed, 50 % (10 of 20)" in run("health", "--url", node.base)
+    assert "/sales is incomplete" in run("export", tmp_path / "tables", "--url", node.base, code=1, edition="sales,finder,throws")
+    assert node.get("/actuator/health").json()["status"] == "DOWN" and node.is_ready()
+    assert "builds: /sales: failed, 50 % (10 of 20)" in run("health", "--url", node.base, code=1)
     assert "this price is not expected" in node.tail(200)
     assert len(answered(lambda: node.get("/orders/search/findBy?price=2500")).json()["_embedded"]["orders"]) == 10
     order(node, 2500)
     wait_until(lambda: node.get("/tickets/21").ok, what="the other view")
 
     run("backup", tmp_path / "backup", "--url", node.base)
-    assert "/sales is being built" in run("verify", "--data", tmp_path / "backup", edition="sales,finder")
+    assert "/sales is incomplete" in run("verify", "--data", tmp_path / "backup", edition="sales,finder")
     node.kill9()
     choose(node, "sales,finder").start()
     await_revenue(node, 27_500)
@@ -110,6 +112,38 @@ def test_a_raised_version_rebuilds_the_copy_in_postgresql(node):
         database.end()
 
 
+def test_totals_are_whole_on_every_node_and_in_postgresql_while_another_view_fails(tmp_path):
+    if PROGRAMS is None:
+        pytest.skip("Debian's package postgresql is not installed.")
+    with contextlib.ExitStack() as stack:
+        database = Database()
+        stack.callback(database.end)
+        cluster = Cluster(tmp_path, "boxoffice", {"cluster.shards": 2, "cluster.replicas": 2, "postgresql.url": database.url})
+        stack.callback(cluster.end)
+        nodes = [choose(node, "sales,throws,tiers") for node in cluster.nodes.values()]
+        cluster.start()
+        for buyer in BUYERS:
+            order(nodes[0], 2500, buyer)
+        whole = {"price": 2500, "total": 8, "income": {"amount": 20_000, "currency": "EUR"}}
+        for node in nodes:
+            await_failed_build(node, "/sales")
+            wait_until(lambda: node.get("/tiers/2500").json().items() >= whole.items(), what="the whole row")
+            assert [row["total"] for row in answered(lambda: node.get("/tiers?total[gt]=7")).json()["_embedded"]["tiers"]] == [8]
+
+        wait_until(lambda: database.ask("SELECT 1 AS is_there FROM pg_views WHERE viewname = 'tiers'"), 30, "the copy")
+        wait_until(lambda: database.ask("SELECT price, total, income FROM boxoffice.tiers") == [whole], 30, "the copied row")
+        with pytest.raises(AssertionError, match="the view sales is incomplete"):
+            database.ask("SELECT count(*) FROM boxoffice.sales")
+
+        for node in nodes:
+            node.kill9()
+        for node in nodes:
+            choose(node, "sales,tiers")
+        cluster.start()
+        wait_until(lambda: not database.ask("SELECT shard FROM boxoffice.copies WHERE incomplete <> '[]'"), 30, "the mended copy")
+        assert database.ask("SELECT (SELECT count(*) FROM boxoffice.sales), total FROM boxoffice.tiers") == [{"count": 8, "total": 8}]
+
+
 def test_a_build_goes_on_under_other_leaders_and_every_node_refuses_until_it_ends(tmp_path):
     cluster = Cluster(tmp_path, "boxoffice", {**STEPS, "cluster.shards": 2, "cluster.replicas": 2})
     with contextlib.ExitStack() as stack:
@@ -117,7 +151,9 @@ def test_a_build_goes_on_under_other_leaders_and_every_node_refuses_until_it_end
         nodes = [choose(node, "") for node in cluster.nodes.values()]
         cluster.start()
         order(nodes[0], 1, "bert", times=10)
-        order(nodes[0], 2500, times=40)  # in both shards
+        order(nodes[0], 2500, times=40)
+        for buyer in BUYERS:
+            order(nodes[0], 2500, buyer)
         for node in nodes:
             upgrade(node, "sales,finder,throws")
         cluster.wait_for_members(cluster.nodes)
@@ -134,4 +170,4 @@ def test_a_build_goes_on_under_other_leaders_and_every_node_refuses_until_it_end
         for node in nodes:
             await_revenue(node, 43 * 2500)
             assert answered(lambda: node.get("/sales/2")).ok and answered(lambda: node.get("/sales/3")).ok
-            assert answered(lambda: node.get("/orders/search/findBy?price=2500")).json()["page"]["totalElements"] == 43
+            assert answered(lambda: node.get("/orders/search/findBy?price=2500")).json()["page"]["totalElements"] == 43 + len(BUYERS)

@@ -419,6 +419,17 @@ TEST_CASE("command forwarder: a leader counts as recently lost for one second, a
   CHECK_FALSE(all.n2->has_just_lost_leader());
 }
 
+TEST_CASE("command forwarder: a forwarded command keeps its owner claims") {
+  two_nodes all;
+  const auto node = std::make_shared<fake::facade>();
+  all.lead(1, "n1", node);
+  (void)all.order(*all.n2);
+  auto sent = std::get<forwarded_command>(decode_forwarded(all.under_way.front().message, fake::make_system().catalog()));
+  sent.request.owners = {{stored_id_of("phoneNumber"), "010"}};
+  all.n1->receive("n2", encode(sent));
+  CHECK(node->asked.at(0).owners == sent.request.owners);
+}
+
 TEST_CASE(
     "command forwarder: a command of another version is rejected if it is for another context, or lacks a field that is required here") {
   two_nodes all;

@@ -69,6 +69,7 @@ struct depot {
   std::mt19937 random{1};
   std::uint64_t sort_rows_max = 100'000;
   storage::query_context context;
+  mutable int short_pages = 0, full_sorts = 0;  // that follow() has read
 
   depot(std::size_t shard_count, std::uint64_t rows) {
     while (shards.size() < shard_count) shards.push_back(storage::make_packed_store(storage::make_memory_store()));
@@ -154,6 +155,8 @@ struct depot {
       REQUIRE(found);
       for (const auto& r : found->rows) all.push_back(r.id);
       REQUIRE(all.size() <= 2 * model.size());
+      short_pages += found->stopped_at.has_value();
+      full_sorts += found->needed_full_sort;
       if (!found->has_more) return all;
       q.after = found->end;
     }
@@ -168,7 +171,6 @@ numbers slice(const numbers& all, std::size_t from, std::size_t to) {
 
 TEST_CASE("pages: any page, and those before and behind it, are as the model has them") {
   depot d(GENERATE(1U, 3U), 120);
-  int answered = 0;
   for (int round = 0; round < 1500; ++round) {
     INFO("round " << round << " with shards: " << d.shards.size());
     auto q = d.any_request();
@@ -177,9 +179,8 @@ TEST_CASE("pages: any page, and those before and behind it, are as the model has
     const auto all = d.expected(q);
     const auto check = [&](const numbers& wanted) {
       auto found = d.list(q);
-      REQUIRE((found || d.sort_rows_max < 1000));
+      REQUIRE((found || (d.sort_rows_max < 1000 && q.offset > 10 && found.why().field == "page")));
       if (!found) return page();
-      ++answered;
       REQUIRE(ids(found->rows) == wanted);
       if (found->is_counted) REQUIRE(found->total == all.size());
       return *found;
@@ -196,14 +197,51 @@ TEST_CASE("pages: any page, and those before and behind it, are as the model has
     const auto before = slice(all, begin - std::min<std::size_t>(begin, q.limit), begin);
     check({before.rbegin(), before.rend()});
   }
-  CHECK(answered > 2500);
+}
+
+TEST_CASE("pages: with any budget, short pages add up to the whole list, forwards and backwards") {
+  depot d(GENERATE(1U, 3U), 120);
+  for (int round = 0; round < 600; ++round) {
+    INFO("round " << round << " with shards: " << d.shards.size());
+    auto q = d.any_request();
+    q.may_be_short = true;
+    d.sort_rows_max = d.below(12);
+    REQUIRE(d.follow(q) == d.expected(q));
+    const auto first = d.list(q);
+    if (!first->has_more) continue;
+    q.after = first->end;
+    q.after = d.list(q)->begin;
+    q.sort = row_order(q.sort).reversed().keys();
+    const auto back = d.follow(q);
+    REQUIRE(numbers(back.rbegin(), back.rend()) == ids(first->rows));
+  }
+  CHECK(std::min(d.short_pages, d.full_sorts) > 50);
+}
+
+TEST_CASE("pages: a scan for rare rows advances by its budget in all shards at once, and keeps the order of creation") {
+  depot d(3, 0);
+  for (std::uint64_t id = 1; id <= 3300; ++id) {
+    d.model[id] = {id, 1, {}, {static_cast<std::int64_t>(id)}};
+    d.put(id, value::of(parcel{.is_paid = id % 250 == 0}));
+  }
+  d.sort_rows_max = 100;
+  page_request q{.sort = {}, .filters = {{is_paid, comparison::equal, owned_scalar(true)}}};
+  CHECK(ids(d.list(q)->rows) == d.expected(q));
+  q.may_be_short = true;
+  for (const bool descending : {false, true}) {
+    q.sort = {{{}, descending, true}};
+    CHECK(d.follow(q) == d.expected(q));
+    CHECK(std::exchange(d.short_pages, 0) == 10);
+  }
 }
 
 TEST_CASE("pages: during concurrent writes, each unchanged row is returned once, in order") {
   depot d(GENERATE(1U, 3U), 120);
   for (int round = 0; round < 300; ++round) {
     INFO("round " << round);
-    const auto q = d.any_request();
+    auto q = d.any_request();
+    q.may_be_short = true;
+    d.sort_rows_max = round % 2 == 0 ? 1000 : 3;
     auto wanted = d.expected(q);
     std::set<std::uint64_t> written;
     auto seen = d.follow(q, [&] { d.put(*written.insert(1 + d.below(180)).first, d.below(3) == 0 ? value() : d.any_parcel()); });
@@ -222,7 +260,7 @@ TEST_CASE("pages: by creation, each row comes once although clocks step, and sha
   CHECK(slice(seen, 0, wanted.size()) == wanted);
 }
 
-TEST_CASE("pages: an index serves any depth without sorting or passing over a row, and anything else has a limit") {
+TEST_CASE("pages: an index serves any depth without sorting or passing over a row, and otherwise only the offset has a limit") {
   depot d(GENERATE(1U, 3U), 200);
   d.sort_rows_max = 0;
   const row_filter of_nobody{owner, comparison::equal, owned_scalar(std::string_view())};
@@ -232,12 +270,14 @@ TEST_CASE("pages: an index serves any depth without sorting or passing over a ro
                           page_request{.limit = 7, .sort = {{weight, descending}}, .filters = {light}},
                           page_request{.limit = 7, .sort = {{price, descending}}, .filters = {of_nobody}}})
       CHECK(d.follow(q) == d.expected(q));
+  CHECK(d.full_sorts == 0);
   CHECK_FALSE(d.list({.limit = 1, .sort = {{weight}}, .filters = {light}, .count_limit = 5})->is_counted);
 
-  page_request paid{.sort = {}, .filters = {{is_paid, comparison::equal, owned_scalar(true)}}};
+  page_request paid{.sort = {{}}, .filters = {{is_paid, comparison::equal, owned_scalar(true)}}};
+  CHECK(d.follow(paid) == d.expected(paid));
+  paid.offset = 21;
   REQUIRE_FALSE(d.list(paid));
-  CHECK(d.list(paid).why().field == "isPaid");
-  CHECK_THAT(d.list(paid).why().detail, Catch::Contains("(owner, price)"));
+  CHECK(d.list(paid).why().field == "page");
   d.sort_rows_max = paid.scan_limit = 1000;
   CHECK_FALSE(d.list(paid)->complete);
 }
@@ -248,16 +288,16 @@ TEST_CASE("pages: what an index selects is listed by number, however many other 
   const row_filter heavy{weight, comparison::greater, owned_scalar(std::int64_t{255})};
   const page_request q{.limit = 7, .sort = {{{}, GENERATE(false, true)}}, .filters = {heavy}};
   CHECK(d.follow(q) == d.expected(q));
+  CHECK(d.full_sorts == 0);
 }
 
 TEST_CASE("pages: an index that is being built is not read") {
   depot d(1, 50);
   d.context.unfinished = [](const auto&) { return rejection{rejection_kind::building, "Wait.", {}, 0}; };
   const page_request q{.sort = {{weight}}};
-  CHECK(d.follow(q) == d.expected(q));
   d.sort_rows_max = 49;
-  REQUIRE_FALSE(d.list(q));
-  CHECK(d.list(q).why().kind == rejection_kind::building);
+  CHECK(d.follow(q) == d.expected(q));
+  CHECK(d.full_sorts == 3);
 }
 
 TEST_CASE("pages: a forged position is rejected, or leads to rows that the filters select") {
@@ -265,6 +305,8 @@ TEST_CASE("pages: a forged position is rejected, or leads to rows that the filte
   int refused = 0, shown = 0;
   for (int round = 0; round < 2000; ++round) {
     auto q = d.any_request();
+    q.may_be_short = true;
+    d.sort_rows_max = d.below(2) * 100;
     const auto allowed = d.expected(q);
     page_position forged{numbers{0, 30, UINT64_MAX}[d.below(3)]};
     for (auto left = d.below(3); left > 0; --left) forged.values.emplace_back(field_of(d.any_parcel(), d.below(field_count)));

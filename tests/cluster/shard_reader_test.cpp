@@ -4,6 +4,7 @@
 #include <atomic>
 #include <catch2/catch.hpp>
 #include <chrono>
+#include <future>
 
 #include "base/process/wake_batch.hpp"
 #include "cluster/member/system_environment.hpp"
@@ -26,10 +27,16 @@ namespace {
 
 constexpr std::chrono::milliseconds time_limit{4500};  // not the default
 
+struct watched_store final : storage::wrapping_store {
+  watched_store() : wrapping_store(storage::make_memory_store()) {}
+  std::unique_ptr<storage::snapshot> read() const override { return on_read(), below_->read(); }
+  std::function<void()> on_read = [] {};
+};
+
 /// "leader" and "other" have replicas, "asker" has none. Messages arrive at once, or are held, or lost.
 struct three_readers {
   struct node {
-    std::unique_ptr<storage::store> state = storage::make_memory_store();
+    std::unique_ptr<storage::store> state = std::make_unique<watched_store>();
     std::atomic<bool> has_replica{true};
     std::function<void()> before_reading = [] {};
     std::unique_ptr<shard_reader> reader;
@@ -221,7 +228,7 @@ TEST_CASE("shard reader: a remote cursor behaves like a local cursor for any ste
   }
 }
 
-TEST_CASE("shard reader: a page is sorted or rejected on the remote node") {
+TEST_CASE("shard reader: a page is sorted, cut short or rejected on the remote node") {
   three_readers t;
   for (std::uint64_t id = 1; id <= 10; ++id) t.put_cup("leader", id, static_cast<std::int64_t>(id % 4));
   t.put("leader", table::meta, storage::row_count_key({false, stored_id_of("cup")}), storage::number_key(10));
@@ -237,7 +244,26 @@ TEST_CASE("shard reader: a page is sorted or rejected on the remote node") {
   CHECK(t.asker().ask_for({{}, {.sort = {{1, true}}, .after = found->end}})->rows.at(0).id == 2);
   CHECK(t.asker().ask_for({{}, {.sort = {}, .filters = {few}}})->total == 5);
   t.put("leader", table::meta, storage::row_count_key({false, stored_id_of("cup")}), storage::number_key(11));
-  CHECK(t.asker().ask_for(largest_first).why().detail.find("sortRowsMax") != std::string::npos);
+  t.put_cup("leader", 11, 0);
+  CHECK(t.asker().ask_for(largest_first)->needed_full_sort);
+  CHECK(t.asker().ask_for({{}, {11, 3, {{1, true}}}}).why().field == "page");
+  const row_filter none{1, comparison::equal, owned_scalar(std::int64_t{9})};
+  CHECK(t.asker().ask_for({{}, {.sort = {}, .filters = {none}, .may_be_short = true}})->stopped_at.value().id == 11);
+}
+
+TEST_CASE("shard reader: a query that is resent while it runs is not run again") {
+  std::atomic<int> reads{0};
+  std::promise<void> second;
+  three_readers t;
+  dynamic_cast<watched_store&>(*t.nodes["leader"].state).on_read = [&] {
+    if (++reads > 1) return;
+    t.pass(1000);
+    (void)t.asker().ask_for({});  // the other thread takes this after the repeat
+    second.set_value();
+  };
+  CHECK(t.asker().ask_for({}).ok());
+  second.get_future().wait();
+  CHECK(reads == 2);
 }
 
 TEST_CASE("shard reader: a view is rejected if the remote node is building it or declares it differently") {

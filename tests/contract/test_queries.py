@@ -114,7 +114,7 @@ def test_a_time_is_the_same_in_any_zone(node, orders, placed):
 @pytest.mark.parametrize("url, named", [
     ("/orders?product=tea", "productName"), ("/orders?amt[ne]=1", "amt"), ("/orders?amt[gte=1", "amt"), ("/orders?amt[]=1", "amt"),
     ("/orders?amt=much", "amt"), ("/orders?amt=", "amt"), ("/orders?amt[gt]=1.5", "amt"), (f"/orders?amt[lt]={2**64}", "amt"),
-    ("/orders?amt=1&amt=255", "amt"), ("/orders?status=Lost", "status"),
+    ("/orders?amt=1&amt=255", "amt"), ("/orders?status=Lost", "status"), ("/orders?createTime=2026-02-30", "createTime"),
     ("/orders?createTime[gte]=yesterday", "createTime"), ("/orders?createTime[gte]=2026-02-30T00:00:00Z", "createTime"),
     ("/mypages?limit=1", "size"), (f"{FINDER}{MINE}&limit=1", "size"), ("/orders?cursor=nonsense", "cursor")])
 def test_a_parameter_without_meaning_is_refused(node, url, named):
@@ -194,12 +194,18 @@ def test_the_document_and_a_refusal_name_the_filters(node):
     assert [name for name in names if name.split("[")[0] not in unknown] == []
 
 
-def test_indexes_answer_beyond_the_limit_of_sorting_also_as_csv_and_after_a_crash(make_node):
+def test_queries_are_answered_beyond_the_budget_of_a_scan_also_as_csv_and_after_a_crash(make_node):
     node = make_node({"runtime.sortRowsMax": 100, "http.pageSizeMax": 20})
-    by_time = [place(node, MINE, product="tea", amt=1000 - n) for n in range(150)]
-    assert node.get("/orders?sort=qty").status_code == 422
+    by_time = [place(node, MINE, product="tea", qty=1 + (n < 30 or n == 149), amt=1000 - n) for n in range(150)]
+    rare = by_time[:30] + by_time[149:]
+    assert node.get("/orders?sort=qty&page=6").json()["field"] == "page"
+    assert [len(ids_in(page)) for page in follow(node, "/orders?qty=2")] == [20, 10, 1]
+    assert [ids_in(page) for page in follow(node, "/orders?qty=3")] == [[], []]
+    for always_full in ("/orders?page=0", f"{FINDER}{MINE}"):
+        assert ids_in(node.get(f"{always_full}&qty=2&sort=amt")) == rare[::-1][:20]
     for query, expected in {"sort=amt": by_time[::-1], "sort=createTime,desc": by_time[::-1], f"phoneNumber={MINE}&sort=createTime": by_time,
-                            "productName=tea&amt[lt]=1000&sort=amt,desc": by_time[1:], "amt=1000&sort=created,desc": by_time[:1]}.items():
+                            "productName=tea&amt[lt]=1000&sort=amt,desc": by_time[1:], "amt=1000&sort=created,desc": by_time[:1],
+                            "qty=2": rare, "qty=2&sort=createTime,desc": rare[::-1], "qty=3": [], "sort=qty": by_time[30:149] + rare}.items():
         assert ids_in(*follow(node, f"/orders?{query}")) == expected, query
         file = node.get(f"/orders?{query}", headers={"Accept": "text/csv"})
         assert [int(row["id"]) for row in csv.DictReader(io.StringIO(file.text))] == expected, query

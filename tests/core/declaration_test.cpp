@@ -172,7 +172,7 @@ TEST_CASE("declaration: a view applies events to its rows") {
   system_builder b("teahouse");
   add_cup(b);
   b.context("window");
-  b.view<bill>("window", "page", "pages").on<poured>([](rows<bill>& all, const poured& e, const event_meta& m) {
+  b.view<bill>("window", "page", "pages").per_aggregate().on<poured>([](rows<bill>& all, const poured& e, const event_meta& m) {
     if (!all.get(m.id)) all.put(m.id, bill{});
     all.update(m.id, [&](bill& row) { row.sum += e.size; });
   });
@@ -319,6 +319,17 @@ TEST_CASE("declaration: a member whose name JSON would have to escape") {
   add_cup(b);
   b.view<ruler>("cup", "ruler", "rulers");
   CHECK_THROWS_WITH(std::move(b).build(), Contains("a member of 'ruler' has a quote"));
+}
+
+struct branch : state<"branch", tea_house::size> {};
+struct office : state<"office", tea_house::size> {};
+
+TEST_CASE("declaration: the time zone comes from one field of reference data") {
+  system_builder b("zones");
+  b.context<branch>("branch", "branch", "branches").sets_time_zone(&branch::size);
+  b.context<office>("office", "office", "offices").sets_time_zone(&office::size);
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("add is_reference_data()") && Contains("text_format::time_zone") &&
+                                              Contains("another context set the time zone"));
 }
 
 }  // namespace crema::declaration_test

@@ -203,6 +203,9 @@ TEST_CASE("nested: money is summed by currency, and a sum beyond 64 bits is refu
   CHECK(json_of(sums->at(0).row) == R"({"till":1,"count":1,"total":{"amount":20,"currency":"EUR"}})");
   CHECK(json_of(sums->at(1).row) == R"({"till":1,"count":2,"total":{"amount":301,"currency":"KRW"}})");
   CHECK_FALSE(sums_of({row(1, "KRW"), row(std::numeric_limits<std::int64_t>::max(), "KRW")}, sum).ok());
+  auto many = row(1, "KRW");
+  many.row = many.row.with(*many.row.type().find("count"), many.row.type().find("count")->member_max);
+  CHECK_FALSE(sums_of({row(1, "KRW"), many}, sum).ok());
 }
 
 struct paid_and_refunded {
@@ -236,14 +239,30 @@ TEST_CASE("nested: a declaration that cannot work is rejected with the fix") {
   CHECK_THROWS_WITH(build<table>([](auto&) {}), Contains("add .items(fewest, most)"));
   CHECK_THROWS_WITH(build<family>([](auto&) {}), Contains("could not be erased"));
   CHECK_THROWS_WITH(tree::fields(), Contains("contains itself"));
-  CHECK_THROWS_WITH(field<&seat::seat>("seat").items(0, 1), Contains("once for each list"));
-  CHECK_THROWS_WITH(field<&lines::lines>("lines").at_least(1), Contains("one of its fields"));
+  CHECK_THAT(field<&seat::seat>("seat").items(0, 1).log.mistakes().at(0), Contains("once for each list"));
+  CHECK_THAT(field<&lines::lines>("lines").at_least(1).log.mistakes().at(0), Contains("one of its fields"));
   CHECK_THROWS_WITH(build([](auto& c) { c.finder("f", &shelf::lines); }), Contains("inside(…)"));
   CHECK_THROWS_WITH(build([](auto& c) { c.finder("f", &shelf::seats, inside(&shelf::lines, &line::name)); }),
                     Contains("a finder for each"));
   CHECK_THROWS_WITH(build([](auto& c) { c.finder_up_to("f", &shelf::seats); }), Contains("only finder()"));
   CHECK_THROWS_WITH(build([](auto& c) { c.finder("f", &shelf::seats).sum("s", "f"); }), Contains("make it optional"));
   CHECK_THROWS_WITH(build([](auto& c) { c.permits_own("guest", &shelf::seats, {"read"}); }), Contains("name a plain field"));
+}
+
+TEST_CASE("nested: an answered row is read back without limits, and that of another version is refused") {
+  const auto text = json_of(value::of(full()));
+  const auto row = read_answered_row(type_of<basket>(), *parse_json(text, 32));
+  REQUIRE(row);
+  CHECK(json_of(*row) == text);
+  const auto refused_field = [&](const std::string& part, const std::string& instead) {
+    const auto other =
+        read_answered_row(type_of<basket>(), *parse_json(std::string(text).replace(text.find(part), part.size(), instead), 32));
+    return other ? std::string() : other.why().field;
+  };
+  CHECK(refused_field("seats", "chairs") == "chairs");
+  CHECK(refused_field(R"(,"card":"1111")", "") == "contacts[0].card");
+  CHECK(refused_field("false", "null") == "delivery.rings");
+  CHECK(refused_field("Open", "Closed") == "status");
 }
 
 }  // namespace crema::nested_test

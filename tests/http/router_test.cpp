@@ -357,9 +357,9 @@ TEST_CASE("router: a rejection's kind gives the status") {
   setup s;
   s.facade.how = fake::facade::mode::refuse;
   const std::pair<rejection_kind, unsigned> expected[] = {
-      {rejection_kind::malformed, 400}, {rejection_kind::invalid, 422},   {rejection_kind::not_found, 404},
-      {rejection_kind::conflict, 409},  {rejection_kind::stale, 412},     {rejection_kind::overloaded, 503},
-      {rejection_kind::stopped, 503},   {rejection_kind::timed_out, 504}, {rejection_kind::failed, 500}};
+      {rejection_kind::malformed, 400}, {rejection_kind::invalid, 422}, {rejection_kind::not_found, 404},  {rejection_kind::forbidden, 403},
+      {rejection_kind::conflict, 409},  {rejection_kind::stale, 412},   {rejection_kind::overloaded, 503}, {rejection_kind::stopped, 503},
+      {rejection_kind::timed_out, 504}, {rejection_kind::failed, 500}};
   for (const auto& [kind, status] : expected) {
     s.facade.refusal = {kind, "because", {}, 0};
     const auto r = s.run(method::post, "/cups", order);

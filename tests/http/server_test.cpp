@@ -53,6 +53,7 @@ class client {
     return n;
   }
   std::string seen;
+  bool was_reset = false;
 
  private:
   bool more(std::chrono::steady_clock::time_point deadline) {
@@ -61,6 +62,7 @@ class client {
     if (left <= 0 || ::poll(&p, 1, static_cast<int>(left)) <= 0) return false;
     char bytes[4096];
     const auto n = ::recv(socket_, bytes, sizeof bytes, 0);
+    was_reset = n < 0;
     if (n <= 0) return (ended_ = true, false);
     seen.append(bytes, static_cast<std::size_t>(n));
     return true;
@@ -128,6 +130,21 @@ TEST_CASE("server: pipelined requests are answered in their order") {
   CHECK(c.count("HTTP/1.1 ") == 4);
   CHECK(c.count("\r\ntraceparent: 00-") == 4);
   CHECK(c.count("Connection: close") == 1);
+}
+
+TEST_CASE("server: an export over HTTP/1.0 is reset if it fails midway, and closed if it is complete") {
+  const bool fails = GENERATE(false, true);
+  running s;
+  s.settings.page_size_max = 20;
+  for (int i = 0; i < 30; ++i) s.facade.put("010", i);
+  s.facade.on_list = [fails, reads = 0]() mutable {
+    if (++reads == 2 && fails) throw query_rejected(rejection::overloaded("The snapshot has expired."));
+  };
+  client old(s.start());
+  old.send("GET /cups HTTP/1.0\r\nAccept: text/csv\r\n\r\n");
+  REQUIRE(old.until_closed());
+  CHECK(old.was_reset == fails);
+  CHECK(old.count("\r\n30,") == (fails ? 0 : 1));
 }
 
 TEST_CASE("server: HTTP/1.0, HEAD and a traceparent") {
@@ -504,7 +521,7 @@ TEST_CASE("server: a slow query is dropped if its client has gone while it waite
   s.settings.deep_offset = 0;
   s.facade.on_list = [&, until = released.get_future().share()] {
     if (++queries == 1) began.set_value();
-    until.wait_for(std::chrono::seconds(5));
+    until.wait_for(std::chrono::seconds(20));
   };
   const auto port = s.start();
   client first(port), leaving(port), probe(port);
@@ -514,6 +531,8 @@ TEST_CASE("server: a slow query is dropped if its client has gone while it waite
   leaving.half_close();
   probe.send(get("/actuator/health") + get("/actuator/health"));  // the only I/O thread has then seen the request before it
   REQUIRE(probe.until("200 OK", 2));
+  probe.send(get("/openapi.json"));  // other background work does not wait for a scan
+  CHECK(probe.until("200 OK", 3));
   released.set_value();
   CHECK(first.until("200 OK"));
   CHECK(leaving.until("closed its connection"));

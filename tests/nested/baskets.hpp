@@ -135,15 +135,16 @@ inline void declare(system_builder& s) {
       .finder("findByPhone", inside(&basket::contacts, &contact::phone))
       .finder("findByCityAndCurrency", inside(&basket::delivery, &address::city), inside(&basket::lines, &line::price, &money::currency));
   s.view<packing_list>("basket", "packingList", "packingLists")
+      .per_aggregate()
       .finder("findByName", inside(&packing_list::lines, &line::name))
       .on<basket_opened>([](rows<packing_list>& all, const basket_opened& e, const event_meta& m) {
-        const auto before = all.last("findByName", {std::string_view(e.lines.front().name)});
-        all.put(m.id, compose<packing_list>(e, numbers{m.number(), before ? before->number : 0}));
+        all.put(m.id, compose<packing_list>(e, numbers{m.number()}));
       })
       .on<seats_changed>([](rows<packing_list>& all, const seats_changed& e, const event_meta& m) {
         all.update(m.id, [&](packing_list& r) { r.seats = e.seats; });
       });
   s.view<taking>("basket", "taking", "takings")
+      .per_aggregate()
       .finder("findByTill", &taking::till)
       .sum("sumByTill", "findByTill")
       .on<basket_opened>(
@@ -154,6 +155,18 @@ inline system_declaration declaration() {
   system_builder s("baskets");
   declare(s);
   return std::move(s).build();
+}
+
+/// Also sets `before`, to test last() with a finder inside a list. For one shard only: no placement allows a search among other baskets.
+inline system_declaration declaration_with_search() {
+  auto system = declaration();
+  system.views.front().projections.front().apply = [](row_store& store, const void* event, const event_meta& m) {
+    const auto& e = *static_cast<const basket_opened*>(event);
+    rows<packing_list> all(store);
+    const auto before = all.last("findByName", {std::string_view(e.lines.front().name)});
+    all.put(m.id, compose<packing_list>(e, numbers{m.number(), before ? before->number : 0}));
+  };
+  return system;
 }
 
 }  // namespace crema::baskets

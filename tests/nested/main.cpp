@@ -2,4 +2,6 @@
 
 #include "baskets.hpp"
 
-int main(int argc, char** argv) { return crema::serve(argc, argv, {.name = "baskets", .systems = {crema::baskets::declaration}}); }
+int main(int argc, char** argv) {
+  return crema::serve(argc, argv, {.name = "baskets", .systems = {crema::baskets::declaration_with_search}});
+}

@@ -2,8 +2,9 @@
 
 import csv
 import io
-import json
 import subprocess
+from datetime import date
+from decimal import Decimal
 
 import jsonschema
 import pytest
@@ -11,6 +12,7 @@ from playwright.sync_api import expect
 
 from crema import BINARY, nothing_under_way, wait_until
 from postgresql import PROGRAMS, Database
+from sql import exported
 
 PROGRAM = BINARY.parent / "tests" / "baskets"
 PHONE = "01012345678"
@@ -113,7 +115,7 @@ def test_csv_sorting_and_sums(start):
         create(node, lines=[line(currency=currency)])
     assert node.post("/baskets", json={"lines": [line(), line(currency="KRW")]}).status_code == 422
     rows = list(csv.DictReader(io.StringIO(node.get("/baskets", headers={"Accept": "text/csv"}).text)))
-    assert json.loads(rows[0]["lines"]) == [line(amount=12.5, qty=2), line('"milk"\t\\', 0.05, qty=0)]
+    assert [row["lines.count"] for row in rows] == ["2", "1", "1"]
     assert [(row["delivery.city"], row["total.amount"], row["total.currency"]) for row in rows[:2]] == [("Busan", "25.00", "EUR"), ("", "1250", "KRW")]
     for field in ("lines", "total"):
         answer = node.get(f"/baskets?sort={field}")
@@ -122,6 +124,33 @@ def test_csv_sorting_and_sums(start):
     wait_until(lambda: len(found(node, "findByTill?till=1", "takings")) == 3, what="the view")
     assert [(row["count"], row["total"]) for row in node.get("/takings/search/sumByTill?till=1").json()] == [
         (2, {"amount": 3750, "currency": "EUR"}), (1, {"amount": 1250, "currency": "KRW"})]
+
+
+def test_a_file_of_items_continues_after_rows_without_any(start):
+    node = start({"http.pageSizeMax": 1, "http.pageSizeDefault": 1})
+    for seats in ([], [7, 8], [], [9], []):
+        create(node, seats=seats)
+    rows = csv.DictReader(io.StringIO(node.get("/baskets", headers={"Accept": "text/csv;items=seats"}).text))
+    assert [(row["id"], row["seats.value"]) for row in rows] == [("2", "7"), ("2", "8"), ("4", "9")]
+
+
+def test_duckdb_reads_every_value_exactly(start, tmp_path):
+    node = start()
+    create(node, **FULL)
+    create(node, lines=[line("=라테,\nNULL", 2**63 - 1, "KRW")], delivery={"city": "", "day": "2021-05-05", "weight": "-9007199254740993.000001"})
+    create(node, lines=[line(currency="KWD")], grid=[])
+    database = exported(node, tmp_path / "tables")
+    for query, rows in {
+        "SELECT delivery_city, delivery_day, epoch_ms(delivery_at), delivery_weight, delivery_rings, grid_count FROM baskets": [
+            ("Busan", None, 1614227304716, Decimal("0.000001"), False, 2),
+            ("", date(2021, 5, 5), None, Decimal("-9007199254740993.000001"), True, None), (None, None, None, None, None, 0)],
+        "FROM baskets_lines": [(1, 0, "tea", 2, Decimal("12.5"), "EUR"), (1, 1, '"milk"\t\\', 0, Decimal("0.05"), "EUR"),
+                               (2, 0, "=라테,\nNULL", 1, 2**63 - 1, "KRW"), (3, 0, "tea", 1, Decimal("1.25"), "KWD")],
+        "SELECT phone, card FROM baskets_contacts": [(PHONE, "1111")],
+        "SELECT grid_index, value_count FROM baskets_grid": [(0, 3), (1, 0)],
+        "SELECT grid_index, grid_value_index, value FROM baskets_grid_value": [(0, 0, 1), (0, 1, None), (0, 2, 0)],
+    }.items():
+        assert database.sql(query).fetchall() == rows, query
 
 
 def test_a_person_in_a_list_is_forgotten(start):
@@ -196,3 +225,11 @@ def test_the_console_makes_shows_and_changes_nested_fields(start, visit, check_a
     expect(page.get_by_label("seats[1]", exact=True)).to_have_value("9")
     page.get_by_role("link", name="baskets", exact=True).last.click()
     expect(page.get_by_role("row").nth(1)).to_contain_text("8, 9")
+
+    german = visit(node, "console/data/baskets", language="de-DE")
+    german.get_by_text("Export the items of a list").click()
+    expect(german.locator("details[open]").get_by_role("button")).to_have_text(["contacts", "grid", "grid.value", "lines", "seats"])
+    with german.expect_download() as saved:
+        german.get_by_role("button", name="lines", exact=True).click()
+    rows = csv.DictReader(saved.value.path().read_text().splitlines(), delimiter=";")
+    assert [row["lines.price.amount"] for row in rows] == ["12,50", "0,05"]

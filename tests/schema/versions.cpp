@@ -82,7 +82,7 @@ struct shop {
   template <class Row>
   static void declare_view(system_builder& s) {
     const std::string name(Row::type_name);
-    s.view<Row>("office", name, name + "s").template on<placed>([](rows<Row>& all, const placed& p, const event_meta& m) {
+    s.view<Row>("office", name, name + "s").per_aggregate().template on<placed>([](rows<Row>& all, const placed& p, const event_meta& m) {
       all.put(m.id, compose<Row>(p));
     });
   }

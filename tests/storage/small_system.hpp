@@ -115,10 +115,12 @@ inline system_declaration make_system() {
   b.context<tally>("tally", "tally", "tallies").records<tallied>().finder("findByName", &tally::name);
   b.context("desk");
   b.view<line>("desk", "line", "lines")
+      .lives_with(&line::cup_id)
       .on<cup_made>([](rows<line>& all, const cup_made& e, const event_meta& m) { append_line(all, m.id, e.qty); })
       .on<cup_filled>([](rows<line>& all, const cup_filled& e, const event_meta& m) { append_line(all, m.id, e.qty); })
       .finder("findByCupId", &line::cup_id);
   b.view<shelf>("desk", "shelf", "shelves")
+      .per_aggregate()
       .on<cup_made>([](rows<shelf>& all, const cup_made& e, const event_meta& m) { all.put(m.id, {e.phone}); })
       .on<cup_broken>([](rows<shelf>& all, const cup_broken&, const event_meta& m) { all.erase(m.id); })
       .finder("findByPhone", &shelf::phone);

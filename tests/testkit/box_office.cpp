@@ -58,6 +58,7 @@ system_declaration declare(bug planted, bool with_view) {
       .right("paid", adds<charged>, subtracts<refunded>);
   if (with_view)
     s.view<takings>("order", "taking", "takings")
+        .adds_up(&takings::total)
         .finder("findByTill", &takings::till)
         .sum("sumByTill", "findByTill")
         .on<placed>(

@@ -85,6 +85,13 @@ tests:
       - {eval_time: 5m30s, expr: *firing, exp_samples: []}
       - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{alertname="CremaUndosFailing", severity="critical", instance="a"}', value: 1}]}
 
+  - name: a view cannot apply an event
+    interval: 30s
+    input_series: [{series: 'crema_builds_failed{instance="a"}', values: '0x10 1x10'}]
+    promql_expr_test:
+      - {eval_time: 5m30s, expr: *firing, exp_samples: []}
+      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{alertname="CremaViewIncomplete", severity="critical", instance="a"}', value: 1}]}
+
   - name: the disk has damaged a value
     interval: 30s
     input_series: [{series: 'crema_damaged_values{instance="a"}', values: '0x10 1x10'}]

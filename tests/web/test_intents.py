@@ -158,6 +158,20 @@ def test_a_page_that_is_loaded_anew_goes_on(make_node, tmp_path, visit, signs_in
     expect(page.get_by_role("listitem").filter(has_text="#2")).to_have_count(0)
 
 
+def test_a_page_that_is_loaded_anew_for_another_user_does_not_go_on(make_node, tmp_path, visit):
+    people = People(tmp_path)
+    node = make_node(people.settings)
+    page = visit(node, "shop")
+    sign_in(page, people.token("customer", phoneNumber="01012345678"))
+    page.route("**/orders", lambda route: route.abort())
+    page.get_by_role("button", name="Order and pay").click()
+    expect(page.get_by_text("Your request is retried")).to_be_visible()
+    page.context.clear_cookies()
+    page.reload()
+    sign_in(page, people.token("customer", phoneNumber="01087654321"))
+    expect(page.get_by_text("reloaded before the node had answered")).to_be_visible()
+
+
 def test_a_card_number_is_not_kept_for_later(make_node, visit):
     node, page, collection, button = shop_of(preorder, make_node, visit)
     node.kill9()
@@ -171,22 +185,18 @@ def test_a_card_number_is_not_kept_for_later(make_node, visit):
     assert total(node, collection) == 0
 
 
-def test_who_gives_up_and_asks_again_asks_for_the_same(make_node, visit):
+@pytest.mark.parametrize("has_arrived", [True, False])
+def test_an_order_that_was_given_up_is_neither_sent_again_nor_taken_for_the_next(make_node, visit, has_arrived):
     node, page, collection, button = shop_of(cafeteria, make_node, visit)
-
-    def lose_the_answer(route):
-        if not is_given_up:
-            route.fetch()
-            route.abort()
-        else:
-            route.continue_()
-
-    is_given_up = []
-    page.route("**/orders", lose_the_answer)
+    page.route("**/orders", lambda route: (has_arrived and route.fetch(), route.abort()))
     button.click()
     page.get_by_role("button", name="Give up").click()
     expect(page.get_by_text("The node may have received it")).to_be_visible()
-    is_given_up.append(True)
-    button.click()
-    expect(page.get_by_text("your request is complete")).to_be_visible()
-    assert total(node, collection) == 1
+    page.unroute_all(behavior="ignoreErrors")
+    if not has_arrived:
+        page.reload()
+        page.get_by_label("Phone number").fill("01087654321")
+    with page.expect_response(lambda answer: answer.request.method == "POST") as answer:
+        button.click()
+    assert answer.value.status == 201
+    assert total(node, collection) == (2 if has_arrived else 1)

@@ -64,6 +64,8 @@ export interface Collection {
   readonly name: string;
   readonly singular: string;
   readonly fields: readonly FieldType[];
+  /** The paths of its lists at any depth, as CSV files name them: "lines", "lines.options". */
+  readonly lists: readonly string[];
   readonly finders: readonly Finder[];
   readonly filters: readonly Filter[];
   /** The fields that sort at any size. */
@@ -231,6 +233,11 @@ const filtersOf = (field: FieldType, list: Operation | undefined): Filter[] =>
     parameter: operator === "eq" ? field.name : `${field.name}[${operator}]`,
   })).filter(({ parameter }) => list?.parameters?.some(({ name }) => name === parameter));
 
+function listsIn({ items, properties = {} }: Schema, path: readonly string[] = []): string[] {
+  if (items) return [path.join("."), ...listsIn(items, items.items ? [...path, "value"] : path)];
+  return Object.entries(properties).flatMap(([name, part]) => listsIn(part, [...path, name]));
+}
+
 // A collection has a paged list, and rows addressed by number.
 function collectionAt(document: Document, path: string): Collection | undefined {
   const { paths } = document;
@@ -252,12 +259,14 @@ function collectionAt(document: Document, path: string): Collection | undefined 
     .flatMap(([other, { post }]) =>
       commandsOf("POST", post).map(one => ({ ...one, action: other.slice(below.length) })),
     );
-  const fields = order.flatMap(field => (properties[field] ? [fieldOf(field, properties[field], false)] : []));
+  const optional = Object.keys(properties).filter(field => !["id", "_links", ...order].includes(field));
+  const fields = [...order, ...optional].map(field => fieldOf(field, properties[field] ?? {}, false));
   const list = paths[path]?.get;
   return {
     name,
     singular,
     fields,
+    lists: listsIn(row),
     filters: fields.flatMap(field => filtersOf(field, list)),
     indexed: list?.["x-crema-indexed"] ?? [],
     finders: findersOf(document, path),

@@ -1,8 +1,8 @@
 // Tracks a user's write requests until their outcome is known.
 //
 // Without a response, the outcome is unknown, and a plain retry could execute the request twice. Each intent therefore has one
-// Idempotency-Key, and is resent under it until a response arrives, even after a reload. Submitting the same command meanwhile reuses the
-// intent.
+// Idempotency-Key, and is resent under it until a response arrives, even after a reload. An intent is one action of a
+// person: another action has another key, even if its request is identical. An intent that has ended is never sent again.
 //
 // Intents are stored in the tab's sessionStorage, and expire after INTENT_LIVES_MS. Users do not wait longer, and the node keeps a key for
 // at least an hour (runtime.idempotencyHours).
@@ -31,9 +31,12 @@ interface Intent extends Command {
   /** The command came with its key, so resume() leaves it to the page. */
   readonly isResumedByPage: boolean;
   readonly since: number;
-  /** The combined outcome of all attempts so far. An intent that is done is not kept. */
-  readonly outcome: Exclude<Outcome, "done">;
+  /** The node keeps each user's keys apart, so it would execute the request again for another one. */
+  readonly user: string;
 }
+
+/** The combined outcome of an intent's attempts, while none has succeeded. */
+type OutcomeSoFar = Exclude<Outcome, "done">;
 
 type Send<T> = (key: string, end: AbortSignal) => Promise<T>;
 
@@ -53,6 +56,8 @@ export const doneLate = signal(0);
 const storage = globalThis.sessionStorage;
 let intents: readonly Intent[] = JSON.parse(storage?.getItem(STORED_AS) ?? "[]");
 let interrupted = intents;
+let user = "";
+const running = new Set<AbortController>();
 
 function keep(next: readonly Intent[]): void {
   intents = next;
@@ -64,9 +69,15 @@ function keep(next: readonly Intent[]): void {
 const without = (intent: Intent) => intents.filter(({ key }) => key !== intent.key);
 const isAlive = ({ since }: Intent) => Date.now() - since < INTENT_LIVES_MS;
 
+/** Names the user of the intents from now on. Only this user's are resumed. */
+export function actAs(identity: string): void {
+  user = identity;
+}
+
 /** Signing out discards all intents. */
 export function forgetIntents(): void {
-  for (const one of waiting.peek()) one.abort();
+  for (const one of running) one.abort();
+  interrupted = [];
   keep([]);
 }
 
@@ -75,18 +86,10 @@ export function newKey(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => byte.toString(16).padStart(2, "0")).join("");
 }
 
-function intentOf(command: Command): Intent {
-  const alive = intents.filter(isAlive);
-  const isSame = (one: Command) =>
-    one.method === command.method && one.path === command.path && one.body === command.body;
-  const intent = alive.find(isSame) ?? {
-    ...command,
-    key: command.key ?? newKey(),
-    isResumedByPage: command.key !== undefined,
-    since: Date.now(),
-    outcome: "not-done",
-  };
-  keep([...alive.filter(one => one !== intent), intent]);
+function begin(command: Command): Intent {
+  const isResumedByPage = command.key !== undefined;
+  const intent = { ...command, key: command.key ?? newKey(), isResumedByPage, since: Date.now(), user };
+  keep([...intents, intent]);
   return intent;
 }
 
@@ -107,7 +110,7 @@ async function sendOnce<T>(intent: Intent, send: Send<T>, given: AbortSignal): P
 }
 
 // A rejection says nothing about an earlier attempt. Its kind and field are removed, so that no page presents it as final.
-const withOutcome = (answer: Problem, outcome: Intent["outcome"]) =>
+const withOutcome = (answer: Problem, outcome: OutcomeSoFar) =>
   answer.outcome === outcome
     ? answer
     : new Problem(answer.status, answer.message, undefined, undefined, "outcome-unknown");
@@ -120,55 +123,53 @@ const pause = (ms: number, given: AbortSignal) =>
   });
 
 // A lasting rejection, such as an open circuit, is reported immediately.
-const isWorthAnotherTry = ({ retryAfterMs = 0 }: Problem, tries: number) =>
-  tries < TRIES && retryAfterMs <= PAUSE_MAX_MS;
+const isWorthAnotherTry = ({ isTransient, retryAfterMs = 0 }: Problem, tries: number) =>
+  isTransient && tries < TRIES && retryAfterMs <= PAUSE_MAX_MS;
 
-async function untilItsEnd<T>(intent: Intent, send: Send<T>, given: AbortSignal, onUnknown: () => void): Promise<T> {
-  let { outcome } = intent;
+// An expired sign-in, a rate limit or a timeout can pass. A later attempt then gets the answer to an earlier one.
+const mayBeAnsweredLater = (answer: Problem) => answer.isTransient || [401, 408, 429, 504].includes(answer.status);
+
+async function untilItsEnd<T>(intent: Intent, send: Send<T>, end: AbortController, before: OutcomeSoFar): Promise<T> {
+  let outcome = before;
+  const showIfUnknown = () => {
+    if (outcome === "unknown" && !waiting.peek().includes(end)) waiting.value = [...waiting.peek(), end];
+  };
+  showIfUnknown(); // at once after a reload, so that the user does not repeat the action
   for (let tries = 1; ; ++tries) {
-    const answer = await sendOnce(intent, send, given);
-    if (!(answer instanceof Problem)) {
-      keep(without(intent));
-      return answer;
-    }
+    const answer = await sendOnce(intent, send, end.signal);
+    if (!(answer instanceof Problem)) return answer;
     if (outcome === "not-done") outcome = answer.outcome;
-    const isUnknown = outcome === "unknown";
-    const goesOn = answer.isTransient && (isUnknown || isWorthAnotherTry(answer, tries));
-    keep([...without(intent), ...(goesOn || isUnknown ? [{ ...intent, outcome }] : [])]);
+    const goesOn = outcome === "unknown" ? mayBeAnsweredLater(answer) : isWorthAnotherTry(answer, tries);
     if (!goesOn) throw withOutcome(answer, outcome);
-    if (isUnknown) onUnknown();
-    await pause(answer.retryAfterMs ?? Math.min(PAUSE_MS * tries, PAUSE_MAX_MS), given);
+    showIfUnknown();
+    await pause(answer.retryAfterMs ?? Math.min(PAUSE_MS * tries, PAUSE_MAX_MS), end.signal);
   }
 }
 
 /** Sends a command until its outcome is known. If it is rejected, aborted or expired, throws a Problem with the outcome of all attempts. */
 export async function carryOut<T>(command: Command, send: Send<T>): Promise<T> {
-  const intent = intentOf(command);
+  const resumed = intents.find(({ key }) => key === command.key);
+  const intent = resumed ?? begin(command);
   const end = new AbortController();
-  const others = () => waiting.peek().filter(one => one !== end);
-  let isLate = intent.outcome === "unknown";
-  const tellOfIt = () => {
-    isLate = true;
-    waiting.value = [...others(), end];
-  };
+  running.add(end);
   try {
-    const answer = await untilItsEnd(intent, send, end.signal, tellOfIt);
-    if (isLate) ++doneLate.value;
+    const answer = await untilItsEnd(intent, send, end, resumed ? "unknown" : "not-done");
+    if (waiting.peek().includes(end)) ++doneLate.value;
     return answer;
   } finally {
-    waiting.value = others();
+    running.delete(end);
+    keep(without(intent));
+    waiting.value = waiting.peek().filter(one => one !== end);
   }
 }
 
 /** Resumes the intents that a reload interrupted. Only the first call has an effect. */
 export function resume(carry: (command: Command) => Promise<unknown>): readonly Promise<unknown>[] {
-  const found = interrupted;
+  const found = interrupted.filter(intent => !intent.isResumedByPage || !isAlive(intent));
   interrupted = [];
-  keep(intents.map(intent => (found.includes(intent) ? { ...intent, outcome: "unknown" } : intent)));
-  return found
-    .filter(intent => !intent.isResumedByPage)
-    .map(async intent => {
-      if (intent.isSecret) throw endsAs("interrupted");
-      return isAlive(intent) ? carry(intent) : Promise.reject(endsAs("given-up"));
-    });
+  return found.map(async intent => {
+    if (!intent.isSecret && intent.user === user) return carry(intent); // an expired one ends there, before it is sent
+    keep(without(intent));
+    throw endsAs("interrupted");
+  });
 }

@@ -44,7 +44,7 @@ const isManagement = (path: string) => path.startsWith("/actuator/") && manageme
 
 /**
  * Marks a path to be requested with a header, whose value consists of letters and digits. It can be used wherever a path can, so each value
- * has its own reads, streams and intents.
+ * has its own reads and streams.
  */
 export const withHeader = (name: string, value: string, path: string) => `${name}:${value}${path}`;
 

@@ -1,7 +1,7 @@
 // The signed-in user, if the node requires sign-in. The node enforces permissions; pages only hide what it would reject.
 
 import { batch, signal } from "@preact/signals";
-import { forgetIntents } from "./intents";
+import { actAs, forgetIntents } from "./intents";
 import { read, request, sleep, unauthorized } from "./node";
 import type { components } from "./schema";
 import { prefix } from "./site";
@@ -33,6 +33,7 @@ function take(next: Session, hasSignedOut = false): void {
     signInNeeded.value = isNobody ? next : undefined;
     if (!isOther || (isNobody && before?.signedIn && !hasSignedOut)) return;
     if (before?.signedIn) forgetIntents(); // never resend another user's requests
+    actAs(identityOf(next));
     session.value = next;
   });
 }

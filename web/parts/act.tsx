@@ -135,17 +135,20 @@ export function Sure({ children, question, keep, costs, kind = "danger", onAct, 
 
 const BYTE_ORDER_MARK = "\ufeff"; // without it Excel reads UTF-8 as something else
 
+// A spreadsheet follows the user's locale, also where the pages are not translated into its language.
+const decimalSign = () => ((0.5).toLocaleString(navigator.language).includes(",") ? "comma" : "point");
+
 interface CsvFile {
   /** "/orders", or a finder with its values, without page and size. */
   readonly path: string;
   readonly name: string;
-  /** Of the times in the file. By default, the node's. */
-  readonly timeZone?: string;
+  /** A list of the rows, such as "lines": the file has one line for each of its items. */
+  readonly items?: string;
 }
 
-async function saveCsv({ path, name, timeZone }: CsvFile): Promise<void> {
-  const headers = { Accept: "text/csv", ...(timeZone && { Prefer: `timezone=${timeZone}` }) };
-  const rows = await (await ask(path, { headers })).blob();
+async function saveCsv({ path, name, items }: CsvFile): Promise<void> {
+  const type = `text/csv;decimal=${decimalSign()}${items ? `;items=${items}` : ""}`;
+  const rows = await (await ask(path, { headers: { Accept: type } })).blob();
   const file = URL.createObjectURL(new Blob([BYTE_ORDER_MARK, rows], { type: "text/csv" }));
   Object.assign(document.createElement("a"), { href: file, download: `${name}.csv` }).click();
   URL.revokeObjectURL(file);

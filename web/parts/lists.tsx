@@ -47,7 +47,7 @@ export interface Rows<T> {
 /** The rows of a collection or finder; `path` undefined: none yet. */
 export function useRows<T extends Numbered>(path: string | undefined, options: Options = {}): Rows<T> {
   const pages = path && withQuery(path, `sort=created,desc&size=${PAGE_SIZE}`);
-  const [newest, reload] = useLoaded<unknown>(pages, options);
+  const [newest, reload] = useLoaded<unknown>(pages && `${pages}&page=0`, options); // a numbered page is never short
   const known = useMemo(() => signal<readonly T[]>([]), [path]);
   const oldest = useMemo(() => signal<number | undefined>(undefined), [path]);
   const ahead = useRef<ReadonlySet<number>>(new Set());

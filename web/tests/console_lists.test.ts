@@ -96,6 +96,22 @@ test("pages join without a gap or a repeated row while newer rows arrive", async
   assert.deepEqual(joint(), [906, 905]);
 });
 
+test("short and empty pages of a scan are joined, in both directions", async () => {
+  const [every, budget] = [10, 7];
+  const pages = new RowPages(async position => {
+    const at = numberIn(position) * (position.startsWith("page") ? PAGE * every : 1);
+    const from = at < 0 ? -at - budget : at;
+    const rows = Array.from({ length: budget }, (_, i) => ({ id: from + i })).filter(({ id }) => id % every === 0);
+    const _links = { prev: { href: `?cursor=${-from}` }, next: { href: `?cursor=${from + budget}` } };
+    return { _embedded: { rows }, _links, page: {} };
+  });
+  for (const page of [5, 6, 4]) {
+    pages.show(page * PAGE, page * PAGE);
+    await turn();
+  }
+  for (let index = 4 * PAGE; index < 7 * PAGE; ++index) assert.equal(pages.at(index)?.id, index * every);
+});
+
 test("only the pages in view are read, and each once", async () => {
   const { asked, read } = listOf(100_000);
   const pages = new RowPages(read);

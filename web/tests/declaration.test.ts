@@ -179,3 +179,11 @@ test("an action is a command with a path of its own, and does not make a row", (
   assert.deepEqual(offering?.actions, [{ ...commandNamed("change_oven"), method: "POST", action: "repair" }]);
   assert.deepEqual(offering?.commands, oven?.commands);
 });
+
+test("fields that a row may omit are shown too, after the others", () => {
+  const { schemas } = ovens.components;
+  const sparse = { ...schemas.oven, required: ["weight"] };
+  const document = { ...ovens, components: { schemas: { ...schemas, oven: sparse } } };
+  const names = readDeclaration(document).collections[0]?.fields.map(field => field.name);
+  assert.deepEqual(names, ["weight", "builtAt", "degrees", "gas", "maker", "since", "status"]);
+});

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { toEach } from "../console/stuck/dead_letters";
-import { INTENT_LIVES_MS, waiting } from "../core/intents";
+import { forgetIntents, INTENT_LIVES_MS, waiting } from "../core/intents";
 import { Problem, request } from "../core/node";
 import { explained, failureOf, reasonOf } from "../parts/notices";
 import { answering, refusal } from "./fake_node";
@@ -46,7 +46,7 @@ test("a new intent has a new key, once the end of the one before is known", asyn
   assert.equal(keysOf(asked), 3);
 });
 
-test("who gives up is told that it may have been done, and the same once more is no second order", async () => {
+test("who gives up is told that it may have been done, and the same once more is a new order", async () => {
   const asked = answering(undefined, made);
   const first = order(2);
   const given = assert.rejects(first, (why: Problem) => /may have received it/.test(reasonOf(why)));
@@ -54,20 +54,35 @@ test("who gives up is told that it may have been done, and the same once more is
   waiting.value[0]?.abort();
   await given;
   await order(2);
-  await order(3);
-  assert.deepEqual(
-    asked.map(({ key }) => key === asked[0]?.key),
-    [true, true, false],
-  );
+  assert.deepEqual([asked.length, keysOf(asked)], [2, 2]);
+});
+
+test("two actions at once have two keys, even if their requests are identical", async () => {
+  const asked = answering(made);
+  await Promise.all([order(3), order(3)]);
+  assert.equal(keysOf(asked), 2);
+});
+
+test("an unanswered change outlasts an expired sign-in and a rate limit", async () => {
+  const asked = answering({ status: 502 }, refusal(401, "unauthorized"), refusal(429, "rate-limited"), made);
+  await order(4);
+  assert.deepEqual([asked.length, keysOf(asked)], [4, 1]);
 });
 
 test("no refusal tells whether an earlier try was carried out", async () => {
-  const asked = answering(undefined, refusal(401, "unauthorized"), refusal(409, "conflict"), made);
-  await assert.rejects(order(4), { status: 401, outcome: "unknown" });
+  const asked = answering({ status: 502 }, refusal(409, "conflict"), made);
   const { text, outcome } = await explained(order(4), { conflict: "Sold out." }).then(() => assert.fail(), failureOf);
   assert.deepEqual([outcome, /not known whether/.test(text)], ["unknown", true]);
   await order(4);
-  assert.equal(keysOf(asked), 1);
+  assert.equal(keysOf(asked), 2);
+});
+
+test("a change whose first try is under way at a sign-out is not sent again for the next user", async () => {
+  const asked = answering({ status: 502 }, made);
+  const first = order(4);
+  forgetIntents();
+  await assert.rejects(first, { kind: "let-go" });
+  assert.equal(asked.length, 1);
 });
 
 test("of several changes, one whose outcome is unknown is not counted as refused", async () => {

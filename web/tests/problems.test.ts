@@ -52,7 +52,7 @@ test("a view that is being built is shown with its progress, and one whose build
     { name: "tickets", state: "failed", done: 1, total: 4 },
   ];
   const [first, second] = problemsOf({ contexts: [context("office", { builds })] });
-  assert.match(first?.text ?? "", /\/tickets failed at 25 %/);
+  assert.match(first?.text ?? "", /\/tickets is incomplete.*failed at 25 %/);
   assert.match(second?.text ?? "", /\/sales is being built.*42 %/);
 });
 

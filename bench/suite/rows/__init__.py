@@ -1,7 +1,7 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
 from suite.rows import (access, again, author, before, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances,
-                        kafka, messages, outage, overload, pages, paid, post, profile, query, restore, rival, scale, single, stored, waiting)
+                        kafka, messages, outage, overload, pages, paid, post, profile, query, restore, rival, scale, scan, single, stored, waiting)
 
 ROWS = {
     "post": post.measure,
@@ -17,6 +17,7 @@ ROWS = {
     "finder": finder.measure,
     "query": query.measure,
     "tenfold": query.measure_tenfold,
+    "scan": scan.measure,
     "growth": growth.measure_growth,
     "disk": growth.measure_disk,
     "memory": stored.measure_memory,

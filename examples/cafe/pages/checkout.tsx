@@ -11,7 +11,7 @@ import { Empty } from "crema-web/parts/shown";
 import { useEffect, useState } from "preact/hooks";
 import { type Basket, type Correction, corrected, type Product, requestOf, totalOf } from "./basket";
 import { BasketLines, wordsOf } from "./basket_parts";
-import { openAttempt, pageOf, placeOrder } from "./guest_orders";
+import { type Attempt, newAttempt, openAttempt, pageOf, placeOrder } from "./guest_orders";
 import { say } from "./guest_texts";
 import { currency, money, setUp } from "./in_shop";
 
@@ -85,11 +85,11 @@ export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
   const [isPlaced, setPlaced] = useState(false); // the provider's page may take seconds to come
   useEffect(() => setRefusal(undefined), [draft]);
 
-  const send = (body: object) =>
+  const send = (attempt: Attempt) =>
     run(async () => {
       setRefusal(undefined);
       try {
-        const { link, paymentUrl } = await placeOrder(body);
+        const { link, paymentUrl } = await placeOrder(attempt);
         sessionStorage.removeItem(STORED_AS);
         setPlaced(true);
         if (paymentUrl) location.assign(paymentUrl);
@@ -101,7 +101,7 @@ export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
     });
   useEffect(() => {
     const attempt = openAttempt();
-    if (attempt && waiting.peek().length === 0) void send(attempt.body);
+    if (attempt && waiting.peek().length === 0) void send(attempt);
   }, []);
 
   // The button appears where the one that opens the basket was: a double tap must not order.
@@ -111,10 +111,11 @@ export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
     return () => clearTimeout(seen);
   }, [isShown]);
 
-  const canOrder = wasSeen && basket.length > 0 && corrections.length === 0 && !isPlaced;
+  const isRetrying = waiting.value.length > 0; // also if the guest has left this page and come back
+  const canOrder = wasSeen && basket.length > 0 && corrections.length === 0 && !isPlaced && !isRetrying;
   const submit = (event: Event) => {
     event.preventDefault();
-    if (canOrder) void send(bodyOf(draft));
+    if (canOrder) void send(newAttempt(bodyOf(draft)));
   };
   return (
     <form onSubmit={submit}>
@@ -151,7 +152,7 @@ export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
           {reasonFor(refusal)}
         </p>
       )}
-      {waiting.value.length > 0 && (
+      {isRetrying && (
         <p class="basket-alert" role="alert">
           {say("stillSending")}
         </p>

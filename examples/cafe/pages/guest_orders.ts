@@ -36,7 +36,7 @@ export const pageOf = ({ id, key }: OrderLink) => `order?number=${id}${key && `#
 const withKey = (key: string, path: string) => (key ? asGuest(key, path) : path);
 
 /** An order that was sent and not answered. It is stored, because only the answer tells a guest its number. */
-interface Attempt {
+export interface Attempt {
   readonly body: object;
   readonly guestKey: string;
   readonly idempotencyKey: string;
@@ -48,27 +48,21 @@ export function openAttempt(): Attempt | undefined {
   return attempt && Date.now() - attempt.since < INTENT_LIVES_MS ? attempt : undefined;
 }
 
-function attemptOf(body: object): Attempt {
-  const open = openAttempt();
-  if (open && JSON.stringify(open.body) === JSON.stringify(body)) return open;
+export function newAttempt(body: object): Attempt {
   return { body, guestKey: "phoneNumber" in body ? "" : newKey(), idempotencyKey: newKey(), since: Date.now() };
 }
 
 /** Places an order idempotently. An order with a phone number belongs to the signed-in customer. */
-export async function placeOrder(body: object): Promise<{ link: OrderLink; paymentUrl: Order["paymentUrl"] }> {
-  const attempt = attemptOf(body);
+export async function placeOrder(attempt: Attempt): Promise<{ link: OrderLink; paymentUrl: Order["paymentUrl"] }> {
   sessionStorage.setItem("crema.attempt", JSON.stringify(attempt));
   try {
-    const options = { body, waitS: WAIT_S, key: attempt.idempotencyKey };
+    const options = { body: attempt.body, waitS: WAIT_S, key: attempt.idempotencyKey };
     const { id, paymentUrl } = numbered(await request<Order>("POST", withKey(attempt.guestKey, "/orders"), options));
     const link = { id, key: attempt.guestKey };
     remember(link);
-    sessionStorage.removeItem("crema.attempt");
     return { link, paymentUrl };
-  } catch (why) {
-    const { outcome, kind } = asProblem(why);
-    if (outcome === "not-done" || kind === "let-go") sessionStorage.removeItem("crema.attempt");
-    throw why;
+  } finally {
+    sessionStorage.removeItem("crema.attempt");
   }
 }
 

@@ -29,8 +29,8 @@ export const say = texts({
     "연결이 원활하지 않아 다시 시도하고 있어요. 주문은 한 번만 접수됩니다.",
   ],
   notConfirmed: [
-    "We could not confirm your order. Nothing was charged. Please try again.",
-    "주문을 확인하지 못했어요. 청구된 금액은 없습니다. 다시 시도해 주세요.",
+    "We could not confirm your order, and nothing was charged. If you order again, pay only for the new order: an unpaid one expires.",
+    "주문을 확인하지 못했어요. 청구된 금액은 없습니다. 다시 주문하시면 새 주문만 결제해 주세요. 결제하지 않은 주문은 만료됩니다.",
   ],
 
   AwaitingPayment: ["Waiting for payment", "결제를 기다리고 있어요"],

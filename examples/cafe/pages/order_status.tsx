@@ -17,9 +17,10 @@ export function stepsOf(status: Order["status"]): readonly Step[] {
   return [ordered, say("stepReceipted"), say("stepMade")].map((label, i) => ({ label, state: stateOf(i) }));
 }
 
-function Refund({ order: { status, refund, refunded, amt, id } }: { order: Order }) {
+function Refund({ order: { status, refund, refundAmt, id } }: { order: Order }) {
+  if (!refundAmt) return null;
   const why = status === "Expired" || status === "PaymentFailed" ? `${say("paidLate")} ` : "";
-  const values = { amt: money(refunded ?? amt), id };
+  const values = { amt: money(refundAmt), id };
   if (refund === "Failed") return <p class="bad">{why + say("refundFailed", values)}</p>;
   if (refund === "Pending") return <p class="busy">{why + say("refundPending", values)}</p>;
   return <p class="muted">{why + say("refundDone", values)}</p>;

@@ -172,4 +172,6 @@ export const say = texts({
   files: ["Export this period", "이 기간의 스프레드시트 파일"],
   salesFile: ["Sales by day and product", "일별·상품별 매출"],
   receiptsFile: ["All receipts", "영수증 전체"],
+  linesFile: ["Receipt lines", "영수증 품목별 내역"],
+  taxesFile: ["Tax by receipt and rate", "영수증별·세율별 세액"],
 });

@@ -77,7 +77,7 @@ const deletePicture = (id: number) => request("DELETE", `/pictures/${id}`).catch
 
 /** Returns a function that uploads the new picture of a body, if it has one, and then sends the body. */
 function useUpload() {
-  // After an unknown outcome, the same form sends the same body again, which is the same intent.
+  // After an unknown outcome, a product may use the picture. It is kept, and used again if the form is sent again.
   const stored = useRef(new Map<unknown, number>()).current;
   return async <T,>(body: Record<string, unknown>, send: (body: object) => Promise<T>): Promise<T> => {
     const dataUrl = body.pictureId;

@@ -153,6 +153,14 @@ function BestProducts({ range }: { range: DayRange }) {
   );
 }
 
+const FILES = [
+  { name: "report", label: "salesFile", path: `${SUMS}/sumByDayAndProduct` },
+  { name: "receipts", label: "receiptsFile", path: "/receipts" },
+  { name: "lines", label: "linesFile", path: "/receipts", items: "lines" },
+  { name: "taxes", label: "taxesFile", path: "/receipts", items: "taxes" },
+  { name: "days", label: "closedDays", path: "/closedDays" },
+] as const;
+
 /** `name`: for the names of files. */
 function Period({ range, name }: { range: DayRange; name: string }) {
   const [bar, choose] = useState<Bar>();
@@ -168,19 +176,15 @@ function Period({ range, name }: { range: DayRange; name: string }) {
           <BestProducts range={bar ?? range} />
           <h2>{say("files")}</h2>
           <p class="row">
-            <SaveCsv path={`${SUMS}/sumByDayAndProduct?${filter}`} name={`report-${name}`} label={say("salesFile")} />
-            <SaveCsv
-              path={`/receipts?${filter}`}
-              name={`receipts-${name}`}
-              label={say("receiptsFile")}
-              timeZone={timeZone()}
-            />
-            <SaveCsv
-              path={`/closedDays?${filter}`}
-              name={`days-${name}`}
-              label={say("closedDays")}
-              timeZone={timeZone()}
-            />
+            {FILES.map(file => (
+              <SaveCsv
+                key={file.name}
+                {...file}
+                path={`${file.path}?${filter}`}
+                name={`${file.name}-${name}`}
+                label={say(file.label)}
+              />
+            ))}
           </p>
         </>
       )}

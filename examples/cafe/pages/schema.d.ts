@@ -818,6 +818,17 @@ export type components = {
              * @enum {string|null}
              */
             readonly refund?: "Pending" | "Refunded" | "Failed" | null;
+            /** @description The sum of the refunds that have this status. */
+            readonly refundAmt?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
             /** @description The part of amt returned by refunds or a cancellation. */
             readonly refunded?: {
                 /**
@@ -1118,6 +1129,17 @@ export type components = {
              * @enum {string|null}
              */
             readonly refund?: "Pending" | "Refunded" | "Failed" | null;
+            /** @description The sum of the refunds that have this status. */
+            readonly refundAmt?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
             /** @description The part of amt returned by refunds or a cancellation. */
             readonly refunded?: {
                 /**

@@ -45,7 +45,7 @@ void apply(rows<mypage>& all, const order_closed& e, const event_meta& m) {
 }
 
 void apply(rows<mypage>& all, const refund_changed& e, const event_meta& m) {
-  all.update(m.id, [&](mypage& row) { row.refund = e.refund; });
+  all.update(m.id, [&](mypage& row) { static_cast<refund&>(row) = e; });
 }
 
 void apply(rows<mypage>& all, const unpaid_order_amended& e, const event_meta& m) { begin_row(all, e, m, mypage_status::awaiting_payment); }

@@ -8,6 +8,14 @@ order_refunded refund_by_provider(const order& s) {
   return compose<order_refunded>(return_of_rest(s, {wording{s.language}("Refunded at the payment provider", "결제사에서 환불")}));
 }
 
+// The part that needs the most attention.
+refund refund_of(const payments::refund_balance& b) {
+  if (b.failed.amount > 0) return {refund_state::failed, b.failed};
+  if (b.pending.amount > 0) return {refund_state::pending, b.pending};
+  if (b.returned.amount > 0) return {refund_state::refunded, b.returned};
+  return {};
+}
+
 template <class Event>
 void expect_receipts(order& s, const Event& e, std::uint32_t count) {
   s = compose<order>(s, e, payment_url{});
@@ -74,7 +82,9 @@ result<outcome> decide(const order& s, const cancel_refunded_order&, const given
 }
 
 result<outcome> decide(const order& s, const note_refund& c, const given& g) {
-  return g.exists && s.refund != c.refund ? record_event<refund_changed>(s, c) : nothing();
+  const auto now = refund_of(c);
+  if (!g.exists || (s.refund == now.refund && s.refund_amt == now.refund_amt)) return nothing();
+  return record_event<refund_changed>(s, now);
 }
 
 void evolve(order& s, const ordered& e) { expect_receipts(s, e, 1); }

@@ -32,8 +32,10 @@ constexpr auto texts(refund_state) { return one_of("Pending", "Refunded", "Faile
 
 struct refund {
   std::optional<refund_state> refund{};
+  std::optional<money> refund_amt{};
   static field_list fields() {
-    return {field<&refund::refund>("refund").omitted_if_null().described_as("The status of refunds due from the provider.")};
+    return {field<&refund::refund>("refund").omitted_if_null().described_as("The status of refunds due from the provider."),
+            field<&refund::refund_amt>("refundAmt").omitted_if_null().described_as("The sum of the refunds that have this status.")};
   }
 };
 
@@ -110,7 +112,7 @@ struct confirm_order : command<"confirm_order"> {};
 struct close_order : command<"close_order", status<payments::checkout_status>> {};
 /// The order was fully refunded, by a manager or at the provider.
 struct cancel_refunded_order : command<"cancel_refunded_order"> {};
-struct note_refund : command<"note_refund", refund> {};
+struct note_refund : command<"note_refund", payments::refund_balance> {};
 // Commands from the till and the drink.
 struct attach_receipt : command<"attach_receipt", issued_receipt> {};
 struct complete_cancel : command<"complete_cancel"> {};

@@ -36,6 +36,7 @@ void declare_shop(system_builder& s) {
       .keyed_by<set_up_shop>([](const auto&) { return "shop"; })
       .on_create<set_up_shop>()
       .is_reference_data()
+      .sets_time_zone(&shop::time_zone)
       .permits("customer", {"read"})
       .permits(anonymous_role, {"read"})
       .permits("barista", {"read"})
@@ -84,8 +85,10 @@ void declare_orders(system_builder& s) {
       .on_action<void_order>("void", can_be_voided)
       .on_action<refund_order>("refund", can_be_refunded)
       .finder("findByPhoneNumber", &order::phone_number)
-      .finder_among("findByStatus", &order::status, {"AwaitingPayment"})
+      .finder_among("findByStatus", &order::status, {"AwaitingPayment", "PaymentFailed", "Expired", "OrderCanceled"})
+      .finder_among("findByRefund", &order::refund, {"Pending", "Failed"})
       .index(&order::create_time)
+      .index(&order::day)
       .permits_own("customer", &order::phone_number, {"read", "create", "OrderCanceled"})
       .permits_own(anonymous_role, &order::guest_digest, {"read", "create", "OrderCanceled"})
       .permits("barista", {"read", "create", "pay", "amend", "void"});
@@ -169,12 +172,12 @@ void declare_online_payments(system_builder& s) {
   s.whenever<order_refunded>().when(is_online).tell<payments::refund_checkout_up_to>(
       [](const auto& e) { return compose<payments::refund_checkout_up_to>(payments::refund_due{e.refunded->amount}); });
 
-  const auto now = [](refund_state is) { return [is](const auto&) { return compose<note_refund>(refund{is}); }; };
-  s.whenever<payments::refund_requested>().tell<note_refund>(now(refund_state::pending));
-  s.whenever<payments::checkout_refunded>().tell<cancel_refunded_order>().tell<note_refund>(now(refund_state::refunded));
-  s.whenever<payments::checkout_partly_refunded>().tell<note_refund>(now(refund_state::refunded));
-  s.whenever<payments::refund_waived>().tell<note_refund>(now(refund_state::refunded));  // paid at the counter
-  s.whenever<payments::refund_failed>().tell<note_refund>(now(refund_state::failed));
+  s.whenever<payments::checkout_refunded>().tell<cancel_refunded_order>();
+  s.whenever<payments::refund_requested>().tell<note_refund>();
+  s.whenever<payments::refund_unsettled>().tell<note_refund>();
+  s.whenever<payments::refund_succeeded>().tell<note_refund>();
+  s.whenever<payments::refund_waived>().tell<note_refund>();  // paid at the counter
+  s.whenever<payments::refund_failed>().tell<note_refund>();
 
   const auto paid_online = [is_online](const order_facts& e) { return is_online(e) ? e.amt.amount : 0; };
   const auto charged = [](const payments::price& e) { return e.price.amount; };
@@ -204,6 +207,7 @@ void declare_customer_center(system_builder& s) {
   s.context("customercenter");
 
   s.view<mypage>("customercenter", "mypage", "mypages")
+      .per_aggregate()
       .projects<payment_requested, payment_page_ready, unpaid_order_amended, order_closed, ordered, receipt_attached>()
       .projects<order_canceled, order_cancel_reverted, cancel_completed, order_voided, order_refunded, refund_changed>()
       .projects<receipted, made, put_back, handed_over>()
@@ -212,6 +216,7 @@ void declare_customer_center(system_builder& s) {
       .permits_own(anonymous_role, &mypage::guest_digest, {"read"});
 
   s.view<pickup_row>("customercenter", "pickup", "pickups")
+      .per_aggregate()
       .projects<drink_ordered, receipted, made, put_back, handed_over, drink_canceled, drink_voided>()
       .permits("barista", {"read"})
       .permits("display", {"read"});
@@ -224,6 +229,7 @@ void declare_reports(system_builder& s) {
   s.context("report");
 
   s.view<receipt_row>("report", "receipt", "receipts")
+      .append_only()
       .projects<receipt_issued>()
       .finder("findByYyyymm", &receipt::yyyymm)
       .finder("findByDay", &receipt::day)
@@ -234,11 +240,13 @@ void declare_reports(system_builder& s) {
       .permits("barista", {"read"});
 
   s.view<closed_day>("report", "closedDay", "closedDays")
+      .append_only()
       .projects<day_closed>()
       .finder("findByYyyymm", &closed_day::yyyymm)
       .finder("findByDay", &closed_day::day);
 
   s.view<daily_sale>("report", "dailySale", "dailySales")
+      .of_one_aggregate(till_number)
       .projects<receipt_issued>()
       .finder(std::string(daily_sale_finder), &daily_sale::day, &daily_sale::product_name)
       .index(&daily_sale::day)

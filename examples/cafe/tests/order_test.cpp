@@ -69,16 +69,20 @@ TEST_CASE("order: an unpaid order ends once") {
   waiting().followed_by(closed_as(order_status::expired)).when(cancel_order{}).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("order: each status of a refund is recorded once") {
-  const note_refund done{refund_state::refunded};
-  const auto expired = waiting().followed_by(closed_as(order_status::expired));
-  const auto was_refunded = compose<refund_changed>(closed_as(order_status::expired), done);
-  expired.when(done).then(was_refunded);
-  expired.followed_by(was_refunded).when(done).then_nothing();
+TEST_CASE("order: a refund's status comes with its own sum, and each change of either is recorded once") {
+  const auto balance = [](std::int64_t returned, std::int64_t pending, std::int64_t failed) {
+    return compose<note_refund>(payments::refund_balance{krw(returned), krw(pending), krw(failed)});
+  };
+  const auto changed = [](refund_state to, std::int64_t amount) { return compose<refund_changed>(was_ordered, refund{to, krw(amount)}); };
+  const auto partly = waiting().followed_by(was_ordered).followed_by(changed(refund_state::refunded, 100));
+  partly.when(balance(100, 0, 0)).then_nothing();
+  partly.when(balance(300, 0, 0)).then(changed(refund_state::refunded, 300));
+  partly.when(balance(100, 200, 0)).then(changed(refund_state::pending, 200));
+  partly.when(balance(100, 200, 400)).then(changed(refund_state::failed, 400));
 }
 
 TEST_CASE("order: given a valid order, when it is fully refunded, then it is canceled") {
-  CHECK(policy_command_names(declare(), payments::checkout_refunded{}) == std::vector<std::string>{"cancel_refunded_order", "note_refund"});
+  CHECK(policy_command_names(declare(), payments::checkout_refunded{}) == std::vector<std::string>{"cancel_refunded_order"});
   waiting().followed_by(was_ordered).when(cancel_refunded_order{}).then({was_canceled, repaid_by_provider{}});
   waiting().followed_by(closed_as(order_status::expired)).when(cancel_refunded_order{}).then_nothing();
 }

@@ -136,10 +136,12 @@ TEST_CASE("paying: provider and receipts agree on what is refunded, wherever tha
     SECTION("one line, then the rest at the provider") {
       node.send(id, one_back);
       CHECK(stripe.refunded[id] == 500);
+      CHECK_THAT(node.notifications().back().text, Catch::Contains("Your refund receipt") && Catch::Contains("Total: -500 KRW"));
       node.send(id, payments::refund_checkout{});
     }
     SECTION("a part at the provider, which the line's refund includes") {
       node.send(id, payments::refund_checkout{200});
+      CHECK(node.row<mypage>(id).refund_amt.value().amount == 200);
       node.send(id, one_back);
       due = 500;
     }
@@ -150,6 +152,7 @@ TEST_CASE("paying: provider and receipts agree on what is refunded, wherever tha
   CHECK(stripe.refunded[id] == due);
   CHECK(kept == 1000 - due);
   CHECK(o.refund == refund_state::refunded);
+  CHECK(o.refund_amt.value().amount == due);
 }
 
 TEST_CASE("paying: for any timing of payments and cancels, the provider keeps only the money of valid orders") {

@@ -41,7 +41,7 @@ TEST_CASE("simulated: orders, receipts, drawer and report agree on one node") {
 
 TEST_CASE("simulated: they agree with a payment provider, in three shards") {
   const auto seen = simulate({.payments = true, .shards = 3}, 8);
-  for (const auto* name : {"CheckoutPartlyRefunded", "CancelCompleted"}) CHECK(seen.contains(name));
+  for (const auto* name : {"RefundSucceeded", "CancelCompleted"}) CHECK(seen.contains(name));
 }
 
 TEST_CASE("simulated: they agree in a cluster") { CHECK(simulate({.nodes = 3}, 3).contains("ReceiptIssued")); }

@@ -84,6 +84,9 @@ def test_a_month_in_seoul(make_node, visit, check_accessibility):
     rows = list(csv.DictReader(saved.value.path().read_text(encoding="utf-8-sig").splitlines()))
     assert sorted((row["day"], row["productName"], int(row["sumAmt.amount"])) for row in rows) == sorted([
         *((f"{first:%Y-%m}-{day:02}", "라테", 4500 * day) for day in range(1, 29)), (f"{first:%Y-%m}-28", "Tea", 5000)])
+    with report.expect_download() as saved:
+        report.get_by_role("button", name="Tax by receipt and rate").click()
+    assert sum(int(row["taxes.amt.amount"]) for row in csv.DictReader(saved.value.path().read_text().splitlines())) == 1_832_000
 
 
 def test_the_shop_follows_its_menu_also_into_another_currency(make_node, visit):

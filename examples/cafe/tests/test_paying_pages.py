@@ -76,6 +76,15 @@ def test_she_closes_the_tab_and_pays_later(paying_cafe, sandbox, visit, check_ac
     expect(card(page).locator("[aria-current=step]")).to_contain_text("Ordered")
     expect(link).to_have_count(0)
 
+    for amount, so_far in ((100, "₩100"), (50, "₩150")):
+        assert node.post("/checkouts/1/refund", json={"amount": amount}).ok
+        expect(card(page)).to_contain_text(f"We have given you {so_far} back")
+    [second] = [refund for refund in sandbox.payments()[0]["refunds"] if refund["amount"] == 50]
+    sandbox.post(f"/sandbox/refunds/{second['id']}/fail")
+    expect(card(page)).to_contain_text("The refund of ₩50 failed")
+    assert node.post("/checkouts/1/waive-refund", json={}).ok
+    expect(card(page)).to_contain_text("We have given you ₩150 back")
+
 
 def test_a_payment_after_the_expiry_is_given_back_in_korean(paying_cafe, sandbox, visit, check_accessibility):
     node = paying_cafe("stripe", {"payment.expiryMs": 10_000})

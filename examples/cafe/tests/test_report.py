@@ -26,6 +26,7 @@ def test_the_report_adds_up_the_orders_of_all_shards(tmp_path):
         [best] = node.get(f"{SUMS}/sumByProduct?sort=qty,desc&size=1").json()
         assert best == {"id": 1, "day": None, "productName": "=cake", "orders": 5, "qty": 10, "sumAmt": won(11000), "cancels": 1,
                         "refunds": won(2200), "tax": won(1000)}
+        assert (sums(node, "sumByDay?sumAmt[gt]=11999"), sums(node, "sumByProduct?qty[lt]=10")) == ([12000], [1000])
         rows = csv.DictReader(io.StringIO(node.get(f"{SUMS}/sumByProduct", headers={"Accept": "text/csv"}).text))
         assert {row["productName"]: row["sumAmt.amount"] for row in rows} == {"'=cake": "11000", "coffee": "1000"}
 
@@ -36,6 +37,9 @@ def test_a_sum_has_any_number_of_rows_and_a_limited_number_of_groups(make_node):
     for n in range(101):
         sell(node, basket(add_product(node, f"tea {n}")))
     wait_until(lambda: sums(node, "sum?day[gte]=2021-01-01") == [101_000], what="a sum of 101 rows")
+    assert sums(node, "sum?orders=101") == [101_000]
+    for indexed in ("status=PaymentFailed", "refund=Failed", "day=2021-01-01"):
+        assert node.get(f"/orders?{indexed}").json()["page"]["totalElements"] == 0
     assert sums(node, "sumByDay?day[lt]=2021-01-01") == []
     assert "runtime.sortRowsMax" in node.get(f"{SUMS}/sumByProduct").text
 

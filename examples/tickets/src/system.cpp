@@ -40,7 +40,7 @@ system_declaration declare() {
       .left("orders", adds<order_placed>(seat_count), subtracts<order_expired, order_canceled>(seat_count))
       .right("seats", numbered_by(&order_id::order_id), adds<seat_taken>, subtracts<seat_released>);
 
-  s.view<sales>("order", "sale", "sales").projects<order_paid>();
+  s.view<sales>("order", "sale", "sales").adds_up(&sales::orders, &sales::tickets).projects<order_paid>();
 
   payments::declare(s, "/orders/{number}");
   s.whenever<payments::checkout_paid>().tell<confirm_order>();

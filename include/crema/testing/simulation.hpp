@@ -60,7 +60,7 @@ class simulation {
 
   /// Runs the seeds 1 to `count`; 50 by default.
   simulation& seeds(std::uint64_t count);
-  /// 1 (the default), 3 or 5. A cluster has one shard, with a replica on each node.
+  /// 1 (the default), 3 or 5. One node has three shards with every second seed. A cluster has one shard, with a replica on each node.
   simulation& nodes(std::size_t count);
   /// Runs only the run that a failure has printed. It is the same run as long as the declaration and Crema's version are the same.
   simulation& replay(std::string run);

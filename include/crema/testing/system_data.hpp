@@ -79,6 +79,7 @@ class system_data {
  protected:
   virtual virtual_node& source() const = 0;
   virtual const system_facade& facade() const;
+  virtual std::vector<virtual_node*> shards() const { return {&source()}; }
 
  private:
   std::vector<reference_row> list(const record_type& row, std::string_view collection, call_site where) const;

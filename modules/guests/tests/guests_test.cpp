@@ -94,15 +94,31 @@ TEST_CASE("guests: a malformed key is rejected only where a grant names guests")
 }
 
 TEST_CASE("guests: the hidden parts come from the request and never from its body") {
-  setup s, plain;
+  setup s;
   s.r.network = guest_network::count + 7;
   const auto made = *s.create(her_key).command.as<begin_visit>();
   CHECK(made.guest_digest == identity::digest_of(her_key));
   CHECK(made.guest_network == 7);
   CHECK(made.acts_as(anonymous_role));
   CHECK(s.status(her_key, "/visits", R"({"guestNetwork":1})") / 100 == 4);
-  plain.facade.declared = visits<announce_visit>();
-  CHECK(plain.status(her_key, "/visits", "{}") == 403);
+  CHECK_THROWS_WITH(visits<announce_visit>(), Catch::Contains("add the field 'guestDigest' to 'announce_visit'"));
+}
+
+TEST_CASE("guests: a grant allows its own operation, and no other that sends the same command") {
+  setup s;
+  context_builder<visit>(s.facade.declared, 0)
+      .on_action<begin_visit>("renew")
+      .on_action<begin_visit>("extend")
+      .permits(anonymous_role, {"renew"});
+  CHECK(s.status(her_key, "/visits/1/renew", "{}") == 200);
+  CHECK(s.status(her_key, "/visits/1/extend", "{}") == 403);
+}
+
+TEST_CASE("guests: a command carries the guest's claim to its aggregate, unless a grant covers every row") {
+  setup own, every;
+  CHECK(own.create(her_key).owners == owner_claims{{stored_id_of(guest_digest::field_name), identity::digest_of(her_key)}});
+  every.facade.declared.contexts[0].resource->grants.push_back({anonymous_role, std::nullopt, {"create"}});
+  CHECK(every.create(her_key).owners.empty());
 }
 
 TEST_CASE("guests: an idempotency key belongs to one guest on any network") {

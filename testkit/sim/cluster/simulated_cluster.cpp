@@ -104,7 +104,7 @@ void simulated_cluster::start(machine& m) {
   try {
     m.member = cluster::make_member(parts_of(m));
     m.member->start();
-    m.http = std::make_unique<transport>(m.member->facade(), m.clock(), random_.below(never), plan_.webhooks);
+    m.http = std::make_unique<transport>(m.member->facade(), m.clock(), random_.below(never), plan_.webhooks, plan_.server);
   } catch (const std::runtime_error& e) { m.failure = e.what(); }
   m.has_started = m.failure.empty();
   reap_process();

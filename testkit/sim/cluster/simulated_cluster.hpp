@@ -58,6 +58,7 @@ class simulated_cluster {
     std::uint32_t replicas = 0;
     std::chrono::milliseconds actors_moment = moment;  ///< a smaller value fits more cluster events into one request
     http::webhook_dependencies webhooks = {};
+    http::server_settings server = {};
     std::function<void(machine&, cluster::member_dependencies&)> before_start = {};
   };
   static constexpr auto never = ~std::uint64_t{0};

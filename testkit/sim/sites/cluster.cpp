@@ -27,6 +27,7 @@ class site_of_cluster final : public site {
                   .nodes = nodes,
                   .actors_moment = milliseconds(1),
                   .webhooks = plan_.webhooks,
+                  .server = plan_.server,
                   .before_start = std::bind_front(&site_of_cluster::before_start, this)},
                  found) {
     for (auto& m : machines_) m.drifts_one_in = random_.one_in(2) ? 0 : 5 + random_.below(50);

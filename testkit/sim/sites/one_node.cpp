@@ -152,7 +152,8 @@ class one_node final : public site {
     does_not_start_.clear();
     if (facades.size() > 1)
       sharded_.emplace(cluster::shard_router::parts{facades, plan_.actors.sort_rows_max, plan_.transport_seed + lives_, &*shard_map_});
-    transport_ = std::make_unique<transport>(facade(), shards_.front().clock(), plan_.transport_seed + lives_, plan_.webhooks);
+    transport_ =
+        std::make_unique<transport>(facade(), shards_.front().clock(), plan_.transport_seed + lives_, plan_.webhooks, plan_.server);
   }
   void stop_serving() {
     transport_.reset();

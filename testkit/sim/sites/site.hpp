@@ -67,6 +67,7 @@ struct site_plan {
   std::uint64_t commit_one_in = 1;  ///< steps
   std::function<std::shared_ptr<service_transport>(testing::virtual_node&, shard_id)> transport_of;
   http::webhook_dependencies webhooks;
+  http::server_settings server;
   /// Set: no wall clock is wrong by more, and heal() sets them right.
   std::optional<std::chrono::milliseconds> clock_error_max;
 };

@@ -37,6 +37,7 @@ struct seen {
 outcome_of_run crema(std::vector<std::string> words, seen* what = nullptr) {
   actions does;
   does.systems = {"cafeteria", "hotel"};
+  does.declarations = [] { return std::vector<system_declaration>(); };
   does.version = "crema " CREMA_VERSION;
   if (program_name() == "crema") does.own_commands = {drill_command(), new_repository_command()};
   for (auto& own : does.own_commands) own.run = nullptr;  // no test starts nodes or writes a repository

@@ -315,7 +315,7 @@ TEST_CASE("queries: all rows are read page after page, from a number on") {
   CHECK(most == id_list{4, 5});
 }
 
-TEST_CASE("queries: a page sorted by a field, and the limit of rows that are sorted") {
+TEST_CASE("queries: a page sorted by a field, and the limit of its offset") {
   const auto disk = five_cups();
   const auto now = disk->read();
   const auto& r = *cup_context().resource;
@@ -329,7 +329,7 @@ TEST_CASE("queries: a page sorted by a field, and the limit of rows that are sor
   q.sort = {{0, true}};  // no index has this order
   const auto refused = list_rows(*now, r, q, 4);
   REQUIRE_FALSE(refused);
-  CHECK(refused.why().detail.find("runtime.sortRowsMax 4") != std::string::npos);
+  CHECK(refused.why().detail.find("4 rows (runtime.sortRowsMax)") != std::string::npos);
 }
 
 TEST_CASE("queries: a finder by equality, from either end") {
@@ -385,9 +385,8 @@ TEST_CASE("queries: a finder sorts, counts all matches, and fails beyond its sca
   CHECK(ids(*page) == id_list{4});
   CHECK(page->total == 3);
   q.sort = {{3, false}};  // no index has this order
-  const auto refused = find(q, 2);
-  REQUIRE_FALSE(refused);
-  CHECK(refused.why().detail.find("runtime.sortRowsMax 2") != std::string::npos);
+  CHECK(find(q, 2)->needed_full_sort);
+  CHECK(ids(*find(q, 2)) == ids(*find(q, 3)));
 
   q = page_of(0, 1);
   q.scan_limit = 3;

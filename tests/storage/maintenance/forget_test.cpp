@@ -85,6 +85,19 @@ TEST_CASE("forget: a phone number is erased from a dead-lettered notification, a
   CHECK(encode_body(died, the_types()).find(phone) == std::string::npos);
 }
 
+TEST_CASE("forget: the person's owner claims are erased from dead letters, and those of others stay") {
+  eraser e(the_system(), {"phone=" + phone}, seed);
+  e.look(step(1, cup_made{phone, 2}));
+  const auto claim_after = [&](std::uint64_t cup, const std::string& text) {
+    auto r = step(cup, cup_broken{});
+    r.dead_lettered = dead_letter{.owners = {{stored_id_of("phone"), text}}};
+    return e.erase(r) ? r.dead_lettered->owners.at(0).text : text;
+  };
+  CHECK(claim_after(1, "ann").empty());
+  CHECK(claim_after(2, phone).empty());
+  CHECK(claim_after(2, "010") == "010");
+}
+
 TEST_CASE("forget: a pending message about the person must be delivered first") {
   eraser e(the_system(), {"phone=" + phone}, seed);
   auto sends = step(1, cup_made{phone, 2}), takes = step(2, cup_broken{});

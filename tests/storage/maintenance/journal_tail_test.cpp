@@ -127,13 +127,15 @@ stores replayed(const stores& from, const restore_target& upto = {}) {
 
 // As a node does after its start.
 void catch_up_views(store& s) {
-  projection views(views_of(the_system(), desk), s, the_types());
   std::vector<std::shared_ptr<const journal_record>> all;
   for (merged_log log(s); const auto e = log.next();)
     all.push_back(std::make_shared<journal_record>(decode_body(e->raw.sequence, e->raw.partition, e->raw.body, the_types())));
-  for (const auto& r : all) views.apply(r);
-  auto item = views.take_with_checkpoint();
-  journal_writer(s, the_system()).write({&item, 1});
+  for (const auto* const v : views_of(the_system(), desk)) {  // separately, as a replay does
+    projection view({v}, s, the_types());
+    for (const auto& r : all) view.apply(r);
+    auto item = view.take_with_checkpoint();
+    journal_writer(s, the_system()).write({&item, 1});
+  }
 }
 
 // The version of a view's row counts commits. `verify` compares its fields.

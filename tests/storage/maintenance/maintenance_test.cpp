@@ -765,7 +765,7 @@ TEST_CASE("cores: given a failure on another thread, then the caller gets it") {
   CHECK_THROWS_WITH(restore(*disk, *to, faulty, the_history, {}, {quiet, 3}), Catch::Contains("cannot apply record 702 (a bug)"));
   const auto report = verify(*to, the_system(), quiet);
   CHECK(report.records == 6000);
-  CHECK_THAT(to_text(report), Catch::Contains("/shelves is being built") && Catch::Contains("clean:"));
+  CHECK_THAT(to_text(report), Catch::Contains("/shelves is incomplete") && !Catch::Contains("/lines") && Catch::Contains("1 fault "));
 }
 
 TEST_CASE("cores: a stage bounds the tasks that wait, and with one core it runs them on the caller's thread") {

@@ -53,7 +53,14 @@ TEST_CASE("restore target: given a time, then all up to the last record that is 
   CHECK(end_of(*disk, 10'000) == 1);
   CHECK(end_of(*disk, 19'999) == 1);
   CHECK(end_of(*disk, 20'000) == 2);
-  CHECK(end_of(*disk, 90'000) == 3);
+  CHECK(end_of(*disk, 30'000) == 3);
+}
+
+TEST_CASE("restore target: given a time after the last record, then it is refused, also if a wrong clock dated an earlier record later") {
+  for (const std::int64_t first_ms : {10'000, 900'000})
+    CHECK_THROWS_WITH(end_of(*journal_of({first_ms, 20'000, 30'000}), 30'001),
+                      Catch::Contains("is after the last record, of 1970-01-01T00:00:30.000") && Catch::Contains("leave --to out"));
+  CHECK(end_of(*journal_of({10'000, 20'500, 20'000}), 20'200) == 3);  // the last two changed places
 }
 
 TEST_CASE("restore target: given a time in the future or before the first record, then it is refused with the range") {
@@ -62,7 +69,7 @@ TEST_CASE("restore target: given a time in the future or before the first record
   CHECK_THROWS_WITH(end_of(*disk, 9'999), Catch::Contains("before the first record") && range);
   CHECK_THROWS_WITH(resolve_target(*disk, the_system(), {{}, timestamp{30'001}}, timestamp{30'000}),
                     Catch::Contains("in the future") && range);
-  CHECK(resolve_target(*disk, the_system(), {{}, timestamp{30'000}}, timestamp{30'000}).sequence == 2U);
+  CHECK(resolve_target(*disk, the_system(), {{}, timestamp{20'000}}, timestamp{20'000}).sequence == 2U);
   const auto nothing = journal_of({});
   CHECK_THROWS_WITH(end_of(*nothing, 5), Catch::Contains("has no records"));
   CHECK_THROWS_WITH(resolve_target(*nothing, the_system(), {1, {}}, long_after), Catch::Contains("has no records"));
@@ -80,7 +87,7 @@ TEST_CASE("restore target: given a time that came twice, then it is refused with
                                                Catch::Contains("4 (1970-01-01T00:00:12.000"));
   CHECK(end_of(*disk, 11'000) == 1);
   CHECK(end_of(*disk, 30'000) == 5);
-  CHECK(end_of(*disk, 33'000) == 6);
+  CHECK(end_of(*disk, 32'000) == 6);
 }
 
 TEST_CASE("restore target: given records that changed places within a second, then nobody is asked") {

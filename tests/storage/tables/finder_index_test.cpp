@@ -31,7 +31,8 @@ TEST_CASE("finder index: a finder among some statuses has entries of these only"
 
 TEST_CASE("finder index: an index names each field once") {
   system_builder b("lamps");
-  CHECK_THROWS_WITH(b.context<lamp>("lamp", "lamp", "lamps").index(&lamp::status, &lamp::status), Catch::Contains("'status' twice"));
+  b.context<lamp>("lamp", "lamp", "lamps").index(&lamp::status, &lamp::status);
+  CHECK_THROWS_WITH(std::move(b).build(), Catch::Contains("'status' twice"));
 }
 
 }  // namespace crema::finder_index_test

@@ -267,6 +267,7 @@ class declared_system {
     v.name = "view" + std::to_string(m.uid);
     v.index = static_cast<std::uint16_t>(system.views.size() - 1);
     v.context = c.index;
+    v.placement = placement_declaration{placement_kind::per_aggregate};
     v.resource = resource(v.name);
     v.projections.push_back({c.events.front().type, [row = v.resource.row](row_store& all, const void* e, const event_meta& meta) {
                                all.put(meta.id, value(*row, row->copy(e)));

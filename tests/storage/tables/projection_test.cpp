@@ -282,16 +282,6 @@ TEST_CASE("projection: records that were already applied change nothing") {
   CHECK(b.totals() == numbers{5});
 }
 
-TEST_CASE("projection: given a skipped record, then later records are applied") {
-  bench b;
-  b.views->skip(2);
-  b.apply(hand::step(cups, 1, {made("010", 1)}));
-  b.apply(hand::step(cups, 2, {made("010", 2)}));
-  b.apply(hand::step(cups, 3, {made("010", 3)}));
-  b.write();
-  CHECK(b.totals() == numbers{1, 3});
-}
-
 TEST_CASE("projection: given records without anything to show, then nothing is written") {
   bench b;
   b.apply(hand::step(tallies, 7, {value::of(tallied{"may", 1})}, "may"));

@@ -392,6 +392,12 @@ void check_collection(const snapshot& now, const resource_declaration& resource,
                       const std::vector<stored_thing>& all) {
   const auto row = read_row(now, *resource.row, resource.id, t.id).value().row;
   REQUIRE(meaning_of(*static_cast<const outer*>(row.data()), m.whole) == t.meaning);
+  const auto reused = resource.row->make_request();
+  for (const auto& f : resource.row->fields) {
+    const auto bytes = now.get(table_of(resource.id), row_key(resource.id, t.id)).value();
+    decode_part_of_row(*resource.row, bytes, std::vector{&f}, reused.get());
+    REQUIRE((f.get(reused.get()) == f.get(row.data())));
+  }
   for (const auto& finder : resource.finders) {
     const auto key = finder.name.substr(2);
     std::vector<std::uint64_t> expected, found;

@@ -79,8 +79,9 @@ TEST_CASE("schema: two names with one id, and an upcaster or a default of anothe
   REQUIRE(stored_id_of("field12761") == stored_id_of("qty"));
   CHECK_THROWS_WITH(with_fields({field<&cup::qty>("qty"), field<&cup::phone>("field12761")}), Contains(".stored_as(\"field127612\")"));
   CHECK_NOTHROW(with_fields({field<&cup::qty>("qty"), field<&cup::phone>("field12761").stored_as("field127612")}));
-  CHECK_THROWS_WITH(field<&cup::qty>("qty").upcast_from<bool>([](bool) { return std::string(); }), Contains("the type of the member"));
-  CHECK_THROWS_WITH(field<&cup::qty>("qty").formerly_defaulted_to("many"), Contains("a value of the member"));
+  CHECK_THROWS_WITH(with_fields({field<&cup::qty>("qty").upcast_from<bool>([](bool) { return std::string(); })}),
+                    Contains("the type of the member"));
+  CHECK_THROWS_WITH(with_fields({field<&cup::qty>("qty").formerly_defaulted_to("many")}), Contains("a value of the member"));
 }
 
 TEST_CASE("schema: two finders with colliding ids get distinct ids, in any order of declaration") {

@@ -13,13 +13,20 @@ import { Value } from "./fields";
 import { say } from "./texts";
 
 /** `position`: "cursor=…" or "page=3". */
-type ReadPage = (position: string, signal: AbortSignal) => Promise<unknown>;
+type ReadPage = (position: string, size: number, signal: AbortSignal) => Promise<unknown>;
 
-interface RowPage {
-  readonly rows: readonly AnyRow[];
+/** Where a page is read from, and in which direction. */
+interface Start {
   readonly position: string;
+  readonly link: "next" | "prev";
+}
+
+interface RowPage extends Start {
+  readonly rows: readonly AnyRow[];
   readonly next: string | undefined;
   readonly prev: string | undefined;
+  readonly counted: number | undefined;
+  readonly goesOn: boolean;
 }
 
 export const PAGE = 100;
@@ -75,8 +82,7 @@ export class RowPages {
     const end = new AbortController();
     this.reading.set(page, end);
     try {
-      const position = this.positionFor(page);
-      this.take(page, position, await this.read(position, end.signal));
+      this.take(page, await this.readFull(this.startOf(page), end.signal));
       this.problem.value = undefined;
     } catch (why) {
       if (!end.signal.aborted) this.fail(page, why);
@@ -94,9 +100,29 @@ export class RowPages {
       setTimeout(() => this.wanted.includes(page) && void this.load(page), problem.retryAfterMs ?? 1000);
   }
 
-  private positionFor(page: number): string {
-    const known = this.pages.get(page - 1)?.next ?? this.pages.get(page)?.position ?? this.pages.get(page + 1)?.prev;
-    return (page > 0 && known) || `page=${page}`;
+  private startOf(page: number): Start {
+    const [next, prev] = [this.pages.get(page - 1)?.next, this.pages.get(page + 1)?.prev];
+    if (next) return { position: next, link: "next" };
+    const fresh: Start =
+      page > 0 && prev ? { position: prev, link: "prev" } : { position: `page=${page}`, link: "next" };
+    return this.pages.get(page) ?? fresh;
+  }
+
+  /** A scan may answer with a short page. Its link leads to the rest. */
+  private async readFull({ position, link }: Start, end: AbortSignal): Promise<RowPage> {
+    const answers: unknown[] = [];
+    for (let at: string | undefined = position, missing = PAGE; at && missing > 0; ) {
+      const answer: unknown = await this.read(at, missing, end);
+      answers.push(answer);
+      missing -= rowsOf(answer).length;
+      at = positionOf(answer, link);
+    }
+    if (link === "prev") answers.reverse();
+    const rows = answers.flatMap(answer => rowsOf<AnyRow>(answer));
+    const [prev, next] = [positionOf(answers[0], "prev"), positionOf(answers.at(-1), "next")];
+    const counted = (answers[0] as Partial<Paged>).page?.totalElements;
+    const goesOn = Array.isArray(answers[0]) ? rows.length === PAGE : next !== undefined;
+    return { rows, position, link, next, prev, counted, goesOn };
   }
 
   /** The following pages are no longer contiguous with this one. */
@@ -106,17 +132,14 @@ export class RowPages {
     if (this.wanted.includes(page + 1)) void this.load(page + 1);
   }
 
-  private take(page: number, position: string, answer: unknown): void {
-    const rows = rowsOf<AnyRow>(answer);
-    const next = positionOf(answer, "next");
+  private take(page: number, loaded: RowPage): void {
+    const { rows, position, next, counted, goesOn } = loaded;
     const following = this.pages.get(page + 1);
     this.pages.delete(page); // keeps the newest last
-    this.pages.set(page, { rows, position, next, prev: positionOf(answer, "prev") });
+    this.pages.set(page, loaded);
     for (const other of [...this.pages.keys()].slice(0, -PAGES_KEPT)) this.pages.delete(other);
     if (next && following?.position !== next && following?.prev !== position) this.renewAfter(page);
     const known = rows.length > 0 ? page * PAGE + rows.length : Math.min(page * PAGE, this.total.peek() ?? 0);
-    const counted = (answer as Partial<Paged>).page?.totalElements;
-    const goesOn = Array.isArray(answer) ? rows.length === PAGE : next !== undefined;
     const staysCounted = page > 0 && this.isCounted && known < (this.total.peek() ?? 0); // later pages may lack the total
     this.isCounted = counted !== undefined || !goesOn || staysCounted;
     this.total.value = goesOn
@@ -200,10 +223,13 @@ interface Props {
   readonly empty: string;
 }
 
+// With a page number, the node would do a long scan in a single request.
+const parameterOf = (position: string) => (position === "page=0" ? "" : `&${position}`);
+
 export function RowList({ collection, path, sort, empty }: Props) {
   const listed = withQuery(path, `sort=${sort}`);
   const pages = useMemo(
-    () => new RowPages((position, signal) => read(`${listed}&size=${PAGE}&${position}`, signal)),
+    () => new RowPages((position, size, signal) => read(`${listed}&size=${size}${parameterOf(position)}`, signal)),
     [listed],
   );
   const box = useRef<HTMLDivElement>(null);

@@ -100,6 +100,22 @@ function Collections({ collections }: Declaration) {
   );
 }
 
+const Files = ({ collection: { name, lists }, path }: { collection: Collection; path: string }) => (
+  <>
+    <SaveCsv path={path} name={name} />
+    {lists.length > 0 && (
+      <details>
+        <summary class="link">{say("exportItems")}</summary>
+        <p class="row">
+          {lists.map(list => (
+            <SaveCsv key={list} path={path} name={`${name}-${list}`} items={list} label={list} />
+          ))}
+        </p>
+      </details>
+    )}
+  </>
+);
+
 function Listing({ collection }: { collection: Collection }) {
   const { query } = place.value;
   const filters = activeFilters(collection, query).map(({ parameter, value }) => [parameter, value]);
@@ -116,10 +132,7 @@ function Listing({ collection }: { collection: Collection }) {
           </a>
         )}
         <Finders key={query.get("finder")} collection={collection} />
-        <SaveCsv
-          path={query.has("sort") ? withQuery(path, `sort=${query.get("sort")}`) : path}
-          name={collection.name}
-        />
+        <Files collection={collection} path={query.has("sort") ? withQuery(path, `sort=${query.get("sort")}`) : path} />
       </div>
       <Filters collection={collection} />
       <RowList collection={collection} sort={sortOf(collection, query)} path={path} empty={empty} />

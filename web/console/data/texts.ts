@@ -28,6 +28,7 @@ export const say = texts({
   ],
   find: ["Find", "찾기"],
   finder: ["Finder", "검색 방법"],
+  exportItems: ["Export the items of a list", "목록을 항목별로 저장"],
   allRows: ["Show all", "전체 보기"],
   list: ["Rows of {name}", "{name} 목록"],
   fresh: ["{count} new: to the top", "새 항목 {count}개: 맨 위로"],

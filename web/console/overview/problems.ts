@@ -42,6 +42,7 @@ function ofComponents(components: Components): Wrong[] {
   const { storage, notifications, viewCopy, clock } = components;
   const meanings = meaningOf(components);
   const found = Object.entries(components)
+    .filter(([name]) => name !== "builds") // each context names its own
     .filter(([name, { status }]) => status === "DOWN" && name !== "cluster")
     .map(([name]) => meanings[name] ?? bad(say("down", { name }), "settings"));
   const damaged = storage?.damagedValues ?? 0;

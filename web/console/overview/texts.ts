@@ -81,8 +81,8 @@ export const say = texts({
     "/{name} 구축 중입니다. 완료될 때까지 조회할 수 없습니다: {percent}%",
   ],
   buildFailed: [
-    "The build of /{name} failed at {percent} %, and is retried. The node's log says why.",
-    "/{name} 구축이 {percent}%에서 실패하여 다시 시도하고 있습니다. 이유는 노드의 로그에 있습니다.",
+    "/{name} is incomplete and cannot be read: it failed at {percent} %. The node's log says why.",
+    "/{name} 구축이 {percent}%에서 실패하여 조회할 수 없습니다. 이유는 노드의 로그에 있습니다.",
   ],
   notHandled: ["Messages that {name} could not handle: {count}.", "{name} 컨텍스트가 처리하지 못한 메시지: {count}건"],
   circuitOpen: [

@@ -9,8 +9,8 @@ export const say = texts({
   onlyTimers: ["Only timers are waiting.", "정해진 시간을 기다리는 타이머만 있습니다."],
   letters: ["Dead letters", "데드 레터"],
   lettersAbout: [
-    "Their handler failed too often. Fix the cause, then send them again. Dropping a dead letter is permanent.",
-    "처리에 너무 여러 번 실패한 메시지입니다. 원인을 고친 뒤 다시 보내세요. 폐기하면 되돌릴 수 없습니다.",
+    "A rule rejected them, or their handler failed too often. Fix the cause, then send them again. Dropping a dead letter is permanent.",
+    "규칙이 거부했거나 처리에 너무 여러 번 실패한 메시지입니다. 원인을 고친 뒤 다시 보내세요. 폐기하면 되돌릴 수 없습니다.",
   ],
   holds: ["Pending steps", "미확정 단계"],
   holdsAbout: [

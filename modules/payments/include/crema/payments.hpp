@@ -65,15 +65,15 @@ struct checkout_paid_late : event<"CheckoutPaidLate", payment_id, price, session
 struct payment_revoked : event<"PaymentRevoked", price> {};
 
 /// The refund's call is recorded. A retry of a failed refund is a new refund.
-struct refund_requested : event<"RefundRequested", refund, refund_due> {};
+struct refund_requested : event<"RefundRequested", refund, refund_due, refund_balance> {};
+/// It is now Pending or Unknown.
+struct refund_unsettled : event<"RefundUnsettled", refund, refund_balance> {};
 /// Also recorded for a refund that was made directly at the provider.
-struct refund_succeeded : event<"RefundSucceeded", refund> {};
+struct refund_succeeded : event<"RefundSucceeded", refund, refund_balance> {};
 /// It may follow refund_succeeded, by up to 30 days. The amount stays due until a manager retries or waives it.
-struct refund_failed : event<"RefundFailed", refund, reason> {};
+struct refund_failed : event<"RefundFailed", refund, reason, refund_balance> {};
 /// A manager confirmed that the amount due from failed refunds was repaid in another way.
-struct refund_waived : event<"RefundWaived"> {};
-/// The amount due has been refunded, and is less than the price.
-struct checkout_partly_refunded : event<"CheckoutPartlyRefunded", refund_due> {};
+struct refund_waived : event<"RefundWaived", refund_balance> {};
 /// The whole price has been returned. If one of the refunds fails later and is retried, this is recorded again.
 struct checkout_refunded : event<"CheckoutRefunded", price> {};
 

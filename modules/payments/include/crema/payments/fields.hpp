@@ -81,6 +81,15 @@ struct refund_due {
     return {field<&refund_due::refund_due>("refundDue").described_as("The total of all refunds, due or completed.")};
   }
 };
+/// All refunds of a checkout, after the event that has these fields.
+struct refund_balance {
+  money returned{}, pending{}, failed{};
+  static field_list fields() {
+    return {field<&refund_balance::returned>("returned").described_as("Refunded by the provider, or repaid in another way."),
+            field<&refund_balance::pending>("pending").described_as("Of the refunds that have no result yet."),
+            field<&refund_balance::failed>("failed").described_as("Due until a manager retries or waives it.")};
+  }
+};
 
 struct refund_entry {
   std::string key{};          ///< random; empty for a refund that was made at the provider

@@ -1,0 +1,16 @@
+"""DuckDB, from build/tools, where tests/tools/install.sh installs it."""
+
+import sys
+
+from crema import REPOSITORY, run
+
+sys.path += map(str, REPOSITORY.glob("build/tools/python/lib/python3*/site-packages"))  # appended, so Debian's packages take precedence
+
+import duckdb  # noqa: E402
+
+
+def exported(node, directory, *options):
+    """Exports the node's collections, and returns a connection to a database that has imported them."""
+    done = run("export", directory, "--url", node.base, *options, binary=node.binary)
+    assert done.returncode == 0, done.stderr
+    return duckdb.connect().execute(f"IMPORT DATABASE '{directory}'")
