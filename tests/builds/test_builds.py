@@ -77,7 +77,7 @@ def test_a_view_says_that_it_is_being_built_and_then_has_all_history(node, tmp_p
     wait_until(lambda: node.get("/tickets/21").ok, what="the other view")
 
     run("backup", tmp_path / "backup", "--url", node.base)
-    assert "/sales is incomplete" in run("verify", "--data", tmp_path / "backup", edition="sales,finder")
+    assert "FAULT: /sales is incomplete" in run("verify", "--data", tmp_path / "backup", code=1, edition="sales,finder")
     node.kill9()
     choose(node, "sales,finder").start()
     await_revenue(node, 27_500)

@@ -56,7 +56,8 @@ def parameters_for(sample, path, item):
         return None
     needed = [resolved(sample.document, p) for p in item.get("parameters", []) + item["get"].get("parameters", [])]
     values |= {p["name"]: p["schema"]["enum"][0] for p in needed if "enum" in p["schema"]}  # a finder may not take the row's status
-    return {p["name"]: {**row, **values}[p["name"]] for p in needed if p["required"]}
+    nested = {name: value for part in row.values() if isinstance(part, dict) for name, value in part.items()}  # such as the amount of money
+    return {p["name"]: {**nested, **row, **values}[p["name"]] for p in needed if p["required"]}
 
 
 @pytest.mark.parametrize("query", ["", "?times=rfc3339"])
