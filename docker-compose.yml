@@ -31,6 +31,7 @@ services:
     profiles: [default]
     environment: &open
       CREMA_SECURITY__INSECURE: "true" # reachable only from this machine
+      CREMA_SECURITY__ALLOWED_HOSTS: crema,traced,n1,n2,n3,haproxy # for clients in other containers
     ports: ["127.0.0.1:${CREMA_PORT:-8080}:8080"]
     volumes: ["crema:/data"]
 

@@ -203,9 +203,10 @@ void node::start() {
     if (s.requests.queued > 0) send_to(s.directory.admission.get(), requests_answered{});
   });
   if (!given_.manual_scheduler) journal_->start();
+  if (given_.copy) copier_ = std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics);
+  shared_->unpurged_copy = std::bind_front(&node::unpurged_copy, this);
   root_ = spawn_root_supervisor(*actors_, *shared_, give_up);
   metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_));
-  if (given_.copy) copier_ = std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics);
   started_ = true;
   telemetry::log(telemetry::level::info, "the node recovered",
                  {{"system", given_.system->name},
@@ -279,6 +280,7 @@ void node::ask(command_request r, response_handler on_answer) {
     d->to.id = shared_->contexts[r.context].allocate_id(shared_->settings.place);
   d->payload = std::move(r.command);
   d->trace = r.trace;
+  d->principal = std::move(r.principal);
   d->client = r.client && r.idempotency ? keys_->callers_of(*r.idempotency, std::move(r.client)) : std::move(r.client);
   d->correlation = d->to;
   submit(std::move(d), r.time_limit, std::move(on_answer));
@@ -329,6 +331,7 @@ void node::store_fact(command_request request, response_handler on_answer) {
   m.ref.where = shared_->locations.lane_of(m.to);
   m.from = r->subject;
   m.trace = r->trace = request.trace;
+  m.principal = r->principal = request.principal;
   m.is_external_fact = true;
   m.payload = std::move(request.command);
   if (shared_->dispatcher.without_capacity(m) != nullptr)
@@ -406,6 +409,7 @@ void node::skip_to(std::uint64_t next_offset) {
 void node::receive_batch(message_batch messages, std::function<void(const batch_receipt&)> done) {
   const auto running = answers_.enter();
   if (!running) return;
+  if (messages.context == storage::erasure::batch_context) return receive_erasure(messages.messages);
   if (messages.context == reference_message::context) return send_to(shared_->directory.reference_copier.get(), std::move(messages));
   if (std::ranges::count(shared_->types.contexts, messages.context) == 0) return;  // of a newer version: the sender keeps the messages
   send_to(shared_->directory.arrivals.get(), incoming_batch{std::move(messages), std::move(done)});
@@ -440,6 +444,7 @@ json node::inspect(std::string_view report) const {
   if (report == "books") return books_report(*shared_);
   if (report == "contexts") return contexts_report(*shared_);
   if (report == "deadletters") return queries_.query([&](const auto& now) { return dead_letters_report(*shared_, now); });
+  if (report == "erasures") return queries_.query([&](const auto& now) { return erasures_report(system(), now); });
   if (report == "schedules") return schedules_report(system(), settings_, *given_.store->read(), given_.time->wall());
   if (report == "faults") {
     auto all = json::array();
@@ -522,6 +527,33 @@ void node::resume_calls(std::optional<std::uint16_t> service, done_handler done)
   journal_->append(std::move(request));
 }
 
+void node::forget(const std::vector<std::string>& subjects, erasure_handler done) {
+  auto asked = storage::parse_subjects(system(), subjects);
+  if (!asked) return done(asked.why());
+  const auto running = answers_.enter();
+  if (!running) return done(rejection::stopped("The node is stopping."));
+  if (const auto why = overload()) return done(*why);
+  asked->id = settings_.random_token().substr(0, 16);
+  asked->secret = settings_.random_token();
+  asked->requested_at = given_.time->wall();
+  asked->shards.resize(settings_.place.shards);
+  const auto pending = std::make_shared<pending_operation>([done, report = erasure_report(*asked)](const std::optional<rejection>& why) {
+    done(why ? result<json>(*why) : result<json>(report));
+  });
+  send_to(shared_->directory.housekeeper.get(), erasure_update{std::move(*asked), [pending] { pending->answer({}); }});
+}
+
+void node::receive_erasure(std::string_view encoded) try {
+  send_to(shared_->directory.housekeeper.get(), erasure_update{storage::erasure::decode(encoded)});
+} catch (const decode_error& e) {
+  telemetry::log(telemetry::level::error, "cannot read an erasure from another shard", {{"why", e.what()}});
+}
+
+std::string node::unpurged_copy(std::uint64_t purge) const {
+  if (const auto name = given_.unpurged_node ? given_.unpurged_node(purge) : ""; !name.empty()) return "node " + name;
+  return copier_ && copier_->purged() < purge ? "the SQL copy" : "";
+}
+
 void node::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done) {
   std::optional<storage::dead_letter> letter;
   {
@@ -558,6 +590,7 @@ void node::remove_dead_letter(std::uint64_t id, const storage::dead_letter& lett
   const bool is_call = letter.message.ref.where.partition == storage::call_partition;
   r->partition = is_call ? 0 : letter.message.ref.where.partition;
   copy_origin(*r, letter.message);
+  r->principal = principal(principal_kind::node_operator);  // the message keeps its own
   r->dead_letters_removed.push_back(id);
   const bool came_without_receiver = letter.message.correlation == storage::address{letter.message.to.context, 0, {}};
   if (letter.message.is_external_fact && came_without_receiver && !has_aggregate(letter.message.to)) {

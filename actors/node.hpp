@@ -55,6 +55,8 @@ struct node_dependencies {
   std::function<void(const std::string& why)> on_failure;
   /// In a cluster: blocks until leadership is confirmed, or throws storage_error. If set, every response waits for a commit or this check.
   std::function<void()> confirm_leadership;
+  /// In a cluster: a node whose replica is not known to have completed this purge; empty if there is none.
+  std::function<std::string(std::uint64_t number)> unpurged_node{};
   // Only with several shards
   remote_reader read;
   std::function<void(const message_batch&)> send_to_shard;  ///< to that shard's leader; lost batches are resent
@@ -115,6 +117,7 @@ class node final : public shard_facade {
   void retry_call(call_id id, done_handler done) override;
   void resolve_call(call_id id, std::optional<http_response> response, done_handler done) override;
   void resume_calls(std::optional<std::uint16_t> service, done_handler done) override;
+  void forget(const std::vector<std::string>& subjects, erasure_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
   std::size_t remove_faults(std::optional<std::uint64_t> id) override;
   void backup(const backup_request& wanted, done_handler done) override { backups_.start(wanted, std::move(done)); }
@@ -139,6 +142,8 @@ class node final : public shard_facade {
   void replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done);
   template <class Message>
   void send_about_call(call_id id, Message message, done_handler done);
+  std::string unpurged_copy(std::uint64_t purge) const;
+  void receive_erasure(std::string_view encoded);
   void prepare_faults();
 
   node_dependencies given_;

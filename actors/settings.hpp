@@ -42,6 +42,7 @@ struct service_settings {
   milliseconds repeatable_for_max{0};            ///< caps the calls' repeatable_for(); 0: no limit
   milliseconds queue_wait_max{5000};             ///< the longest expected wait for a slot at which a fails_fast() call is still accepted
   std::uint32_t lookup_requests_max = 100;       ///< per lookup attempt
+  std::uint32_t refusal_threshold = 3;           ///< this many refusals in a row are reported
 };
 /// The defaults of an external service's bulkhead. The limits hold in each shard.
 inline constexpr bulkhead_settings service_bulkhead{.concurrent_max = 256,

@@ -8,6 +8,7 @@
 #include "base/telemetry/log.hpp"
 #include "core/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/kv/logged/purger.hpp"
 
 namespace crema::actors {
 
@@ -82,12 +83,14 @@ void view_copier::run(const std::stop_token& stop) {
   }
 }
 
-// Runs until stopped. Throws if the database or a view fails.
+// Runs until stopped, or until a purge needs a new copy. Throws if the database or a view fails.
 void view_copier::follow(const std::stop_token& stop) {
-  resume(to_.open(history_, stop));
+  const auto purge = storage::requested_purge(*from_.read());
+  resume(to_.open(purge == 0 ? history_ : history_ + "/" + std::to_string(purge), stop));
   connected_ = true;
-  while (!stop.stop_requested()) {
+  while (!stop.stop_requested() && storage::requested_purge(*from_.read()) == purge) {
     if (copy_some()) continue;
+    purged_ = purge;
     failure_.clear();
     std::unique_lock lock(mutex_);
     stopping_.wait_for(lock, stop, copy_every, [] { return false; });
@@ -142,7 +145,7 @@ bool view_copier::copy_some() {
       if (!v.has_failed) show(v, r);
     if (r->sequence < next_event_) continue;
     for (std::size_t i = 0; i < r->events.size(); ++i)
-      to_.add({r->sequence + i, r->subject.context, r->subject.id, r->at, r->trace, r->events[i]});
+      to_.add({r->sequence + i, r->subject.context, r->subject.id, r->at, r->trace, r->events[i], r->principal});
     next_event_ = r->sequence + r->width();
     up_to = r->at;
   }

@@ -29,9 +29,11 @@ class view_copier {
 
   /// The database's status, and its lag in events. Its error messages are in the log. Thread-safe, and valid after stop().
   nlohmann::json health() const;
+  /// A purge (storage/kv/logged/purger.hpp) begins a new copy. This is the last one whose copy has replaced the older ones. Thread-safe.
+  std::uint64_t purged() const noexcept { return purged_; }
 
  private:
-  /// The last record in the copy. Its checksum covers all that came before it.
+  /// The last record in the copy.
   struct place {
     std::uint64_t sequence = 0, checksum = 0;
   };
@@ -62,6 +64,7 @@ class view_copier {
 
   std::atomic<std::uint64_t> position_{0};  ///< 0: not known yet
   std::atomic<std::size_t> incomplete_views_{0};
+  std::atomic<std::uint64_t> purged_{0};
   std::atomic<bool> connected_{false};
   std::mutex mutex_;
   std::condition_variable_any stopping_;

@@ -15,6 +15,7 @@ local headers = { ["Content-Type"] = "application/json", ["Authorization"] = os.
 local body = os.getenv("ORDER") or '{"phoneNumber":"010%08d","productName":"coffee","qty":2,"amt":1000}'
 local highest, path = 1, nil
 local form = "mode=payment&client_reference_id=KEY&metadata[crema_reference]=KEY&payment_intent_data[metadata][crema_reference]=KEY" ..
+  "&managed_payments[enabled]=false&payment_method_types[0]=card" ..
   "&line_items[0][quantity]=1&line_items[0][price_data][currency]=krw&line_items[0][price_data][unit_amount]=1000" ..
   "&line_items[0][price_data][product_data][name]=coffee&success_url=URL&cancel_url=URL&expires_at=EXPIRY"
 

@@ -285,6 +285,10 @@ void replica::install(const snapshot_offer& offer) {
   copy_.reset();
   offered_.reset();
   store_.reset();
+  if (const auto mark = parts_.directory / storage::purged_file_name; fs::exists(mark)) {  // the sender may not have purged its pages yet
+    storage::remove_file(mark);
+    storage::sync_path(parts_.directory);
+  }
   storage::rename_durably(received_ / storage::data_file_name, parts_.directory / storage::data_file_name);
   identity_ = identity;
   row_ = {offer.of.term, offer.of.who, cluster};
@@ -317,6 +321,7 @@ bool replica::log_continues_from(std::uint64_t index) const {
 
 void replica::copy_state(std::uint64_t least) {
   if (copy_) return;
+  if (!fs::exists(offered_state() / storage::data_file_name)) offered_.reset();  // a purge deletes it
   // Reuse the last copy, even if partly transferred, as long as its membership is current and the log has all later entries.
   const bool is_suitable = offered_ && offered_->index >= least && offered_->who == row_.who && log_continues_from(offered_->index + 1);
   if (is_suitable) return consensus_->supply({*offered_, {}});
@@ -337,7 +342,7 @@ void replica::copy_state(std::uint64_t least) {
         const auto as_copied = decode<replica_row>(*row);
         copy.made = snapshot_metadata{place->index, as_copied.term, as_copied.who};
       }
-    } catch (const storage_error&) {}  // a follower that needs it asks again
+    } catch (const std::runtime_error&) {}  // a follower that needs it asks again
     copy.over = true;
   };
   if (parts_.copy_in_background)

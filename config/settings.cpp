@@ -142,6 +142,26 @@ void bind_faults(const binder& bind, node_settings& s) {
   bind.also(s.http.faults_enabled, "faults.enabled");
 }
 
+void bind_budgets(const binder& bind, http::budget_settings& s) {
+  bind(s.enabled, "http.budget.enabled", boolean(),
+       "Limits what clients without a staff role can use. Each budget applies once to all strangers, and once to all signed-in users. One "
+       "address or user gets at most half of it.");
+  bind(s.connections, "http.budget.connections", integer(2, 1000000),
+       "Budget of open connections, capped at a quarter of http.connectionsMax. Above it, the client with the most loses its least "
+       "recently used one.");
+  bind(s.buffer_bytes, "http.budget.bufferBytes", integer(64 * kib, 64 * gib, "bytes"),
+       "Budget of memory for requests and unsent responses. Above it, the client with the most loses its largest connection.");
+  bind(s.page_size_max, "http.budget.pageSizeMax", integer(1, 100000),
+       "Maximum number of rows per page of a collection for clients with a budget. Larger requested sizes are reduced to this value.");
+  bind(s.handshakes_per_s, "http.budget.handshakesPerSecond", integer(1, 1000000),
+       "Budget of TLS handshakes, with bursts of ten seconds' worth. Further handshakes wait.");
+  bind(
+      s.processor_ms_per_s, "http.budget.processorMsPerSecond", integer(1, 1000000, "ms"),
+      "Budget of processor time (1000 is one core), with bursts of ten seconds' worth. Further requests are delayed, then rejected (429).");
+  bind(s.writes_per_minute, "http.budget.writesPerMinute", integer(2, 100000000),
+       "Budget of commands and sign-ins, which cause journal records, notifications and calls. Further ones are rejected (429).");
+}
+
 void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.listen, "http.listen", text("HOST:PORT", is_host_and_port),
        "Address on which the HTTP server listens. Port 0 selects a free port. Ignored if the socket is inherited (LISTEN_FDS).");
@@ -152,7 +172,8 @@ void bind_http(const binder& bind, http::server_settings& s) {
        "DER file with the OCSP response for http.certificateFile. Enables OCSP stapling. Reloaded on SIGHUP.");
   bind(s.client_authority_file, "http.clientAuthorityFile", text(),
        "PEM file with a CA certificate. If set, every client must present a certificate issued by this CA (mutual TLS).");
-  bind(s.hsts_s, "http.hstsSeconds", integer(0, 63072000, "s"), "The max-age of the Strict-Transport-Security header. 0 omits the header.");
+  bind(s.hsts_s, "http.hstsSeconds", integer(0, 63072000, "s"),
+       "The max-age of the Strict-Transport-Security header, which is sent over HTTPS, except to localhost. 0 omits the header.");
   bind(s.threads, "http.threads", integer(0, 1024),
        "Number of threads that serve connections. 0 uses one per core, within the container's CPU limit.");
   bind(s.remote_query_threads, "http.remoteQueryThreads", integer(1, 1024),
@@ -201,15 +222,10 @@ void bind_http(const binder& bind, http::server_settings& s) {
        "Allows cookies and client certificates in cross-origin requests. Cannot be combined with the origin *.");
   bind(s.trusted_proxies, "http.trustedProxies", list("addresses or networks (10.0.0.0/8)", is_address_or_network),
        "Proxies whose X-Forwarded-* and Forwarded headers are trusted. If empty, these headers are not trusted.");
-  bind(s.rate_requests_per_s, "http.rateLimitPerSecond", integer(0, 1000000, "requests/s"),
-       "Maximum request rate per client address. Excess requests are rejected (429). 0 disables the limit.");
-  bind(s.rate_burst, "http.rateLimitBurst", integer(1, 1000000),
-       "Number of requests that a client may send in a burst before its rate limit applies.");
+  bind_budgets(bind, s.budget);
   bind(s.event_streams_max, "http.eventStreamsMax", integer(0, 100000),
-       "Maximum number of open event streams (SSE, or NDJSON with follow).");
-  bind(s.open_per_client_max, "http.inFlightPerClientMax", integer(0, 1000000),
-       "Maximum number of concurrent requests and event streams per user, or per address if no token is required. Further requests are "
-       "rejected (429). 0 disables the limit.");
+       "Maximum number of open event streams (SSE, or NDJSON with follow). Those of clients with a budget count against "
+       "http.budget.connections instead.");
   bind(s.event_heartbeat_ms, "http.sseHeartbeatMs", integer(100, 10 * minute_ms, "ms"),
        "Interval between heartbeats on an idle event stream. A heartbeat is a comment in SSE and an empty line in NDJSON.");
   bind(s.tokens.keys_file, "security.keysFile", authenticating(text()),
@@ -234,11 +250,12 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.permissions_file, "security.permissionsFile", text(),
        "JSON file with role permissions that replace those declared by the system. It has the format of the collections in "
        "/actuator/permissions.");
-  bind(s.role_limits, "security.rateLimits", list("roles with a number above 0 (customer=5)", is_rate_of_role),
-       "Maximum requests per second for each user, by role, such as customer=5,barista=100. The highest limit among a user's roles "
-       "applies. Users without a listed role are not limited. http.rateLimitBurst also applies.");
   bind(s.insecure, "security.insecure", boolean(),
-       "Allows listening on a non-loopback address without authentication or TLS. Use it only behind a proxy that provides both.");
+       "Allows a non-loopback address without authentication or TLS, and forwarded requests without authentication. Use it only behind a "
+       "proxy that provides both.");
+  bind(s.allowed_hosts, "security.allowedHosts", list("host names without a port (crema.internal, .internal or *)", is_host_pattern),
+       "Host names besides localhost that a node without authentication answers to. A leading dot matches all subdomains. * matches every "
+       "name, which lets web pages reach the node by DNS rebinding.");
   bind(s.management_token, "http.managementToken", secret(),
        "Bearer token for the management endpoints under /actuator (contexts, dead letters, backup, faults). If unset, they accept only "
        "local clients and no cross-origin requests.");
@@ -357,6 +374,8 @@ void bind_calls(const binder& bind, const std::string& name, actors::service_set
        "Longest expected wait for a concurrency slot. Beyond it, a request that would make a fail-fast call is rejected (503).");
   bind(s.lookup_requests_max, at + "lookupRequestsMax", integer(1, 100000),
        "Maximum number of requests per lookup, for example to page through a list.");
+  bind(s.refusal_threshold, at + "refusalThreshold", integer(1, 100000),
+       "Number of calls in a row that the service must refuse before the health endpoint reports it.");
   bind.require_ordered(at + "retryMinMs", at + "retryMaxMs");
 }
 
@@ -501,12 +520,16 @@ void check_services(const system_declaration& system, const system_settings& set
   }
 }
 
+bool requires_sign_in(const values& v) {
+  return std::ranges::any_of(v.declared().all(),
+                             [&](const auto& d) { return d.enables_authentication && v.get(d.name) != d.default_value; });
+}
+
 check protected_listener(std::string listen) {
   return [listen = std::move(listen)](const values& v) -> std::optional<std::string> {
     const auto& address = v.get_text(listen);
     if (address.empty() || is_loopback(address) || v.get_bool("security.insecure")) return std::nullopt;
-    const bool authenticates = std::ranges::any_of(
-        v.declared().all(), [&](const auto& d) { return d.enables_authentication && v.get(d.name) != d.default_value; });
+    const bool authenticates = requires_sign_in(v);
     if (authenticates && !v.get_text("http.certificateFile").empty()) return std::nullopt;
     return listen + " is " + address + ", which is not a loopback address, and " +
            (authenticates ? "http.certificateFile" : "security.keysFile") +

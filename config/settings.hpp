@@ -135,6 +135,9 @@ node_settings settings_of(const values& v, const system_declaration& system, con
 /// Throws config_error if an external service that is in use rejects the system's settings.
 void check_services(const system_declaration& system, const system_settings& settings, const std::string& system_prefix = {});
 
+/// Whether any way to authenticate is configured.
+bool requires_sign_in(const values& v);
+
 /// Requires authentication and TLS if other machines can reach the address in the setting `listen`.
 check protected_listener(std::string listen);
 /// A CA file shows that the operator expects TLS, so the setting `url` must not name plain HTTP.

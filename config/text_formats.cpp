@@ -82,13 +82,6 @@ bool is_origin(std::string_view s) {
 bool is_http_url(std::string_view s) { return s.empty() || s.starts_with("http://") || s.starts_with("https://"); }
 bool is_assignment(std::string_view s) { return s.find('=') != std::string_view::npos && s.front() != '='; }
 
-bool is_rate_of_role(std::string_view s) {
-  const auto equals = s.find('=');
-  if (equals == 0 || equals == std::string_view::npos) return false;
-  const auto rate = s.substr(equals + 1);
-  return !rate.starts_with('0') && is_number_up_to(rate, 1000000);
-}
-
 bool is_plain_name(std::string_view s) {
   constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-";
   return s.size() <= 63 && s.find_first_not_of(allowed) == std::string_view::npos;
@@ -105,5 +98,9 @@ bool is_loopback(std::string_view host_and_port) {
 }
 
 bool is_directory_name(std::string_view s) { return !s.empty() && s.find('\0') == std::string_view::npos; }
+
+bool is_host_pattern(std::string_view s) {
+  return s == "*" || (!s.empty() && !s.ends_with('.') && is_host(s.substr(s.starts_with('.') ? 1 : 0)));
+}
 
 }  // namespace crema::config

@@ -23,12 +23,11 @@ bool is_loopback(std::string_view host_and_port);  ///< reachable only from this
 bool is_address_or_network(std::string_view s);    ///< "10.0.0.0/8", "::1"
 /// "*", or an origin as browsers send it: lowercase scheme and host, and the port unless it is the default.
 bool is_origin(std::string_view s);
-/// "customer=5".
-bool is_rate_of_role(std::string_view s);
 bool is_http_url(std::string_view s);    ///< also true if empty
 bool is_assignment(std::string_view s);  ///< "key=value"
 bool is_directory_name(std::string_view s);
-bool is_plain_name(std::string_view s);  ///< "n1": letters, digits and dashes
-bool is_host(std::string_view s);        ///< "app.example", "10.0.0.1", "::1"
+bool is_plain_name(std::string_view s);    ///< "n1": letters, digits and dashes
+bool is_host(std::string_view s);          ///< "app.example", "10.0.0.1", "::1"
+bool is_host_pattern(std::string_view s);  ///< a host, ".example" or "*"
 
 }  // namespace crema::config

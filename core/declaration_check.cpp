@@ -15,7 +15,7 @@ namespace crema {
 
 namespace {
 
-// Finds a personal field that `restore --forget` cannot erase. It can only replace text and set optional fields to null.
+// Finds a personal field that `crema forget` cannot erase. It can only replace text and set optional fields to null.
 const field_spec* unerasable(const field_list& fields) {
   for (const auto& f : fields) {
     if (f.personal && (f.nullable || f.kind == field_kind::text)) continue;

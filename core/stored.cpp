@@ -24,10 +24,6 @@ std::vector<std::string_view> currencies_of(const value& row) {
   return all;
 }
 
-bool is_group_key(const finder_declaration& sum, std::size_t field) {
-  return std::ranges::count(sum.fields, field) + std::ranges::count(sum.group_by, field) > 0;
-}
-
 }  // namespace
 
 bool add_to_total(const field_spec& f, void* total, const void* row) {
@@ -40,6 +36,10 @@ bool add_to_total(const field_spec& f, void* total, const void* row) {
   if (__builtin_add_overflow(std::get<std::int64_t>(f.get(total)), std::get<std::int64_t>(f.get(row)), &both)) return false;
   f.set(total, both);
   return both >= f.member_min && both <= f.member_max;
+}
+
+bool is_group_key(const finder_declaration& sum, std::size_t field) {
+  return std::ranges::count(sum.fields, field) + std::ranges::count(sum.group_by, field) > 0;
 }
 
 bool is_summed(const record_type& row, const finder_declaration& sum, std::size_t field) {

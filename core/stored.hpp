@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include <crema/principal.hpp>
 #include <crema/record.hpp>
 #include <crema/result.hpp>
 #include "base/telemetry/trace_context.hpp"
@@ -102,6 +103,7 @@ struct stored_event {
   timestamp at;
   trace_context trace;
   value event;
+  crema::principal principal{};
 };
 
 /// An opaque position in one aggregate's events. It belongs to one reader.
@@ -133,6 +135,8 @@ struct finder_declaration;
 result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum);
 /// Adds an integer or money field of `row` to that of `total`. False: the sum does not fit, or the currencies differ.
 bool add_to_total(const field_spec& f, void* total, const void* row);
+/// Whether all rows of one sum have the same value in the field at this position.
+bool is_group_key(const finder_declaration& sum, std::size_t field);
 /// Whether sums_of() adds up the field at this position.
 bool is_summed(const record_type& row, const finder_declaration& sum, std::size_t field);
 

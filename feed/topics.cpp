@@ -233,7 +233,9 @@ bool shard_index::deliver(const record_head& r, std::uint64_t offset, partition_
   for (std::uint32_t i = 0; i < r.events; ++i) {
     auto decoded = source_.decode(encoded);
     if (offset + i < to.next) continue;
-    if (!to.take({to.next++, {position(r.sequence + i), r.context, r.id, r.at, r.trace, std::move(decoded)}, position(r.causation)}))
+    if (!to.take({to.next++,
+                  {position(r.sequence + i), r.context, r.id, r.at, r.trace, std::move(decoded), r.principal},
+                  position(r.causation)}))
       return false;
   }
   return true;

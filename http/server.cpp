@@ -17,7 +17,6 @@
 #include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
 #include "http/access/authenticator.hpp"
-#include "http/access/limits.hpp"
 #include "http/connection/request_telemetry.hpp"
 #include "http/connection/session.hpp"
 #include "http/connection/transport.hpp"
@@ -35,6 +34,18 @@ namespace {
 void check(const server_settings& s) {
   if (s.page_size_default == 0 || s.page_size_default > s.page_size_max)
     throw std::invalid_argument("http.pageSizeDefault must be from 1 to http.pageSizeMax");
+}
+
+// The two pools together leave half of the connections to staff.
+budget_settings budget_of(const server_settings& s) {
+  auto capped = s.budget;
+  capped.connections = std::min(capped.connections, s.connections_max / 4);
+  return capped;
+}
+
+std::vector<mounted> reporting(const budget_report& budgets, std::vector<mounted> systems) {
+  for (auto& m : systems) m.budgets = &budgets;
+  return systems;
 }
 
 // A bug in one handler ends its connection at worst.
@@ -104,12 +115,12 @@ void io_loop::run_inbox() {
 
 engine::engine(server_settings s, const std::vector<mounted>& served, telemetry::metrics& m, issuer_transport to_issuer)
     : settings((check(s), std::move(s))),
-      systems(settings, served, std::move(to_issuer)),
+      budgets(m),
+      systems(settings, reporting(budgets, served), std::move(to_issuer)),
       trusted(settings.trusted_proxies),
       cross_origin(settings),
-      limiter(settings.rate_requests_per_s, settings.rate_burst),
-      open(settings.open_per_client_max),
-      open_anonymous(settings.anonymous ? settings.anonymous->open_max() : 0),
+      strangers(budget_of(settings)),
+      users(budget_of(settings)),
       audit(settings.audit_file.empty() ? nullptr : std::make_unique<identity::audit_log>(settings.audit_file)),
       recorder(settings, systems, trusted, audit.get(), m),
       seed_(process::random_number()),
@@ -328,6 +339,7 @@ void engine::stop() {
   pending.stop();
   scans_->join();
   slow->join();
+  budgeted->join();
   std::call_once(began_to_wait_, [] {});
   if (waiting_) waiting_->join();
   std::promise<void> told;
@@ -344,6 +356,8 @@ void engine::stop() {
   for (std::size_t i = loops_.size(); i-- > 0;) loops_[i].end();  // the first one last: a connection's end is told there
   slow.reset();                                                   // tasks posted after join() hold their sessions, and so this engine
   scans_.reset();
+  budgeted.reset();
+  handshakes.join();
 }
 
 server::server(server_settings settings, const std::vector<mounted>& systems, telemetry::metrics& metrics, issuer_transport to_issuer)

@@ -18,6 +18,17 @@ class anonymous_access;
 class api_extension;
 class session_store;
 
+/// What all clients without a staff role may use together.
+struct budget_settings {
+  bool enabled = true;
+  std::size_t connections = 600;
+  std::size_t buffer_bytes = std::size_t{24} << 20U;
+  std::uint32_t handshakes_per_s = 60;
+  std::uint32_t processor_ms_per_s = 200;
+  std::uint32_t writes_per_minute = 240;
+  std::uint32_t page_size_max = 100;  ///< a page is in memory before its size is known
+};
+
 struct server_settings {
   std::string listen = "127.0.0.1:8080";     ///< a numeric address or localhost; port 0: any free one, which server::port() tells
   unsigned threads = 0;                      ///< io threads; 0: one a core
@@ -27,14 +38,15 @@ struct server_settings {
   std::string certificate_file, key_file;  ///< PEM
   std::string ocsp_file;                   ///< OCSP response to staple, in DER; empty: no stapling
   std::string client_authority_file;       ///< PEM; clients need a certificate of this CA. Empty: not required
-  std::uint32_t hsts_s = 0;                ///< HSTS max-age; 0: no header
+  std::uint32_t hsts_s = 31536000;         ///< HSTS max-age; 0: no header
 
   identity::token_settings tokens;
   identity::sign_in_settings sign_in;
-  std::filesystem::path machines_file;  ///< clients with an API key or certificate; empty: none
-  std::string permissions_file;         ///< replaces the declared grants; empty: they apply
-  std::filesystem::path audit_file;     ///< empty: no audit log
-  bool insecure = false;                ///< deliberately allows everything without authentication
+  std::filesystem::path machines_file;     ///< clients with an API key or certificate; empty: none
+  std::string permissions_file;            ///< replaces the declared grants; empty: they apply
+  std::filesystem::path audit_file;        ///< empty: no audit log
+  bool insecure = false;                   ///< deliberately allows everything without authentication
+  std::vector<std::string> allowed_hosts;  ///< names besides localhost that a node without authentication answers to
 
   std::size_t connections_max = 10000;    ///< beyond: 503 and closed
   std::size_t body_bytes_max = 65536;     ///< 413
@@ -43,7 +55,6 @@ struct server_settings {
   std::size_t json_depth_max = 32;        ///< 400
   std::size_t in_flight_max = 20000;      ///< requests waiting for an answer, all connections; beyond: 503
   std::size_t event_streams_max = 1000;   ///< beyond: 503
-  std::size_t open_per_client_max = 0;    ///< requests under way and event streams of one client; beyond: 429; 0: no limit
   std::uint32_t page_size_default = 20;
   std::uint32_t page_size_max = 1000;
   std::uint32_t plain_array_max = 1000;
@@ -77,9 +88,7 @@ struct server_settings {
   std::uint32_t trace_sample_percent = 100;  ///< of requests that bring no trace of their own …
   std::uint32_t trace_samples_per_s = 1000;  ///< … and so many of them at the most; 0: no limit
 
-  double rate_requests_per_s = 0;  ///< 0: off
-  std::uint32_t rate_burst = 100;
-  std::vector<std::string> role_limits;  ///< "customer=5": requests per second and principal; the highest of its roles applies
+  budget_settings budget;
 
   std::string management_token;  ///< empty: management endpoints are for clients of this machine only
   bool faults_enabled = false;   ///< whether /isHealthy and /makeZombie exist

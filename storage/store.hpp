@@ -121,6 +121,7 @@ struct store_usage {
   std::uint64_t memory_bytes = 0;              ///< committed but not yet flushed
   bool slows_commits = false;                  ///< commits are delayed because flushes fall behind
   std::chrono::nanoseconds commits_waited{0};  ///< total delay since the store was opened
+  std::uint64_t purged = ~std::uint64_t{0};    ///< the last completed purge (kv/logged/purger.hpp); the default is for stores without files
 };
 
 /// The key at which a scrub resumes. The default is the beginning.
@@ -155,10 +156,11 @@ class store {
   /// first reach `bytes_max`. Empty if the log lacks any of them. Thread-safe.
   virtual std::vector<std::string> read_commits(std::uint64_t /*from*/, std::uint64_t /*bytes_max*/) const { return {}; }
   virtual store_usage usage() const = 0;
-  /// The resource that suffices only for work in progress, if any. No new work should start then. Thread-safe; costs an atomic load.
+  /// The resource that suffices only for work in progress, if any. No new work should start then. Thread-safe and cheap.
   virtual shortage current_shortage() const noexcept = 0;
   bool has_capacity() const noexcept { return current_shortage() == shortage::none; }
-  /// Rechecks free space, as each commit does. Call it periodically, since there are no commits while new work is refused.
+  /// Rechecks free space, as each commit does, and starts a requested purge. Call it periodically, since there are no commits while new
+  /// work is refused.
   virtual void reclaim_space() noexcept = 0;
   /// Why the data may be inconsistent (a copy of a file in use, or a truncated file); empty if there is no such sign. Writes are then
   /// refused until accept(), which follows a full verification (storage/maintenance: check_integrity).
@@ -169,6 +171,9 @@ class store {
   virtual scrubbed scrub(scrub_position& /*from*/, std::uint64_t /*bytes*/) const { return {0, {}, true}; }
   /// Gives memory of cached pages back to the system. Call when idle.
   virtual void trim() noexcept {}
+  /// For a state store: replaces its file by one that has only the current entries, while reads and writes continue. Blocks until the
+  /// snapshots of the old file have ended. One call at a time. Throws storage_error: full, stopped, corrupt, io.
+  virtual void rewrite(const std::stop_token& /*stop*/) {}
 };
 
 /// Base class for store decorators: forwards every call that is not overridden.
@@ -190,6 +195,7 @@ class wrapping_store : public store {
   void accept() override { below_->accept(); }
   scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override { return below_->scrub(from, bytes); }
   void trim() noexcept override { below_->trim(); }
+  void rewrite(const std::stop_token& stop) override { below_->rewrite(stop); }
 
  protected:
   const std::shared_ptr<store> below_;

@@ -360,12 +360,12 @@ simulation& simulation::service(std::string name, std::function<std::unique_ptr<
   return *this;
 }
 
-simulation& simulation::payments(sim::active_orders standing) {
-  plan_->services.merge(sim::fake_providers(standing));
+simulation& simulation::payments(sim::merchant_records::amounts standing) {
+  plan_->services.merge(sim::fake_providers({std::move(standing)}));
   plan_->settings.merge(sim::payment_settings());
   if (plan_->currency.empty()) plan_->currency = "KRW";
   // The system's author has not written their rules.
-  for (const auto system = plan_->declare(); const auto* const name : {"checkout", "reconciliation", "unmatchedPayment"})
+  for (const auto system = plan_->declare(); const auto* const name : {"checkout", "reconciliation", "accountMovement", "paymentAccount"})
     for (const auto& handler : system.context_named(name).commands) may_never_accept(*handler.type);
   return *this;
 }

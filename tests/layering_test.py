@@ -95,7 +95,7 @@ RULES = {
     "feed": Rule([*CORE, "base/process", "base/telemetry", "feed"], ["nlohmann/json"]),
     # Each component's settings struct is filled where the settings are declared.
     "config": Rule([*CORE, "base/calendar", "config"], ["nlohmann/json"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
-    "app/cli": Rule([*CORE, "config", "app/outbound", "app/cli"], ["nlohmann/json", "CLI11"]),
+    "app/cli": Rule([*CORE, "config", "app/outbound", "app/cli", "app/module/module_command.hpp"], ["nlohmann/json", "CLI11"]),
     # Ports only: the composition root chooses the store.
     "actors": Rule([*CORE, "base/calendar", "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
     "cluster": Rule([*CORE, "base", "storage", "actors", "cluster"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],

@@ -24,6 +24,9 @@ constexpr milliseconds between_scrubs{3600 * 1000};      // so that a small stor
 constexpr std::uint64_t damage_lines_max = 100;          // log lines per scrub round
 struct look_after {};
 struct scrub_on {};
+struct erase_on {
+  std::uint64_t timer = 0;  // 0: the eraser has asked for it
+};
 struct keys_forgotten {
   bool go_on;
 };
@@ -38,6 +41,8 @@ class housekeeper : public base_actor {
   caf::behavior make_behavior() override {
     send_after(this, look_every, look_after{});
     if (shared_.settings.scrub_bytes_per_s > 0) send_to(this, scrub_on{});
+    eraser_.emplace(shared_.for_eraser,
+                    [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), erase_on{}); });
     return handle(
         [this](look_after) {
           if (!forgetting_) forget_keys();
@@ -49,12 +54,28 @@ class housekeeper : public base_actor {
           forgetting_ = false;
           if (some.go_on) forget_keys();
         },
+        [this](erasure_update& update) {
+          eraser_->receive(std::move(update));
+          step_eraser();
+        },
+        [this](erase_on m) {
+          if (m.timer == 0 || m.timer == erase_timers_) step_eraser();
+        },
         [this](scrub_on) { send_after(this, scrub(), scrub_on{}); });
   }
+
+  void on_exit() override { eraser_.reset(); }
 
   const char* name() const override { return "crema.housekeeper"; }
 
  private:
+  void step_eraser() try {
+    if (const auto pause = eraser_->step()) send_after(this, *pause, erase_on{++erase_timers_});
+  } catch (const std::exception& e) {
+    telemetry::log(telemetry::level::error, "cannot read the stored erasures", {{"error", e.what()}});
+    send_after(this, look_every, erase_on{++erase_timers_});
+  }
+
   // Scans all keys in batches. Key order is unrelated to age, but it keeps the deletions of one batch adjacent.
   void forget_keys() {
     append_request request{.deferrable = true};
@@ -134,10 +155,12 @@ class housekeeper : public base_actor {
   }
 
   const housekeeper_dependencies shared_;
-  std::string looked_up_to_;       // key of the last entry looked at
-  std::uint64_t seen_ = 0;         // the end of the log at the last check
-  std::uint64_t forgotten_up_to_;  // the newest record whose key was forgotten
-  bool forgetting_ = false;        // a commit that removes keys is in progress
+  std::optional<eraser> eraser_;
+  std::uint64_t erase_timers_ = 0;  // only the last one counts
+  std::string looked_up_to_;        // key of the last entry looked at
+  std::uint64_t seen_ = 0;          // the end of the log at the last check
+  std::uint64_t forgotten_up_to_;   // the newest record whose key was forgotten
+  bool forgetting_ = false;         // a commit that removes keys is in progress
   bool trimmed_ = false;
   storage::shortage current_shortage_ = storage::shortage::none;
   storage::scrub_position scrubbed_to_;

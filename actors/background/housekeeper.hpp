@@ -1,10 +1,11 @@
 // Periodic maintenance: removes expired idempotency keys in batches, checks free disk space, releases memory when idle, and scrubs the
-// store to find corruption early. Runs under the root supervisor, and can be restarted without loss.
+// store to find corruption early. It also runs the eraser. Runs under the root supervisor, and can be restarted without loss.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 
+#include "actors/background/eraser.hpp"
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/record_ages.hpp"
@@ -25,6 +26,7 @@ struct housekeeper_dependencies {
   actors::journal& journal;
   record_ages& ages;
   scrub_status& scrub;
+  eraser_dependencies for_eraser;
 };
 
 /// `parent` monitors it.

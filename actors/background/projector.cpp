@@ -46,6 +46,8 @@ class projector : public base_actor {
       : base_actor(cfg), shared_(shared), context_(context), guard_(guard) {}
 
   caf::behavior make_behavior() override {
+    shared_.directory.projector(context_.index).set(caf::actor_cast<caf::actor>(this));
+    is_suspended_ = shared_.directory.suspension.get() != nullptr;
     // A weak handle: the listener must not keep a stopped projector alive.
     const auto self = caf::actor_cast<caf::actor_addr>(this);
     listener_ = shared_.journal.add_listener([self](const committed_batch_ptr& b) { send_to(caf::actor_cast<caf::actor>(self), b); });
@@ -57,6 +59,12 @@ class projector : public base_actor {
                     rest();
                   },
                   [this](round_passed) { rest(); }, [this](resume_reading) { work(); },
+                  [this](const suspension_changed& m) {
+                    is_suspended_ = m.now != nullptr;
+                    views_.reset();
+                    m.confirm();
+                    if (!is_suspended_) shared_.journal.after_durable(this, resume_reading{}, guard_);
+                  },
                   [this](look_for_built_views) {
                     is_check_scheduled_ = false;
                     work();
@@ -119,7 +127,7 @@ class projector : public base_actor {
   }
 
   void work() {
-    if (writing_ || stalled()) return;
+    if (writing_ || is_suspended_ || stalled()) return;
     try {
       if (!views_) load();
       if (!awaited_.empty()) add_built_views();
@@ -146,7 +154,7 @@ class projector : public base_actor {
     const auto state = storage::state_after(failure, *shared_.store.read());
     append_request request{.guard = guard_};
     request.derived.meta.emplace_back(state.of.key(), state.encode());
-    request.on_durable.emplace_back([&builder = shared_.builder] { send_to(builder.get(), build_added{}); });
+    request.on_durable.emplace_back([&builder = shared_.directory.builder] { send_to(builder.get(), build_added{}); });
     if (!shared_.journal.append_and_notify(std::move(request), this, written{})) quit();
   }
 
@@ -247,7 +255,7 @@ class projector : public base_actor {
   bool is_check_scheduled_ = false;  // a check for completed builds is scheduled
   std::deque<committed_batch_ptr> pending_;
   bool reading_ = true;  // from the journal, not from pending_
-  bool writing_ = false;
+  bool writing_ = false, is_suspended_ = false;
   bool behind_ = false;        // more is waiting than one write takes
   int rounds_left_ = 0;        // journal rounds to wait before the next write
   std::int64_t began_us_ = 0;  // of the record that is being applied

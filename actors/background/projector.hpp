@@ -23,7 +23,7 @@ struct projector_dependencies {
   actors::journal& journal;
   fault_registry& faults;
   span_recorder& spans;
-  handle_slot& builder;
+  actors::directory& directory;
 };
 
 /// `parent` monitors it.

@@ -158,6 +158,7 @@ class schedule_service : public base_actor {
     std::memcpy(r->trace.trace_id.data(), trace_id, sizeof trace_id);
     r->trace.span_id = new_span_id(shared_.random);
     m.trace = r->trace;
+    m.principal = r->principal = principal(principal_kind::timer, declared.name);
     m.payload = std::move(command);
     return r;
   }

@@ -17,7 +17,9 @@ constexpr std::int64_t look_again_ms = 1000;  // the longest time until a jump o
 struct look {
   std::uint64_t number;
 };
-struct timers_on_disk {};
+struct timers_on_disk {
+  std::uint64_t barrier;
+};
 
 class timer_service : public base_actor {
  public:
@@ -27,10 +29,12 @@ class timer_service : public base_actor {
     // Timers are read after a barrier, when the disk reflects all that a predecessor fired or that was set. Register before the barrier, so
     // that later timers arrive as messages.
     shared_.directory.timers.set(caf::actor_cast<caf::actor>(this));
+    is_suspended_ = shared_.directory.suspension.get() != nullptr;
     jumped_ms_ = shared_.time.jumped_ms();
-    shared_.journal.after_durable(this, timers_on_disk{});
+    shared_.journal.after_durable(this, timers_on_disk{barriers_});
     return handle(
-        [this](timers_on_disk) {
+        [this](timers_on_disk m) {
+          if (is_suspended_ || m.barrier != barriers_) return;
           loaded_ = true;
           read_up_to_ = shared_.journal.durable() - 1;
           std::erase_if(due_, [&](const auto& entry) { return entry.first.second.sequence <= read_up_to_; });
@@ -47,10 +51,16 @@ class timer_service : public base_actor {
         [this](const timer_cancelled& m) {
           if (const auto named = named_.extract(m.id)) due_.erase({named.mapped(), m.id});
         },
+        [this](const suspension_changed& m) {
+          is_suspended_ = m.now != nullptr;
+          loaded_ = false;
+          m.confirm();
+          if (!is_suspended_) shared_.journal.after_durable(this, timers_on_disk{++barriers_});
+        },
         [this](look l) {
           if (l.number != looks_) return;  // an earlier one has replaced it
           armed_for_ms_ = 0;
-          fire_due();
+          if (loaded_) fire_due();
         });
   }
 
@@ -112,6 +122,7 @@ class timer_service : public base_actor {
       r->fired.emplace_back(m->due_ms, m->ref.id);
       r->messages.push_back(*m);
       r->messages.back().due_ms = 0;
+      r->messages.back().principal = r->principal = principal(principal_kind::timer, m->timer_name);
       const bool has_name = named_.erase(m->ref.id) > 0;
       const auto written = has_name ? shared_.dispatcher.timer_names().fire(*m, {.record = r}) : shared_.journal.append({.record = r});
       if (!written) continue;                    // it was cancelled, or the node stops
@@ -134,10 +145,10 @@ class timer_service : public base_actor {
   std::map<std::pair<std::int64_t, storage::message_id>, timer> due_;  // by the current wall clock
   std::map<storage::message_id, std::int64_t> named_;                  // the due times of named timers
   std::int64_t jumped_ms_ = 0;                                         // the clock jumps already applied to due_
-  bool loaded_ = false;
+  bool loaded_ = false, is_suspended_ = false;
   std::uint64_t read_up_to_ = 0;   // timers up to this sequence were read from disk
   std::int64_t armed_for_ms_ = 0;  // wall clock; 0: not armed
-  std::uint64_t looks_ = 0;
+  std::uint64_t looks_ = 0, barriers_ = 0;
 };
 
 }  // namespace

@@ -18,6 +18,7 @@
 #include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
 #include "core/admission_control.hpp"
+#include "storage/erasure/personal_data.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/history.hpp"
@@ -169,6 +170,7 @@ class call_dispatcher : public base_actor {
     in_flight_.clear();
     ready_.clear();
     calls_ = {};
+    status_.service.refusal.set({});
     publish_status();
   }
 
@@ -385,7 +387,9 @@ class call_dispatcher : public base_actor {
   const call_declaration& declared(const call_attempt& c) const { return *context_.service->call_of(c.message->payload.type()); }
 
   call_context context_of(const call_attempt& c) const {
-    return {c.message->call->key, c.message->call->recorded_at, shared_.time.wall(), &shared_.settings.system, c.is_repeatable};
+    return {c.message->call->key, c.message->call->recorded_at,
+            shared_.time.wall(),  &shared_.settings.system,
+            c.is_repeatable,      !is_untried(c) || c.state->may_have_executed};
   }
 
   // Whether the call was never attempted: not by an earlier run, leader or actor, nor under an earlier record.
@@ -409,8 +413,14 @@ class call_dispatcher : public base_actor {
     return may_send_once && is_untried(c) && !c.state->may_have_executed ? milliseconds::max() : left;
   }
 
+  milliseconds timeout_of(const call_attempt& c) const { return std::max(limits_.call_timeout, declared(c).takes_up_to); }
+
   // Returns false, leaving `c` unchanged, if the circuit or the rate limit blocks the call.
   bool try_call(call_attempt& c) {
+    if (storage::has_forgotten_recipient(*c.message)) {
+      end(c, {verdict_kind::succeeded, {}, {}});  // there is nobody to notify
+      return true;
+    }
     if (!c.message->call) {
       send_to_sink(std::move(c));
       return true;
@@ -437,7 +447,7 @@ class call_dispatcher : public base_actor {
     if (!c.lookup) c.is_repeatable = time_left.count() > 0;
     if (!c.lookup && !c.is_repeatable && !begin_lookup(c)) return true;
     if (!admit()) return false;
-    const auto limit = c.lookup ? limits_.call_timeout : std::min(limits_.call_timeout, time_left);
+    const auto limit = c.lookup ? timeout_of(c) : std::min(timeout_of(c), time_left);
     const bool may_repeat = c.lookup || declared(c).only_reads || age_of(c) < repeatable_for(c);
     if (c.state->ref.id.sequence >= status_.service.untried_from) status_.service.untried_from = c.state->ref.id.sequence + 1;
     const auto& sent = start_request(std::move(c));
@@ -450,7 +460,7 @@ class call_dispatcher : public base_actor {
 
   // Looks up a call that may no longer be sent. Returns false if the call has ended or must wait.
   bool begin_lookup(call_attempt& c) {
-    const auto earlier_try_ends = milliseconds(started_ms_ - shared_.time.steady_ms()) + limits_.call_timeout;
+    const auto earlier_try_ends = milliseconds(started_ms_ - shared_.time.steady_ms()) + timeout_of(c);
     if (!declared(c).make_lookup)
       end(c, call_verdict::unknown("its request may not be sent again, and it has no lookup"));
     else if (!is_untried(c) && earlier_try_ends.count() > 0)
@@ -497,8 +507,9 @@ class call_dispatcher : public base_actor {
     if (failed) ++(report.http && report.http->error == "timeout" ? status_.bulkhead.timed_out : status_.bulkhead.failed);
     if (health == call_result::failure) last_error_ = v.reason;
     const auto now_us = shared_.time.steady_us();
-    breaker_.report(now_us / 1000, health, now_us / 1000 - c.began_us / 1000);
-    if (!failed) admission_.on_finished(now_us, now_us - c.began_us);
+    const bool may_be_slow = declared(c).takes_up_to.count() > 0;
+    breaker_.report(now_us / 1000, health, may_be_slow ? 0 : now_us / 1000 - c.began_us / 1000);
+    if (!failed && !may_be_slow) admission_.on_finished(now_us, now_us - c.began_us);
     const bool refused = v.is == verdict_kind::unauthorized;
     if (!report.response || (!refused && !is_unauthorized_)) return;
     status_.service.unauthorized.set(refused ? v.reason : std::string());
@@ -507,12 +518,25 @@ class call_dispatcher : public base_actor {
                      {{"service", context_.name}, {"reason", v.reason}});
   }
 
+  // Calls of other types prove nothing: a service that refuses every new order may still answer queries.
+  void count_refusals(const record_type& call, const call_verdict& v) {
+    if (v.is_refusal) {
+      telemetry::log(telemetry::level::warn, "an external service refused a call",
+                     {{"service", context_.name}, {"call", std::string(call.name)}, {"reason", v.reason}});
+      if (++refusals_[&call] >= settings_.refusal_threshold) status_.service.refusal.set(std::string(call.name) + ": " + v.reason);
+    } else if (v.is == verdict_kind::succeeded && refusals_.erase(&call) > 0) {
+      const auto is_repeated = [this](const auto& of_call) { return of_call.second >= settings_.refusal_threshold; };
+      if (std::ranges::none_of(refusals_, is_repeated)) status_.service.refusal.set({});
+    }
+  }
+
   void on_report(call_attempt c, const exchange_report& report) {
     auto v = verdict_of(c, report);
     const auto& call = declared(c);
     const bool has_answered = v.is == verdict_kind::succeeded || v.is == verdict_kind::failed || v.is == verdict_kind::follow;
     record_span(c, c.lookup ? "lookup" : "call", !has_answered, v.reason, report.http);
     report_health(c, report, v);
+    count_refusals(*call.type, v);
     if (!c.lookup && report.may_have_been_sent && v.is != verdict_kind::unauthorized) c.state->may_have_executed = true;
     if (v.is == verdict_kind::look_up && !c.lookup && call.make_lookup) v = first_lookup(c);
     if (v.is == verdict_kind::follow && call.read_lookup && ++c.lookup_requests <= settings_.lookup_requests_max) {
@@ -589,13 +613,14 @@ class call_dispatcher : public base_actor {
       telemetry::log(
           telemetry::level::error, "the result of a call is unknown",
           {{"service", context_.name}, {"call", std::string(m.payload.type().name)}, {"key", m.call->key}, {"reason", v.reason}});
-      v.result = verdict_or_retry([&] { return call_verdict{v.is, call->make_unknown(m.payload.data())}; }).result;
+      if (!v.result) v.result = verdict_or_retry([&] { return call_verdict{v.is, call->make_unknown(m.payload.data())}; }).result;
     }
     const auto& sender = shared_.system.contexts[m.from.context];
     if (v.result && sender.handler_of(v.result.type()) == nullptr)
       v = call_verdict::unknown("its result is '" + std::string(v.result.type().name) + "', which '" + sender.name + "' does not handle");
     const auto r = shared_.records.new_record({context_.index, 0, {}});
     copy_origin(*r, m);
+    if (c.state->is_resolved) r->principal = principal(principal_kind::node_operator);
     r->consumed = {c.state->ref};
     if (v.result) {
       auto& result = r->messages.emplace_back();
@@ -604,6 +629,7 @@ class call_dispatcher : public base_actor {
       result.from = m.to;
       result.correlation = m.correlation;
       result.trace = m.trace;
+      result.principal = r->principal;
       result.is_external_fact = true;
       result.payload = std::move(v.result);
     } else if (v.is != verdict_kind::succeeded) {
@@ -625,7 +651,7 @@ class call_dispatcher : public base_actor {
   std::optional<rejection> resolve(const resolve_call& wanted) {
     const storage::outbox_ref ref{guard_.where, wanted.id};
     auto message = read_again(ref);
-    if (!message || !message->call || calls_[ref].phase() == call_phase::ending || calls_[ref].is_resolved)
+    if (!message || calls_[ref].phase() == call_phase::ending || calls_[ref].is_resolved)
       return rejection::not_found("There is no such call; it may have ended.");
     const call_attempt c{&calls_[ref], std::move(message)};
     if (inbox_.state() == inbox::phase::needs_barrier || c.state->phase() == call_phase::in_flight)
@@ -717,7 +743,8 @@ class call_dispatcher : public base_actor {
   std::uint64_t refused_before_ = status_.bulkhead.refused;
   std::string last_error_;  // of an attempt that counted against the service
   bool is_unauthorized_ = !status_.service.unauthorized.get().empty();
-  std::shared_ptr<return_address> reply_to_;  // receives the results of attempts
+  boost::unordered_flat_map<const record_type*, std::uint64_t> refusals_;  // since the last success, by the type of call
+  std::shared_ptr<return_address> reply_to_;                               // receives the results of attempts
   inbox inbox_;
 
   call_queue calls_;

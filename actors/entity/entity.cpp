@@ -250,7 +250,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
     const auto* handler = declaration().handler_of(d->payload.type());
     if (handler == nullptr) throw std::logic_error("no context handles " + std::string(d->payload.type().name));
     reference_data::reading references(*shared_.references, synced);
-    const auto g = decision_inputs(who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
+    const auto g = decision_inputs(*d, who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
     auto decided = handler->decide(state_.fields.data(), d->payload.data(), g);
     if (decided && !so_far && d->is<delivery::request>() && !d->as<delivery::request>().creates)
       if (const auto* action = declaration().impossible_action(d->payload.type(), state_.fields.data()))
@@ -282,10 +282,10 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
   }
 }
 
-given entity::decision_inputs(std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const {
+given entity::decision_inputs(const delivery& d, std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const {
   const auto now = shared_.records.now();
   const auto& s = shared_.settings;
-  return {now, s.local_time(now), id, is_there, &s.system, replies, &look_up};
+  return {now, s.local_time(now), id, is_there, &s.system, replies, &look_up, d.principal};
 }
 
 void entity::report_failure(delivery_ptr d, const std::string& error, bool counts) {
@@ -323,6 +323,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     a->payload = std::move(request.command);
     a->causation = d->causation;
     a->correlation = d->correlation;
+    a->principal = d->principal;
     a->trace = own_span_;
     a->trace.span_id = new_span_id(random_);
     a->compensating = d->compensating;
@@ -362,6 +363,7 @@ bool entity::ask_remote_shard(const delivery& asked, const ask_declaration& decl
 
 // Runs the partner's decider locally, which is safe because it records nothing.
 void entity::on_remote_state(const remote_state& seen) {
+  if (!chain_) return;
   ask_reply r{.ask = seen.ask};
   const auto& context = shared_.system.contexts[seen.partner.context];
   if (!seen.row) {
@@ -370,7 +372,7 @@ void entity::on_remote_state(const remote_state& seen) {
     const auto& row = *seen.row;
     const auto empty = row ? std::shared_ptr<void>() : context.state->make();
     reference_data::reading references(*shared_.references, seen.synced ? &*seen.synced : nullptr);
-    const auto g = decision_inputs(seen.partner.id, row.has_value(), {}, references);
+    const auto g = decision_inputs(*chain_->cause, seen.partner.id, row.has_value(), {}, references);
     auto decided = context.handler_of(seen.command.type())->decide(row ? row->row.data() : empty.get(), seen.command.data(), g);
     if (const auto goal = references.needs())
       return shared_.references->sync(*goal, [self = caf::actor_cast<caf::actor_addr>(this), again = seen](const auto& synced) mutable {
@@ -436,6 +438,7 @@ std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, 
   r.version = state_.version;
   r.causation = d.causation;
   r.correlation = d.correlation;
+  r.principal = d.principal;
   r.trace = own_span_;
   r.compensating = d.compensating;
   if (d.is_durable()) r.consumed.push_back(d.ref());
@@ -451,6 +454,7 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
     m.to = std::move(to);
     m.from = self();
     m.correlation = d.correlation;
+    m.principal = d.principal;
     m.trace = own_span_;
     m.compensating = d.compensating;
     m.payload = std::move(payload);
@@ -462,7 +466,7 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
     m.compensating = false;  // an undo is complete once its call is recorded
     m.call = stored_call_of(*service.service, c.call, at);
   };
-  const event_meta meta{who_.id, 0, at};
+  const event_meta meta{who_.id, 0, at, d.principal};
   for (const auto& event : o.events) {
     for (const auto& p : shared_.system.policies) {
       if (p.event != &event.type()) continue;
@@ -621,7 +625,7 @@ bool entity::record(const delivery_ptr& d, outcome& o, value next, const tickets
   }
   if (d->is<delivery::ask>()) {
     // This step and its messages are held until the asker records its own step.
-    r.held = storage::hold{self(), d->correlation, own_span_, d->as<delivery::ask>().undo_command, std::move(r.messages)};
+    r.held = storage::hold{self(), d->correlation, own_span_, d->as<delivery::ask>().undo_command, std::move(r.messages), d->principal};
     r.messages.clear();
   }
   r.idempotency = d->idempotency();
@@ -700,7 +704,7 @@ bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
       return false;
     }
     // Timers and calls wait for the asker's record. The state has not changed, so there is nothing to undo.
-    if (is_asked) r.held = storage::hold{self(), d->correlation, own_span_, {}, std::exchange(r.messages, {})};
+    if (is_asked) r.held = storage::hold{self(), d->correlation, own_span_, {}, std::exchange(r.messages, {}), d->principal};
   }
   if (keep_answer) {
     request.record->idempotency = d->idempotency();

@@ -35,6 +35,9 @@ struct sweep_now {};
 struct restart_now {
   std::uint64_t id = 0;
 };
+struct evict_suspended {
+  suspension_changed of;
+};
 struct undo_again {
   storage::outbox_ref ref;
 };
@@ -128,6 +131,18 @@ class active_entities {
     const auto at = std::find_if(slots_.begin(), slots_.end(), [&](const auto& entry) { return is_it(entry.second->by); });
     return at == slots_.end() ? std::nullopt : std::optional(at->first);
   }
+
+  /// Drops all that is in memory of the suspended aggregates. Returns false while one of them is busy.
+  bool evict(const suspension& suspended) {
+    for (const auto& [context, id] : suspended.aggregates) {
+      if (context != context_.index) continue;
+      if (const auto at = slots_.find(id); at != slots_.end()) passivate_or_requeue(at->second);
+      if (contains(id)) return false;
+      cached_.erase(id);
+    }
+    return true;
+  }
+  void clear_cached_keys() { stored_ids_.clear(); }
 
   void kill_all() {
     for (auto& s : by_use_)
@@ -281,7 +296,7 @@ class active_entities {
   std::list<slot> by_use_;                                            // least recently used first
   boost::unordered_flat_map<std::uint64_t, place> slots_;             // by number
   id_map ids_by_key_;                                                 // of active ones whose key may not be in the index yet
-  id_map stored_ids_;                                                 // cached from the index; a key's number never changes
+  id_map stored_ids_;                                                 // cached from the index; only an erasure changes a key's number
   boost::unordered_flat_map<std::uint64_t, aggregate_state> cached_;  // of passivated ones; never of one that has a slot
   std::int64_t counted_ = 0;                                          // the slot count last reported to the node
   std::vector<worker> pooled_;
@@ -304,6 +319,7 @@ class partition_supervisor : public base_actor {
   caf::behavior make_behavior() override {
     // Register before the barrier. A later message without a receiver would not be delivered until the next start.
     shared_.directory.partition(guard_.where).set(caf::actor_cast<caf::actor>(this));
+    suspension_ = shared_.directory.suspension.get();
     open_lane();
     send_after(this, sweep_every, sweep_now{});
     return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](handler_failed& m) { on_handler_failed(m); },
@@ -319,6 +335,7 @@ class partition_supervisor : public base_actor {
                     const auto at = failing_undos_.find(m.ref);
                     if (at != failing_undos_.end()) forward(std::move(failing_undos_.extract(at).mapped()));
                   },
+                  [this](const suspension_changed& m) { on_suspension(m); }, [this](const evict_suspended& m) { evict(m.of); },
                   [this](sweep_now) {
                     if (inbox_.state() == inbox::phase::live) receive_parked();
                     entities_.sweep();
@@ -330,12 +347,24 @@ class partition_supervisor : public base_actor {
     if (!admits_requests_) --shared_.contexts[context_.index].lanes_closed;
     entities_.kill_all();
     stash_.clear();
+    suspended_.clear();
     failing_undos_.clear();
   }
 
   const char* name() const override { return "crema.partition"; }
 
  private:
+  void on_suspension(const suspension_changed& m) {
+    suspension_ = m.now;
+    entities_.clear_cached_keys();
+    for (auto& d : std::exchange(suspended_, {})) forward(std::move(d));
+    if (m.now) evict(m);
+  }
+
+  void evict(const suspension_changed& m) {
+    if (m.now == suspension_) entities_.evict(*m.now) ? m.confirm() : send_after(this, milliseconds(2), evict_suspended{m});
+  }
+
   void open_lane() {
     inbox_.open();
     shared_.journal.after_durable(this, barrier_passed{}, guard_);
@@ -458,6 +487,7 @@ class partition_supervisor : public base_actor {
       ++d->attempts;
       return give_up(std::move(d), std::string("cannot look up the aggregate by its key: ") + e.what());
     }
+    if (suspension_ && suspension_->aggregates.contains({context_.index, id})) return suspended_.push_back(std::move(d));
     const auto limit = static_cast<std::int64_t>(shared_.settings.active_max);
     if (d->is<delivery::request>() && shared_.active.load() > limit + limit / 2 && !entities_.contains(id))
       return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are active (runtime.activeMax)."));
@@ -553,6 +583,8 @@ class partition_supervisor : public base_actor {
   const fence guard_;
   inbox inbox_;
   std::deque<delivery_ptr> stash_;  // until the reading from disk is done
+  suspension_ptr suspension_;
+  std::vector<delivery_ptr> suspended_;  // until it ends
   active_entities entities_;
   std::map<storage::outbox_ref, delivery_ptr> failing_undos_;  // each waits for its next attempt
   duplicate_filter seen_asks_, seen_messages_;

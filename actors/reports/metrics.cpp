@@ -42,6 +42,8 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
       gauge("crema_service_paused", "1: the calls to an external service are paused after a restore", value_of(c.service.paused), of);
       gauge("crema_service_misconfigured", "1: a setting of an external service is missing, or it refuses the credentials",
             is_misconfigured, of);
+      const auto is_refusing = [&c] { return !c.service.refusal.get().empty(); };
+      gauge("crema_service_refusing", "1: an external service has refused several calls in a row", is_refusing, of);
       gauge("crema_call_oldest_age_seconds", "Age of the oldest call that has no result yet", age_s, of);
     } else {
       gauge("crema_notification_receivers_failing", "Recipients whose recent notifications failed", value_of(c.failing_receivers), of);

@@ -16,6 +16,7 @@
 #include "actors/runtime/guarded_clock.hpp"
 #include "base/telemetry/trace.hpp"
 #include "core/ports/service_transport.hpp"
+#include "storage/erasure/erasure.hpp"
 #include "storage/journal/causal_tree.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/store.hpp"
@@ -71,5 +72,9 @@ std::optional<storage::causal_forest> read_causes(const services& shared, const 
                                                   std::uint64_t id);
 /// Adds the marks, and the refused requests, from the spans. Returns null if there is no step at all.
 nlohmann::json causal_tree_report(const services& shared, const storage::causal_forest& forest, std::uint16_t context, std::uint64_t id);
+
+nlohmann::json erasure_report(const storage::erasure& e);
+/// The newest comes first.
+nlohmann::json erasures_report(const system_declaration& system, const storage::snapshot& now);
 
 }  // namespace crema::actors

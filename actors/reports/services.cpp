@@ -15,13 +15,18 @@ using nlohmann::json;
 
 namespace {
 
-void add_problems(json& problems, const json& service) {
+// Never DOWN: a probe must not take a node out of service for a problem that all nodes share.
+void add_problems(json& components, const json& service) {
+  auto& health = *components.emplace("services", json{{"problems", json::array()}}).first;
+  auto& problems = health["problems"];
   const auto name = service.at("name").get<std::string>();
   if (service.contains("missingSetting")) problems.push_back(name + ": calls wait: " + service["missingSetting"].get<std::string>());
   if (service.contains("unauthorized")) problems.push_back(name + ": calls wait: " + service["unauthorized"].get<std::string>());
+  if (service.contains("refusal")) problems.push_back(name + ": " + service["refusal"].get<std::string>());
   if (service.value("state", "") == "paused")
     problems.push_back(name + with_program_name(": calls are paused after a restore; see: crema calls list"));
   if (service.value("circuit", "") == "OPEN") problems.push_back(name + ": its circuit is open");
+  health["status"] = problems.empty() ? "UP" : "DEGRADED";
 }
 
 bool is_paused_in(const storage::store& replica, const context_declaration& service) try {
@@ -69,6 +74,7 @@ json services_report(const services& shared, std::optional<std::uint16_t> only) 
     if (const auto age = oldest_call_age(shared, c)) j["oldestAgeMs"] = age->count();
     if (const auto missing = missing_setting(shared, c); !missing.empty()) j["missingSetting"] = missing;
     if (const auto reason = s.service.unauthorized.get(); !reason.empty()) j["unauthorized"] = refused_credentials(c, reason);
+    if (const auto reason = s.service.refusal.get(); !reason.empty()) j["refusal"] = "the service keeps refusing " + reason;
     all.push_back(std::move(j));
   }
   return all;
@@ -77,9 +83,8 @@ json services_report(const services& shared, std::optional<std::uint16_t> only) 
 void add_services_health(json& components, const services& shared) {
   const auto all = services_report(shared, {});
   if (all.empty()) return;
-  json problems = json::array();
-  for (const auto& service : all) add_problems(problems, service);
-  components["services"] = {{"status", "UP"}, {"problems", std::move(problems)}, {"details", all}};
+  for (const auto& service : all) add_problems(components, service);
+  components["services"]["details"] = all;
 }
 
 void add_services_health(json& components, const system_declaration& system, const system_settings& settings,
@@ -89,8 +94,7 @@ void add_services_health(json& components, const system_declaration& system, con
     json service{{"name", c.name}};
     if (const auto missing = transport.missing_setting(c); !missing.empty()) service["missingSetting"] = missing;
     if (replica != nullptr && is_paused_in(*replica, c)) service["state"] = "paused";
-    components.emplace("services", json{{"status", "UP"}, {"problems", json::array()}});
-    add_problems(components["services"]["problems"], service);
+    add_problems(components, service);
   }
 }
 

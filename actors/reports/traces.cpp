@@ -10,6 +10,7 @@
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/json.hpp"
+#include "core/principal_codec.hpp"
 #include "storage/journal/causal_tree.hpp"
 
 namespace crema::actors {
@@ -265,6 +266,11 @@ class tree_writer {
     j["traceId"] = trace_id_text(r.trace);
     j["spanId"] = span_id_text(r.trace.span_id);
     if (r.causation != 0) j["causation"] = offset_of(r.causation, s.shard);
+    if (r.principal.is_known()) {
+      std::string text;
+      append_principal_json(text, r.principal);
+      j["principal"] = json::parse(text);
+    }
     if (r.compensating) j["compensating"] = true;
     if (r.dead_lettered) j["deadLetter"] = {{"id", r.sequence}, {"attempts", r.dead_lettered->attempts}};
   }

@@ -52,6 +52,7 @@ struct service_status {
   std::atomic<std::int64_t> calls_max{std::numeric_limits<std::int64_t>::max()};
   std::atomic<std::uint64_t> untried_from{0};  ///< no call with this sequence or a later one was sent in this run
   synchronized<std::string> unauthorized;      ///< why the service refused the credentials in its last answer; empty: it did not
+  synchronized<std::string> refusal;           ///< the reason for the last of repeated refusals; empty: there are none
 };
 
 /// One context's live counters.

@@ -94,6 +94,7 @@ struct delivery {
   std::uint64_t causation = 0;
   storage::address correlation;
   trace_context trace;
+  crema::principal principal;
   bool compensating = false;
   std::int64_t deadline_ms = 0;          ///< steady clock; 0: none
   std::int64_t sent_us = 0;              ///< steady clock
@@ -111,6 +112,7 @@ void copy_origin(To& to, const From& from) {
   to.causation = from.causation;
   to.correlation = from.correlation;
   to.trace = from.trace;
+  to.principal = from.principal;
 }
 /// Copies the members that every delivery shares with a stored message.
 template <class To, class From>

@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "actors/runtime/handle_slot.hpp"
+#include "actors/runtime/suspension.hpp"
+#include "actors/runtime/synchronized.hpp"
 #include "storage/journal/record.hpp"
 
 namespace crema::actors {
@@ -19,24 +21,36 @@ class directory {
         bulkheads_(contexts),
         calls_(contexts),
         sweepers_(contexts),
+        projectors_(contexts),
         relays_(contexts * shards) {}
 
   handle_slot& partition(storage::lane where) { return partitions_[where.context * partitions_per_context_ + where.partition]; }
   handle_slot& bulkhead(std::uint16_t context) { return bulkheads_[context]; }
   handle_slot& calls(std::uint16_t context) { return calls_[context]; }
   handle_slot& sweeper(std::uint16_t context) { return sweepers_[context]; }
+  handle_slot& projector(std::uint16_t context) { return projectors_[context]; }
   handle_slot& relay(storage::lane where) { return relays_[where.context * shards_ + *storage::destination_shard(where)]; }
-  handle_slot admission, timers, builder, fault_injector, arrivals, reference_copier;
+  handle_slot admission, timers, housekeeper, builder, fault_injector, arrivals, reference_copier;
+  synchronized<suspension_ptr> suspension;
+
+  /// The actors that handle suspension_changed.
+  std::vector<caf::actor> suspendable() const {
+    std::vector<caf::actor> found{timers.get()};
+    for (const auto* all : {&partitions_, &projectors_})
+      for (const auto& slot : *all) found.push_back(slot.get());
+    std::erase_if(found, [](const caf::actor& a) { return !a; });
+    return found;
+  }
 
   void clear() {
-    for (auto* all : {&partitions_, &bulkheads_, &calls_, &sweepers_, &relays_})
+    for (auto* all : {&partitions_, &bulkheads_, &calls_, &sweepers_, &projectors_, &relays_})
       for (auto& slot : *all) slot.set({});
-    for (auto* slot : {&admission, &timers, &builder, &fault_injector, &arrivals, &reference_copier}) slot->set({});
+    for (auto* slot : {&admission, &timers, &housekeeper, &builder, &fault_injector, &arrivals, &reference_copier}) slot->set({});
   }
 
  private:
   const std::size_t partitions_per_context_, shards_;
-  std::vector<handle_slot> partitions_, bulkheads_, calls_, sweepers_, relays_;
+  std::vector<handle_slot> partitions_, bulkheads_, calls_, sweepers_, projectors_, relays_;
 };
 
 }  // namespace crema::actors

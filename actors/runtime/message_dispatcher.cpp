@@ -191,6 +191,7 @@ delivery_ptr message_dispatcher::delivery_of(const storage::outbox_ref& ref, con
   d->causation = ref.id.sequence;
   d->correlation = step.correlation;
   d->trace = step.trace;
+  d->principal = step.principal;
   d->compensating = true;
   return d;
 }

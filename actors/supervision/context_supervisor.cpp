@@ -77,7 +77,7 @@ class context_supervisor : public supervisor {
     const auto owned = [&](const auto& d) { return d.context == own; };
     auto& slots = shared_.directory;
     if (!context_.service) add(role::bulkhead, 0, "bulkhead", &slots.bulkhead(own));
-    if (std::ranges::any_of(shared_.system.views, owned)) add(role::projector, storage::view_partition, "projector", nullptr);
+    if (std::ranges::any_of(shared_.system.views, owned)) add(role::projector, storage::view_partition, "projector", &slots.projector(own));
     if (context_.service || std::ranges::any_of(shared_.system.notifications, owned))
       add(role::calls, storage::call_partition, "calls", &slots.calls(own));
     if (std::ranges::count(shared_.system.sweeps, own, &sweep_declaration::receiver) > 0)
@@ -102,8 +102,7 @@ class context_supervisor : public supervisor {
     switch (parts_[i].is) {
       case role::bulkhead: return spawn_bulkhead(*this, s, context_);
       case role::projector:
-        return spawn_projector(*this, {s.system, s.types, s.time, s.store, s.journal, s.faults, s.spans, s.directory.builder}, context_,
-                               guard);
+        return spawn_projector(*this, {s.system, s.types, s.time, s.store, s.journal, s.faults, s.spans, s.directory}, context_, guard);
       case role::calls:
         return spawn_call_dispatcher(*this,
                                      {s.system, s.types, s.settings, s.time, s.store, s.journal, s.metrics, s.random, s.spans, s.records,

@@ -37,7 +37,7 @@ class root_supervisor : public supervisor {
     for (const auto& c : shared_.system.contexts) all.push_back({c.name});
     all.push_back({"admission", &shared_.directory.admission});
     all.push_back({"timers", &shared_.directory.timers});
-    all.push_back({"housekeeper"});
+    all.push_back({"housekeeper", &shared_.directory.housekeeper});
     if (!shared_.system.books.empty()) all.push_back({"bookkeeper"});
     if (!shared_.system.schedules.empty() && shared_.settings.place.shard == 0) all.push_back({"schedules"});
     all.push_back({"builder", &shared_.directory.builder});
@@ -74,7 +74,9 @@ class root_supervisor : public supervisor {
       return spawn_reference_copier(
           *this, {s.system, s.settings, s.time, s.store, s.journal, *s.references, s.send_to_shard, s.directory.reference_copier});
     if (which == "faults") return spawn_fault_injector(*this, {s.system, s.time, s.faults, s.spans, s.contexts, s.dispatcher, s.directory});
-    return spawn_housekeeper(*this, {s.settings, s.store, s.journal, s.ages, s.scrub});
+    const eraser_dependencies for_eraser{s.system,  s.types,       s.settings,  s.time,          s.store,        s.journal,
+                                         s.records, *s.references, s.directory, s.send_to_shard, s.unpurged_copy};
+    return spawn_housekeeper(*this, {s.settings, s.store, s.journal, s.ages, s.scrub, for_eraser});
   }
 
   void escalate(std::size_t i) override { give_up_("'" + children()[i].name + "' failed more often than runtime.restartIntensity allows"); }

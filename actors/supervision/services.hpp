@@ -54,10 +54,11 @@ struct services {
   telemetry::trace_ring& traces;
   fault_registry& faults;
   alignas(64) random_source random;
-  remote_reader read;  ///< set before any actor runs, like the next four
+  remote_reader read;  ///< set before any actor runs, like the next five
   std::shared_ptr<notification_sink> sink;
   std::shared_ptr<service_transport> transport;
   std::function<void(const message_batch&)> send_to_shard;
+  purge_check unpurged_copy;
   std::shared_ptr<reference_data> references;
   const std::uint64_t first_sequence;  ///< where this run of the node began in the journal
   const std::string history;           ///< id of the history that the journal continues

@@ -120,7 +120,9 @@ struct arguments {
   std::string system, config_file, data, listen;
   std::vector<std::string> sets;
   std::string node_name, node_listen, timeout = "30m";
-  std::vector<std::string> join, names, roles, claims, forget;
+  std::vector<std::string> join, names, roles, claims, subjects;
+  std::string erasures;
+  bool list = false;
   std::string noted, certificate;
   std::int64_t hours = 8, days = 0;
   std::string url = "http://127.0.0.1:8080", token;
@@ -163,9 +165,11 @@ class command_line {
     add_trace();
     add_verify();
     add_backup();
+    add_forget();
     add_dead_letters();
     add_faults();
     add_config();
+    for (const auto& command : does.module_commands) add_of_module(command);
     for (const auto& command : does.own_commands) add_own(command);
     add_command(app_, "version", "Print the version", [this] {
       out_ << actions_.version << '\n';
@@ -294,13 +298,28 @@ class command_line {
   void add_own(const program_command& own) {
     auto& values = own_values_.emplace_back(own.arguments.size());
     auto& c = add_command(app_, own.name.c_str(), own.help.c_str(), [&own, &values] { return own.run(values); });
+    take_arguments(c, own.arguments, values);
+    c.footer(own.footer);
+  }
+
+  void add_of_module(const module_command& added) {
+    auto& values = own_values_.emplace_back(added.arguments.size());
+    const auto known = app_.get_subcommands([&](CLI::App* group) { return group->get_name() == added.group; });
+    auto& group = known.empty() ? *add_group(added.group.c_str(), added.help.c_str()).footer(added.footer) : *known.front();
+    auto& c = add_remote(group, added.name.c_str(), added.help.c_str(),
+                         [this, &added, &values] { return run_module_command(node(), added, values); });
+    take_arguments(c, added.arguments, values);
+    c.add_option("--token", args_.token, "A manager's token")->envname("CREMA_TOKEN");
+    c.footer(added.footer);
+  }
+
+  static void take_arguments(CLI::App& c, const std::vector<program_command::argument>& declared, std::vector<std::string>& values) {
     for (std::size_t i = 0; i < values.size(); ++i) {
-      const auto& argument = own.arguments[i];
+      const auto& argument = declared[i];
       values[i] = argument.default_value.value_or("");
       auto* const option = c.add_option(argument.name, values[i], argument.help)->required(!argument.default_value)->capture_default_str();
       if (!argument.choices.empty()) option->check(CLI::IsMember(argument.choices));
     }
-    c.footer(own.footer);
   }
 
   void add_serve() {
@@ -609,16 +628,14 @@ class command_line {
     r.add_option("--to", args_.restore_to, "The last event to keep: its offset, or a time; by default all")->type_name("SEQ|TIME");
     r.add_flag("--dry-run", args_.dry_run, "Report what would be restored, and write nothing");
     r.add_flag("--replay", args_.replay, "Derive all rows from the journal again, instead of copying them");
-    r.add_option("--forget", args_.forget,
-                 "Erase one person's personal data: FIELD=TEXT of a personal field, or an aggregate such as customer/1")
-        ->type_name("WHOM")
-        ->allow_extra_args(false);
+    r.add_option("--erasures", args_.erasures, "Also repeat the erasures in this file: 'erasures' of a data directory or another backup")
+        ->check(CLI::ExistingFile);
     r.add_option("--shards", args_.shards, "Number of shards to restore into (cluster.shards); default: unchanged")
         ->check(CLI::Range(1, 64));
     take_system(r, "--system");
     take_settings(r);
     r.footer(
-        "A full backup is copied, and every checksum is checked. --to, --forget and other --shards replay its journal.\n"
+        "A full backup is copied, and every checksum is checked. --to and other --shards replay its journal.\n"
         "With a time, the restore ends at the last record up to that time. If the clock was set back, a time can occur more than\n"
         "once: then the matching offsets are listed. An offset or a time that is not in the journal is refused, with the\n"
         "valid range. In a damaged backup, only the journal has to be readable up to --to: the rest is rebuilt.\n"
@@ -627,8 +644,25 @@ class command_line {
         "  crema restore /var/backups/crema-1 --data ./yesterday --to 2021-02-25T04:28:24Z\n"
         "  crema restore /var/backups/crema-1 --data ./before --to 4711\n"
         "  crema restore /var/backups/crema-1 --to 4711 --dry-run\n"
-        "  crema restore ./data --data ./data-new --forget FIELD=TEXT\n"
+        "  crema restore /mnt/archive/crema-1 --data ./data-new --erasures ./data/erasures\n"
         "  crema restore ./data --data ./data-3 --shards 3            split one node's data into three shards");
+  }
+
+  void add_forget() {
+    auto& c = add_remote(app_, "forget", "Erase a person's data on a running node or cluster", [this] {
+      if (args_.list) return node().list("/actuator/erasures", "erasures", {"id", "requestedAt", "state"}, "There are no erasures.");
+      if (args_.subjects.empty()) throw usage_error("name the person, as in email=kim@example.com or order/1, or give --list");
+      return forget(node(), args_.subjects, args_.timeout, err_);
+    });
+    auto* const subjects = c.add_option("SUBJECT", args_.subjects, "FIELD=TEXT of a personal field, or an aggregate such as order/1");
+    c.add_flag("--list", args_.list, "List the erasures and their progress")->excludes(subjects);
+    c.add_option("--timeout", args_.timeout, "How long to wait: 30s, 10m, 2h")->capture_default_str();
+    c.footer(
+        "This cannot be undone. Amounts and books stay. Take a full backup afterwards: older ones still have the data.\n"
+        "Exit code 0: the erasure is complete on all nodes. 1: no data matches, or the timeout expired.\n"
+        "Examples:\n"
+        "  crema forget email=kim@example.com order/17\n"
+        "  crema forget --list");
   }
 
   void add_dead_letters() {
@@ -716,7 +750,7 @@ class command_line {
 
   restore_options restoring() const {
     const bool names_system = app_.get_subcommand("restore")->count("--system") > 0;
-    restore_options o{names_system ? args_.system : "", settings(), args_.directory, {}, {}, args_.dry_run, args_.forget, args_.shards};
+    restore_options o{names_system ? args_.system : "", settings(), args_.directory, {}, {}, args_.dry_run, args_.erasures, args_.shards};
     o.replay = args_.replay;
     if (args_.restore_to.empty()) return o;
     const auto* end = args_.restore_to.data() + args_.restore_to.size();
@@ -737,7 +771,7 @@ class command_line {
   std::ostream& out_;
   std::ostream& err_;
   CLI::App app_{"Serves and operates durable actors: " + CLI::detail::join(actions_.systems, ", "), program_name()};
-  std::list<std::vector<std::string>> own_values_;  ///< of each of actions_.own_commands
+  std::list<std::vector<std::string>> own_values_;  ///< the arguments of the program's and its modules' commands
   arguments args_;
   std::vector<CLI::App*> remote_commands_;
   std::function<int()> chosen_;

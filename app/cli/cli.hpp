@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <crema/serve.hpp>
+#include "app/module/module_command.hpp"
 #include "config/registry.hpp"
 
 namespace crema::cli {
@@ -39,10 +40,10 @@ struct restore_options {
   std::filesystem::path backup;
   std::optional<std::uint64_t> to_sequence;  ///< the last event to keep; at most one of these two is set
   std::optional<timestamp> to_time;
-  bool dry_run = false;             ///< says what would be restored, and writes nothing
-  std::vector<std::string> forget;  ///< subjects: "email=kim@example.com", "customer/1"
-  std::uint32_t shards = 0;         ///< the new shard count; 0: unchanged
-  bool replay = false;              ///< also where the backup could be copied
+  bool dry_run = false;            ///< says what would be restored, and writes nothing
+  std::filesystem::path erasures;  ///< a list of erasures to repeat, in addition to that of the backup; empty: none
+  std::uint32_t shards = 0;        ///< the new shard count; 0: unchanged
+  bool replay = false;             ///< also where the backup could be copied
 };
 
 struct token_options {
@@ -77,6 +78,7 @@ struct actions {
   std::string inherited_address;  ///< of the socket that the parent opened, which overrides http.listen; empty: none
   std::string version;            ///< what `version` prints
   std::vector<program_command> own_commands;
+  std::vector<module_command> module_commands{};
 };
 
 /// Runs one command line (argv[0] is the program) and returns the exit code. Reads CREMA_… variables of the environment.

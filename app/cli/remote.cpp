@@ -140,11 +140,21 @@ json stop_of(const json& cluster, const std::string& name) {
   return pending_stop(name + " is not drained yet.");
 }
 
-std::string reasons_of(const json& stop) {
+std::string reasons_of(const json& state, const char* key = "reasons") {
   std::string lines;
-  for (const auto& reason : array_at(stop, "reasons"))
+  for (const auto& reason : array_at(state, key))
     if (reason.is_string()) lines += "\n  " + one_line(reason.get<std::string>(), long_text);
   return lines;
+}
+
+// Unchanged while there is no leader.
+json refreshed_erasure(const remote& node, const json& erasure) {
+  const auto a = node.send(node.request("GET", "/actuator/erasures"));
+  if (a.status >= 300 && a.status < 500) node.fail(a);
+  const auto report = json_or_discarded(a.body);
+  for (const auto& listed : array_at(report, "erasures"))
+    if (member_at(listed, "id") == member_at(erasure, "id")) return listed;
+  return erasure;
 }
 
 }  // namespace
@@ -191,12 +201,12 @@ outbound::answer remote::send(outbound::request r, const std::function<void(std:
   return a;
 }
 
-void remote::fail(const outbound::answer& a) const {
+void remote::fail(const outbound::answer& a, const std::string& credential) const {
   const auto problem = json_or_discarded(a.body);
   auto why = text_at(problem, "detail", long_text);
   if (why.empty()) why = text_at(problem, "title", long_text);
   std::string hint;
-  if (a.status == 401) hint = "\nGive an operator's token, or the node's http.managementToken, with --token or CREMA_TOKEN.";
+  if (a.status == 401) hint = "\nGive " + credential + " with --token or CREMA_TOKEN.";
   if (text_at(problem, "field", long_text) == "shard") hint = "\nGive it with --shard.";
   throw command_failed(url_ + " answered " + std::to_string(a.status) + (why.empty() ? "" : ": " + why) + hint);
 }
@@ -240,6 +250,25 @@ std::string encoded(std::string_view s) { return percent_encoded(s, is_unreserve
 
 std::string of_shard(const std::string& target, std::optional<std::uint32_t> shard) {
   return shard ? target + "?shard=" + std::to_string(*shard) : target;
+}
+
+int run_module_command(const remote& node, const module_command& command, const std::vector<std::string>& values) {
+  const auto ask_node = [&](const http_request& wanted) {
+    auto r = node.request(wanted.method.c_str(), wanted.target, wanted.body);
+    for (const auto& h : wanted.headers) r.headers.push_back(h.name + ": " + h.value);
+    const auto a = node.send(std::move(r));
+    if (a.status / 100 != 2) node.fail(a, "a manager's token or API key");
+    return a.body;
+  };
+  const auto visit = [&](const std::string& url) -> std::string {
+    const auto path_at = std::min(url.find('/', url.find("//") + 2), url.size());
+    const remote site(url.substr(0, path_at), {}, node.out, false);
+    auto r = site.request("GET", url.substr(path_at), {}, std::chrono::seconds(10));
+    r.follows_redirects = false;
+    const auto a = outbound::send_and_wait(std::move(r), [](unsigned, std::string_view) {});
+    return a.status == 0 ? a.failure_reason : "HTTP " + std::to_string(a.status);
+  };
+  return command.run({values, ask_node, visit, node.out, node.prints_json});
 }
 
 int print_events(const remote& node, const event_options& o) {
@@ -293,6 +322,27 @@ int drain_node(const remote& node, const std::string& name, const std::string& t
                            reasons + (is_drained ? undo : ""));
     if (std::exchange(reported, reasons) != reasons) progress << "Waiting until " << name << " can be stopped:" << reasons << std::endl;
   }
+}
+
+int forget(const remote& node, const std::vector<std::string>& subjects, const std::string& timeout, std::ostream& progress) {
+  constexpr std::chrono::milliseconds poll_every{100};
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(duration_ms("--timeout", timeout));
+  const auto begun = node.send(node.request("POST", "/actuator/erasures", dump_json({{"subjects", subjects}})));
+  if (begun.status >= 300) node.fail(begun);
+  auto erasure = json_or_discarded(begun.body);
+  for (std::string reported; text_at(erasure, "state") != "complete"; erasure = refreshed_erasure(node, erasure)) {
+    const auto state = "Erasure " + text_at(erasure, "id") + " is " + text_at(erasure, "state") + "." + reasons_of(erasure, "waitsFor");
+    if (std::chrono::steady_clock::now() >= deadline)
+      throw command_failed(state + "\n--timeout " + timeout +
+                           with_program_name(" has passed. The erasure continues; see: crema forget --list"));
+    if (std::exchange(reported, state) != state) progress << state << std::endl;
+    std::this_thread::sleep_for(poll_every);
+  }
+  const auto& aggregates = member_at(erasure, "aggregates");
+  if (aggregates == 0) throw command_failed("No data matches, so nobody was forgotten. Check the spelling.");
+  return node.print(erasure, [&](const json&) {
+    node.out << "Forgotten. Aggregates of this person: " << dump_json(aggregates) << ". Older backups still have the data.\n";
+  });
 }
 
 }  // namespace crema::cli

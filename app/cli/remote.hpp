@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "app/cli/terminal.hpp"
+#include "app/module/module_command.hpp"
 #include "app/outbound/client.hpp"
 
 namespace crema::cli {
@@ -45,8 +46,9 @@ class remote {
                             std::chrono::seconds time_limit = std::chrono::seconds(30)) const;
   /// `on_chunk` takes the body of a success piece by piece, as it comes; what it throws passes through.
   outbound::answer send(outbound::request r, const std::function<void(std::string_view)>& on_chunk = nullptr) const;
-  /// Throws command_failed with the status and the node's reason.
-  [[noreturn]] void fail(const outbound::answer& a) const;
+  /// Throws command_failed with the status and the node's reason. After a 401, it asks for `credential`.
+  [[noreturn]] void fail(const outbound::answer& a,
+                         const std::string& credential = "an operator's token or the node's http.managementToken") const;
   /// The JSON document at `target`.
   nlohmann::json fetch(const std::string& target) const;
 
@@ -74,6 +76,8 @@ std::string encoded(std::string_view s);
 /// Restricts `target` to one shard, if one is given.
 std::string of_shard(const std::string& target, std::optional<std::uint32_t> shard);
 
+int run_module_command(const remote& node, const module_command& command, const std::vector<std::string>& values);
+
 struct event_options {
   std::string from;  ///< an offset, optionally after its history id; empty: the first
   bool follow = false;
@@ -96,6 +100,9 @@ int add_fault(const remote& node, const fault_options& o, std::optional<std::uin
 
 /// Waits until the node can be stopped, and reports to `progress` what it waits for. `timeout`: "10m". Throws command_failed.
 int drain_node(const remote& node, const std::string& name, const std::string& timeout, std::ostream& progress);
+
+/// Has a person erased, and waits as drain_node() does until that is complete.
+int forget(const remote& node, const std::vector<std::string>& subjects, const std::string& timeout, std::ostream& progress);
 
 /// Returns 0 if the node is ready or, with `live`, alive.
 int show_health(const remote& node, bool live);

@@ -189,7 +189,7 @@ void print_services(std::ostream& out, const json& services) {
   print_table(out, rows, {"service", "state", "circuit", "waiting", "oldest"}, "No external service is in use.");
   for (const auto& s : services) {
     const auto name = text_at(s, "name");
-    for (const auto* const problem : {"missingSetting", "unauthorized"})
+    for (const auto* const problem : {"missingSetting", "unauthorized", "refusal"})
       if (s.contains(problem)) out << "! " << name << ": " << text_at(s, problem, long_text) << '\n';
     if (text_at(s, "state") == "paused") out << "! " << reason_of({{"state", "paused"}}, name) << '\n';
   }
@@ -214,14 +214,21 @@ std::string side_of(const json& book, const char* side) {
   return text_at(member_at(book, side), "name") + " " + amount_at(member_at(book, side), "sum");
 }
 
+// "orders 1 above drinks". A book forgets an entry whenever it balances, so it knows the difference, but not the entry's totals.
+std::string difference_in(const json& book, const json& entry) {
+  const auto *higher = "left", *lower = "right";
+  if (number_at(entry, higher) < number_at(entry, lower)) std::swap(higher, lower);
+  return text_at(member_at(book, higher), "name") + " " + std::to_string(number_at(entry, higher) - number_at(entry, lower)) + " above " +
+         text_at(member_at(book, lower), "name");
+}
+
 void print_differences(std::ostream& out, const json& book) {
   const auto& all = array_at(book, "differences");
   if (all.empty()) return;
   out << '\n' << text_at(book, "says") << '\n';
-  const auto left = text_at(member_at(book, "left"), "name"), right = text_at(member_at(book, "right"), "name");
   for (const auto& d : all)
-    out << "  " << time_at(d, "since") << "  " << text_at(d, "status") << "  " << text_at(d, "of") << ": " << left << ' '
-        << amount_at(d, "left") << ", " << right << ' ' << amount_at(d, "right") << '\n';
+    out << "  " << time_at(d, "since") << "  " << text_at(d, "status") << "  " << text_at(d, "of") << ": " << difference_in(book, d)
+        << '\n';
   if (const auto open = number_at(book, "open"); open > all.size()) out << "  … and " << open - all.size() << " more\n";
   if (const auto groups = number_at(book, "groups"); groups > 0)
     out << "  … and more in " << counted(groups, "group", "groups") << " of 1,024 numbers\n";
@@ -233,9 +240,11 @@ std::string advice_on_books(const json& books) {
       for (const auto& d : array_at(b, "differences"))
         if (text_at(d, "status") == status) {
           const auto trace = with_program_name("Trace the first entry: crema trace ") + text_at(d, "of");
-          return status == "broken"
-                     ? trace + with_program_name(". Waiting messages: crema outbox")
-                     : with_program_name("Work is in progress, or a message became a dead letter (crema deadletters list). ") + trace;
+          return status == "broken" ? trace + with_program_name(". Waiting messages: crema outbox")
+                                    : with_program_name(
+                                          "Possible causes: work in progress, an item that a person must resolve, or a dead letter (crema "
+                                          "deadletters list).\n") +
+                                          trace;
         }
   return {};
 }

@@ -8,6 +8,7 @@
 #include <set>
 #include <vector>
 
+#include <crema/principal.hpp>
 #include <crema/text.hpp>
 #include "app/cli/remote.hpp"
 #include "base/text/program_name.hpp"
@@ -174,6 +175,15 @@ std::string bar_of(const line& l, const period& all, std::size_t columns, bool u
   return bar;
 }
 
+// ", by device 3 (Front till)". The steps below inherit it, up to a timer or a call that an operator resolved.
+std::string principal_words(const json& step) {
+  const auto& by = member_at(step, "principal");
+  const auto kind = std::ranges::find(principal_kind_names, text_at(by, "kind"));
+  if (kind == principal_kind_names.end()) return {};
+  return ", by " +
+         principal(static_cast<principal_kind>(kind - principal_kind_names.begin()), text_at(by, "id"), text_at(by, "name")).text();
+}
+
 std::string drawn_conversation(const json& root, timestamp started, const terminal& t) {
   period all;
   all.receive_batch(root);
@@ -190,7 +200,7 @@ std::string drawn_conversation(const json& root, timestamp started, const termin
 
   auto out = to_iso_text({started.ms + static_cast<std::int64_t>(all.first)}) + ", " + duration_text(all.last - all.first);
   if (const auto trace = text_in(root, "traceId"); !trace.empty()) out += ", trace " + trace;
-  out += "\n";
+  out += principal_words(root) + "\n";
   for (const auto& l : lines) {
     const auto time = l.handled ? "+" + duration_text(*l.handled - all.first) : std::string();
     auto row = fitted(l.text, text_columns, t.utf8) + " " + std::string(time_columns - std::min(time_columns, time.size()), ' ') + time +

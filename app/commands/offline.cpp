@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <iostream>
 #include <vector>
 
@@ -18,6 +19,7 @@
 #include "http/identity/audit_log.hpp"
 #include "http/identity/development_tokens.hpp"
 #include "http/identity/machines.hpp"
+#include "storage/erasure/restored_erasures.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/maintenance/log_loss.hpp"
 #include "storage/maintenance/maintenance.hpp"
@@ -82,7 +84,7 @@ system_declaration system_to_restore(const system_catalog& systems, const std::s
   return system;
 }
 
-// Uses the settings that are stored with the data. With different settings, --forget could erase the wrong person.
+// Uses the settings that are stored with the data. Other ones would give other canonical forms.
 void add_formats_of_source(system_declaration& system, module_list modules, const config::values& v, const storage::store& from) {
   modules.require_for(system);
   config::node_settings unused;
@@ -121,6 +123,36 @@ std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::p
   std::vector<std::filesystem::path> all;
   while (all.size() < shards) all.push_back(directory / storage::name_of_shard(all.size()));
   return all;
+}
+
+// Those that a node has added to the backup, and the one that the operator names, if any.
+std::string read_erasure_lists(const storage::shard_set& backup, const std::filesystem::path& named) {
+  std::string lists;
+  const auto add = [&](const std::filesystem::path& file) {
+    std::ifstream in(file);
+    if (!in) storage::throw_format_error("the list of erasures " + file.string() + " cannot be read; check its permissions");
+    lists.append(std::istreambuf_iterator<char>(in), {});
+  };
+  for (const auto& shard : backup.directories())
+    if (const auto file = shard / storage::erasure_list_file_name; std::filesystem::exists(file)) add(file);
+  if (!named.empty()) add(named);
+  return lists;
+}
+
+void repeat_erasures(const std::vector<std::filesystem::path>& shards, const config::values& v, const system_declaration& system,
+                     const storage::erasures_by_id& erasures, timestamp now) {
+  std::string error;
+  auto options = store_options_of(v);
+  options.log.flush_in_background = options.log.log.ahead = false;
+  options.log.purge.on_error = options.log.on_disk_full = options.log.on_failure = [&error](const std::string& why) { error = why; };
+  std::vector<std::unique_ptr<storage::store>> stores;
+  for (const auto& shard : shards) stores.push_back(storage::open_node_store(shard, options));
+  const storage::data_target restored(stores);
+  if (const auto left = storage::restore_erasures(restored, system, erasures, now); left > 0)
+    std::cout << "erasures that the node completes after its start: " << left << with_program_name("; see: crema forget --list\n");
+  for (const auto& s : stores)
+    while (!storage::continue_purge(*s))
+      if (!error.empty()) throw storage::storage_error(storage::storage_errc::io, error);
 }
 
 void begin_history_in(storage::store& data, const system_declaration& system) {
@@ -218,24 +250,26 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
   if (const auto why = then > 1 ? system.sharding_error() : ""; !why.empty()) storage::throw_format_error("--shards: " + why);
   const storage::data_source source(from);
   const auto upto = storage::resolve_target(source, system, target, actors::system_clock().wall());
-  storage::eraser forgets(system, options.forget, process::random_number(), {before, then});
-  auto* const erases = forgets.has_work() ? &forgets : nullptr;
+  const auto erasures = storage::erasures_to_restore(source, read_erasure_lists(all, options.erasures), then, process::random_token());
   const auto targets = options.dry_run ? std::vector<std::filesystem::path>() : shard_directories_in(directory, then);
   const auto now = actors::system_clock().wall();
   const auto report = [&] {
-    if (!options.replay && !upto.sequence && erases == nullptr && then == before) try {
+    if (!options.replay && !upto.sequence && then == before) try {
         if (!is_safe_to_copy) throw storage::needs_replay("a data file is damaged, or was not closed");
         return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings), system, process::random_number(),
                                         on_all_cores(), now);
       } catch (const storage::needs_replay& why) { std::cerr << "The journal is replayed, because " << why.what() << ".\n"; }
-    if (options.dry_run) return storage::plan_restore(source, system, upto, on_all_cores(), erases, then);
+    if (options.dry_run) return storage::plan_restore(source, system, upto, on_all_cores(), then);
     for (const auto& shard : targets) to.push_back(storage::open_node_store(shard, to_replay(options.settings, then)));
-    return storage::restore(source, storage::data_target(to), system, process::random_number(), upto, on_all_cores(), erases, now);
+    return storage::restore(source, storage::data_target(to), system, process::random_number(), upto, on_all_cores(), now);
   }();
   to.clear();
   for (const auto& shard : targets) require_restored(shard, options.settings);
   std::cout << (options.dry_run ? "would restore " : "restored into " + directory.string() + ": ") << storage::to_text(report);
-  if (forgets.has_work()) std::cout << "forgotten: personal data in " << forgets.aggregates() << " aggregates\n";
+  const auto repeated = std::ranges::count_if(erasures, [](const auto& e) { return e.second.phase() != storage::erasure_phase::complete; });
+  if (repeated > 0) std::cout << "erasures to repeat: " << repeated << std::endl;
+  if (!erasures.empty() && !targets.empty()) repeat_erasures(targets, options.settings, system, erasures, now);
+  for (const auto& shard : targets) storage::register_backup(shard, all.directories().front());
   if (targets.size() > 1)
     std::cout << with_program_name("To start a cluster from it: crema serve --node n1 --cluster-listen HOST:PORT --data ")
               << directory.string() << " --set cluster.shards=" << then << '\n';

@@ -22,6 +22,7 @@
 #include "cluster/member/system_environment.hpp"
 #include "config/text_formats.hpp"
 #include "core/permissions.hpp"
+#include "storage/erasure/redaction.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
@@ -55,7 +56,7 @@ std::shared_ptr<storage::fault_plan> disk_faults_of(const config::node_settings&
 }
 
 // Logs the results of background flushes and of loading the filter.
-storage::node_store_options store_options_of(const config::node_settings& s, const std::string& system, bool must_exist) {
+storage::node_store_options store_options_of(const config::node_settings& s, const system_declaration& system, bool must_exist) {
   auto o = s.store;
   o.state.must_exist = must_exist;
   o.log.new_log_id = process::random_number();
@@ -70,9 +71,15 @@ storage::node_store_options store_options_of(const config::node_settings& s, con
   o.log.on_disk_full = [](const std::string& why) {
     telemetry::log(telemetry::level::error, "no space to flush to the data file; the changes remain in the log", {{"reason", why}});
   };
-  o.log.on_failure = [system](const std::string& why) {
+  o.log.purge.on_purge = [&system](const storage::store& data) {
+    telemetry::redact_notifications(storage::forgotten_notifications(data, system));
+  };
+  o.log.purge.on_error = [](const std::string& why) {
+    telemetry::log(telemetry::level::error, "cannot update a file for the erasure of personal data", {{"reason", why}});
+  };
+  o.log.on_failure = [&system](const std::string& why) {
     telemetry::log(telemetry::level::error, "the data file could not be written; the node stops and recovers from disk", {{"reason", why}});
-    end_process(system, why);
+    end_process(system.name, why);
   };
   return o;
 }
@@ -115,8 +122,9 @@ std::filesystem::path directory_of(const config::node_settings& s, const std::st
   return directory;
 }
 
-std::unique_ptr<storage::store> open_store(const config::node_settings& s, const std::string& system, const std::string& system_prefix,
-                                           bool must_exist, const std::shared_ptr<storage::fault_plan>& faults) {
+std::unique_ptr<storage::store> open_store(const config::node_settings& s, const system_declaration& system,
+                                           const std::string& system_prefix, bool must_exist,
+                                           const std::shared_ptr<storage::fault_plan>& faults) {
   auto store = storage::open_node_store(directory_of(s, system_prefix), store_options_of(s, system, must_exist));
   return faults ? storage::make_faulty_store(std::move(store), faults) : std::move(store);
 }
@@ -205,7 +213,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
   node.kill_process = kill_this_process;
   node.on_failure = [name = s.system.name](const std::string& why) { end_process(name, why); };
   if (s.store) return std::make_unique<single_node>(node, runtime);
-  const auto store = store_options_of(settings, s.system.name, must_exist);
+  const auto store = store_options_of(settings, s.system, must_exist);
   const auto start_actors = [&settings](std::shared_ptr<storage::store> state, actors::node_dependencies parts, const auto& of_shard) {
     if (const auto plan = disk_faults_of(settings)) {
       state = storage::make_faulty_store(std::move(state), plan);
@@ -238,9 +246,10 @@ served_system::served_system(const config::values& v, system_declaration declare
     : system(with_formats(with_permissions(v, std::move(declared), system_prefix), shared.modules)),
       prefix(system_prefix.empty() ? "" : "/" + system_prefix),
       settings(configure(v, system, system_prefix.empty() ? "" : system_prefix + ".", shared, adapters)),
-      services(std::make_shared<outbound::service_client>(system, settings.endpoints)),
+      services(
+          std::make_shared<outbound::service_client>(system, settings.endpoints, settings.runtime.system, config::requires_sign_in(v))),
       disk_faults(settings.cluster.node.empty() ? disk_faults_of(settings) : nullptr),
-      store(settings.cluster.node.empty() ? open_store(settings, system.name, system_prefix, must_exist, disk_faults) : nullptr),
+      store(settings.cluster.node.empty() ? open_store(settings, system, system_prefix, must_exist, disk_faults) : nullptr),
       metrics(shared.metrics, system_prefix.empty() ? telemetry::labels{} : telemetry::labels{{"system", system_prefix}}),
       traces(trace_settings_of(settings)),
       recent_metrics(system_prefix) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
+#include "app/module/module_command.hpp"
 
 namespace crema {
 
@@ -53,6 +54,7 @@ struct process_parts {
   struct system {
     system_facade* facade;
     telemetry::trace_ring* traces;
+    const system_settings* settings;
   };
   const config::node_settings& settings;
   std::vector<system> systems;
@@ -81,6 +83,8 @@ class node_module {
  public:
   virtual ~node_module() = default;
 
+  /// Extends the command line.
+  virtual std::vector<module_command> commands() const { return {}; }
   /// Binds the module's settings to its own members, or to those of `node`. It is called both to declare and to fill them, possibly several
   /// times. `systems`: those that the settings are for.
   virtual void bind_settings(const config::binder&, config::node_settings& /*node*/, std::span<const system_declaration> /*systems*/) {}

@@ -91,7 +91,9 @@ exchange_report report_of(answer a, std::string method, std::string url) {
 
 }  // namespace
 
-service_client::service_client(const system_declaration& system, const std::map<std::string, endpoint_settings>& endpoints) {
+service_client::service_client(const system_declaration& system, const std::map<std::string, endpoint_settings>& endpoints,
+                               system_settings settings, bool requires_sign_in)
+    : settings_(std::move(settings)), requires_sign_in_(requires_sign_in) {
   for (const auto& c : system.contexts) {
     auto& e = endpoints_.emplace_back();
     if (!c.service) continue;
@@ -129,6 +131,11 @@ std::vector<std::string> service_client::load(endpoint& e) {
       secret = before->secrets.at(declared.name);
     }
     next->hidden_texts.push_back(next->secrets[declared.name] = std::move(*secret));
+  }
+  if (next->missing_for_calls.empty() && e.declared->check_secrets) {
+    const auto why = e.declared->check_secrets({next->secrets, settings_, requires_sign_in_});
+    if (!why.empty() && !before) throw std::invalid_argument(why);
+    if (!why.empty()) return {why};
   }
   if (next->missing_for_calls.empty() && e.declared->authorize) {
     for (const auto& h : e.declared->authorize(next->secrets)) {

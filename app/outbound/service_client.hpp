@@ -21,8 +21,10 @@ namespace crema::outbound {
 class service_client final : public service_transport {
  public:
   /// `system` outlives it, and `endpoints` has each of its services. A secret that is missing is no error: see missing_settings(). Throws
-  /// std::invalid_argument, which names the setting, for a URL or a CA file that cannot be used.
-  service_client(const system_declaration& system, const std::map<std::string, endpoint_settings>& endpoints);
+  /// std::invalid_argument, which names the setting, for a URL or a CA file that cannot be used, and for secrets that their service
+  /// refuses.
+  service_client(const system_declaration& system, const std::map<std::string, endpoint_settings>& endpoints, system_settings settings = {},
+                 bool requires_sign_in = false);
 
   void send(const context_declaration& service, const http_request& request, bool is_repeatable, const trace_context& trace,
             std::chrono::milliseconds time_limit, std::function<void(exchange_report)> done) override;
@@ -58,6 +60,8 @@ class service_client final : public service_transport {
   std::shared_ptr<const credentials> credentials_of(const endpoint& e) const;
   std::vector<std::string> load(endpoint& e);
 
+  const system_settings settings_;
+  const bool requires_sign_in_;
   mutable std::mutex mutex_;
   std::deque<endpoint> endpoints_;  // by the index of the context
 };

@@ -280,7 +280,7 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
                       issuer ? issuer->to_issuer() : http::issuer_transport());
   const auto refreshes = keys ? keys->refresh_periodically(tokens.keys_every, [&server] { server.reload_keys(); }) : std::jthread();
   process_parts parts{settings, {}, server, topics, metrics, shared.client};
-  for (auto& s : systems.all) parts.systems.push_back({&s.runs->facade(), &s.traces});
+  for (auto& s : systems.all) parts.systems.push_back({&s.runs->facade(), &s.traces, &s.settings.runtime.system});
   const auto tasks = tasks_of(modules, parts);
   warn_of_few_descriptors(settings, connections_to_services(systems), tasks, descriptors);
   systems.start();
@@ -351,6 +351,13 @@ std::vector<program_command> with_umask(std::vector<program_command> commands, m
   return commands;
 }
 
+std::vector<module_command> commands_of(const module_list& modules) {
+  std::vector<module_command> all;
+  for (const auto& m : modules)
+    for (auto& command : m->commands()) all.push_back(std::move(command));
+  return all;
+}
+
 cli::actions actions_of(const program& p, const commands::system_catalog& catalog, mode_t callers_umask) {
   return {catalog.names(),
           [&catalog] { return catalog.select({}); },
@@ -365,7 +372,8 @@ cli::actions actions_of(const program& p, const commands::system_catalog& catalo
           std::bind_front(commands::recover, std::cref(catalog)),
           process::inherited_address(),
           name_and_version(p),
-          with_umask(p.commands, callers_umask)};
+          with_umask(p.commands, callers_umask),
+          commands_of(module_list(catalog.modules()))};
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <climits>
 #include <cstdio>
+#include <fstream>
 #include <memory>
 #include <mutex>
 #include <stdexcept>
@@ -32,6 +33,7 @@ constexpr auto json_head_pattern = R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%
 using viewed_field = std::pair<std::string_view, std::string_view>;
 
 struct logging {
+  std::filesystem::path directory;
   spdlog::sink_ptr console;
   std::unique_ptr<log_file> file;  // null without a directory
   std::unique_ptr<log_file> access_file;
@@ -202,6 +204,7 @@ std::unique_ptr<log_file> make_file(const log_settings& settings, const char* na
 void open_files(logging& on, const log_settings& settings) {
   if (!settings.directory.empty()) {
     std::filesystem::create_directories(settings.directory);
+    on.directory = settings.directory;
     on.file = make_file(settings, "crema.log");
   }
   if (!settings.access_log) return;
@@ -218,6 +221,22 @@ void open_files(logging& on, const log_settings& settings) {
 void write_back(const logging& on) {
   for (const int file : {STDERR_FILENO, on.file ? on.file->descriptor() : -1, on.access_file ? on.access_file->descriptor() : -1})
     (void)::sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE);
+}
+
+// In place and with the same length, because the file may be open for appending.
+void redact_notifications_in(std::fstream& file, const std::function<bool(std::string_view)>& is_selected) {
+  constexpr std::string_view before_text = R"("message":"To. )", before_id = R"(","notificationId":")";
+  std::streamoff next = 0;
+  for (std::string line; std::getline(file, line) && !file.eof();) {
+    const auto start = std::exchange(next, next + std::ssize(line) + 1);
+    const auto head = line.find(before_text), end = line.find(before_id, head);
+    if (end == std::string::npos) continue;
+    const auto text = head + before_text.size(), id = end + before_id.size();
+    if (!is_selected(std::string_view(line).substr(id, line.find('"', id) - id))) continue;
+    file.seekp(start + static_cast<std::streamoff>(text)) << std::string(end - text, '*') << std::flush;
+    file.seekg(next);
+  }
+  if (!file.eof()) throw std::runtime_error("A log file cannot be rewritten; check its disk and its permissions.");
 }
 
 }  // namespace
@@ -304,6 +323,15 @@ void log_notification(std::string_view id, std::string_view to, std::string_view
   write(*on, on->console, level::info, for_console);
   on->queue->add_durable(on->file->sink(), on->file.get(),
                          message_of(level::info, on->console_json ? for_console : json_members(message, fields)), std::move(done));
+}
+
+void redact_notifications(const std::function<bool(std::string_view)>& is_selected) {
+  const auto* on = active.load(std::memory_order_acquire);
+  if (on == nullptr || !on->file) return;
+  std::vector<std::fstream> files;  // all are opened first, because a rotation renames them
+  for (const auto& entry : std::filesystem::directory_iterator(on->directory))
+    if (entry.path().filename().string().starts_with("crema.") && entry.path().extension() == ".log") files.emplace_back(entry.path());
+  for (auto& file : files) redact_notifications_in(file, is_selected);
 }
 
 }  // namespace crema::telemetry

@@ -55,5 +55,7 @@ void log_access(const access_line& line);
 /// when the line is in crema.log on disk (without a directory: on the console), false if the write failed, the queue was full, or logging
 /// is not running.
 void log_notification(std::string_view id, std::string_view to, std::string_view text, std::function<void(bool on_disk)> done);
+/// Overwrites the recipient and text of the selected notifications, in crema.log and its rotated files. Blocks. Throws std::runtime_error.
+void redact_notifications(const std::function<bool(std::string_view id)>& is_selected);
 
 }  // namespace crema::telemetry

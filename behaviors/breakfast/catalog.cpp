@@ -23,7 +23,7 @@ result<outcome> decide(const catalog& s, const replace_catalog& c, const given& 
 result<outcome> decide(const catalog& s, const change_catalog& c, const given& g) {
   if (!g.exists) return rejection::no_such("food catalogue");
   const stock left{c.stock.value_or(s.stock)};
-  return record_event<catalog_changed>(name{c.name.value_or(s.name)}, left, price{c.price.value_or(s.price)},
+  return record_event<catalog_changed>(food_name{c.name.value_or(s.name)}, left, price{c.price.value_or(s.price)},
                                        stock_change{left.stock - s.stock});
 }
 

@@ -16,7 +16,7 @@ struct stock_change {
   static field_list fields() { return {field<&stock_change::stock_change>("stockChange")}; }
 };
 
-using catalog_facts = facts<name, stock, price, stock_change>;
+using catalog_facts = facts<food_name, stock, price, stock_change>;
 
 struct catalog_registered : event<"CatalogRegistered", catalog_facts> {};
 struct catalog_changed : event<"CatalogChanged", catalog_facts> {};
@@ -28,14 +28,14 @@ struct removed {
   static field_list fields() { return {field<&removed::removed>("removed").hide()}; }
 };
 
-struct catalog : state<"foodCatalog", name, stock, price, removed> {};
+struct catalog : state<"foodCatalog", food_name, stock, price, removed> {};
 
 inline void evolve(catalog& s, const catalog_removed& e) { s = compose<catalog>(e, removed{true}); }
 
 inline bool archived(const catalog& s) { return s.removed; }
 
-struct register_catalog : command<"register_catalog", name, stock, price> {};
-struct replace_catalog : command<"replace_catalog", name, stock, price> {};
+struct register_catalog : command<"register_catalog", food_name, stock, price> {};
+struct replace_catalog : command<"replace_catalog", food_name, stock, price> {};
 
 /// Omitted fields stay unchanged.
 struct new_offer {

@@ -77,7 +77,12 @@ struct price {
 
 struct name {
   std::string name{};
-  static field_list fields() { return {field<&name::name>("name").mandatory().length(1, 100).is_personal().with_example("\"egg\"")}; }
+  static field_list fields() { return {field<&name::name>("name").mandatory().length(1, 100).is_personal().with_example("\"Ann\"")}; }
+};
+
+struct food_name {
+  std::string name{};
+  static field_list fields() { return {field<&food_name::name>("name").mandatory().length(1, 100).with_example("\"egg\"")}; }
 };
 
 }  // namespace crema::breakfast

@@ -35,7 +35,7 @@ struct offered_catalog {
   static field_list fields() { return {field<&offered_catalog::catalog_id>("foodCatalogId")}; }
 };
 
-struct catalog_view : row<"foodCatalogView", offered_catalog, name, stock, price> {};
+struct catalog_view : row<"foodCatalogView", offered_catalog, food_name, stock, price> {};
 
 void apply(rows<catalog_view>&, const catalog_facts&, const event_meta&);
 void apply(rows<catalog_view>&, const catalog_removed&, const event_meta&);

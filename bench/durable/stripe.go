@@ -39,6 +39,8 @@ func (base stripe) createSession(key string, o order) (payment, error) {
 		"client_reference_id":       {key},
 		"metadata[crema_reference]": {key},
 		"payment_intent_data[metadata][crema_reference]": {key},
+		"managed_payments[enabled]":                      {"false"},
+		"payment_method_types[0]":                        {"card"},
 		"line_items[0][quantity]":                        {"1"},
 		"line_items[0][price_data][currency]":            {"krw"},
 		"line_items[0][price_data][unit_amount]":         {strconv.Itoa(o.Amt)},

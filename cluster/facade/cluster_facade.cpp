@@ -112,6 +112,11 @@ void cluster_facade::resume_calls(std::optional<std::uint16_t> service, std::fun
   done(ask_remote_shard());
 }
 
+void cluster_facade::forget(const std::vector<std::string>& subjects, erasure_handler done) {
+  if (const auto here = forwarder_->leader().here) return here->forget(subjects, std::move(done));
+  done(ask_remote_shard());
+}
+
 void cluster_facade::change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) {
   if (forwarder_->leader().here) return parts_.host.change_node(name, what, std::move(done));
   done(ask_remote_shard());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 #include "core/codec.hpp"
+#include "core/principal_codec.hpp"
 #include "core/row_order.hpp"
 
 namespace crema::cluster {
@@ -42,9 +43,8 @@ void add_removed_paths(std::vector<std::string>& paths, const std::string& prefi
 command_request read_request(wire::reader& in, std::uint8_t flags, const type_catalog& types) {
   command_request r;
   r.time_limit = std::chrono::milliseconds(in.varint());
-  const auto trace = parse_traceparent(in.bytes());
-  if (!trace) throw decode_error("a forwarded command has no trace context");
-  r.trace = *trace;
+  r.trace = parse_traceparent(in.bytes()).value_or(trace_context());  // a command of the node itself has none
+  r.principal = read_principal(in);
   r.is_external_fact = (flags & is_fact) != 0;
   if ((flags & has_state) != 0) r.trace.state = std::make_shared<const std::string>(in.bytes());
   if ((flags & has_id) != 0) r.id = in.varint();
@@ -188,6 +188,7 @@ std::string encode(const forwarded_command& c) {
   auto out = encode(message_kind::command, c.id.number, c.term, flags, c.id.session, c.oldest_open);
   encoder put{out};
   put(c.context, std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
+  put_principal(out, r.principal);
   if (r.trace.state) put(*r.trace.state);
   if (r.id) put(*r.id);
   if (r.expected_version) put(*r.expected_version);

@@ -98,11 +98,12 @@ struct node_report {
   bool has_capacity = true;                    ///< for changes
   std::uint64_t declaration = 0;               ///< storage::declaration_digest(); 0: the node is about to stop
   std::set<std::string> reachable_peers = {};  ///< the nodes that it is connected to
+  std::uint64_t purged = 0;                    ///< as in storage::store_usage
 };
 void layout(auto& io, is<node_report> auto& r) {
   io(r.version, r.up_ms, r.load_permille, r.disk_free_bytes, r.applied, r.piece.number);
   io.fixed64(r.piece.digest);
-  io(r.has_capacity, r.declaration, r.reachable_peers);
+  io(r.has_capacity, r.declaration, r.reachable_peers, r.purged);
 }
 
 /// Shard metadata, which the leader sends to nodes without a replica of the shard.

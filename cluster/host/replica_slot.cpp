@@ -8,6 +8,7 @@
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/logged/purge_mark.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::cluster {
@@ -73,11 +74,17 @@ void replica_slot::renew(replica_reset::reason why) {
   storage::write_contents(kept, contents.value_or(storage::directory_contents{}));
   storage::rename_durably(directory / storage::data_file_name, kept / storage::data_file_name);
   storage::rename_durably(log, kept / log.filename());
+  storage::write_purge_mark(kept, storage::read_purge_mark(directory));  // so only a later erasure deletes it
   parts_.consensus.id = parts_.storage.new_log_id += 2;
   begin({});
   alone.unlock();
   if (!moved) return;
   for (const auto& gone : {kept, directory / "offered", directory / "incoming"}) std::filesystem::remove_all(gone);
+}
+
+void replica_slot::drop_unpurged_snapshot() {
+  if (const auto purged = replica_->state().usage().purged; std::exchange(purged_, purged) < purged)
+    std::filesystem::remove_all(parts_.directory / "incoming");
 }
 
 bool replica_slot::has_fresh_metadata(instant now) const {

@@ -240,6 +240,16 @@ std::vector<std::string> shard_host::nodes() const {
   return all;
 }
 
+std::string shard_host::unpurged_node(std::uint64_t purge) const {
+  const std::lock_guard lock(mutex_);
+  const auto& known = status_.view;
+  for (const auto& [name, row] : known.nodes) {
+    const auto report = known.reports.find(name);
+    if (is_member(known.who, row.replica) && (report == known.reports.end() || report->second.purged < purge)) return name;
+  }
+  return {};
+}
+
 bool shard_host::takes_requests() const {
   const std::lock_guard lock(mutex_);
   return status_.takes_requests;

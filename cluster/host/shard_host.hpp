@@ -79,6 +79,8 @@ class shard_host final : public storage::commit_order, public facade_host {
   bool leads() const;
   /// All nodes of the cluster.
   std::vector<std::string> nodes() const;
+  /// See actors::node_dependencies.
+  std::string unpurged_node(std::uint64_t purge) const;
   /// Transfers leadership to any eligible node.
   void step_down() { post(input::step_down{}); }
   void inject_connection_fault(const std::string& to, const connection_fault& fault) { peer_connections_.port().fire_fault(to, fault); }

@@ -114,6 +114,7 @@ void shard_machine::tick() {
     rebalance_leadership();
     compare_states();
     replica_->state().reclaim_space();
+    replica_.drop_unpurged_snapshot();
     if (readers.is_age_wanted.exchange(false)) readers.reads.gather(nobody_waits);
   }
   const bool skips_one =

@@ -124,7 +124,8 @@ void shard_machine::report() {
                   .applied = replica_->applied(),
                   .piece = comparison_.digest(),
                   .has_capacity = replica_->state().has_capacity(),
-                  .declaration = on_left_ ? 0 : settings_.declaration};
+                  .declaration = on_left_ ? 0 : settings_.declaration,
+                  .purged = replica_->state().usage().purged};
   for (const auto& l : ports_.peer_connections.port().state())
     if (l.up && l.node == l.reported_name) own.reachable_peers.insert(l.node);
   if (!replica_.leader_metadata() || settings_.placement.shard == 0 ||

@@ -30,6 +30,9 @@ replica_dependencies replica_dependencies_of(const std::filesystem::path& direct
   replica_dependencies parts;
   parts.directory = directory;
   parts.storage = storage::log_options_of(store);
+  parts.storage.purge.directory = directory;
+  for (const auto* const copy : {"offered", "lent", "removed", "differing", "log.lost"})
+    parts.storage.purge.leftovers.push_back(directory / copy);
   parts.copy_in_background = store.log.flush_in_background;
   parts.consensus.recent_bytes_max = std::min(share_of(store.log.flush_bytes, 2), parts.consensus.recent_bytes_max);
   parts.open_state = [store](const std::filesystem::path& at) { return storage::open_state_store(at, store); };

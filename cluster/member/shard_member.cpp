@@ -62,6 +62,7 @@ running_actors shard_member::start_actors(storage::store& on, std::function<void
   auto given = parts_.node;
   given.on_failure = std::move(on_failure);
   given.confirm_leadership = [this] { host_.confirm_leadership(); };
+  given.unpurged_node = [this](std::uint64_t purge) { return host_.unpurged_node(purge); };
   const auto& store = parts_.store;
   const auto learns = store.log.flush_in_background ? storage::learning::in_background : storage::learning::at_opening;
   auto state = storage::make_filtered_store({std::shared_ptr<void>(), &on}, store.filter_bytes, learns, store.filter_learnt);
@@ -86,6 +87,8 @@ host_dependencies shard_member::host_dependencies_of() {
   h.seed = parts_.env->random();
   h.replica = replica_dependencies_of(parts_.directory, parts_.store);
   h.replica.started_at = parts_.started_at;
+  const auto of_node = h.is_one_of_several ? parts_.directory.parent_path() : parts_.directory;
+  h.replica.storage.purge.leftovers.push_back(of_node / "arriving" / partial_file_name("state", h.placement.shard));
   h.start_actors = [this](storage::store& on, auto on_failure) { return start_actors(on, std::move(on_failure)); };
   h.version = parts_.version;
   h.declaration = parts_.declaration;

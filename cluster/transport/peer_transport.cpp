@@ -570,4 +570,6 @@ std::unique_ptr<peer_transport> shared_transport::open(shard_id shard, transport
   return std::make_unique<port>(shared_from_this(), shard, std::move(events));
 }
 
+std::string partial_file_name(const std::string& name, shard_id shard) { return name_for(name, shard) + ".part"; }
+
 }  // namespace crema::cluster

@@ -125,4 +125,7 @@ class shared_transport : public std::enable_shared_from_this<shared_transport> {
   std::unique_ptr<peer_transport> peer_connections_;  // last: it raises events until it is destroyed
 };
 
+/// What an interrupted send_file() of this shard leaves in the receiver's directory.
+std::string partial_file_name(const std::string& name, shard_id shard);
+
 }  // namespace crema::cluster

@@ -32,6 +32,7 @@ struct command_request {
   bool is_external_fact = false;
   std::shared_ptr<const caller> client = {};  ///< set: if it has gone while the request is queued, the request is dropped
   owner_claims owners = {};
+  crema::principal principal = {};
 };
 
 struct command_response {

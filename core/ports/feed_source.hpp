@@ -25,6 +25,7 @@ struct record_head {
   trace_context trace;
   std::uint64_t causation = 0;  ///< sequence of the record that caused it; 0: a request did
   std::string_view encoded;     ///< its events, for feed_source::decode; valid only during the visit
+  crema::principal principal{};
 };
 
 /// The key prefix of the notes that a restore preserves. FROZEN.

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <crema/external/http_message.hpp>
 #include <crema/result.hpp>
@@ -27,7 +28,7 @@ class shard_operations {
  public:
   virtual ~shard_operations() = default;
 
-  /// A report, by the end of its path: "circuitbreakers", "supervisors", "books", "contexts", "deadletters" or "faults". Throws
+  /// A report, by the end of its path: "circuitbreakers", "supervisors", "books", "contexts", "deadletters", "erasures" or "faults". Throws
   /// std::out_of_range for any other.
   virtual nlohmann::json inspect(std::string_view report) const = 0;
   /// Every conversation in which an aggregate of the context took part; null where it never recorded anything. May take seconds.
@@ -51,6 +52,9 @@ class shard_operations {
   virtual void resolve_call(call_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) = 0;
   /// Ends the pause after a restore, of one service or of all. It succeeds where there is none.
   virtual void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) = 0;
+  using erasure_handler = std::function<void(const result<nlohmann::json>&)>;
+  /// Begins to erase a person in all shards. `done` gets the erasure once the request is durable.
+  virtual void forget(const std::vector<std::string>& subjects, erasure_handler done) = 0;
   /// Returns the new fault with its id. Rejected if fault injection is disabled or a field is invalid.
   virtual result<nlohmann::json> add_fault(const nlohmann::json& fields) = 0;
   /// Removes one fault or all, and returns how many were removed.

@@ -20,6 +20,12 @@ data:
       "cluster.removeAfterMs": 120000,
       "cluster.shards": 5,
       "http.drainDelayMs": 5000,
+      "security.allowedHosts": [
+        "crema",
+        ".crema-nodes",
+        ".svc",
+        ".svc.cluster.local"
+      ],
       "security.insecure": true
     }
 ---
@@ -134,7 +140,7 @@ spec:
         app.kubernetes.io/instance: crema
         app.kubernetes.io/component: node
       annotations:
-        checksum/settings: 3a9331f949efe072eb820c6d17935b147dc58037ea38802a53c7eea9555849ba
+        checksum/settings: 4be642112dad53e74e4701aa449bc65de2355250944c9423a4716f581f58d515
     spec:
       automountServiceAccountToken: false
       # Otherwise Kubernetes sets CREMA_PORT and others for the Services here, which look like settings.

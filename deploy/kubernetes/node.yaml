@@ -11,6 +11,12 @@ data:
   settings.json: |
     {
       "http.drainDelayMs": 5000,
+      "security.allowedHosts": [
+        "crema",
+        ".crema-nodes",
+        ".svc",
+        ".svc.cluster.local"
+      ],
       "security.insecure": true
     }
 ---
@@ -100,7 +106,7 @@ spec:
         app.kubernetes.io/instance: crema
         app.kubernetes.io/component: node
       annotations:
-        checksum/settings: 895f47a0ad9a971991a8e8407292dca289b4e48b121c743318b38b1c0bc7e31d
+        checksum/settings: 2ffd7b8c06091928c5b0c19109611ef8d8b5025ae628f24422f0df7794573f9d
     spec:
       automountServiceAccountToken: false
       # Otherwise Kubernetes sets CREMA_PORT and others for the Services here, which look like settings.

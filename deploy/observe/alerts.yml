@@ -23,8 +23,17 @@ groups:
           description: The detail of each error response has the cause. /actuator/health lists the components that are DOWN, and `crema context list` shows stopped contexts.
           runbook_url: docs/stuck.md#requests-are-refused
 
+      - alert: CremaPaymentsDiffer
+        expr: crema_books_broken{book=~"provider-(net|account|list)|open-items"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The payment provider's records differ from those of {{ $labels.instance }} (book '{{ $labels.book }}')"
+          description: "A manager has to resolve the items in `GET /openItems`. If there is none, see `GET /reconciliations` and `crema calls list`."
+          runbook_url: docs/payments.md#open-items
+
       - alert: CremaBooksBroken
-        expr: crema_books_broken > 0
+        expr: crema_books_broken{book!~"provider-(net|account|list)|open-items"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -77,6 +86,22 @@ groups:
           description: "`crema calls list` names the setting. Calls wait, and none is lost."
           runbook_url: docs/errors/node/calls-wait.md
 
+      - alert: CremaCallsRefused
+        expr: crema_service_refusing > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.context }} keeps refusing the calls of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}"
+          description: "`crema calls list` shows the service's message. If it is the payment provider, customers cannot pay online."
+          runbook_url: docs/external-services.md#refusals
+
+      - alert: CremaWebhooksUnreadable
+        expr: increase(crema_webhooks_total{result="unreadable"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read signed webhooks of {{ $labels.service }}"
+          description: "The log has the reason. Check the format that the service's endpoint sends."
+          runbook_url: docs/external-services.md#refusals
+
       - alert: CremaCallsPaused
         expr: crema_service_paused > 0
         for: 5m
@@ -93,6 +118,15 @@ groups:
           summary: "A call of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} to {{ $labels.context }} has had no result for {{ $value | humanizeDuration }}"
           description: "`crema calls list` says why it waits. It is retried automatically."
           runbook_url: docs/errors/node/calls-wait.md
+
+      - alert: CremaBudgetExceeded
+        expr: rate(crema_http_budget_exceeded_total[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients of {{ $labels.instance }} keep exceeding http.budget.{{ $labels.budget }}"
+          description: "`/actuator/health` has the last address. Block it, or raise the setting if the traffic is wanted."
+          runbook_url: docs/budgets.md#when-a-budget-is-exceeded
 
       # The series begins when a node first leads the shard. increase() misses what was counted before its first sample.
       - alert: CremaDeadLetters

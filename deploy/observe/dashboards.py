@@ -65,7 +65,7 @@ DASHBOARDS = {
             "event streams": "sum(crema_http_event_streams)",
         }),
         ("Rejected or timed out", "reqps", {
-            "rate limited": rate("crema_http_rate_limited_total"),
+            "over a budget": rate("crema_http_budget_exceeded_total"),
             "connection limit": rate("crema_http_connections_refused_total"),
             "malformed request": rate("crema_http_bad_requests_total"),
             "timeout: {{what}}": rate("crema_http_timeouts_total", "what"),

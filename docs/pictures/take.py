@@ -69,7 +69,7 @@ def open_a_cafe(node, blank_page):
             options = chance.sample(list(OPTIONS), chance.randint(1, 2)) if category == "Coffee" else []
             lines.append({"productId": number, "qty": chance.choice([1, 1, 2]), "options": options})
             amt += lines[-1]["qty"] * (price + sum(map(OPTIONS.get, options)))
-        body = {"lines": lines, "amt": won(amt), **({"note": note} if note else {})}
+        body = {"lines": lines, "amt": won(amt), "dining": chance.choice(["EatIn", "TakeAway"]), **({"note": note} if note else {})}
         order = id_of(node.post("/orders", json=body, headers={"Crema-Guest-Key": GUEST_KEY}).headers["Location"])
         node.post(f"/orders/{order}/pay", json={"paymentMethod": chance.choice(["Cash", "Terminal", "Terminal"]), "amt": won(amt)}).raise_for_status()
         for status in ("Receipted", "Made", "HandedOver")[:steps]:
@@ -80,7 +80,7 @@ def open_a_cafe(node, blank_page):
         set_clock(node, day)
         orders = [sell(3) for _ in range(chance.randint(6, 10) * (2 if day.weekday() < 5 else 1))]
     node.post(f"/orders/{orders[-1]}/refund", json={"reason": "Wrong order"}).raise_for_status()
-    for minutes, steps, note in ((8, 2, None), (7, 2, None), (5, 1, "Less ice, please"), (4, 1, None), (2, 0, None), (1, 0, "To go")):
+    for minutes, steps, note in ((8, 2, None), (7, 2, None), (5, 1, "Less ice, please"), (4, 1, None), (2, 0, None), (1, 0, "Extra hot")):
         set_clock(node, TODAY - datetime.timedelta(minutes=minutes))
         orders.append(sell(steps, note))
     nothing_under_way(node)
@@ -100,7 +100,7 @@ PICTURES = {
     "books": ("console/books", lambda page: page.get_by_text("All books balance.").wait_for()),
 }
 STAFF = {
-    "barista": ("barista", lambda page: page.get_by_text("To go").wait_for()),
+    "barista": ("barista", lambda page: page.get_by_text("Extra hot").wait_for()),
     "products": ("products", lambda page: page.get_by_role("button", name="Latte").click()),
     "counter": ("counter", lambda page: staff.choose(page, ("Latte", "Iced"), ("Mocha", "Large"))),
     "day": ("day", lambda page: page.get_by_label("Cash counted").fill(staff.figure(page, "Cash expected").inner_text()[1:])),
@@ -145,7 +145,7 @@ def main():
         with new_node("cafeteria", {"faults.enabled": "true"}) as node:  # as run.sh starts it
             order_some(node)
             take(browser, node, PICTURES, ("light", "dark"))
-        with new_node("cafe", SETTABLE_CLOCK) as node:
+        with new_node("cafe", {**SETTABLE_CLOCK, "http.budget.enabled": "false"}) as node:  # one guest places all orders
             order = f"order?number={open_a_cafe(node, browser.new_page())}#{GUEST_KEY}"
             guest = {"shop": ("shop", choose_an_iced_latte), "order": (order, lambda page: page.locator(".is-ready").wait_for())}
             take(browser, node, STAFF, time=TODAY)

@@ -45,8 +45,7 @@ constexpr std::string_view cors_request_headers =
     "Accept, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Prefer, traceparent, tracestate";
 constexpr std::string_view cors_answer_headers =
     "Accept-Patch, Allow, Crema-From, Crema-History, Crema-Receipt, ETag, Idempotency-Replayed, Link, Location, Preference-Applied, "
-    "RateLimit-Limit, "
-    "RateLimit-Remaining, RateLimit-Reset, Retry-After, traceparent, Crema-Pending-Shards, Crema-Missing-Shards, Crema-Stale-Shards";
+    "Retry-After, traceparent, Crema-Pending-Shards, Crema-Missing-Shards, Crema-Stale-Shards";
 
 // Takes the same time for every wrong token of one length.
 bool same_secret(std::string_view a, std::string_view b) noexcept {
@@ -71,6 +70,24 @@ bool is_loopback_host(std::string_view authority) noexcept {
   const auto name = authority.substr(0, authority.find(':'));
   if (equal_ignoring_case(name, "localhost")) return true;
   return name.starts_with("127.") && name.find_first_not_of("0123456789.") == std::string_view::npos;
+}
+
+bool matches_host(std::string_view pattern, std::string_view host) noexcept {
+  if (pattern.starts_with('.') && host.size() > pattern.size()) host.remove_prefix(host.size() - pattern.size());
+  return pattern == "*" || equal_ignoring_case(pattern, host);
+}
+
+// Browsers always send a Host, and only a name can be rebound. Probes and scrapers use addresses.
+bool is_allowed_host(std::string_view authority, const server_settings& settings) {
+  if (authority.empty() || is_loopback_host(authority)) return true;
+  const auto host = host_in(authority);
+  if (settings.insecure && parse_address(host)) return true;
+  return std::ranges::any_of(settings.allowed_hosts, [host](const auto& pattern) { return matches_host(pattern, host); });
+}
+
+problem needs_sign_in(std::string_view why, std::string_view alternative) {
+  return not_allowed("This node has no sign-in, and " + std::string(why) + ". Set up sign-in (docs/access.md), or " +
+                     std::string(alternative) + ".");
 }
 
 problem forbidden(std::string_view why) {
@@ -164,6 +181,16 @@ void cross_origin::append_lines(std::string& head, const request& r) const {
 std::optional<problem> reject_form(const request& r) {
   if (r.verb != method::post || is_json(r.content_type)) return std::nullopt;
   return problem{problem_code::unsupported_media_type, "Content-Type: application/json is expected, also without a body."};
+}
+
+std::optional<problem> refuse_foreign_request(const request& r, const server_settings& settings) {
+  if (!settings.insecure) {
+    constexpr std::string_view alternative = "set security.insecure=true if a proxy controls access";
+    if (!is_loopback_address(r.remote_address)) return needs_sign_in("this request comes from another machine", alternative);
+    if (was_forwarded(r)) return needs_sign_in("this request was forwarded by a proxy", alternative);
+  }
+  if (is_allowed_host(r.host, settings)) return std::nullopt;
+  return needs_sign_in("the Host of this request is not localhost", "add the name to security.allowedHosts");
 }
 
 void management_guard::set_token(std::string token) {

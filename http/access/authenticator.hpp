@@ -34,7 +34,7 @@ std::string_view cookie_value(const request& r, std::string_view name) noexcept;
 std::string_view token_of(const request& r) noexcept;
 /// The token from the Authorization header only.
 std::string_view bearer_token(const request& r) noexcept;
-/// Whether the request carries credentials or signs in. A failed attempt counts extra against the rate limit.
+/// Whether the request carries credentials or signs in.
 bool presents_credentials(const request& r) noexcept;
 
 /// The Set-Cookie line that starts a session, or nullopt if the token is too long for a cookie. `path`: the cookie's Path.
@@ -70,6 +70,10 @@ class cross_origin {
 
 /// Management requests must declare a JSON content type, even without a body. HTML forms cannot, and scripts need a preflight.
 std::optional<problem> reject_form(const request& r);
+
+/// For a node without sign-in, where every client is a manager: refuses a request from another machine, through a proxy, or for a foreign
+/// host name (DNS rebinding), unless the settings allow it.
+std::optional<problem> refuse_foreign_request(const request& r, const server_settings& settings);
 
 /// Authorizes management requests. If a token is set, admits any client that sends it. Otherwise admits local programs, but not web pages
 /// open on this machine.

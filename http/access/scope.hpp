@@ -24,6 +24,11 @@ scope scope_of(const identity::principal& requester, const resource_declaration&
 
 /// Whether the role `anonymous` has a grant here.
 bool has_anonymous_grants(const resource_declaration& resource);
+/// The roles that have grants, none of which is limited to their own rows.
+std::vector<std::string> staff_roles_of(const system_declaration& system);
+
+/// Whether the reader of events and traces is told who made each change. `requester` is null on a node without sign-in.
+bool may_see_principals(const identity::principal* requester);
 
 /// A context with events that the principal may not read: the named one, or any if none is named. nullptr if there is none.
 const context_declaration* unreadable_context(const identity::principal& requester, const system_declaration& system,

@@ -26,8 +26,9 @@
 
 #include "core/ports/system_facade.hpp"
 #include "http/access/authenticator.hpp"
+#include "http/access/budget_pool.hpp"
+#include "http/access/budget_report.hpp"
 #include "http/access/issuer.hpp"
-#include "http/access/limits.hpp"
 #include "http/connection/query_pool.hpp"
 #include "http/connection/request_telemetry.hpp"
 #include "http/handlers/pending_rows.hpp"
@@ -52,6 +53,13 @@ class session;
 std::pair<std::string, std::uint16_t> host_and_port(const std::string& listen);
 /// The current time, for response timestamps.
 inline timestamp wall_clock() noexcept { return {std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1)}; }
+
+/// Adds one to a bounded count. False: it is at its limit.
+inline bool try_enter(std::atomic<std::size_t>& count, std::size_t limit) noexcept {
+  if (count.fetch_add(1, std::memory_order_relaxed) < limit) return true;
+  count.fetch_sub(1, std::memory_order_relaxed);
+  return false;
+}
 
 /// One I/O thread, and its queue for work from other threads.
 class io_loop {
@@ -95,15 +103,19 @@ class engine : public std::enable_shared_from_this<engine> {
   void reload_files();
 
   const server_settings settings;
+  budget_report budgets;
   router systems;
   address_list trusted;
   http::cross_origin cross_origin;
-  rate_limiter limiter;
-  open_requests open, open_anonymous;
+  budget_pool strangers;  ///< by address
+  budget_pool users;      ///< who have signed in, and are not staff
   pending_rows pending;
   const std::unique_ptr<identity::audit_log> audit;  ///< null: there is none
   request_telemetry recorder;
   std::optional<query_pool> slow{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
+  /// For clients with a budget, so that staff never wait behind them.
+  std::optional<query_pool> budgeted{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
+  net::thread_pool handshakes{1};  ///< of strangers
   /// The pool for queries that must not run on an I/O thread. Queries that wait for other nodes have a separate pool.
   query_pool& pool_for(const query_port& facade);
   /// Likewise for scans and exports. Local ones have a thread with a low priority, so that they delay no other work.

@@ -41,6 +41,7 @@ constexpr named_field named_fields[] = {{"idempotency-key", &request::idempotenc
                                         {"x-forwarded-host", &request::x_forwarded_host},
                                         {"x-forwarded-port", &request::x_forwarded_port},
                                         {"x-forwarded-prefix", &request::x_forwarded_prefix},
+                                        {"x-real-ip", &request::x_real_ip},
                                         {"sec-fetch-site", &request::sec_fetch_site},
                                         {"crema-read", &request::crema_read},
                                         {"crema-page", &request::crema_page},
@@ -62,6 +63,7 @@ std::string request::*member_of(beast::http::field f, std::string_view name) noe
     case beast::http::field::origin: return &request::origin;
     case beast::http::field::access_control_request_method: return &request::access_control_request_method;
     case beast::http::field::forwarded: return &request::forwarded;
+    case beast::http::field::via: return &request::via;
     case beast::http::field::user_agent: return &request::user_agent;
     default: break;
   }

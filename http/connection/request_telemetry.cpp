@@ -10,6 +10,7 @@ namespace crema::http {
 namespace {
 
 constexpr std::size_t audited_target_max = 512;
+constexpr std::size_t span_text_max = 256;  // any client can have its spans kept in memory
 
 // splitmix64, advancing `state`.
 std::uint64_t next_random(std::uint64_t& state) noexcept {
@@ -71,7 +72,6 @@ request_telemetry::request_telemetry(const server_settings& settings, const rout
       bad_requests(
           metrics.make_counter("crema_http_bad_requests_total", "Malformed requests, and requests that exceeded a protocol limit")),
       refused_connections(metrics.make_counter("crema_http_connections_refused_total", "Connections refused by the connection limit")),
-      rate_limited(metrics.make_counter("crema_http_rate_limited_total", "Rate-limited requests")),
       systems_(systems),
       trusted_(trusted),
       audit_(audit),
@@ -120,15 +120,16 @@ http_exchange request_telemetry::exchange_of(const answered_request& a) const {
   h.status = a.status;
   h.version = a.r.version;
   const auto path = a.r.path();
-  h.path = path;
+  h.path = path.substr(0, span_text_max);
   std::string room;
-  if (const auto target = without_searched_values(a.r.target, room); path.size() < target.size()) h.query = target.substr(path.size() + 1);
+  if (const auto target = without_searched_values(a.r.target, room); path.size() < target.size())
+    h.query = target.substr(path.size() + 1, span_text_max);
   const auto at = address_of(a.r);
   h.scheme = at.scheme;
-  h.host = at.host;
+  h.host = at.host.substr(0, span_text_max);
   h.port = at.port;
   h.client = client_address(a.r, trusted_);
-  h.user_agent = a.r.user_agent;
+  h.user_agent = a.r.user_agent.substr(0, span_text_max);
   if (a.route != unmatched) h.route = systems_.templates()[a.route];
   return h;
 }
@@ -136,7 +137,6 @@ http_exchange request_telemetry::exchange_of(const answered_request& a) const {
 void request_telemetry::record_answer(const answered_request& a, std::uint64_t bytes, const std::optional<std::string>& signed_in_or_out) {
   const auto took_us = micros(std::chrono::steady_clock::now() - a.started);
   count(a.route, a.r.verb, a.status, static_cast<double>(took_us) / 1e6);
-  if (a.status == 429) rate_limited.add();
   if (audit_ != nullptr) record_for_audit(a, signed_in_or_out);
   std::string room;
   const auto target = without_searched_values(a.r.target, room);

@@ -63,7 +63,7 @@ class request_telemetry {
   void record_answer(const answered_request& a, std::uint64_t bytes, const std::optional<std::string>& signed_in_or_out);
 
   telemetry::gauge connections, in_flight, streams;
-  telemetry::counter timeouts_read, timeouts_write, timeouts_answer, bad_requests, refused_connections, rate_limited;
+  telemetry::counter timeouts_read, timeouts_write, timeouts_answer, bad_requests, refused_connections;
 
  private:
   struct cell {

@@ -21,7 +21,6 @@ constexpr std::uint32_t linger_ms = 2000;
 // Advertises less than the real timeout, because middleboxes may silently drop a connection after a few minutes.
 constexpr std::uint32_t keep_alive_told_s_max = 60;
 constexpr std::size_t idle_bytes_max = 4096;  // of each text that a silent client keeps
-constexpr double refusal_weight = 10;         // requests: a client that tries keys slows itself down
 
 // "Date: Tue, 15 Nov 1994 08:12:31 GMT\r\n", formatted once a second and thread.
 const std::string& date_line(timestamp now) {
@@ -47,11 +46,6 @@ std::string address_text(const tcp::endpoint& at, bool with_port) {
   return (address.is_v6() ? "[" + text + "]" : text) + ":" + std::to_string(at.port());
 }
 
-problem too_many_open(std::size_t open_max) {
-  auto detail = "You have " + std::to_string(open_max) + " requests and event streams open, which is the maximum. Wait until one ends.";
-  return {problem_code::too_many_requests, std::move(detail), {}, 1000};
-}
-
 }  // namespace
 
 session::session(std::shared_ptr<engine> e, io_loop& loop, tcp_socket socket)
@@ -66,6 +60,7 @@ session::session(std::shared_ptr<engine> e, io_loop& loop, tcp_socket socket)
 }
 
 session::~session() {
+  if (payer_) payer_.pool->remove(holder_);
   leave_stream();
   engine_->connections.fetch_sub(1, std::memory_order_relaxed);
   engine_->recorder.connections.add(-1);
@@ -82,6 +77,7 @@ void session::start() {
     self->request_.remote_address = address_text(remote, false);
     self->request_.local_authority = address_text(socket.local_endpoint(ec), true);
     self->request_.trusted_peer = self->engine_->trusted.contains(self->request_.remote_address);
+    self->set_payer(self->payer_of_peer());
     if (auto tls = self->engine_->tls()) return self->begin_handshake(std::move(tls));
     self->next_request();
   });
@@ -113,12 +109,25 @@ void session::begin_handshake(std::shared_ptr<net::ssl::context> tls) {
     self->is_sent_to_https_ = first != handshake_record;
     self->request_.over_tls = true;
     if (self->is_sent_to_https_) return self->next_request();
-    self->socket_.async_open(std::move(tls), [self](const error_code& failed) {
-      if (failed || self->phase_ != phase::greeting) return self->hard_close();
-      self->request_.certificate_name = self->socket_.name_of_peer();
-      self->next_request();
-    });
+    self->shake_hands(std::move(tls), self->deadline_);
   });
+}
+
+void session::shake_hands(std::shared_ptr<net::ssl::context> tls, steady::time_point until) {
+  if (!payer_.try_spend(budget::handshakes, 1))
+    return pause(budget::handshakes,
+                 [this, tls, until] { steady::now() >= until || socket_.peer()->has_gone() ? hard_close() : shake_hands(tls, until); });
+  has_paid_handshake_ = static_cast<bool>(payer_);
+  phase_ = phase::greeting;
+  set_deadline(until);
+  auto opened = [self = shared_from_this()](const error_code& failed) {
+    if (failed || self->phase_ != phase::greeting) return self->hard_close();
+    self->request_.certificate_name = self->socket_.name_of_peer();
+    self->next_request();
+  };
+  if (payer_ && !payer_.pool->is_on_site(payer_.client))  // staff must not queue behind a burst of handshakes
+    return socket_.async_open_in(engine_->handshakes, std::move(tls), std::move(opened));
+  socket_.async_open(std::move(tls), std::move(opened));
 }
 
 void session::read_some() {
@@ -131,6 +140,7 @@ void session::read_some() {
 }
 
 void session::on_bytes(const error_code& ec, std::size_t bytes) {
+  const processor_meter meter(payer_);
   read_pending_ = false;
   if (phase_ == phase::lingering) return ec ? hard_close() : linger();
   if (phase_ != phase::idle && phase_ != phase::reading) {  // timed out meanwhile: an answer is being written
@@ -138,7 +148,7 @@ void session::on_bytes(const error_code& ec, std::size_t bytes) {
     return;
   }
   if (ec == net::error::eof) return on_end_of_input();
-  if (ec) return hard_close();
+  if (ec || !may_read_on()) return hard_close();
   buffer_.commit(bytes);
   parse();
 }
@@ -152,7 +162,7 @@ void session::on_end_of_input() {
 void session::next_request() {
   parser_.reset();
   plan_.reset();
-  limits_.clear();
+  if (request_.trusted_peer) set_payer({});
   signed_in_or_out_.reset();
   closing_ = false;
   if (buffer_.size() > 0) return parse();
@@ -160,6 +170,7 @@ void session::next_request() {
   for (auto* const text : {&body_, &request_.body})
     if (text->capacity() > idle_bytes_max) std::string().swap(*text);
   if (buffer_.capacity() > idle_bytes_max) buffer_.shrink_to_fit();
+  hold_buffers(0);
   phase_ = phase::idle;
   has_grace_ = false;
   set_deadline_ms(idle_ms_max());
@@ -202,6 +213,7 @@ bool session::parse_step() {
     phase_ = phase::reading;  // one deadline for the whole request, however slowly its bytes come
     set_deadline_ms(limits.request_read_timeout_ms);
   }
+  hold_buffers(0);
   read_some();
   return false;
 }
@@ -210,6 +222,10 @@ bool session::header_complete() {
   const auto& limits = engine_->settings;
   if (message_bytes_ > limits.header_bytes_max) return on_parse_error(beast::http::error::header_limit), false;
   if (auto p = check_header(request_, parser_->chunked())) return protocol_error(std::move(*p)), false;
+  if (request_.trusted_peer && !parser_->is_done() && parser_->content_length().value_or(SIZE_MAX) > buffer_.size()) {
+    read_forwarded(request_, engine_->trusted);  // the proxy may pass on a slow upload as it arrives
+    set_payer(payer_without_credentials());
+  }
   if (request_.expect.empty()) return true;
   if (!equal_ignoring_case(request_.expect, "100-continue"))
     return protocol_error({problem_code::expectation_failed, "Expect: only 100-continue is supported."}), false;
@@ -254,6 +270,7 @@ void session::protocol_error(problem p) {
 void session::begin_request() {
   started_ = steady::now();
   route_ = unmatched;
+  reads_ = 0;
   local_read_lag_ms_.reset();
   request_.now = wall_clock();
   request_.ticks_ms = std::chrono::duration_cast<std::chrono::milliseconds>(started_.time_since_epoch()).count();
@@ -269,11 +286,11 @@ void session::handle() {
     return write(std::move(there.header("Location", base_url(request_, {}) + request_.target)));
   }
   at_ = engine_->systems.find(request_.target);
-  if (const auto refused = check_rate_limit()) return write(render(*refused, request_));
-  if (auto allowed = engine_->cross_origin.preflight(request_)) return write(std::move(*allowed));
+  if (!engine_->systems.auth.asks() && (at_ == nullptr || !at_->is_webhook(request_)))  // a webhook is public on every node
+    if (const auto refused = refuse_foreign_request(request_, engine_->settings)) return write(render(*refused, request_));
   if (at_ != nullptr && at_->is_anonymous(request_)) request_.network = client_at(client_address(request_, engine_->trusted));
   if (const auto key = at_ != nullptr ? at_->stored_session_in(request_) : std::nullopt) return look_up_session(*key);
-  dispatch();
+  apply_budget();
 }
 
 // A linearizable read, also with Crema-Read: local.
@@ -285,7 +302,7 @@ void session::look_up_session(const stored_session& key) {
     try {
       request_.session_principal = find();
     } catch (const std::exception& e) { return answer_waiting(failed(e)); }
-    dispatch();
+    apply_budget();
   };
   if (at_->facade.queries_wait(key.id))
     return at_->facade.fetch(
@@ -298,6 +315,7 @@ void session::look_up_session(const stored_session& key) {
 }
 
 void session::dispatch() {
+  if (auto allowed = engine_->cross_origin.preflight(request_)) return write(std::move(*allowed));
   if (at_ == nullptr || !at_->facade.may_lag() || !reads_rows()) return execute_action(find_route());
   if (request_.crema_read != "local") return await_linearizable();
   local_read_lag_ms_ = at_->facade.lag_ms();
@@ -307,14 +325,6 @@ void session::dispatch() {
       request_.missing_shards[s] = shards[s]->queries_wait({}) && !shards[s]->others()->has_leader();
   }
   route_reader();
-}
-
-std::optional<problem> session::check_rate_limit() {
-  if (!engine_->limiter.on()) return std::nullopt;
-  const auto prefix_size = at_ != nullptr ? at_->prefix.size() : 0;
-  const bool is_probe = request_.path().substr(prefix_size).starts_with("/actuator/health") && !presents_credentials(request_);
-  if (is_probe) return std::nullopt;  // they must get through; a client that tries tokens there must not
-  return reject_over_limit(engine_->limiter.take(client_address(request_, engine_->trusted), request_.ticks_ms), limits_);
 }
 
 // The leader decides commands, but this node checks the row's visibility and preconditions.
@@ -356,6 +366,7 @@ void session::await_linearizable() {
 
 // Of a request whose handler may read rows.
 void session::route_reader() {
+  const processor_meter meter(payer_);
   if (request_.missing_shards.any()) request_.if_none_match.clear();  // a partial list confirms nothing that a cache has
   const auto named = request_.missing_shards.any() ? std::nullopt : at_->item_in(request_);  // a copy may be in any shard
   if (!at_->facade.queries_wait(named ? std::optional(named->id) : std::nullopt)) return execute_action(find_route());
@@ -376,18 +387,9 @@ response session::failed(const std::exception& why) const {
 }
 
 void session::execute_action(action a) {
-  if (!a.limits.empty()) limits_ = std::move(a.limits);
   route_ = static_cast<route_id>((at_ != nullptr ? at_->first_route : 0) + a.route);
   if (auto* ready = std::get_if<response>(&a.what)) return write(std::move(*ready));
-  const auto address = client_address(request_, engine_->trusted);
-  if (const auto* plan = std::get_if<ask_plan>(&a.what); plan != nullptr && plan->command.is_external_fact) {
-    engine_->limiter.charge(address, -1, request_.ticks_ms);  // a service sends all its authentic webhooks from a few addresses
-  } else {
-    auto& open = at_ != nullptr && at_->is_anonymous(request_) ? engine_->open_anonymous : engine_->open;
-    auto place = open.enter(a.client != 0 ? a.client : client_at(address));
-    if (!place) return write(render(too_many_open(open.per_client_max()), request_));
-    place_ = std::move(*place);
-  }
+  if (!pay_for_write(a)) return;
   if (auto* stream = std::get_if<stream_plan>(&a.what)) return start_stream(std::move(*stream));
   if (!try_enter(engine_->in_flight, engine_->settings.in_flight_max))
     return write(render(problem{problem_code::overloaded, "Too many requests are in flight.", {}, 1000}, request_));
@@ -443,9 +445,8 @@ void session::end_wait_early() {
 }
 
 void session::run_in_background(background_plan plan) {
-  auto& pool = at_ == nullptr ? *engine_->slow : plan.is_scan ? engine_->scan_pool_for(at_->facade) : engine_->pool_for(at_->facade);
   auto work = [this, run = std::move(plan.run)] { return guarded(run); };
-  start_off_loop(pool, std::move(work), [this](response r) { answer_waiting(std::move(r)); });
+  start_off_loop(pool_for(plan.is_scan), std::move(work), [this](response r) { answer_waiting(std::move(r)); });
 }
 
 void session::operate(operation_plan plan) {
@@ -485,6 +486,8 @@ void session::answer_waiting(response r) {
 }
 
 void session::write(response r, framing f) {
+  const processor_meter meter(payer_);
+  if (payer_ && is_reading(request_.verb) && r.body.size() > payer_.pool->bytes_per_client_max()) r = over_budget(budget::buffer_bytes);
   if (f == framing::length) {
     const auto bytes_min = engine_->settings.compress_bytes_min;
     const auto as = coding_for(r, request_, bytes_min);
@@ -505,8 +508,10 @@ void session::encode(response r, coding as) {
   if (r.body.size() <= at_once_bytes_max) return send(guarded([&] { return encoded(std::move(r)); }), framing::length);
   begin_waiting();
   no_deadline();
+  hold_buffers(r.body.size());
   auto work = [this, encoded, plain = std::move(r)]() mutable { return guarded([&] { return encoded(std::move(plain)); }); };
-  off_loop(*engine_->slow, std::move(work), [this](response made) { send(std::move(made), framing::length); });
+  off_loop(payer_ ? *engine_->budgeted : *engine_->slow, std::move(work),
+           [this](response made) { send(std::move(made), framing::length); });
 }
 
 void session::send(response r, framing f) {
@@ -522,6 +527,7 @@ void session::send(response r, framing f) {
   body_ = std::move(r.body);
   const auto sent = r.constant.empty() ? std::string_view(body_) : r.constant;
   body_bytes_ = sent.size();
+  pay_for_sending(sent.size());
   set_deadline_ms(engine_->settings.write_timeout_ms);
   const std::array<net::const_buffer, 2> parts{net::buffer(head_), net::buffer(sent)};
   socket_.async_write(parts, [self = shared_from_this()](const error_code& ec, std::size_t) { self->on_written(ec); });
@@ -550,9 +556,11 @@ void session::append_head(const response& r, framing f) {
   const auto policy = read && !is_partial ? engine_->systems.cache_policy_of(route_) : cache_policy::no_store;
   if (f == framing::length) append_cache_lines(head_, policy, r.has_immutable_content, engine_->settings.compress_bytes_min > 0);
   engine_->cross_origin.append_lines(head_, request_);
-  if (const auto hsts_s = engine_->settings.hsts_s; hsts_s > 0 && socket_.encrypted())
+  // HSTS covers all ports of a host, so on localhost it would break a developer's other servers.
+  if (const auto hsts_s = engine_->settings.hsts_s;
+      hsts_s > 0 && is_https(request_) && !is_sent_to_https_ && host_in(request_.host) != "localhost")
     head_.append("Strict-Transport-Security: max-age=").append(std::to_string(hsts_s)).append("\r\n");
-  head_.append(limits_).append(r.headers);
+  head_.append(r.headers);
   head_.append(closing_ ? "Connection: close\r\n" : "Connection: keep-alive\r\n");
   // Advertises the idle timeout, so that the client does not send a request on a connection that is about to close.
   if (const auto idle_s = std::min(idle_ms_max() / 1000, keep_alive_told_s_max); !closing_ && idle_s > 0)
@@ -562,6 +570,7 @@ void session::append_head(const response& r, framing f) {
 
 void session::on_written(const error_code& ec) {
   if (phase_ != phase::writing) return;
+  const processor_meter meter(payer_);
   account(body_bytes_);
   if (ec) return hard_close();
   if (closing_) return finish();
@@ -569,9 +578,6 @@ void session::on_written(const error_code& ec) {
 }
 
 void session::account(std::uint64_t bytes) {
-  place_ = {};
-  if (status_ == 401 && presents_credentials(request_))
-    engine_->limiter.charge(client_address(request_, engine_->trusted), refusal_weight - 1, request_.ticks_ms);
   engine_->recorder.record_answer({request_, at_, route_, started_, status_}, bytes, signed_in_or_out_);
 }
 
@@ -591,7 +597,8 @@ void session::linger() {
   body_.resize(4096);
   socket_.socket().async_read_some(net::buffer(body_), [self = shared_from_this()](const error_code& ec, std::size_t) {
     if (self->phase_ != phase::lingering) return;
-    if (ec) return self->hard_close();
+    const processor_meter meter(self->payer_);
+    if (ec || !self->may_read_on()) return self->hard_close();
     self->linger();
   });
 }
@@ -600,7 +607,7 @@ void session::hard_close() {
   if (phase_ == phase::closed) return;
   stop_waiting();
   phase_ = phase::closed;
-  place_ = {};
+  if (payer_) std::exchange(payer_, {}).pool->remove(holder_);
   leave_stream();
   socket_.close();
   timer_.cancel();
@@ -632,7 +639,9 @@ void session::arm(steady::time_point at) {
 }
 
 void session::expired() {
+  const processor_meter meter(payer_);
   switch (phase_) {
+    case phase::paused: return std::exchange(resume_, nullptr)();
     case phase::greeting: engine_->recorder.timeouts_read.add(); return hard_close();
     case phase::idle:
       // Input has just arrived, and the read will report it. Wait only once, since a partial TLS record may never complete.

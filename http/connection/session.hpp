@@ -21,9 +21,10 @@
 #include <type_traits>
 #include <utility>
 
-#include "http/access/limits.hpp"
 #include "http/connection/engine.hpp"
 #include "http/connection/parser.hpp"
+#include "http/connection/payer.hpp"
+#include "http/connection/processor_meter.hpp"
 #include "http/connection/request_telemetry.hpp"
 #include "http/connection/transport.hpp"
 #include "http/handlers/router.hpp"
@@ -45,11 +46,12 @@ class session : public std::enable_shared_from_this<session> {
  private:
   /// How the reader knows where the body ends.
   enum class framing : std::uint8_t { length, chunked, end_of_connection };
-  enum class phase : std::uint8_t { greeting, idle, reading, waiting, writing, streaming, stream_idle, lingering, closed };
+  enum class phase : std::uint8_t { greeting, idle, reading, paused, waiting, writing, streaming, stream_idle, lingering, closed };
   using error_code = boost::system::error_code;
 
   // Reading.
   void begin_handshake(std::shared_ptr<net::ssl::context> tls);
+  void shake_hands(std::shared_ptr<net::ssl::context> tls, steady::time_point until);
   void read_some();
   void on_bytes(const error_code& ec, std::size_t bytes);
   void on_end_of_input();
@@ -64,7 +66,6 @@ class session : public std::enable_shared_from_this<session> {
   // Executing the request.
   void begin_request();
   void handle();
-  std::optional<problem> check_rate_limit();
   void look_up_session(const stored_session& key);
   void dispatch();
   bool reads_rows() const;
@@ -82,6 +83,25 @@ class session : public std::enable_shared_from_this<session> {
   void begin_waiting();
   void stop_waiting();
   void answer_waiting(response r);
+
+  // Budgets: budgeting.cpp.
+  payer payer_of_peer() const;
+  payer payer_without_credentials() const;
+  payer payer_at_address() const;
+  payer payer_of_request() const;
+  principal_ptr known_requester() const;
+  void set_payer(const payer& next);
+  void hold_buffers(std::size_t response_bytes);
+  void on_evicted(budget exceeded);
+  void apply_budget();
+  void note_staff_address();
+  bool pay_for_write(const action& a);  // false: the request is being refused
+  void pay_for_sending(std::size_t bytes);
+  bool may_read_on();
+  void pause(budget exceeded, std::function<void()> then);
+  void report(budget exceeded);
+  response over_budget(budget exceeded);
+  query_pool& pool_for(bool is_scan) const;
 
   /// Returns the result of `make`, or the error response for its exception.
   template <class Make>
@@ -106,18 +126,22 @@ class session : public std::enable_shared_from_this<session> {
   /// may capture `this`. `work` may read the request: the caller has set no_deadline(), so that the watchdog does not go on to the next.
   template <class Work, class Then>
   void off_loop(query_pool& pool, Work work, Then then) {
-    pool.post([finish = on_loop_afterwards(), work = std::move(work), then]() mutable {
+    pool.post([who = payer_, finish = on_loop_afterwards(), work = std::move(work), then]() mutable {
+      const processor_meter meter(who);
       finish([then, made = work()]() mutable { then(std::move(made)); });
     });
   }
-  /// Like off_loop(), for the first work of a request. The request is refused if the pool is overloaded, or its client leaves while it
-  /// waits.
+  /// Like off_loop(), for the first work of a request. The request is refused if the pool is overloaded, or its client leaves or uses
+  /// up its budget while it waits.
   template <class Work, class Then>
   void start_off_loop(query_pool& pool, Work work, Then then) {
-    const bool queued = pool.try_post([this, finish = on_loop_afterwards(), work = std::move(work), then](bool has_waited) mutable {
-      if (has_waited && socket_.peer()->has_gone()) return finish([this] { answer_waiting(render(caller_has_gone(), request_)); });
-      finish([then, made = work()]() mutable { then(std::move(made)); });
-    });
+    const bool queued =
+        pool.try_post([this, who = payer_, finish = on_loop_afterwards(), work = std::move(work), then](bool has_waited) mutable {
+          if (has_waited && socket_.peer()->has_gone()) return finish([this] { answer_waiting(render(caller_has_gone(), request_)); });
+          if (has_waited && !who.has_processor_time()) return finish([this] { answer_waiting(over_budget(budget::processor_ms)); });
+          const processor_meter meter(who);
+          finish([then, made = work()]() mutable { then(std::move(made)); });
+        });
     if (!queued) answer_waiting(render(rejection::overloaded("Too many slow queries are waiting."), request_));
   }
   /// Returns a function for any thread that holds the session, and runs its argument on the loop unless the session has gone on.
@@ -192,7 +216,6 @@ class session : public std::enable_shared_from_this<session> {
   bool input_ended_ = false;                       // the client has half-closed
   std::optional<std::int64_t> local_read_lag_ms_;  // the request reads this node's own state (Crema-Read)
   bool counted_ = false;                           // in engine_->in_flight
-  open_requests::place place_;                     // of the present request, among its client's
   std::size_t message_bytes_ = 0;                  // of the present header, consumed so far
   std::uint64_t turn_ = 0;                         // which request a late answer belongs to
   std::uint64_t timer_turn_ = 0;
@@ -200,9 +223,15 @@ class session : public std::enable_shared_from_this<session> {
   std::uint64_t id_state_;                    // of the generator for span and trace ids
   request_telemetry::span_id caller_span_{};  // of the present request; all zero: it brought no trace
 
+  payer payer_;
+  budget_pool::holder holder_{[this](budget exceeded) { on_evicted(exceeded); }};
+  bool has_paid_handshake_ = false;
+  std::int64_t staff_noted_at_s_ = -1;
+  std::uint64_t reads_ = 0;       // since the last complete request
+  std::function<void()> resume_;  // while paused
+
   std::string head_, body_;
   std::size_t body_bytes_ = 0;  // of the present answer, wherever they are
-  std::string limits_;          // rate limit header lines
   std::array<char, 256> unwanted_{};
   const site* at_ = nullptr;  // the system that the present request is for; none: above them
   route_id route_ = 0;        // in engine_->systems.templates()

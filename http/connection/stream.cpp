@@ -16,8 +16,9 @@ namespace {
 // delay others.
 constexpr std::uint32_t looked_at_once = 32, looked_at_a_turn = 2000;
 
-// The commit of a view has no events, so it may wake nobody.
-constexpr std::chrono::milliseconds view_row_interval{500};
+// The commit of a view has no events, so it may wake nobody. The streams of clients with a budget are polled too: otherwise each commit
+// would wake hundreds of them just when its own response is due.
+constexpr std::chrono::milliseconds stream_poll_interval{500};
 
 bool chooses(const event_query& q) { return q.context || q.id || !q.type.empty(); }
 
@@ -30,9 +31,7 @@ bool session::begin_stream(const response& head, bool ends_connection) {
     write({head.status, head.content_type, {}, head.headers}, framed);
     return false;
   }
-  const auto streams_max = engine_->settings.event_streams_max;
-  const auto reserved = at_->is_anonymous(request_) ? streams_max / 4 : 0;  // for those who have signed in
-  if (!try_enter(engine_->streams, streams_max - reserved)) {
+  if (!request_.has_budget && !try_enter(engine_->streams, engine_->settings.event_streams_max)) {
     write(render(problem{problem_code::overloaded, "Too many streams are open.", {}, 5000}, request_));
     return false;
   }
@@ -58,7 +57,7 @@ void session::start_stream(stream_plan plan) {
   stream_->plan = std::move(plan);
   if (request_.session_principal) stream_->stored = at_->stored_session_in(request_);
   // Before the first read: what is committed in between must wake us.
-  if (stream_->plan.follow || !at_->facade.shards().empty()) stream_->wakes = at_->facade.subscribe(waker());
+  if (!payer_ && (stream_->plan.follow || !at_->facade.shards().empty())) stream_->wakes = at_->facade.subscribe(waker());
   if (stream_->plan.follow) watch_peer();
   body_ = stream_->plan.sse ? "retry: 1000\n\n" : "";
   // No event: a browser only keeps the id, and sends it when it comes back.
@@ -94,7 +93,7 @@ std::pair<response, bool> session::take_chunk(response into, const chunk_produce
 void session::respond_chunked(chunked_plan plan) {
   const auto pieces = std::make_shared<chunk_producer>(std::move(plan.next));
   auto work = [this, pieces, head = std::move(plan.head)]() mutable { return take_chunk(std::move(head), *pieces); };
-  start_off_loop(engine_->scan_pool_for(at_->facade), std::move(work), [this, pieces](std::pair<response, bool> taken) {
+  start_off_loop(pool_for(true), std::move(work), [this, pieces](std::pair<response, bool> taken) {
     auto& [first, more] = taken;
     if (!more) return answer_waiting(std::move(first));
     stop_waiting();
@@ -109,7 +108,7 @@ void session::respond_chunked(chunked_plan plan) {
 void session::next_chunk() {
   no_deadline();
   auto work = [this, pieces = stream_->pieces] { return take_chunk({}, *pieces); };
-  off_loop(engine_->scan_pool_for(at_->facade), std::move(work), [this](std::pair<response, bool> taken) {
+  off_loop(pool_for(true), std::move(work), [this](std::pair<response, bool> taken) {
     auto& [made, more] = taken;
     if (made.status != 200) return hard_close();  // without the last chunk: the client can tell that this is not the end
     body_ = std::move(made.body);
@@ -121,8 +120,11 @@ void session::next_chunk() {
 // backward-chained events, may need a long scan. So a reader that has not caught up continues in the background, where readers take turns.
 void session::stream_step() {
   if (phase_ == phase::closed || !stream_) return;
-  if (stream_->pieces) return next_chunk();
+  const processor_meter meter(payer_);
+  if (stream_->head_sent && !engine_->draining() && !payer_.has_processor_time())
+    return pause(budget::processor_ms, [this] { stream_step(); });
   phase_ = phase::streaming;
+  if (stream_->pieces) return next_chunk();
   request_.now = wall_clock();
   // A subscriber may continue only while its token is valid and it has not signed out.
   const auto is_out = [&] { return !at_->is_anonymous(request_) && std::holds_alternative<problem>(at_->auth.admit(request_)); };
@@ -137,8 +139,7 @@ void session::stream_step() {
   auto work = [this, query = std::move(query), read_row = stream_->plan.read_row, stored = stream_->stored] {
     return read_update(query, read_row, stored);
   };
-  off_loop(engine_->pool_for(at_->facade), std::move(work),
-           [this](std::optional<stream_update> next_update) { stream_page(std::move(next_update)); });
+  off_loop(pool_for(false), std::move(work), [this](std::optional<stream_update> next_update) { stream_page(std::move(next_update)); });
 }
 
 // On any thread. Nothing: it failed, and was logged.
@@ -162,11 +163,13 @@ std::optional<session::stream_update> session::read_update(const event_query& qu
 }
 
 void session::stream_page(std::optional<stream_update> next_update) {
+  const processor_meter meter(payer_);
   if (!next_update) return hard_close();  // without the last chunk: the client can tell that this is not the end
   if (next_update->ends) return stream_->plan.follow ? write_chunk(true) : hard_close();
   if (next_update->row != stream_->row) body_ += stream_->row = std::move(next_update->row);
   auto* const found = &next_update->page;
-  for (const auto& e : found->events) append_feed_entry(body_, at_->facade, e, stream_->plan.sse, stream_->plan.times);
+  for (const auto& e : found->events)
+    append_feed_entry(body_, at_->facade, e, stream_->plan.sse, stream_->plan.times, stream_->plan.shows_principals);
   stream_->plan.query.from = found->next;
   stream_->plan.query.trail = std::move(found->trail);
   stream_->behind = !found->at_end;
@@ -217,6 +220,7 @@ void session::write_chunk(bool last) {
   }
   stream_->head_sent = true;
   stream_->bytes += body_.size();
+  pay_for_sending(body_.size());
   set_deadline_ms(engine_->settings.write_timeout_ms);
   const std::array<net::const_buffer, 2> parts{net::buffer(head_), net::buffer(body_)};
   socket_.async_write(parts, [self = shared_from_this(), last](const error_code& ec, std::size_t) { self->on_chunk_written(ec, last); });
@@ -239,7 +243,8 @@ void session::on_chunk_written(const error_code& ec, bool last) {
 
 void session::stream_wait() {
   phase_ = phase::stream_idle;
-  set_deadline(stream_->plan.read_row ? std::min(stream_->heartbeat_at, steady::now() + view_row_interval) : stream_->heartbeat_at);
+  set_deadline(stream_->plan.read_row || payer_ ? std::min(stream_->heartbeat_at, steady::now() + stream_poll_interval)
+                                                : stream_->heartbeat_at);
   // Posted, because many commits with few matches would otherwise recurse without bound.
   if (stream_->woken->load()) net::post(socket_.get_executor(), [self = shared_from_this()] { self->wake(); });
 }
@@ -257,7 +262,7 @@ void session::leave_stream() {
   if (!stream_) return;
   account(stream_->bytes);
   stream_.reset();
-  engine_->streams.fetch_sub(1, std::memory_order_relaxed);
+  if (!request_.has_budget) engine_->streams.fetch_sub(1, std::memory_order_relaxed);
   engine_->recorder.streams.add(-1);
 }
 
@@ -268,7 +273,8 @@ void session::watch_peer() {
     return socket_.async_read_some(net::buffer(unwanted_), [self = shared_from_this()](const error_code& ec, std::size_t) {
       self->read_pending_ = false;
       if (self->phase_ == phase::lingering) return ec ? self->hard_close() : self->linger();
-      if (self->stream_) ec ? self->hard_close() : self->watch_peer();
+      const processor_meter meter(self->payer_);
+      if (self->stream_) ec || !self->may_read_on() ? self->hard_close() : self->watch_peer();
     });
   }
   socket_.socket().async_wait(tcp::socket::wait_read, [self = shared_from_this()](const error_code& ec) {

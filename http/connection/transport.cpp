@@ -1,5 +1,6 @@
 #include "http/connection/transport.hpp"
 
+#include <netinet/tcp.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <string>
@@ -48,6 +49,11 @@ std::shared_ptr<boost::asio::ssl::context> make_tls(const server_settings& s) {
     tls::send_staple(*made, whole->staple);
   }
   return {whole, made};
+}
+
+void transport::limit_unsent_bytes() {
+  constexpr int bytes = 16384;
+  ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
 }
 
 bool transport::remote_end::has_gone() const {

@@ -3,7 +3,9 @@
 // At most one read and one write may be in progress at a time.
 #pragma once
 
+#include <boost/asio/bind_executor.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/write.hpp>
@@ -37,6 +39,19 @@ class transport {
     tls_.emplace(socket_, *context_);
     tls_->async_handshake(net::ssl::stream_base::server, std::move(handler));
   }
+  /// Like async_open(), but computes in `pool`, since a handshake would delay the loop for milliseconds. `handler` runs on the loop, and
+  /// must keep this alive. Until then, only close() may be called.
+  template <class Handler>
+  void async_open_in(net::thread_pool& pool, std::shared_ptr<net::ssl::context> with, Handler handler) {
+    is_in_pool_ = true;
+    auto back = [this, loop = net::make_work_guard(get_executor()), on_loop = std::move(handler)](boost::system::error_code ec) mutable {
+      net::post(loop.get_executor(), [this, ec, done = std::move(on_loop)] {
+        is_in_pool_ = false;
+        done(ec);
+      });
+    };
+    async_open(std::move(with), net::bind_executor(pool.get_executor(), std::move(back)));
+  }
   /// The name in the client's certificate; empty if it presented none.
   std::string name_of_peer() { return tls_ ? tls::name_of_peer(tls_->native_handle()) : std::string(); }
   template <class Buffers, class Handler>
@@ -69,10 +84,15 @@ class transport {
     boost::system::error_code ec;
     socket_.set_option(net::socket_base::linger(resets, 0), ec);
   }
+  /// Keeps the kernel from accepting megabytes for a peer that does not read. They stay in the caller's buffer, where they are counted.
+  void limit_unsent_bytes();
   void close() {
     peer_->forget();
     boost::system::error_code ec;
-    socket_.close(ec);
+    if (is_in_pool_)
+      ::shutdown(socket_.native_handle(), SHUT_RDWR);  // ends the handshake; the destructor closes the socket
+    else
+      socket_.close(ec);
   }
 
  private:
@@ -92,6 +112,7 @@ class transport {
   const std::shared_ptr<remote_end> peer_ = std::make_shared<remote_end>(socket_.native_handle());
   std::shared_ptr<net::ssl::context> context_;  // outlives what was made of it
   std::optional<net::ssl::stream<tcp_socket&>> tls_;
+  bool is_in_pool_ = false;
 };
 
 /// From TLS 1.2 on, with forward secrecy and authenticated ciphers only.

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <optional>
 #include <string_view>
 
@@ -18,8 +17,6 @@ class anonymous_access {
 
   /// The header that makes a request anonymous, whatever cookie or token it has. Its name begins with "Crema-".
   virtual std::string_view header() const noexcept = 0;
-  /// The limit on concurrent requests and streams from one address; 0: none.
-  virtual std::size_t open_max() const noexcept = 0;
   /// Sets call::requester, or returns why the request is refused.
   virtual std::optional<problem> identify(call& c) const = 0;
 };

@@ -31,7 +31,7 @@ class session_store {
   virtual collection_ref rows() const noexcept = 0;
   /// Returns nullopt if the token is of another kind.
   virtual std::optional<stored_session> parse(std::string_view token) const = 0;
-  /// Returns null if the aggregate does not have this session.
+  /// Returns null if the aggregate does not have this session. Otherwise the session counts as used.
   virtual std::shared_ptr<const identity::principal> principal_of(const site& s, const stored_session& session,
                                                                   const std::optional<stored_row>& row) const = 0;
   /// The sentence for a client whose session has ended.

@@ -9,6 +9,7 @@
 
 #include "base/text/text.hpp"
 #include "core/codec.hpp"
+#include "core/customer_principal.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/principal.hpp"
@@ -315,6 +316,10 @@ action plan_command(const site& s, const call& c, const resource_entry& entry, s
   if (refused && !c.r.has_idempotency_key) return render(*refused, c.r);
   command_request command;
   command.id = id;
+  command.principal = principal_of(c);
+  const auto has_role = [&](std::string_view role) { return c.requester->has(role); };
+  if (command.principal.kind() == principal_kind::user && !has_role(identity::manager) && std::ranges::none_of(s.staff_roles, has_role))
+    command.principal = customer_principal(command.principal.id());
   const auto* chosen = named;
   if (const auto p = take_request(s, entry, chosen, c.r, command)) return render(refused ? *refused : *p, c.r);
   if (!refused) refused = authorize_command(s, c, entry, *chosen, command);

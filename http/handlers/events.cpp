@@ -6,6 +6,7 @@
 #include "base/text/text.hpp"
 #include "feed/batches.hpp"
 #include "feed/event_feed.hpp"
+#include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/principal.hpp"
 #include "http/message/representation.hpp"
@@ -62,6 +63,17 @@ std::optional<problem> check_place(const system_facade& facade, const request& r
   return problem{problem_code::place_lost, "The offset " + std::to_string(from.offset) + " is beyond the end of history " + present +
                                                ", whose next offset is " + std::to_string(next) +
                                                ": it belongs to another history. Read again from the start."};
+}
+
+// A request between nodes has no sender. The node that admitted it adds the parameter `principals`, and never passes on a client's.
+bool shows_principals(const call& c) {
+  return c.r.from_node ? c.target.parameter("principals") != nullptr : may_see_principals(c.requester.get());
+}
+
+void remove_principals(json& step) {
+  step.erase("principal");
+  if (const auto below = step.find("steps"); below != step.end())
+    for (auto& next : *below) remove_principals(next);
 }
 
 std::optional<problem> read_stream_form(const request& r, const uri& target, stream_plan& plan) {
@@ -207,6 +219,8 @@ std::optional<problem> read_batch_request(const site& s, const call& c, feed::ba
     if (c.target.parameter(name) != nullptr)
       return bad_parameter(name, "a group gets all events of a system or a context, from its committed offsets; leave this out.");
   if (!c.r.last_event_id.empty()) return bad_parameter("Last-Event-ID", "the node stores a group's offsets; leave this out.");
+  if (!c.r.from_node && c.target.parameter("principals") != nullptr)
+    return bad_parameter("principals", "your roles decide whether events show them; leave this out.");
   wanted.group_name = *c.target.parameter("group");
   if (!is_usable_name(wanted.group_name)) return bad_parameter("group", name_expected);
   const auto* const reader = c.target.parameter("member");
@@ -232,10 +246,12 @@ action handle_batch(const site& s, const call_ptr& c) {
       c->r.from_node && c->target.parameter("rfc3339") != nullptr ? time_format::rfc3339 : requested_time_format(c->r.accept);
   auto passed_on = c->r;
   if (times == time_format::rfc3339) passed_on.target += "&rfc3339=true";
+  const bool with_principals = shows_principals(*c);
+  if (with_principals) passed_on.target += "&principals=true";
   const auto media = times == time_format::rfc3339 ? content::ndjson_rfc3339 : content::ndjson;
   if (c->r.verb == method::head) return response{200, media};  // nobody would get the batch
-  wanted.append = [&facade = s.facade, times](std::string& body, const stored_event& e) {
-    append_feed_entry(body, facade, e, false, times);
+  wanted.append = [&facade = s.facade, times, with_principals](std::string& body, const stored_event& e) {
+    append_feed_entry(body, facade, e, false, times, with_principals);
   };
   auto taking = at_coordinator(s, passed_on, [&from = *s.topics, &facade = s.facade, wanted, media](const feed_answer_ptr& answer) {
     feed::take_batch(from, wanted, [&facade, answer, media](result<feed::batch> taken) {
@@ -284,6 +300,7 @@ action handle_events(const site& s, const call_ptr& c) {
     if (c->target.parameter(name) != nullptr)
       return render(bad_parameter(name, "this is for a consumer group; add group, or leave it out."), c->r);
   stream_plan plan;
+  plan.shows_principals = shows_principals(*c);
   if (auto p = read_filters(s.facade.system(), c->target, plan)) return render(*p, c->r);
   if (auto p = read_position(s.facade, c->r, c->target, plan)) return render(*p, c->r);
   if (auto p = authorize_events(s, *c, plan.query.context)) return render(*p, c->r);
@@ -295,6 +312,7 @@ action handle_aggregate_events(const site& s, const call_ptr& c, const resource_
   if (entry.context == nullptr) return follow_view_row(s, c, entry, id);
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
   stream_plan plan;
+  plan.shows_principals = shows_principals(*c);
   if (auto p = read_position(s.facade, c->r, c->target, plan)) return render(*p, c->r);
   plan.query.context = entry.ref.index;
   plan.query.id = id;
@@ -318,10 +336,16 @@ action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry
   if (may_read_all(*c, entry))
     if (const auto refused = authorize_events(s, *c, {})) return render(*refused, c->r);
   auto& facade = s.facade.owning_shard(entry.ref.index, id);
-  if (is_handled_remotely(facade, c->r)) return ask_leader(facade, c->r, s.base(c->r));
+  if (is_handled_remotely(facade, c->r)) {
+    auto passed_on = c->r;
+    passed_on.target = std::string(c->r.path()) + (shows_principals(*c) ? "?principals=true" : "");
+    return ask_leader(facade, passed_on, s.base(c->r));
+  }
   return background_plan{[&facade, c, &entry, id] {
-    const auto tree = facade.causal_tree(entry.ref.index, id);
-    return tree.is_null() ? render(no_such_resource(), c->r) : json_document(tree);
+    auto tree = facade.causal_tree(entry.ref.index, id);
+    if (tree.is_null()) return render(no_such_resource(), c->r);
+    if (!shows_principals(*c)) remove_principals(tree);
+    return json_document(tree);
   }};
 }
 

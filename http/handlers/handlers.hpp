@@ -56,6 +56,8 @@ operation_plan operate(Start start, response answer) {
 // permissions.cpp
 /// Authenticates the sender and applies its rate limit. Returns the problem if the sender may not access a path with these traits.
 std::optional<problem> admit_request(const site& s, call& c, path_trait traits);
+/// What is recorded of the sender.
+principal principal_of(const call& c);
 /// The reason to deny operator access, or nullopt to allow it.
 std::optional<problem> authorize_operator(const site& s, const request& r);
 /// The row, if it exists and the sender may see it.
@@ -84,6 +86,9 @@ response describe_problems(const request& r, const std::string* slug);
 action answer_calls(const site& s, const call_ptr& c);
 action change_calls(const site& s, const call_ptr& c);
 action change_call(const site& s, const call_ptr& c);
+
+// erasures.cpp
+action handle_erasures(const site& s, const call_ptr& c);
 
 // commands.cpp
 /// `id` is absent for a POST to the collection. The method decides on the verb; 405 where the resource does not offer it.

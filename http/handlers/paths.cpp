@@ -9,6 +9,7 @@
 #include <crema/declaration.hpp>
 #include "core/json.hpp"
 #include "core/permissions.hpp"
+#include "http/access/budget_report.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/principal.hpp"
 #include "http/message/forwarded.hpp"
@@ -72,6 +73,8 @@ bool is_down(const json& component) { return component.is_object() && component.
 
 json health_components(const site& s, const request& r) {
   auto components = s.facade.health();
+  if (auto exceeded = s.budgets != nullptr ? s.budgets->health(r.ticks_ms) : json(); !exceeded.is_null())
+    components["budgets"] = std::move(exceeded);
   if (s.settings.insecure) components["security"] = {{"status", "UP"}, {"insecure", true}};
   if (authorize_operator(s, r))  // others may only know whether it is well
     for (auto& component : components) component = {{"status", component.value("status", "UP")}};
@@ -317,6 +320,7 @@ constexpr std::array all{
     fixed_path{"/actuator/calls/{call}/retry", managed_by_leader, "POST, OPTIONS", change_call},
     fixed_path{"/actuator/calls/{call}/resolve", managed_by_leader, "POST, OPTIONS", change_call},
     fixed_path{"/actuator/groups/{name}", management, "DELETE, OPTIONS", delete_group},
+    fixed_path{"/actuator/erasures", management | for_managers, "GET, HEAD, OPTIONS, POST", handle_erasures},
     fixed_path{"/actuator/backup", management, "POST, OPTIONS", start_backup},
     fixed_path{"/actuator/faults", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, POST, DELETE", handle_faults},
     fixed_path{"/actuator/faults/{id}", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, DELETE", handle_fault},

@@ -5,7 +5,6 @@
 
 #include <crema/sender.hpp>
 #include "http/access/authenticator.hpp"
-#include "http/access/limits.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/principal.hpp"
@@ -29,14 +28,11 @@ scope read_scope(const call& c, const resource_entry& entry) {
   return c.requester ? scope_of(*c.requester, *entry.declared, "read") : scope{true, {}};
 }
 
-// Authenticates the request, and counts it against the rate limit of the principal's roles.
 std::optional<problem> identify(const site& s, call& c) {
   auto admitted = s.auth.admit(c.r);
   if (auto* const p = std::get_if<problem>(&admitted)) return std::move(*p);
   c.requester = std::get<principal_ptr>(std::move(admitted));
-  c.client = client_of(*c.requester, token_of(c.r));
-  const auto verdict = s.role_limits.take(*c.requester, c.client, c.r.ticks_ms);
-  return verdict ? reject_over_limit(*verdict, c.limits) : std::nullopt;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -56,6 +52,8 @@ std::optional<problem> admit_request(const site& s, call& c, path_trait traits) 
   if (has(traits, path_trait::for_managers) && c.requester->has(identity::manager)) return std::nullopt;
   return not_allowed("Only an operator may access this endpoint.");
 }
+
+principal principal_of(const call& c) { return c.requester ? c.requester->recorded : principal(); }
 
 std::optional<problem> refuse_anonymous(const site& s, const call& c) {
   if (!s.is_anonymous(c.r)) return std::nullopt;

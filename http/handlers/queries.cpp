@@ -19,6 +19,10 @@ constexpr std::uint64_t counted_matches_max = 1000, counted_with_cursor_max = 10
 // Each piece of such a file reads all rows again, so its pieces are larger.
 constexpr std::uint32_t csv_rows_per_full_sort = 10'000;
 
+std::uint32_t page_size_max_for(const site& s, const request& r) {
+  return r.has_budget ? std::min(s.settings.page_size_max, s.settings.budget.page_size_max) : s.settings.page_size_max;
+}
+
 problem as_parameter(const rejection& why) { return {problem_code::bad_parameter, why.detail, why.field}; }
 
 // An empty page would say that there is none.
@@ -119,15 +123,16 @@ result<page> read_rows(const list_call& l, const page_request& wanted) {
 
 // As a file for a spreadsheet: the page that was asked for, or else all rows.
 action rows_as_csv(list_call l) {
-  const auto format = csv_format_of(l.s, l.c->r, *l.entry.declared->row);
+  auto format = csv_format_of(l.s, l.c->r, *l.entry.declared->row);
   if (!format) return render(as_parameter(format.why()), l.c->r);
+  if (l.is_sum()) format->omit_unused(*l.entry.declared->row, *l.finder);
   const auto& target = l.c->target;
   const bool one_page = target.parameter("page") || target.parameter("size") || target.parameter("cursor");
   auto wanted = l.paged.to_request();
   wanted.count_limit = 0;
   if (!one_page) {
     wanted.may_be_short = true;
-    wanted.limit = l.is_sum() ? l.s.settings.sum_rows_max : l.s.settings.page_size_max;
+    wanted.limit = l.is_sum() ? l.s.settings.sum_rows_max : page_size_max_for(l.s, l.c->r);
     if (std::exchange(l.paged.newest_page_first, false) || wanted.sort.empty()) wanted.sort = {{{}, false}};
   }
   response head{200, content::csv};
@@ -138,7 +143,7 @@ action rows_as_csv(list_call l) {
                         if (std::exchange(is_first, false)) format->append_names(out);
                         for (const auto& row : found->rows) format->append_row(out, row);
                         wanted.after = found->end;
-                        if (found->needed_full_sort) wanted.limit = std::max(wanted.limit, csv_rows_per_full_sort);
+                        if (found->needed_full_sort && !l.c->r.has_budget) wanted.limit = std::max(wanted.limit, csv_rows_per_full_sort);
                         return !one_page && found->has_more;
                       }};
 }
@@ -163,7 +168,8 @@ response list_answer(const list_call& l, const result<page>& found) {
   return answer;
 }
 
-// Tries this thread first if an index applies, and falls back to the background pool.
+// Tries this thread first if an index applies, and falls back to the background pool. A large page delays the thread's other connections,
+// so clients with a budget always use the pool.
 action read_list(list_call l) {
   if (prefers_csv(l.c->r.accept)) return rows_as_csv(std::move(l));
   auto wanted = l.paged.to_request();
@@ -171,7 +177,7 @@ action read_list(list_call l) {
   wanted.may_be_short = l.finder == nullptr && l.c->target.parameter("page") == nullptr;
   if (l.paged.cursor) wanted.count_limit = l.s.settings.deep_offset;
   if (!wanted.filters.empty()) wanted.count_limit = l.paged.cursor ? counted_with_cursor_max : counted_matches_max;
-  if (!l.is_sum() && wanted.offset <= l.s.settings.deep_offset) {
+  if (!l.c->r.has_budget && !l.is_sum() && wanted.offset <= l.s.settings.deep_offset) {
     auto bounded = wanted;
     bounded.scan_limit = l.s.settings.deep_offset + wanted.limit;
     if (const auto found = read_rows(l, bounded); !found || found->complete) return list_answer(l, found);
@@ -204,7 +210,8 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
 
 action read_collection(const site& s, const call_ptr& c, const resource_entry& entry) {
   if (const auto refused = authorize_read(s, *c, entry, nullptr)) return render(*refused, c->r);
-  auto paged = parse_paging(c->target, *entry.declared, nullptr, s.settings.page_size_default, s.settings.page_size_max,
+  const auto size_max = page_size_max_for(s, c->r);
+  auto paged = parse_paging(c->target, *entry.declared, nullptr, std::min(s.settings.page_size_default, size_max), size_max,
                             [&] { return time_zone_of(s, c->r); });
   if (!paged) return render(as_parameter(paged.why()), c->r);
   return read_list({s, c, entry, std::move(*paged)});

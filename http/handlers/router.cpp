@@ -67,16 +67,9 @@ action route(const site& s, const request& r) {
   const auto* const path = entry == nullptr ? s.table.find_fixed(c->segments()) : nullptr;
   if (c->size() > 1 && (*c)[0] == "webhooks")
     if (auto of_service = s.webhooks.answer(s, r)) return std::move(*of_service);
-  action todo;
-  if (const auto refused = admit_request(s, *c, path != nullptr ? path->traits : path_trait::none))
-    todo = render(*refused, r);
-  else if (entry != nullptr)
-    todo = handle_resource(s, c, *entry);
-  else
-    todo = path != nullptr ? on_route(s.table.id_of(*path), handle_fixed(s, c, *path)) : not_found(r);
-  todo.limits = std::move(c->limits);
-  todo.client = c->client;
-  return todo;
+  if (const auto refused = admit_request(s, *c, path != nullptr ? path->traits : path_trait::none)) return render(*refused, r);
+  if (entry != nullptr) return handle_resource(s, c, *entry);
+  return path != nullptr ? on_route(s.table.id_of(*path), handle_fixed(s, c, *path)) : not_found(r);
 }
 
 site::site(const server_settings& its_settings, const mounted& m, authenticator& its_people, route_id its_first_route)
@@ -86,6 +79,7 @@ site::site(const server_settings& its_settings, const mounted& m, authenticator&
       traces(m.traces),
       recent_metrics(m.recent_metrics),
       topics(m.topics),
+      budgets(m.budgets),
       prefix(m.prefix),
       depth(static_cast<std::size_t>(std::ranges::count(prefix, '/'))),
       first_route(its_first_route),
@@ -93,7 +87,7 @@ site::site(const server_settings& its_settings, const mounted& m, authenticator&
       table(facade.system(), paths),
       webhooks(facade.system(), m.webhooks),
       files(settings, facade.system().name),
-      role_limits(settings.role_limits, settings.rate_burst),
+      staff_roles(staff_roles_of(facade.system())),
       takes_anonymous(settings.anonymous &&
                       std::ranges::any_of(table.resources(), [](const auto& entry) { return has_anonymous_grants(*entry.declared); })) {
   for (auto* const shard : facade.shards())
@@ -103,6 +97,10 @@ site::site(const server_settings& its_settings, const mounted& m, authenticator&
 bool site::is_anonymous(const request& r) const noexcept {
   const auto marks_it = [this](const http_header& h) { return equal_ignoring_case(h.name, settings.anonymous->header()); };
   return takes_anonymous && std::ranges::any_of(r.all_headers, marks_it);
+}
+
+bool site::is_webhook(const request& r) const noexcept {
+  return std::ranges::any_of(table.webhooks(), [&](const auto& entry) { return entry.declared->path == r.path().substr(prefix.size()); });
 }
 
 principal_ptr site::principal_of(const stored_session& session) const {

@@ -1,7 +1,7 @@
 // Routes and authorizes requests: selects the system by path prefix, then the handler. Built only from declarations, with no domain
 // knowledge. Never throws on client input.
 //
-// Thread-safe; immutable except for flags and limits. A request and its site must not change until the response is built.
+// Thread-safe; immutable except for flags. A request and its site must not change until the response is built.
 #pragma once
 
 #include <array>
@@ -26,7 +26,6 @@
 #include "core/ports/system_facade.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/access/issuer.hpp"
-#include "http/access/limits.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/extension/api_extension.hpp"
 #include "http/extension/session_store.hpp"
@@ -43,6 +42,8 @@ class event_feed;
 }
 
 namespace crema::http {
+
+class budget_report;
 
 /// Sends a command to the system facade; answered() turns the result into a response.
 struct ask_plan {
@@ -79,6 +80,7 @@ struct stream_plan {
   bool sse = false;
   bool follow = false;
   time_format times = time_format::basic;
+  bool shows_principals = false;
   bool sends_start_position = false;  ///< send the start position before the first event, so that the subscriber can resume there
   std::string lost;                   ///< SSE: why the subscriber's position is not in this history; nothing else is sent
   /// Set: the stream has a row of a view in place of events, again whenever this text changes. Nothing: the row has gone.
@@ -96,9 +98,7 @@ struct chunked_plan {
 /// A handler's plan for a request, which the session executes.
 struct action {
   std::variant<response, ask_plan, background_plan, operation_plan, stream_plan, chunked_plan, wait_plan> what;
-  route_id route = unmatched;  ///< the router fills in what follows, too
-  std::string limits = {};     ///< rate limit header lines
-  std::uint64_t client = 0;    ///< a hash of the caller's identity; 0: unknown
+  route_id route = unmatched;  ///< filled in by the router
 
   action() = default;
   /// Implicit, so that a handler can return a response.
@@ -114,6 +114,7 @@ struct mounted {
   const telemetry::time_series* recent_metrics = nullptr;  ///< nullptr: none is kept
   feed::event_feed* topics = nullptr;                      ///< nullptr: there are no consumer groups
   webhook_dependencies webhooks = {};
+  const budget_report* budgets = nullptr;  ///< set by the server
 };
 
 /// One served system, as passed to every handler. Everything it refers to must outlive it.
@@ -126,6 +127,7 @@ struct site {
   telemetry::trace_ring* const traces;
   const telemetry::time_series* const recent_metrics;
   feed::event_feed* const topics;
+  const budget_report* const budgets;
   const std::string prefix;
   const std::size_t depth;     ///< of paths: the segments of the prefix
   const route_id first_route;  ///< its routes' numbers count from here in router::templates()
@@ -133,7 +135,7 @@ struct site {
   const route_table table;
   const webhook_handler webhooks;
   const pages files;
-  const role_rate_limits role_limits;
+  const std::vector<std::string> staff_roles;
   const bool takes_anonymous;
   std::vector<std::unique_ptr<const site>> shards;  ///< for what only the leader of each knows; empty: there is one
   std::atomic<bool> is_draining = false;
@@ -144,6 +146,7 @@ struct site {
   shard_operations& shard() const noexcept { return facade.shard(0); }
   bool ready() const noexcept { return facade.ready() && !is_draining; }
   bool is_anonymous(const request& r) const noexcept;
+  bool is_webhook(const request& r) const noexcept;
   /// The session that has to be looked up before the request is routed.
   std::optional<stored_session> stored_session_in(const request& r) const;
   /// As far as this node knows; null: the session has ended. Blocks and throws as query_port::get does.
@@ -176,8 +179,6 @@ struct call {
   uri target;
   std::size_t depth;          ///< as of the site
   principal_ptr requester{};  ///< of an operator, too
-  std::string limits{};
-  std::uint64_t client = 0;  ///< as in action
 
   std::span<const std::string> segments() const noexcept { return std::span(target.segments).subspan(depth); }
   std::size_t size() const noexcept { return target.segments.size() - depth; }

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/telemetry/log.hpp"
 #include "base/text/text.hpp"
 #include "http/handlers/handlers.hpp"
 
@@ -80,6 +81,8 @@ action webhook_handler::handle(const site& s, const request& r, const webhook_en
   if (verdict.is == webhook_verdict::kind::ignored) return conclude(r, entry, webhook_result::ignored, verdict.redirect);
   if (verdict.is == webhook_verdict::kind::refused)
     return conclude(r, entry, webhook_result::refused, verdict.redirect, problem{problem_code::webhook_refused, verdict.reason});
+  if (verdict.is == webhook_verdict::kind::unreadable)
+    telemetry::log(telemetry::level::warn, "cannot read a webhook", {{"service", entry.service->name}, {"reason", verdict.reason}});
   return plan_command(s, r, entry, std::move(verdict));
 }
 
@@ -87,7 +90,8 @@ action webhook_handler::plan_command(const site& s, const request& r, const webh
   const auto* const receiver = s.facade.system().receiver_of(verdict.command.type());
   if (receiver == nullptr)
     throw std::logic_error("no context handles '" + std::string(verdict.command.type().name) + "', the command of " + entry.declared->path);
-  const bool is_fact = verdict.is == webhook_verdict::kind::accepted;
+  const bool is_fact = verdict.is != webhook_verdict::kind::hint;
+  const auto as_fact = verdict.is == webhook_verdict::kind::accepted ? webhook_result::accepted : webhook_result::unreadable;
   if (const auto* const f = is_fact ? nullptr : field_with_bad_text(verdict.command)) {
     const auto why = "The text for '" + std::string(f->name) + "' is too long, or is not UTF-8.";
     return conclude(r, entry, webhook_result::refused, verdict.redirect, problem{problem_code::webhook_refused, why});
@@ -97,10 +101,12 @@ action webhook_handler::plan_command(const site& s, const request& r, const webh
   if (!receiver->key_of) plan.command.id = verdict.to;
   plan.command.command = std::move(verdict.command);
   plan.command.trace = r.trace;
+  // Anybody can send a hint, so it is not recorded as the service's.
+  plan.command.principal = principal(principal_kind::webhook, is_fact ? std::string_view(entry.service->name) : std::string_view());
   plan.command.time_limit = std::chrono::milliseconds(s.settings.request_time_limit_ms);
   plan.command.is_external_fact = is_fact;
-  plan.respond = [this, &entry, is_fact, redirect = std::move(verdict.redirect)](const request& now, const command_response& a) {
-    if (!a.refused) return conclude(now, entry, is_fact ? webhook_result::accepted : webhook_result::hint, redirect);
+  plan.respond = [this, &entry, is_fact, as_fact, redirect = std::move(verdict.redirect)](const request& now, const command_response& a) {
+    if (!a.refused) return conclude(now, entry, is_fact ? as_fact : webhook_result::hint, redirect);
     if (!is_fact && is_refusal_by_rules(a.refused->kind)) return conclude(now, entry, webhook_result::declined, redirect);
     return conclude(now, entry, webhook_result::unavailable, redirect, try_again_later(*a.refused));
   };

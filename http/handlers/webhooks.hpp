@@ -32,8 +32,8 @@ class webhook_handler {
   const system_settings& settings() const noexcept { return settings_; }
 
  private:
-  enum class webhook_result : std::uint8_t { accepted, hint, declined, ignored, refused, unavailable };
-  static constexpr std::array result_names{"accepted", "hint", "declined", "ignored", "refused", "unavailable"};
+  enum class webhook_result : std::uint8_t { accepted, unreadable, hint, declined, ignored, refused, unavailable };
+  static constexpr std::array result_names{"accepted", "unreadable", "hint", "declined", "ignored", "refused", "unavailable"};
 
   action handle(const site& s, const request& r, const webhook_entry& entry) const;
   action plan_command(const site& s, const request& r, const webhook_entry& entry, webhook_verdict verdict) const;

@@ -55,7 +55,7 @@ std::unordered_map<std::string, std::shared_ptr<const principal>> machines_in(js
       ++number;
       auto mark = mark_of(entry);
       const auto until_s = time_at(entry, "exp").value_or(std::numeric_limits<std::int64_t>::max());
-      if (!found.emplace(std::move(mark), make_principal(std::move(entry), "roles", until_s)).second)
+      if (!found.emplace(std::move(mark), make_principal(principal_kind::key, std::move(entry), "roles", until_s)).second)
         throw std::invalid_argument("has the same key or certificate as an earlier machine");
     }
   } catch (const std::invalid_argument& e) {

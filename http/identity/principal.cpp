@@ -61,9 +61,10 @@ std::optional<std::int64_t> time_at(const json& claims, const char* name) {
   return static_cast<std::int64_t>(std::clamp(found->get<double>(), 0.0, latest));
 }
 
-std::shared_ptr<principal> make_principal(json claims, std::string_view roles_claim, std::int64_t until_s) {
+std::shared_ptr<principal> make_principal(principal_kind kind, json claims, std::string_view roles_claim, std::int64_t until_s) {
   auto p = std::make_shared<principal>();
   p->subject = text_at(claims, "sub");
+  p->recorded = crema::principal(kind, p->subject);
   p->roles = roles_in(claims, roles_claim);
   p->claims = std::move(claims);
   p->until_s = until_s;

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include <crema/principal.hpp>
+
 namespace crema::identity {
 
 /// The roles with full access to the data and to the node, respectively.
@@ -18,8 +20,9 @@ inline constexpr std::string_view manager = "manager", operator_role = "operator
 struct principal {
   std::string subject;
   std::vector<std::string> roles;
-  nlohmann::json claims;     ///< an object with all claims
-  std::int64_t until_s = 0;  ///< expiry, in seconds since 1970
+  nlohmann::json claims;        ///< an object with all claims
+  std::int64_t until_s = 0;     ///< expiry, in seconds since 1970
+  crema::principal recorded{};  ///< the part that is stored with its changes
 
   bool has(std::string_view role) const { return std::find(roles.begin(), roles.end(), role) != roles.end(); }
 };
@@ -39,6 +42,6 @@ std::string stable_name_of(const principal& requester);
 std::optional<std::int64_t> time_at(const nlohmann::json& claims, const char* name);
 
 /// `roles_claim`: the path of the roles claim, such as "realm_access.roles". Its value is a string or a list of strings.
-std::shared_ptr<principal> make_principal(nlohmann::json claims, std::string_view roles_claim, std::int64_t until_s);
+std::shared_ptr<principal> make_principal(principal_kind kind, nlohmann::json claims, std::string_view roles_claim, std::int64_t until_s);
 
 }  // namespace crema::identity

@@ -233,7 +233,7 @@ verdict token_verifier::check(const std::string& token, const keys& known, const
   if (!is_for(claims, audience)) return {nullptr, "The token is for another audience."};
   const auto until = time_at(claims, "exp");
   if (!until) return {nullptr, "The token has no expiry (exp)."};
-  return {make_principal(std::move(claims), settings_.roles_claim, *until + settings_.leeway_s), {}};
+  return {make_principal(principal_kind::user, std::move(claims), settings_.roles_claim, *until + settings_.leeway_s), {}};
 }
 
 bool revocation_list::add(std::string_view text, std::int64_t until_s, std::int64_t now_s) {

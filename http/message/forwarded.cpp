@@ -1,6 +1,7 @@
 #include "http/message/forwarded.hpp"
 
 #include <arpa/inet.h>
+#include <xxhash.h>
 
 #include <algorithm>
 #include <charconv>
@@ -116,6 +117,15 @@ bool is_authority(std::string_view text) noexcept {
   return !host.empty() && std::all_of(host.begin(), host.end(), [](char c) { return is_alnum(c) || c == '-' || c == '.' || c == '_'; });
 }
 
+std::string_view host_in(std::string_view authority) noexcept {
+  const auto host = authority.substr(0, end_of_host(authority));
+  return host.starts_with('[') && host.ends_with(']') ? host.substr(1, host.size() - 2) : host;
+}
+
+bool is_https(const request& r) noexcept {
+  return r.over_tls || (r.trusted_peer && equal_ignoring_case(first_of_list(r.x_forwarded_proto), "https"));
+}
+
 std::string_view forwarded_prefix(const request& r) noexcept {
   return r.trusted_peer ? usable_prefix(first_of_list(r.x_forwarded_prefix)) : std::string_view{};
 }
@@ -140,11 +150,10 @@ void read_forwarded(request& r, const address_list& trusted) {
 
 std::string base_url(const request& r, std::string_view own_prefix) {
   if (!r.base.empty()) return r.base + std::string(own_prefix);
-  std::string_view scheme = r.over_tls ? "https" : "http";
+  const std::string_view scheme = is_https(r) ? "https" : "http";
   std::string_view authority = is_authority(r.host) ? std::string_view(r.host) : std::string_view(r.local_authority);
   std::string_view port;
   if (r.trusted_peer) {
-    if (equal_ignoring_case(first_of_list(r.x_forwarded_proto), "https")) scheme = "https";
     if (const auto host = first_of_list(r.x_forwarded_host); is_authority(host)) authority = host;
     if (const auto p = first_of_list(r.x_forwarded_port); is_port(p)) port = p;
   }
@@ -165,8 +174,7 @@ server_address address_of(const request& r) {
   const auto scheme_end = url.find("://");
   const auto authority = std::string_view(url).substr(scheme_end + 3, url.find('/', scheme_end + 3) - scheme_end - 3);
   const auto host_end = end_of_host(authority);
-  server_address a{url.substr(0, scheme_end), std::string(authority.substr(0, host_end)), 0};
-  if (a.host.starts_with('[') && a.host.ends_with(']')) a.host = a.host.substr(1, a.host.size() - 2);
+  server_address a{url.substr(0, scheme_end), std::string(host_in(authority)), 0};
   const auto port = authority.substr(std::min(host_end + 1, authority.size()));
   if (std::from_chars(port.data(), port.data() + port.size(), a.port).ec != std::errc{}) a.port = a.scheme == "https" ? 443 : 80;
   return a;
@@ -192,7 +200,16 @@ std::string_view client_address(const request& r, const address_list& trusted) {
 }
 
 bool was_forwarded(const request& r) noexcept {
-  return !r.forwarded.empty() || !r.x_forwarded_for.empty() || !r.x_forwarded_host.empty() || !r.x_forwarded_proto.empty();
+  return !r.forwarded.empty() || !r.x_forwarded_for.empty() || !r.x_forwarded_host.empty() || !r.x_forwarded_proto.empty() ||
+         !r.x_forwarded_port.empty() || !r.x_forwarded_prefix.empty() || !r.x_real_ip.empty() || !r.via.empty();
+}
+
+std::uint64_t client_at(std::string_view address) {
+  const auto bytes = parse_address(address);
+  if (!bytes) return XXH3_64bits(address.data(), address.size());
+  const bool v4 =
+      (*bytes)[10] == 0xff && (*bytes)[11] == 0xff && std::all_of(bytes->begin(), bytes->begin() + 10, [](auto b) { return b == 0; });
+  return XXH3_64bits(bytes->data(), v4 ? bytes->size() : 8);
 }
 
 }  // namespace crema::http

@@ -37,6 +37,10 @@ class address_list {
 
 /// A host, with a port or without: "app.example:8080", "[::1]:8080". Refuses whatever could not be one.
 bool is_authority(std::string_view text) noexcept;
+/// Without port and brackets.
+std::string_view host_in(std::string_view authority) noexcept;
+/// Whether the client uses TLS, with this node or with a trusted proxy.
+bool is_https(const request& r) noexcept;
 
 /// "https://app.example/api": what absolute links begin with. `own_prefix` as in the settings.
 std::string base_url(const request& r, std::string_view own_prefix);
@@ -60,5 +64,7 @@ server_address address_of(const request& r);
 
 /// The peer, or, behind trusted proxies, the last address in X-Forwarded-For that is not one of them.
 std::string_view client_address(const request& r, const address_list& trusted);
+/// Hashes a client address. IPv6 addresses are grouped by /64, since one client could use a new address for each request.
+std::uint64_t client_at(std::string_view address);
 
 }  // namespace crema::http

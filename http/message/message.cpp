@@ -16,11 +16,15 @@ void request::clear() {
   fetched.reset();
   session_principal.reset();
   missing_shards.reset();
-  const auto clear_all = [](auto&... text) { (text.clear(), ...); };
-  clear_all(target, body, host, accept, content_type, content_encoding, expect, authorization, if_match, if_none_match, idempotency_key,
+  body.clear();
+  all_headers.clear();
+  // Otherwise a client could make each field keep the size of a whole header, one request after another.
+  constexpr std::size_t kept_bytes_max = 256;
+  const auto clear_all = [](auto&... text) { ((text.capacity() > kept_bytes_max ? std::string().swap(text) : text.clear()), ...); };
+  clear_all(target, host, accept, content_type, content_encoding, expect, authorization, if_match, if_none_match, idempotency_key,
             traceparent, tracestate, last_event_id, user_agent, x_forwarded_for, x_forwarded_proto, x_forwarded_host, x_forwarded_port,
-            x_forwarded_prefix, forwarded, transfer_encoding, accept_encoding, origin, access_control_request_method, sec_fetch_site,
-            crema_read, cookie, crema_page, prefer, all_headers);
+            x_forwarded_prefix, x_real_ip, via, forwarded, transfer_encoding, accept_encoding, origin, access_control_request_method,
+            sec_fetch_site, crema_read, cookie, crema_page, prefer);
   host_count = 0;
   client_has_gone = has_idempotency_key = idempotency_key_repeats = has_transfer_encoding = false;
 }

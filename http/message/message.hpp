@@ -38,7 +38,7 @@ struct request {
   // The headers that Crema uses. Empty: not sent (an empty Idempotency-Key is told apart by has_idempotency_key).
   std::string host, accept, content_type, content_encoding, expect, authorization;
   std::string if_match, if_none_match, idempotency_key, traceparent, tracestate, last_event_id, user_agent;
-  std::string x_forwarded_for, x_forwarded_proto, x_forwarded_host, x_forwarded_port, x_forwarded_prefix;
+  std::string x_forwarded_for, x_forwarded_proto, x_forwarded_host, x_forwarded_port, x_forwarded_prefix, x_real_ip, via;
   std::string forwarded, transfer_encoding, accept_encoding, origin, access_control_request_method, sec_fetch_site, crema_read;
   std::string cookie, crema_page, prefer;
   std::vector<http_header> all_headers;  ///< of a request for a webhook; else only the other Crema-* headers, which modules read
@@ -54,6 +54,8 @@ struct request {
   bool trusted_peer = false;     ///< X-Forwarded-* and Forwarded are trusted
   bool over_tls = false;         ///< or is sent there
   bool client_has_gone = false;  ///< the peer had disconnected when an operation_plan ended
+  bool has_budget = false;       ///< the client has no staff role
+  bool is_on_site = false;       ///< a stranger at an address that staff use
   trace_context trace;
   timestamp now;
   std::int64_t ticks_ms = 0;  ///< monotonic, for time-based limits

@@ -74,10 +74,8 @@ constexpr auto kinds = std::to_array<problem_kind>({
     {idempotency_key_reused, "idempotency-key-reused", 422, "Idempotency key reused",
      "This Idempotency-Key was already used for another request.",
      "Use a new key of 1 to 255 bytes for each new request, and the old key only to repeat the same request."},
-    {too_many_requests, "too-many-requests", 429, "Too many requests",
-     "This address or principal exceeded its rate limit, or its limit of concurrent requests.",
-     "Wait as long as Retry-After says. Operators: http.rateLimitPerSecond, security.rateLimits, http.rateLimitBurst and "
-     "http.inFlightPerClientMax."},
+    {too_many_requests, "too-many-requests", 429, "Too many requests", "This address or user has exceeded its share of a budget.",
+     "Wait as long as Retry-After says. Operators: raise the http.budget setting that the response names."},
     {headers_too_large, "headers-too-large", 431, "Headers too large",
      "Request line and headers together are larger than the limit (8 KiB by default).",
      "Send fewer or shorter headers. Operators: http.headerBytesMax."},

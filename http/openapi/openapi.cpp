@@ -27,8 +27,6 @@ json problem_responses() {
     if (status == 401) headers["WWW-Authenticate"] = header_ref("WWW-Authenticate");
     if (status == 405) headers["Allow"] = header_ref("Allow");
     if (status == 429 || status == 503) headers["Retry-After"] = header_ref("Retry-After");
-    if (status == 429)
-      for (const auto* name : {"RateLimit-Limit", "RateLimit-Remaining", "RateLimit-Reset"}) headers[name] = header_ref(name);
   }
   return responses;
 }
@@ -52,9 +50,6 @@ json shared_headers() {
   add("Crema-From", text, "The start of a stream requested with `from=end`. Use it as `from` to reconnect before the first event.");
   add("Allow", text, "The methods that this resource supports.");
   add("Retry-After", count, "Seconds to wait before retrying.");
-  add("RateLimit-Limit", count, "The maximum burst of requests.");
-  add("RateLimit-Remaining", count, "The requests remaining in the quota.");
-  add("RateLimit-Reset", count, "Seconds until the quota is fully restored.");
   add("WWW-Authenticate", {{"const", "Bearer"}}, "The required authentication scheme.");
   return all;
 }

@@ -371,6 +371,7 @@ json event_schema(const system_declaration& system) {
                              {"offset", described(number, "Strictly increasing. Use it in `from` to resume reading.")},
                              {"traceId", trace_id},
                              {"context", context_names(system)}});
+  schema["properties"]["principal"] = schema_ref("recordedPrincipal");
   schema["required"] = {"eventType", "timestamp", "id", "offset", "traceId", "context"};
   return described(schema, "An event, with the aggregate's fields at that time.");
 }
@@ -541,6 +542,9 @@ void add_management(json& paths, const server_settings& settings) {
   add("post", node + "/add", "Return a drained node to service", nothing, {404, 409, 415});
   add("post", node + "/lead", "Transfer leadership to a node", nothing, {404, 409, 415});
   add("delete", "/actuator/groups/{name}", "Delete a consumer group that has no members", nothing, {404, 409});
+  add("get", "/actuator/erasures", "Erasures of personal data", done("The newest comes first.", "erasures"), {});
+  add("post", "/actuator/erasures", "Forget a person", {{"202", answer("The erasure has begun.", as_json(schema_ref("erasure")))}},
+      {415, 422}, "erasureRequest");
   add("post", "/actuator/backup", "Take or update a backup", done("The copy is complete.", "backup"), {409, 415, 422}, "backupRequest");
   if (!settings.faults_enabled) return;  // then these paths are not there
   const auto fault = schema_ref("fault");

@@ -11,12 +11,16 @@ const json up = one_of({"UP", "DOWN"});
 json several(const char* name) { return list_of(schema_ref(name)); }
 
 void add_trace_schemas(json& all) {
+  const std::vector<std::string> kinds(principal_kind_names.begin() + 1, principal_kind_names.end());
+  all["recordedPrincipal"] = described(object({{"kind", one_of(kinds)}}, {{{"id", "name"}, text}}),
+                                       "Who made the change. Only managers and operators see it. Omitted if it is unknown.");
   all["causalStep"] =
       object({{"aggregate", text},
               {"cause", one_of({"request", "ask", "message", "timer", "undo", "notification", "replay", "call", "result", "webhook"})},
               {"state", one_of({"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "refused"})},
               {"steps", several("causalStep")}},
              {{{"message", "dueAt", "traceId", "spanId", "key"}, text},
+              {"principal", schema_ref("recordedPrincipal")},
               {"tries", several("callTry")},
               {"marks", several("mark")},
               {{"events", "notes"}, list_of(text)},
@@ -51,11 +55,13 @@ json health_schema() {
       {"undos", object({status, {"failing", number}})},
       {"outbox", object({status, {"full", list_of(text)}, {"limit", number}})},
       {"notifications", object({status, {{"failingReceivers", "waitingForRetry"}, number}})},
-      {"services", object({status, {"problems", list_of(text)}}, {{"details", several("externalService")}})},
+      {"services",
+       object({{"status", one_of({"UP", "DEGRADED"})}, {"problems", list_of(text)}}, {{"details", several("externalService")}})},
       {"clock", object({status, {"jumps", number}},
                        {{"lastJump", object({{"at", text}, {"byMs", number}})}, {{"machineOffsetMs", "recordsAheadMs"}, number}})},
       {"builds", object({status, {"unfinished", several("build")}})},
       {"viewCopy", object({status, {"connected", boolean_schema}}, {{"behind", number}})},
+      {"budgets", object({{"status", one_of({"DEGRADED"})}, {"details", map_of(text)}})},
       {"contexts", object({status, {"details", map_of(one_of({"UP", "STOPPED"}))}})},
       {"security", object({status, {"insecure", boolean_schema}})},
       {"cluster", schema_ref("cluster")}};
@@ -125,7 +131,7 @@ void add_call_schemas(json& all) {
                                    {"state", one_of({"running", "paused", "stopped"})},
                                    {"circuit", one_of({"CLOSED", "OPEN", "HALF_OPEN"})},
                                    {"waiting", described(number, "Calls that have no result yet.")}},
-                                  {{"oldestAgeMs", number}, {{"missingSetting", "unauthorized"}, text}});
+                                  {{"oldestAgeMs", number}, {{"missingSetting", "unauthorized", "refusal"}, text}});
   const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "queued", "in transit"});
   all["waitingCall"] = object({{{"id", "service", "call", "aggregate", "since"}, text},
                                {"key", described(text, "The idempotency key that every attempt sends.")},
@@ -236,6 +242,12 @@ json operator_schemas() {
   all["info"] = object({{{"name", "version", "system"}, text}, {{"contexts", "unused"}, list_of(text)}, {"collections", map_of(text)}});
   all["permission"] = object({{"role", text}, {"may", list_of(text)}}, {{"own", text}});
   all["permissions"] = object({{"asked", boolean_schema}, {"collections", map_of(several("permission"))}});
+  all["erasureRequest"] = object({{"subjects", list_of(text)}});
+  all["erasure"] = object({{{"id", "requestedAt"}, text},
+                           {"state", one_of({"searching", "redacting", "rechecking", "purging", "complete"})},
+                           {"aggregates", number},
+                           {"waitsFor", list_of(text)}});
+  all["erasures"] = object({{"fields", list_of(text)}, {"erasures", several("erasure")}});
   all["backupRequest"] = all["backup"] = open_object(
       {{"directory", described(not_empty, "A new or empty directory or, for an incremental backup, an earlier backup.")}},
       {{"incremental", described(with(boolean_schema, "default", false), "Adds only the newer changes to the existing backup.")}});

@@ -54,6 +54,12 @@ result<csv_format> csv_format::of(const record_type& row, std::string_view accep
   return format;
 }
 
+void csv_format::omit_unused(const record_type& row, const finder_declaration& sum) {
+  for (std::size_t at = 0; at < row.fields.size(); ++at)
+    if (!is_summed(row, sum, at) && !is_group_key(sum, at))
+      std::erase_if(table_.columns, [&](const auto& c) { return !c.is_key() && c.path.front() == &row.fields[at]; });
+}
+
 void csv_format::append_names(std::string& out) const {
   std::set<std::string> taken;
   for (const auto& c : table_.columns) append_cell(out, c, distinct_name(c.prefix + c.name, taken));

@@ -15,6 +15,9 @@ class csv_format {
   /// Reads the parameters `items`, `decimal` and `times` of the Accept header. Rejects an unknown list or decimal sign.
   static result<csv_format> of(const record_type& row, std::string_view accept, std::string_view time_zone);
 
+  /// Leaves out the fields that are null in every row of this sum.
+  void omit_unused(const record_type& row, const finder_declaration& sum);
+
   /// The first line: `id,productName,price.amount,price.currency`
   void append_names(std::string& out) const;
   /// One line, or one for each item.

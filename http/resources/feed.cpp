@@ -5,6 +5,7 @@
 
 #include "base/text/text.hpp"
 #include "core/json.hpp"
+#include "core/principal_codec.hpp"
 
 namespace crema::http {
 
@@ -20,7 +21,7 @@ std::string_view compact_text_of(timestamp t) {
 
 // Members that the feed adds, unless the event has one of that name.
 struct added_members {
-  bool timestamp = true, id = true, offset = true, trace_id = true, context = true;
+  bool timestamp = true, id = true, offset = true, trace_id = true, context = true, principal = true;
 
   explicit added_members(const record_type& event) {
     for (const auto& f : event.fields) {
@@ -30,13 +31,15 @@ struct added_members {
       if (f.name == "offset") offset = false;
       if (f.name == "traceId") trace_id = false;
       if (f.name == "context") context = false;
+      if (f.name == "principal") principal = false;
     }
   }
 };
 
 }  // namespace
 
-[[gnu::flatten]] void append_event(std::string& out, const system_declaration& system, const stored_event& e, time_format times) {
+[[gnu::flatten]] void append_event(std::string& out, const system_declaration& system, const stored_event& e, time_format times,
+                                   bool shows_principal) {
   const auto& type = e.event.type();
   const added_members adds(type);
   text_appender line(out);
@@ -54,12 +57,15 @@ struct added_members {
   for (const auto& mark : system.event_attributes)
     if (std::none_of(type.fields.begin(), type.fields.end(), [&](const auto& f) { return f.name == mark.first && !f.hidden; }))
       line.append(",\"").append(mark.first).append(mark.second ? "\":true" : "\":false");
-  line.append("}").flush();
+  line.flush();
+  if (shows_principal && adds.principal && e.principal.is_known()) append_principal_json(out.append(",\"principal\":"), e.principal);
+  out += '}';
 }
 
-void append_feed_entry(std::string& out, const query_port& facade, const stored_event& e, bool sse, time_format times) {
+void append_feed_entry(std::string& out, const query_port& facade, const stored_event& e, bool sse, time_format times,
+                       bool shows_principal) {
   if (sse) out.append("id: ").append(place_of(facade, e.offset)).append("\ndata: ");
-  append_event(out, facade.system(), e, times);
+  append_event(out, facade.system(), e, times, shows_principal);
   out.append(sse ? "\n\n" : "\n");
 }
 

@@ -34,6 +34,7 @@
 #include <variant>
 #include <vector>
 
+#include <crema/principal.hpp>
 #include <crema/record.hpp>
 #include <crema/result.hpp>
 
@@ -68,6 +69,7 @@ struct given {
   const system_settings* settings = nullptr;
   std::span<const value> replies;  ///< the partners' replies so far, in the order of the asks
   lookups* look_up = nullptr;
+  crema::principal principal{};  ///< who sent the command, or caused it
 
   /// Returns all reference data aggregates of this type, ordered by number. They include every change that was acknowledged before this
   /// command arrived, unless the acknowledgement listed this shard as pending (ADR 105).

@@ -48,6 +48,7 @@ struct event_meta {
   std::uint64_t id = 0;      ///< number of the aggregate that recorded it
   std::uint64_t offset = 0;  ///< its place in the node's event stream
   timestamp at;
+  crema::principal principal{};
 
   std::int64_t number() const noexcept { return static_cast<std::int64_t>(id); }  ///< `id` as a signed field value
 };

@@ -108,7 +108,7 @@ struct field_spec {
   bool hidden = false;     ///< stored, but omitted from responses
   bool omittable = false;  ///< in a partial update: absent means unchanged, so null is rejected
   bool sparse = false;     ///< omitted from responses while null
-  bool personal = false;   ///< personal data, erased by crema restore --forget
+  bool personal = false;   ///< personal data, erased by `crema forget`
   bool is_money = false;   ///< a record of the parts "amount" and "currency" (money.hpp)
   std::int64_t min = std::numeric_limits<std::int64_t>::min();
   std::int64_t max = std::numeric_limits<std::int64_t>::max();

@@ -9,7 +9,7 @@ namespace crema::devices {
 
 namespace {
 
-constexpr char roles_setting[] = "devices.roles", expiry_timer[] = "expiry";
+constexpr char roles_setting[] = "devices.roles", idle_setting[] = "devices.idleExpiryMs", expiry_timer[] = "expiry";
 
 bool is_invited(const device& s, const given& g) { return g.exists && s.status == device_status::invited; }
 
@@ -17,7 +17,22 @@ outcome revoked(const device& s) {
   return record_event<device_revoked>(s, status{device_status::revoked}, key_digest{}).cancelling_timer(expiry_timer);
 }
 
+std::int64_t idle_ms_max(const system_settings& settings) { return std::get<std::int64_t>(settings.find(idle_setting)->second); }
+
+outcome with_idle_timer(outcome o, timestamp last_seen, const given& g) {
+  const std::chrono::milliseconds left(last_seen.ms + idle_ms_max(*g.settings) - g.now.ms);
+  return std::move(o).then_after(expiry_timer, left, check_idle_device{});
+}
+
 }  // namespace
+
+bool has_session(const device& s, timestamp now, const system_settings& settings) {
+  return s.status == device_status::active && s.last_seen_at && now.ms - s.last_seen_at->ms < idle_ms_max(settings);
+}
+
+bool is_last_seen_stale(const device& s, timestamp now, const system_settings& settings) {
+  return has_session(s, now, settings) && now.ms - s.last_seen_at->ms >= idle_ms_max(settings) / 100;
+}
 
 std::optional<std::string> digest_of_key(std::string_view key) {
   if (key.size() < 32 || key.size() > 64 || key.find_first_not_of("0123456789abcdefABCDEF") != std::string_view::npos) return std::nullopt;
@@ -44,15 +59,32 @@ result<outcome> decide(const device&, const invite_device& c, const given& g) {
   if (const auto example = link_key::fields().front().example; c.link_digest == digest_of_key(example.substr(1, example.size() - 2)))
     return rejection::invalid("key", "Field 'key' is the published example; send random digits.");
   const auto expiry_ms = g.setting<std::int64_t>(expiry_setting);
-  return record_event<device_invited>(c, status{device_status::invited}, link_times{{g.now.ms + expiry_ms}}, key_digest{c.link_digest})
+  return record_event<device_invited>(c, status{device_status::invited}, link_times{{g.now.ms + expiry_ms}}, last_seen_at{},
+                                      key_digest{c.link_digest})
       .then_after(expiry_timer, std::chrono::milliseconds(expiry_ms), expire_device_link{});
 }
 
 result<outcome> decide(const device& s, const sign_in_device& c, const given& g) {
   const bool is_open = is_invited(s, g) && g.now.ms < s.link_expires_at.ms && s.history == c.history;
   if (!is_open || !equal_in_constant_time(s.key_digest, c.link_digest)) return rejection::no_such("link");
-  return record_event<device_signed_in>(s, status{device_status::active}, link_times{s.link_expires_at, g.now}, key_digest{c.key_digest})
-      .cancelling_timer(expiry_timer);
+  auto signed_in = record_event<device_signed_in>(s, status{device_status::active}, link_times{s.link_expires_at, g.now},
+                                                  last_seen_at{g.now}, key_digest{c.key_digest});
+  return with_idle_timer(std::move(signed_in), g.now, g);
+}
+
+result<outcome> decide(const device& s, const note_device_use&, const given& g) {
+  return is_last_seen_stale(s, g.now, *g.settings) ? record_event<device_seen>(s, last_seen_at{g.now}) : nothing();
+}
+
+// A revocation is final, so it waits for a second look: a clock that is briefly far ahead must not revoke every device.
+result<outcome> decide(const device& s, const check_idle_device&, const given& g) {
+  if (s.status != device_status::active) return nothing();
+  return nothing().then_after(expiry_timer, std::chrono::milliseconds(idle_ms_max(*g.settings) / 100), expire_idle_device{});
+}
+
+result<outcome> decide(const device& s, const expire_idle_device&, const given& g) {
+  if (s.status != device_status::active) return nothing();
+  return has_session(s, g.now, *g.settings) ? with_idle_timer(nothing(), *s.last_seen_at, g) : revoked(s);
 }
 
 result<outcome> decide(const device& s, const revoke_device&, const given& g) {
@@ -76,10 +108,13 @@ void declare(system_builder& system, const std::vector<std::string>& roles) {
   for (const auto& role : roles) listed += (listed.empty() ? "" : ", ") + role;
   system.setting({roles_setting, listed, "Comma-separated roles that a manager can assign to a device.", 1, 1000});
   system.setting({expiry_setting, std::int64_t{3'600'000}, "How long the one-time link of a device can be used.", 1000, 604'800'000});
+  system.setting({idle_setting, std::int64_t{7'776'000'000}, "A device that is not used for so long is signed out. The default is 90 days.",
+                  1000, 34'560'000'000});
 
   system.context<device>("device", "device", "devices")
       .handles<invite_device, sign_in_device, revoke_device, expire_device_link, revoke_owner_link, revoke_restored_device>()
-      .records<device_invited, device_signed_in, device_revoked>()
+      .handles<note_device_use, check_idle_device, expire_idle_device>()
+      .records<device_invited, device_signed_in, device_seen, device_revoked>()
       .on_create<invite_device>()
       .on_remove<revoke_device>()
       .finder_among(status_finder, &device::status, {"Invited", "Active"})

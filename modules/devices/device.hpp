@@ -73,20 +73,35 @@ struct link_times {
   }
 };
 
-using device_facts = facts<name_and_role, status<device_status>, link_times, key_digest, data_history, is_owner_link>;
+struct last_seen_at {
+  std::optional<timestamp> last_seen_at{};
+  static field_list fields() {
+    return {field<&last_seen_at::last_seen_at>("lastSeenAt").described_as("It may be behind by a hundredth of devices.idleExpiryMs.")};
+  }
+};
+
+using device_facts = facts<name_and_role, status<device_status>, link_times, last_seen_at, key_digest, data_history, is_owner_link>;
 
 struct device_invited : event<"DeviceInvited", device_facts> {};
 struct device_signed_in : event<"DeviceSignedIn", device_facts> {};
+struct device_seen : event<"DeviceSeen", device_facts> {};
 struct device_revoked : event<"DeviceRevoked", device_facts> {};
 
 struct device : state<"device", device_facts> {};
 
 inline bool archived(const device& s) { return s.status == device_status::revoked; }
+/// Whether it has signed in, and has not been unused for too long since. This does not wait for the timer that revokes it.
+bool has_session(const device& s, timestamp now, const system_settings& settings);
+/// Whether a use should be recorded. Most are not, so that reading causes hardly any writes.
+bool is_last_seen_stale(const device& s, timestamp now, const system_settings& settings);
 
 struct invite_device : command<"invite_device", name_and_role, link_key, data_history, is_owner_link> {};
 struct sign_in_device : command<"sign_in_device", link_key, key_digest, data_history> {};
 struct revoke_device : command<"revoke_device"> {};
 struct expire_device_link : command<"expire_device_link"> {};
+struct note_device_use : command<"note_device_use"> {};
+struct check_idle_device : command<"check_idle_device"> {};
+struct expire_idle_device : command<"expire_idle_device"> {};
 struct revoke_owner_link : command<"revoke_owner_link"> {};
 struct revoke_restored_device : command<"revoke_restored_device", data_history> {};
 
@@ -94,6 +109,9 @@ result<outcome> decide(const device&, const invite_device&, const given&);
 result<outcome> decide(const device&, const sign_in_device&, const given&);  // every refusal is not_found
 result<outcome> decide(const device&, const revoke_device&, const given&);
 result<outcome> decide(const device&, const expire_device_link&, const given&);
+result<outcome> decide(const device&, const note_device_use&, const given&);
+result<outcome> decide(const device&, const check_idle_device&, const given&);
+result<outcome> decide(const device&, const expire_idle_device&, const given&);
 result<outcome> decide(const device&, const revoke_owner_link&, const given&);
 result<outcome> decide(const device&, const revoke_restored_device&, const given&);
 

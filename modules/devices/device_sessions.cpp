@@ -1,5 +1,6 @@
 #include "modules/devices/device_sessions.hpp"
 
+#include <chrono>
 #include <limits>
 #include <stdexcept>
 
@@ -16,6 +17,8 @@ namespace {
 using http::render, http::request, http::response, http::site, http::stored_session;
 
 constexpr std::string_view token_prefix = "device.";
+
+timestamp wall_time() { return {std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1)}; }
 
 std::optional<stored_session> parse_link(std::string_view text) {
   const auto dot = text.find('.');
@@ -40,9 +43,20 @@ http::ask_plan ask_device(const site& s, const request& r, std::uint64_t id, val
   plan.command.id = id;
   plan.command.command = std::move(command);
   plan.command.trace = r.trace;
+  plan.command.principal = r.session_principal ? r.session_principal->recorded : principal(principal_kind::device, std::to_string(id));
   plan.command.time_limit = std::chrono::milliseconds(s.settings.request_time_limit_ms);
   plan.respond = std::move(respond);
   return plan;
+}
+
+// Nobody waits for the result. If it fails, the device's next request tries again.
+void note_use(const site& s, std::uint64_t id, const principal& user) {
+  command_request command;
+  command.context = s.settings.sessions->rows().index;
+  command.id = id;
+  command.command = value::of(note_device_use{});
+  command.principal = user;
+  s.facade.ask(std::move(command), [](const command_response&) {});
 }
 
 http::action sign_out(const site& s, const request& r, std::uint64_t id) {
@@ -71,6 +85,10 @@ collection_ref devices_of(const system_declaration& system) {
   return {false, declared->index};
 }
 
+bool is_signed_in(const device& d, const query_port& served, const system_settings& settings) {
+  return d.history == served.history() && has_session(d, wall_time(), settings);
+}
+
 std::optional<stored_session> device_sessions::parse(std::string_view token) const {
   return token.starts_with(token_prefix) ? parse_link(token.substr(token_prefix.size())) : std::nullopt;
 }
@@ -78,11 +96,12 @@ std::optional<stored_session> device_sessions::parse(std::string_view token) con
 http::principal_ptr device_sessions::principal_of(const site& s, const stored_session& session,
                                                   const std::optional<stored_row>& row) const {
   const auto* const d = row ? row->row.as<device>() : nullptr;
-  if (d == nullptr || d->status != device_status::active || !equal_in_constant_time(d->key_digest, session.digest)) return nullptr;
-  if (d->history != s.facade.history()) return nullptr;
-  const auto subject = "device " + std::to_string(session.id) + " (" + d->name + ")";
+  if (d == nullptr || !equal_in_constant_time(d->key_digest, session.digest)) return nullptr;
+  if (!is_signed_in(*d, s.facade, s.webhooks.settings())) return nullptr;
+  const principal recorded(principal_kind::device, std::to_string(session.id), d->name);
+  if (is_last_seen_stale(*d, wall_time(), s.webhooks.settings())) note_use(s, session.id, recorded);
   return std::make_shared<const identity::principal>(
-      identity::principal{subject, {d->role}, {{"name", d->name}}, std::numeric_limits<std::int64_t>::max()});
+      identity::principal{recorded.text(), {d->role}, {{"name", d->name}}, std::numeric_limits<std::int64_t>::max(), recorded});
 }
 
 std::optional<http::action> device_sessions::handle(const site& s, const request& r) const {

@@ -8,6 +8,10 @@ namespace crema::devices {
 /// The collection of a system's devices. Throws std::invalid_argument if it declares none.
 collection_ref devices_of(const system_declaration& system);
 
+struct device;
+/// Whether it has a session now, in the history that is served.
+bool is_signed_in(const device& d, const query_port& served, const system_settings& settings);
+
 /// Signs devices in and out, and checks their sessions. A sign-in link ends in "ID.KEY", and a session token is "device.ID.KEY".
 class device_sessions final : public http::session_store, public http::api_extension {
  public:

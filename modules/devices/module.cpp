@@ -9,13 +9,15 @@ namespace {
 
 class owner_link_task final : public module_task {
  public:
-  owner_link_task(system_facade& facade, bool always) : facade_(facade), always_(always) {}
+  owner_link_task(process_parts::system served, bool always) : served_(served), always_(always) {}
 
-  void on_listening(const std::string& url) override { printer_ = start_printing_owner_link(facade_, url, always_); }
+  void on_listening(const std::string& url) override {
+    printer_ = start_printing_owner_link(*served_.facade, *served_.settings, url, always_);
+  }
   void on_draining() override { printer_ = {}; }
 
  private:
-  system_facade& facade_;
+  const process_parts::system served_;
   const bool always_;
   std::jthread printer_;
 };
@@ -45,7 +47,7 @@ class devices_module final : public node_module {
   }
 
   std::unique_ptr<module_task> make_task(const process_parts& parts) const override {
-    return is_enabled_ ? std::make_unique<owner_link_task>(*parts.systems.front().facade, always_prints_link_) : nullptr;
+    return is_enabled_ ? std::make_unique<owner_link_task>(parts.systems.front(), always_prints_link_) : nullptr;
   }
 
  private:

@@ -26,7 +26,7 @@ T await_callback(const std::stop_token& stop, Start start) {
   return future.get();
 }
 
-bool has_manager_device(system_facade& facade, collection_ref rows, const std::stop_token& stop) {
+bool has_manager_device(system_facade& facade, const system_settings& settings, collection_ref rows, const std::stop_token& stop) {
   if (const auto why = await_callback<std::optional<rejection>>(stop, [&](auto done) { facade.await_linearizable(done); }))
     throw query_rejected(*why);
   for (page_request wanted{.sort = {{{}, false}}};;) {
@@ -35,7 +35,7 @@ bool has_manager_device(system_facade& facade, collection_ref rows, const std::s
     if (found->rows.empty()) return false;
     for (const auto& row : found->rows) {
       const auto& d = *row.row.as<device>();
-      if (d.status == device_status::active && d.role == identity::manager && d.history == facade.history()) return true;
+      if (d.role == identity::manager && is_signed_in(d, facade, settings)) return true;
     }
     wanted.after = found->end;
   }
@@ -46,6 +46,7 @@ std::string invite_owner(system_facade& facade, collection_ref rows, const std::
   const auto key = process::random_token();
   command_request request;
   request.context = rows.index;
+  request.principal = principal(principal_kind::node_operator);
   request.command =
       value::of(compose<invite_device>(name_and_role{"Owner", std::string(identity::manager)}, link_key{digest_of_key(key).value()},
                                        data_history{std::string(facade.history())}, is_owner_link{true}));
@@ -56,23 +57,25 @@ std::string invite_owner(system_facade& facade, collection_ref rows, const std::
 
 }  // namespace
 
-std::jthread start_printing_owner_link(system_facade& facade, std::string base_url, bool always) {
-  return std::jthread([&facade, rows = devices_of(facade.system()), base_url = std::move(base_url), always](const std::stop_token& stop) {
-    for (bool has_warned = false; !stop.stop_requested(); std::this_thread::sleep_for(owner_link_pause)) {
-      try {
-        if (!facade.ready() || facade.history().empty()) continue;
-        if (!always && has_manager_device(facade, rows, stop)) return;
-        const auto link = base_url + "/ui/join#" + invite_owner(facade, rows, stop);
-        std::cout << "To sign in as the owner, open this link. It works once: " + link + "\n" << std::flush;
-        if (always) telemetry::log(telemetry::level::warn, "each start prints a link for a manager; remove security.ownerLink after use");
-        return;
-      } catch (const std::exception& e) {
-        if (!std::exchange(has_warned, true))
-          telemetry::log(telemetry::level::info, "the owner's link waits until the devices can be read and changed",
-                         {{"reason", e.what()}});
-      }
-    }
-  });
+std::jthread start_printing_owner_link(system_facade& facade, const system_settings& settings, std::string base_url, bool always) {
+  return std::jthread(
+      [&facade, &settings, rows = devices_of(facade.system()), base_url = std::move(base_url), always](const std::stop_token& stop) {
+        for (bool has_warned = false; !stop.stop_requested(); std::this_thread::sleep_for(owner_link_pause)) {
+          try {
+            if (!facade.ready() || facade.history().empty()) continue;
+            if (!always && has_manager_device(facade, settings, rows, stop)) return;
+            const auto link = base_url + "/ui/join#" + invite_owner(facade, rows, stop);
+            std::cout << "To sign in as the owner, open this link. It works once: " + link + "\n" << std::flush;
+            if (always)
+              telemetry::log(telemetry::level::warn, "each start prints a link for a manager; remove security.ownerLink after use");
+            return;
+          } catch (const std::exception& e) {
+            if (!std::exchange(has_warned, true))
+              telemetry::log(telemetry::level::info, "the owner's link waits until the devices can be read and changed",
+                             {{"reason", e.what()}});
+          }
+        }
+      });
 }
 
 }  // namespace crema::devices

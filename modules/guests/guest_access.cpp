@@ -10,8 +10,6 @@ namespace crema::guests {
 
 namespace {
 
-constexpr std::uint32_t burst_s = 10;
-
 // Empty if the header is repeated.
 std::string_view single_value(const http::request& r, std::string_view name) {
   const auto has_name = [name](const http_header& h) { return http::equal_ignoring_case(h.name, name); };
@@ -21,18 +19,13 @@ std::string_view single_value(const http::request& r, std::string_view name) {
 
 }  // namespace
 
-guest_access::guest_access(const guest_limits& limits)
-    : open_max_(limits.open_max), rate_(limits.requests_per_s, limits.requests_per_s * burst_s) {}
-
 std::optional<http::problem> guest_access::identify(http::call& c) const {
-  if (rate_.on())
-    if (auto refused = http::reject_over_limit(rate_.take(c.r.network, c.r.ticks_ms), c.limits)) return refused;
   const auto key = single_value(c.r, header());
   if (key.size() < 32 || key.size() > 128 || key.find_first_not_of("0123456789abcdefABCDEF") != std::string_view::npos)
     return http::bad_parameter(header(), "32 to 128 random hexadecimal digits are expected.");
   const nlohmann::json claims{{guest_digest::field_name, identity::digest_of(key)}};
   c.requester = std::make_shared<const identity::principal>(
-      identity::principal{{}, {anonymous_role}, claims, std::numeric_limits<std::int64_t>::max()});
+      identity::principal{{}, {anonymous_role}, claims, std::numeric_limits<std::int64_t>::max(), principal(principal_kind::guest)});
   return std::nullopt;
 }
 
@@ -45,7 +38,8 @@ void guest_access::complete_command(const http::site& s, const http::call& c, va
   if (!s.is_anonymous(c.r)) return;
   const auto& digest = c.requester->claims.at(std::string(guest_digest::field_name)).get_ref<const std::string&>();
   http::fill_hidden(command, guest_digest::field_name, std::string_view(digest));
-  http::fill_hidden(command, guest_network::field_name, static_cast<std::int64_t>(c.r.network % guest_network::count));
+  http::fill_hidden(command, guest_network::field_name,
+                    c.r.is_on_site ? guest_network::on_site : static_cast<std::int64_t>(c.r.network % guest_network::count));
 }
 
 }  // namespace crema::guests

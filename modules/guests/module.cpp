@@ -8,24 +8,11 @@ namespace {
 
 class guests_module final : public node_module {
  public:
-  void bind_settings(const config::binder& bind, config::node_settings&, std::span<const system_declaration>) override {
-    bind(
-        limits_.requests_per_s, "security.guestRatePerSecond", config::integer(0, 1000000),
-        "Maximum requests per second from all guests at one address, with bursts of ten times as many. Excess requests are rejected (429). "
-        "0 disables the limit.");
-    bind(limits_.open_max, "security.guestInFlightMax", config::integer(0, 1000000),
-         "Maximum number of concurrent requests and event streams from all guests at one address. Further requests are rejected (429). 0 "
-         "disables the limit.");
-  }
-
   void extend_api(http::server_settings& server, std::span<const system_declaration>) const override {
-    const auto access = std::make_shared<guest_access>(limits_);
+    const auto access = std::make_shared<guest_access>();
     server.anonymous = access;
     server.extensions.push_back(access);
   }
-
- private:
-  guest_limits limits_;
 };
 
 }  // namespace

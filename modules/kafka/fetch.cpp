@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "http/access/scope.hpp"
 #include "modules/kafka/record_batch.hpp"
 #include "modules/kafka/requests.hpp"
 
@@ -27,10 +28,11 @@ error check_partition(const named_topic& t, std::int64_t partition, seen_partiti
 // False: the answer is full.
 bool read_shard(const request& r, feed::shard_index& index, const std::vector<fetched_partition*>& wanted, std::size_t& room) {
   std::vector batches(wanted.size(), record_batch(r.at.events.systems()[wanted.front()->of->system].facade->history()));
+  const bool shows_principals = http::may_see_principals(r.requester.get());
   std::vector<feed::partition_read> reads;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
-    const auto take = [&p = *wanted[i], &batch = batches[i], &room](const feed::partition_event& e) {
-      room -= std::min(room, batch.add(*p.of->declared, e));
+    const auto take = [&p = *wanted[i], &batch = batches[i], &room, shows_principals](const feed::partition_event& e) {
+      room -= std::min(room, batch.add(*p.of->declared, e, shows_principals));
       return room > 0 && batch.size() < p.bytes_max;
     };
     reads.push_back({wanted[i]->of->select(wanted[i]->partition), wanted[i]->offset, take});

@@ -16,7 +16,7 @@ class record_batch {
   explicit record_batch(std::string_view history) : position_(std::string(history) + "-"), causation_(position_) {}
 
   /// Offsets must be consecutive. Returns how many bytes the batch has grown.
-  std::size_t add(const system_declaration& system, const feed::partition_event& e);
+  std::size_t add(const system_declaration& system, const feed::partition_event& e, bool shows_principal);
   void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
   /// Before compression.
   std::size_t size() const noexcept { return bytes_.size(); }

@@ -1,21 +1,19 @@
 // The calls that each provider declares, and their result commands.
 #pragma once
 
-#include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
-#include <type_traits>
 #include <vector>
 
+#include "modules/payments/movement.hpp"
 #include "modules/payments/statement.hpp"
 
 namespace crema::payments {
 
 /// Sent to a checkout for a call's result, a webhook, or an entry of the provider's list.
 struct note_statement : command<"note_payment_statement", statement> {};
-/// To an unmatched payment.
-struct note_unmatched : command<"note_unmatched_payment", statement> {};
 
 struct source {
   statement_source source = statement_source::fetch;
@@ -30,21 +28,24 @@ struct is_confirmed {
   static field_list fields() { return {field<&is_confirmed::is_confirmed>("isConfirmed").hide()}; }
 };
 
-/// `session_id` is that of the session before, if there was one.
-struct create_session : call<"create_payment_session", subject, description, expires_at> {};
+/// Counts the sessions that a checkout has requested.
+struct attempt {
+  std::int64_t attempt = 1;
+  static field_list fields() { return {field<&attempt::attempt>("attempt").hide()}; }
+};
+
+using session_request = facts<subject, description, expires_at, or_default<tax_free>, or_default<attempt>>;
+/// It needs no lookup: nobody can pay a session whose page was never shown, so the checkout requests another.
+struct create_session : call<"create_payment_session", session_request> {};
 struct fetch_session : call<"fetch_payment_session", subject> {};
 struct confirm_session : call<"confirm_payment_session", subject> {};
 /// Ends the session if it is still open, and reports its outcome.
 struct close_session : call<"close_payment_session", subject, is_confirmed> {};
 struct create_refund : call<"create_refund", subject, refund> {};
 struct fetch_refunds : call<"fetch_refunds", subject> {};
-struct create_unmatched_refund : call<"create_unmatched_refund", subject, refund> {};
-struct fetch_unmatched_refunds : call<"fetch_unmatched_refunds", subject> {};
-
-/// The result command of a call.
-template <class Call>
-using result_of = std::conditional_t<std::same_as<Call, create_unmatched_refund> || std::same_as<Call, fetch_unmatched_refunds>,
-                                     note_unmatched, note_statement>;
+struct fetch_disputes : call<"fetch_disputes", subject> {};
+/// Its result is the same statement, with the call's session if the payment came from that.
+struct identify_payment : call<"identify_payment", subject, statement> {};
 
 inline constexpr std::size_t page_size = 100;  ///< the most that Stripe allows
 
@@ -55,7 +56,7 @@ struct run {
 struct period {
   timestamp since{}, began_at{};
   static field_list fields() {
-    return {field<&period::since>("since").described_as("Payments from this time on are listed."), field<&period::began_at>("beganAt")};
+    return {field<&period::since>("since").described_as("Movements from this time on are listed."), field<&period::began_at>("beganAt")};
   }
 };
 /// Only the provider's functions read it. Empty: in a call, the first page; in a result, there is no further page.
@@ -63,14 +64,30 @@ struct cursor {
   std::string cursor;
   static field_list fields() { return {field<&cursor::cursor>("cursor")}; }
 };
-/// The entries whose reference has Crema's format.
+/// A page of the provider's movements: those that belong to a payment, and the others.
 struct entries {
-  std::vector<provider_statement> entries;
-  static field_list fields() { return {field<&entries::entries>("entries").items(0, page_size)}; }
+  std::vector<provider_statement> entries{};
+  std::vector<movement> others{};
+  static field_list fields() {
+    return {field<&entries::entries>("entries").items(0, page_size), field<&entries::others>("others").items(0, page_size)};
+  }
 };
 
-struct list_payments : call<"list_payments", run, period, cursor> {};
-struct note_page : command<"note_payments_page", run, entries, cursor> {};
-struct note_list_failed : command<"note_payments_list_failed", run, reason> {};
+struct list_movements : call<"list_movements", run, period, cursor> {};
+struct note_page : command<"note_movements_page", run, entries, cursor> {};
+struct note_list_failed : command<"note_movements_list_failed", run, reason> {};
+
+struct breakdown {
+  std::optional<payout_breakdown> breakdown{};
+  static field_list fields() {
+    return {field<&breakdown::breakdown>("breakdown").described_as("Of a payout whose parts the provider has listed.")};
+  }
+};
+
+/// The call has the sums so far, and its result adds one page to them. If the last has no breakdown, there was no payout.
+struct list_payout : call<"list_payout", movement, breakdown, cursor> {};
+struct note_payout_page : command<"note_payout_page", movement, breakdown, cursor> {};
+/// Without a reason: the provider has not itemized it yet.
+struct note_payout_unlisted : command<"note_payout_unlisted", reason> {};
 
 }  // namespace crema::payments

@@ -1,4 +1,4 @@
-// How events change a checkout. checkout.cpp has the decisions.
+// How events change a checkout. checkout.cpp and checkout_money.cpp have the decisions.
 #include <algorithm>
 
 #include "modules/payments/checkout.hpp"
@@ -8,36 +8,38 @@ namespace crema::payments {
 namespace {
 
 refund_summary summary_of(const checkout& s) {
-  if (outstanding(s) > 0) return refund_summary::failed;
+  if (outstanding(s) > 0) return holds_refunds(s) ? refund_summary::held : refund_summary::failed;
   if (s.sum_of(refund_status::unknown) > 0) return refund_summary::unknown;
   if (s.committed() > s.refunded) return refund_summary::pending;
-  return s.refund_due > 0 ? refund_summary::succeeded : refund_summary::none;
+  return s.refund_due > 0 || s.refunded > 0 ? refund_summary::succeeded : refund_summary::none;
 }
 
-void derive_comparison(checkout& s) {
-  if (s.accounted_payment.ours != s.accounted_payment.theirs || s.accounted_refunds.ours != s.accounted_refunds.theirs)
-    s.comparison = comparison_status::different;
-  else if (s.accounted_payment.ours != s.price.amount || s.accounted_refunds.ours != s.refund_due - s.waived || outstanding(s) > 0)
-    s.comparison = comparison_status::due;
-  else
-    s.comparison = comparison_status::equal;
+comparison_status comparison_of(const checkout& s) {
+  if (s.is_excluded) return comparison_status::none;
+  if (!s.open_items.empty()) return comparison_status::different;
+  const bool is_settled = s.charged && s.balance.takings == s.balance.provider_net && !is_undecided(s.dispute_state);
+  return is_settled ? comparison_status::equal : comparison_status::due;
 }
 
-void derive_refunds(checkout& s) {
+// After each change of the payment's book.
+void summarize(checkout& s) {
+  release_offsets(s);
   s.refunded = s.sum_of(refund_status::succeeded);
-  // A refund that was made at the provider becomes due, and one that was waived may succeed after all.
-  s.refund_due = std::max(s.refund_due, std::min(s.committed(), s.price.amount));
-  s.waived = std::min(s.waived, std::max<std::int64_t>(0, s.refund_due - s.committed()));
   s.refund_state = summary_of(s);
-  derive_comparison(s);
+  s.dispute_state =
+      s.disputes.empty() || s.is_excluded ? dispute_status::none : std::ranges::max(s.disputes, {}, &dispute_entry::status).status;
+  s.balance = balance_of(s);
+  s.open_items = open_items_of(s);
+  s.comparison = comparison_of(s);
 }
 
 void put_refund(checkout& s, const refund_entry& changed) {
   s.put(changed);
-  derive_refunds(s);
+  summarize(s);
 }
 
-void begin_session(checkout& s) {
+void begin_session(checkout& s, bool is_shown) {
+  s.is_page_shown = is_shown;
   ++s.sessions;
   s.has_live_session = true;
   s.is_confirmed = false;
@@ -54,17 +56,18 @@ void evolve(checkout& s, const checkout_requested& e) { s = compose<checkout>(ch
 void evolve(checkout& s, const checkout_voided&) { s = {}; }
 void evolve(checkout& s, const hint_followed&) { ++s.hints; }
 void evolve(checkout& s, const confirm_requested&) { s.is_confirmed = true; }
+void evolve(checkout& s, const confirm_refused&) { s.is_confirmed = false; }
 void evolve(checkout& s, const expiry_began&) { s = compose<checkout>(s, status{checkout_status::expiring}, page_url{}); }
 void evolve(checkout& s, const checkout_closed& e) { s = compose<checkout>(s, e, page_url{}); }
 
 void evolve(checkout& s, const checkout_opened& e) {
   s = compose<checkout>(s, e, status{checkout_status::open});
-  begin_session(s);
+  begin_session(s, true);
 }
 
 void evolve(checkout& s, const session_noted& e) {
   s.session_id = e.session_id;
-  begin_session(s);
+  begin_session(s, false);
 }
 
 void evolve(checkout& s, const session_ended& e) {
@@ -73,15 +76,15 @@ void evolve(checkout& s, const session_ended& e) {
 }
 
 void evolve(checkout& s, const checkout_paid& e) {
-  s = compose<checkout>(s, e, status{checkout_status::paid}, reason{});
+  s = compose<checkout>(s, e, status{checkout_status::paid}, failure{}, reason{});
   end_session(s);
-  derive_comparison(s);
+  summarize(s);
 }
 
 void evolve(checkout& s, const checkout_paid_late& e) {
   s = compose<checkout>(s, e);
   end_session(s);
-  derive_comparison(s);
+  summarize(s);
 }
 
 void evolve(checkout& s, const payment_revoked& e) {
@@ -89,11 +92,8 @@ void evolve(checkout& s, const payment_revoked& e) {
   s.is_revoked = true;
 }
 
-void evolve(checkout& s, const refund_requested& e) {
-  s.refund_due = e.refund_due;
-  put_refund(s, e.refund);
-}
-
+void evolve(checkout& s, const refund_requested& e) { put_refund(s, e.refund); }
+void evolve(checkout& s, const refund_sent& e) { put_refund(s, e.refund); }
 void evolve(checkout& s, const refund_unsettled& e) { put_refund(s, e.refund); }
 void evolve(checkout& s, const refund_succeeded& e) { put_refund(s, e.refund); }
 
@@ -104,17 +104,56 @@ void evolve(checkout& s, const refund_failed& e) {
 
 void evolve(checkout& s, const refund_waived&) {
   s.waived += outstanding(s);
-  derive_refunds(s);
+  summarize(s);
+}
+
+void evolve(checkout& s, const refund_due_raised& e) {
+  s = compose<checkout>(s, e);
+  summarize(s);
+}
+
+void evolve(checkout& s, const refund_held& e) {
+  std::erase(s.refunds, e.refund);
+  summarize(s);
+}
+
+void evolve(checkout& s, const refund_offset&) {
+  offset_outstanding(s);
+  summarize(s);
 }
 
 void evolve(checkout& s, const payment_compared& e) {
-  s.accounted_payment = {s.accounted_payment.ours + e.ours, s.accounted_payment.theirs + e.theirs};
-  derive_comparison(s);
+  s.charged = e.charged;
+  summarize(s);
 }
 
-void evolve(checkout& s, const refunds_compared& e) {
-  s.accounted_refunds = {s.accounted_refunds.ours + e.ours, s.accounted_refunds.theirs + e.theirs};
-  derive_comparison(s);
+void evolve(checkout& s, const payment_excluded&) {
+  s.is_excluded = true;
+  summarize(s);
+}
+
+void evolve(checkout& s, const dispute_changed& e) {
+  std::erase_if(s.disputes, [&](const auto& known) { return known.provider_id == e.dispute.provider_id; });
+  s.disputes.push_back(e.dispute);
+  summarize(s);
+}
+
+void evolve(checkout& s, const item_resolved& e) {
+  if (e.resolution == item_resolution::accept) accept_item(s, e.kind);
+  if (e.resolution == item_resolution::refund) s.tolerated = outside_money(s);
+  summarize(s);
+}
+
+void evolve(checkout& s, const unmatched_payment_found& e) {
+  s = compose<checkout>(s, e, status{checkout_status::unmatched});
+  s.charged = e.price.amount;
+  summarize(s);
+}
+
+void evolve(checkout& s, const payment_unmatched& e) {
+  const auto& told = e.statement;
+  if (!archived(s) && told.reference == s.reference && !is_paid(s) && !was_passed_on(s, told.payment_id))
+    s.passed_on.push_back(told.payment_id);
 }
 
 }  // namespace crema::payments

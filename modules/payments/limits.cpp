@@ -36,6 +36,11 @@ rejection not_taken(std::string_view provider_name, const money& m, const std::s
 
 }  // namespace
 
+std::int64_t minimum_of(std::string_view provider_name, std::string_view currency) {
+  if (provider_name == toss_name) return currency == "KRW" ? toss_won_min : 1;
+  return stripe_range(currency).first;
+}
+
 std::optional<rejection> check_price(std::string_view provider_name, const money& m, const std::string& field) {
   const bool is_toss = provider_name == toss_name;
   if (is_toss ? m.currency != "KRW" : !is_currency_code(m.currency))

@@ -12,6 +12,8 @@ namespace crema::payments {
 
 inline constexpr char stripe_name[] = "stripe", toss_name[] = "toss";
 
+/// In minor units; 1 if it is not known.
+std::int64_t minimum_of(std::string_view provider_name, std::string_view currency);
 /// Invalid, naming `field`, if the provider does not accept this payment.
 std::optional<rejection> check_price(std::string_view provider_name, const money& m, const std::string& field);
 /// The same, if it cannot express this amount. This also applies to a refund.

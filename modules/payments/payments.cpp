@@ -7,12 +7,12 @@
 #include <vector>
 
 #include <crema/system_builder.hpp>
+#include "modules/payments/account_movement.hpp"
 #include "modules/payments/checkout.hpp"
 #include "modules/payments/limits.hpp"
 #include "modules/payments/provider.hpp"
 #include "modules/payments/reconciliation.hpp"
 #include "modules/payments/settings.hpp"
-#include "modules/payments/unmatched_payment.hpp"
 
 namespace crema::payments {
 
@@ -27,6 +27,9 @@ void declare_settings(system_builder& s, std::string return_path) {
              1,
              16,
              {no_provider, stripe_name, toss_name}});
+  s.setting({mode_setting, "test", "Whether payments move real money. The provider's key must be of this mode.", 1, 16, {"test", "live"}});
+  s.setting(
+      {check_timeout_setting, std::int64_t{20'000}, "How long a payment check waits for the provider and its webhook.", 100, 600'000});
   s.setting({public_url_setting, "http://localhost:8080", "Public base URL of this system, as seen by customers.", 8, 255});
   s.setting({return_path_setting, std::move(return_path),
              "The page to which a customer returns from the provider. {number} is the checkout's number.", 1, 255});
@@ -37,38 +40,58 @@ void declare_settings(system_builder& s, std::string return_path) {
 }
 
 void declare_contexts(system_builder& s) {
-  const auto has_failed_refund = [](const checkout& c) { return outstanding(c) > 0; };
+  const auto has_items = [](const open_items& of) { return !of.open_items.empty(); };
   s.context<checkout>("checkout", "checkout", "checkouts")
       .handles<open_checkout, void_checkout, cancel_checkout, expire_checkout, poll_checkout, follow_hint, note_statement, audit_checkout,
-               refund_checkout, refund_checkout_up_to, retry_refund, waive_refund>()
+               refund_checkout, refund_checkout_up_to, acknowledge_page, resolve_item>()
+      .handles<renew_session, note_authorized, note_declined>()
+      .records<session_requested, payment_declined, confirm_refused, tax_free_due_raised>()
       .records<checkout_requested, checkout_voided, checkout_opened, session_noted, session_ended, hint_followed, confirm_requested,
                expiry_began, result_unknown, checkout_closed, checkout_paid, checkout_paid_late, payment_revoked, refund_requested,
                refund_unsettled, refund_succeeded, refund_failed, refund_waived, checkout_refunded, payment_unmatched, payment_compared,
-               refunds_compared>()
-      .on_action<refund_checkout>("refund", [](const checkout& c) { return is_paid(c) && c.refund_due < c.price.amount; })
-      .on_action<retry_refund>("retry-refund", has_failed_refund)
-      .on_action<waive_refund>("waive-refund", has_failed_refund)
+               unmatched_payment_found, payment_excluded, page_acknowledged>()
+      .records<refund_due_raised, refund_sent, refund_held, refund_offset, refund_balance_changed, dispute_changed, takings_adjusted,
+               balance_changed, item_changed, item_resolved>()
+      .on_action<refund_checkout>("refund",
+                                  [](const checkout& c) { return is_paid(c) && !is_unclaimed(c) && c.refund_due < c.price.amount; })
+      .on_action<resolve_item>("resolve", has_items)
       .pending_while([](const checkout& c) { return (is_waiting(c) && c.page_url.empty()) || c.sum_of(refund_status::requested) > 0; })
-      .finder_among("findByRefundStatus", &checkout::refund_state, {"Pending", "Unknown", "Failed"})
+      .finder_among("findByRefundStatus", &checkout::refund_state, {"Pending", "Unknown", "Failed", "Held"})
+      .finder_among("findByDisputeStatus", &checkout::dispute_state, {"NeedsResponse", "UnderReview", "Lost"})
       .finder_among("findByComparison", &checkout::comparison, {"Due", "Different"})
       .used_when(is_in_use);
 
   s.context<reconciliation>("reconciliation", "reconciliation", "reconciliations")
-      .handles<reconcile, note_page, note_list_failed>()
-      .records<reconciliation_began, page_listed, reconciliation_completed, reconciliation_failed>()
-      .keyed_by<reconcile, note_page, note_list_failed>([](const auto&) { return "reconciliation"; })
+      .handles<reconcile, reconcile_soon, continue_listing, note_page, note_list_failed>()
+      .records<reconciliation_began, page_listed, rerun_requested, reconciliation_completed, reconciliation_failed>()
+      .keyed_by<reconcile, reconcile_soon, continue_listing, note_page, note_list_failed>([](const auto&) { return "reconciliation"; })
       .on_create<reconcile>()
       .pending_while([](const reconciliation& r) { return r.status == reconciliation_status::running; })
       .used_when(is_in_use);
 
-  s.context<unmatched_payment>("unmatchedPayment", "unmatchedPayment", "unmatchedPayments")
-      .handles<note_unmatched, refund_unmatched, accept_unmatched, audit_unmatched>()
-      .records<unmatched_payment_found, unmatched_refund_changed, unmatched_payment_accepted>()
-      .on_action<refund_unmatched>("refund", is_unresolved)
-      .on_action<accept_unmatched>("accept", is_unresolved)
-      .pending_while([](const unmatched_payment& p) { return p.sum_of(refund_status::requested) > 0; })
-      .finder_among("findByStatus", &unmatched_payment::status, {"Unmatched", "Refunding"})
+  s.context<account_movement>("accountMovement", "accountMovement", "accountMovements")
+      .handles<note_movement, audit_movement, note_payout_page, note_payout_unlisted, resolve_account_item>()
+      .records<movement_found, payout_listing_began, payout_listing_failed, payout_summed, payout_dropped, payout_error_began,
+               payout_error_ended, movement_excluded, account_item_changed, account_item_resolved>()
+      .on_action<resolve_account_item>("resolve", has_items)
+      .finder("findByKind", &account_movement::kind)
+      .finder_among("findByComparison", &account_movement::comparison, {"Due", "Different"})
+      .index(&account_movement::kind, &account_movement::created_at)
       .used_when(is_in_use);
+}
+
+template <class... Command>
+void declare_account(system_builder& s) {
+  s.context<account>("paymentAccount", "paymentAccount", "paymentAccounts")
+      .handles<Command...>()
+      .template keyed_by<Command...>([](const auto&) { return "account"; })
+      .template records<check_began, check_progressed, account_problem_noted>()
+      .template on_create<check_account>()
+      .pending_while([](const account& a) { return a.check == check_result::pending; })
+      .used_when(is_in_use);
+  s.whenever<checkout_closed>()
+      .when([](const checkout_closed& e) { return e.failure == payment_failure::unavailable; })
+      .template tell<note_refused_checkout>();
 }
 
 std::string mistake_in(const system_settings& settings) {
@@ -87,10 +110,12 @@ service_builder declare_service(system_builder& s, const char* name, std::string
           [name](const reconciliation_completed& e, timestamp restored_at) { return e.provider == name && e.began_at >= restored_at; });
 }
 
+std::uint64_t checkout_of(const provider_statement& told) { return number_in(told.reference).value_or(unmatched_number(told)); }
+
 void declare_reconciliation(system_builder& s) {
   s.schedule<reconcile>("reconciliation", "30 4 * * *", [](const due_time& due) -> std::optional<reconcile> {
      if (!is_in_use(*due.settings)) return std::nullopt;
-     return compose<reconcile>(earliest{due.is_after_restore ? std::optional(timestamp{due.since.ms - overlap_ms}) : std::nullopt});
+     return compose<reconcile>(run_request{timestamp{due.since.ms - (due.is_after_restore ? overlap_ms : 0)}});
    }).also_after_restore();
 
   s.whenever<page_listed>()
@@ -99,23 +124,52 @@ void declare_reconciliation(system_builder& s) {
         for (const auto& entry : e.entries) all.push_back(compose<note_statement>(statement{entry}));
         return all;
       })
-      .at([](const note_statement& c) { return number_in(c.statement.reference).value(); });
-  s.whenever<payment_unmatched>().tell<note_unmatched>().at([](const payment_unmatched& e) { return unmatched_number(e.statement); });
-  s.whenever<reconciliation_completed>()
-      .tell_all<audit_checkout>("findByComparison", "Due")
-      .tell_all<audit_checkout>("findByComparison", "Different")
-      .tell_all<audit_unmatched>("findByStatus", "Refunding");
+      .at([](const note_statement& c) { return checkout_of(c.statement); })
+      .tell_each<note_movement>([](const page_listed& e) {
+        std::vector<note_movement> all;
+        for (const auto& other : e.others) all.push_back(compose<note_movement>(e, other));
+        return all;
+      })
+      .at(movement_number);
+  s.whenever<page_listed>()
+      .unless([](const page_listed& e) { return e.entries.empty(); })
+      .tell<acknowledge_page>()
+      .at([](const page_listed& e) { return checkout_of(e.entries.back()); });
+  s.whenever<page_acknowledged>().tell<continue_listing>();
+  s.whenever<payment_unmatched>().tell<note_statement>().at([](const payment_unmatched& e) { return unmatched_number(e.statement); });
+  for (const auto* const unsettled : {"Due", "Different"})
+    s.whenever<reconciliation_completed>()
+        .tell_all<audit_checkout>("findByComparison", unsettled)
+        .tell_all<audit_movement>("findByComparison", unsettled);
+}
 
-  // Both sides of a line are in one event, so a book differs only if a comparison has found a difference.
-  s.book("provider-payments", "The provider has the payment of every reconciled checkout.")
-      .left("checkouts", adds<payment_compared>(&amounts::ours))
-      .right("provider", adds<payment_compared>(&amounts::theirs));
-  s.book("provider-refunds", "The provider has refunded the amount due for every reconciled checkout.")
-      .left("due", adds<refunds_compared>(&amounts::ours))
-      .right("provider", adds<refunds_compared>(&amounts::theirs));
-  s.book("unmatched-payments", "Each payment that belongs to no checkout has been refunded or accepted.")
-      .left("provider", adds<unmatched_payment_found>([](const unmatched_payment_found& e) { return e.price.amount; }))
-      .right("resolved", adds<unmatched_refund_changed, unmatched_payment_accepted>(&resolved::resolved));
+void declare_books(system_builder& s) {
+  s.view<open_item_row>("reconciliation", "openItem", "openItems")
+      .lives_with(&item_owner::number)
+      .on<item_changed>([](auto& all, const auto& e, const event_meta& m) {
+        list_item(all, e, {"checkouts", m.number(), e.payment_id, m.at}, e);
+      })
+      .on<account_item_changed>([](auto& all, const auto& e, const event_meta& m) {
+        list_item(all, e, {"accountMovements", m.number(), e.provider_id, m.at}, e);
+      })
+      .finder(open_item_finder, &item_owner::number, &open_item::kind);
+
+  const auto paid = adds<checkout_paid>([](const checkout_paid& e) { return e.price.amount; });
+  s.book("provider-net", "The takings of each payment equal the provider's net.")
+      .left("takings", paid, adds<balance_changed>(&payment_balance::takings))
+      .right("provider", paid, adds<balance_changed>(&payment_balance::provider_net));
+  // Two items of a payment may cancel each other out.
+  const auto opens = [](const item_change& e) { return e.count > 0; };
+  const auto closes = [](const item_change& e) { return e.count < 0; };
+  s.book("open-items", "Each open item has been resolved.")
+      .left("opened", adds<item_changed>(opens))
+      .right("closed", adds<item_changed>(closes));
+  s.book("provider-account", "Each payout equals its parts, and each other movement has been accepted.")
+      .left("opened", adds<account_item_changed>(opens), adds<payout_error_began>)
+      .right("closed", adds<account_item_changed>(closes), adds<payout_error_ended>);
+  s.book("provider-list", "The last reconciliation has not failed.")
+      .left("failed", adds<reconciliation_failed>([](const reconciliation_failed& e) { return !e.follows_failure; }))
+      .right("recovered", adds<reconciliation_completed>(&follows_failure::follows_failure));
 }
 
 }  // namespace
@@ -124,16 +178,23 @@ void declare(system_builder& s, std::string return_path) {
   s.needs_module("payments");
   declare_settings(s, std::move(return_path));
   declare_contexts(s);
+  declare_account<check_account, note_check_session, note_check_refused, note_check_webhook, note_check_visit, end_check,
+                  note_refused_checkout, note_unreadable_webhook>(s);
   declare_stripe(declare_service(s, stripe_name, "https://api.stripe.com"));
   declare_toss(declare_service(s, toss_name, "https://api.tosspayments.com"));
   declare_reconciliation(s);
+  declare_books(s);
 }
 
 bool has_provider(const given& g) { return g.settings != nullptr && is_in_use(*g.settings); }
 
-result<outcome> ask_for_payment(const given& g, money amount, std::string what_is_bought, std::string field) {
+bool is_below_minimum(const given& g, const money& amount) {
+  return has_provider(g) && amount.amount < minimum_of(provider_in(*g.settings), amount.currency);
+}
+
+result<outcome> ask_for_payment(const given& g, money amount, std::string what_is_bought, std::string field, tax_free exempt) {
   if (auto why = has_provider(g) ? check_price(provider_in(*g.settings), amount, field) : std::nullopt) return std::move(*why);
-  return ask<open_checkout>(price{std::move(amount)}, description{std::move(what_is_bought)}).undone_by(void_checkout{});
+  return ask<open_checkout>(price{std::move(amount)}, description{std::move(what_is_bought)}, exempt).undone_by(void_checkout{});
 }
 
 }  // namespace crema::payments

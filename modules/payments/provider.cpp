@@ -1,7 +1,9 @@
 #include "modules/payments/provider.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <charconv>
+#include <sstream>
 #include <stdexcept>
 
 #include "modules/payments/checkout.hpp"
@@ -21,6 +23,19 @@ std::string public_url(const system_settings& settings) {
   auto url = std::get<std::string>(settings.at(public_url_setting));
   while (url.ends_with('/')) url.pop_back();
   return url;
+}
+
+bool is_on_this_machine(const std::string& url) {
+  auto host = url.substr(url.find("//") + 2);
+  if (host.starts_with("[::1]") || host.starts_with("[::]")) return true;
+  host = host.substr(0, host.find_first_of(":/"));
+  for (auto& c : host) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  if (host.ends_with('.')) host.pop_back();
+  return ("." + host).ends_with(".localhost") || host == "0.0.0.0" || (host.starts_with("127.") && is_digit(host.back()));
+}
+
+std::string first_characters(const std::string& text, std::size_t count) {
+  return {text.begin(), std::ranges::find_if(text, [&](unsigned char byte) { return (byte & 0xC0U) != 0x80U && count-- == 0; })};
 }
 
 }  // namespace
@@ -48,11 +63,18 @@ std::string required_text(const json& object, std::string_view name) {
   return text;
 }
 
-std::int64_t required_amount(const json& object, std::string_view name) {
+std::int64_t signed_amount(const json& object, std::string_view name) {
   const auto& found = member(object, name);
-  const auto number = found.is_number() ? found.get<double>() : -1;  // exact up to the limit; Toss may write 1000.0
-  if (number < 0 || number > 1e15 || number != static_cast<double>(static_cast<std::int64_t>(number))) unreadable(name, "an amount");
+  if (!found.is_number()) unreadable(name, "an amount");
+  const auto number = found.get<double>();  // exact up to the limit; Toss may write 1000.0
+  if (number < -1e15 || number > 1e15 || number != static_cast<double>(static_cast<std::int64_t>(number))) unreadable(name, "an amount");
   return static_cast<std::int64_t>(number);
+}
+
+std::int64_t required_amount(const json& object, std::string_view name) {
+  const auto amount = signed_amount(object, name);
+  if (amount < 0) unreadable(name, "an amount");
+  return amount;
 }
 
 const json& required_list(const json& list) {
@@ -71,9 +93,24 @@ std::string code_or_empty(std::string_view code) {
   return code.size() <= 64 && std::ranges::all_of(code, is_plain) ? std::string(code) : std::string();
 }
 
-std::string describe_error(const http_response& r, std::string_view code) {
-  const auto shown = code_or_empty(code);
-  return "HTTP " + std::to_string(r.status) + (shown.empty() ? "" : " ") + shown;
+std::string provider_words(std::string_view code, std::string_view message) {
+  auto said = code_or_empty(code);
+  if (!said.empty() && !message.empty()) said += ':';
+  std::string line(message);
+  std::ranges::replace_if(
+      line, [](unsigned char c) { return c < ' ' || c == 0x7F; }, ' ');
+  std::istringstream words(line);
+  for (std::string word; words >> word;) {
+    const auto has = [&](const char* part) { return word.find(part) != std::string::npos; };
+    said.append(said.empty() ? "" : " ")
+        .append(has("k_test_") || has("k_live_") || has("_sk_") || has("_gsk_") || has("***") ? "[key]" : word);
+  }
+  return first_characters(said, reason_length_max - 100);  // leaves room for the status and the request id
+}
+
+std::string describe_error(const http_response& r, std::string_view code, std::string_view message, std::string_view request_id_header) {
+  const auto said = provider_words(code, message), id = code_or_empty(r.header(request_id_header).value_or(""));
+  return "HTTP " + std::to_string(r.status) + (said.empty() ? "" : " " + said) + (id.empty() ? "" : " (request " + id + ")");
 }
 
 std::optional<std::uint64_t> number_in(std::string_view reference_text) {
@@ -86,11 +123,8 @@ std::optional<std::uint64_t> number_in(std::string_view reference_text) {
   return static_cast<std::uint64_t>(number);
 }
 
-std::string title_of(const create_session& c) {
-  if (c.description.empty()) return "#" + c.reference.substr(0, c.reference.find('-'));
-  std::size_t characters = 0;
-  const auto is_too_far = [&](unsigned char byte) { return (byte & 0xC0U) != 0x80U && ++characters > 100; };
-  return {c.description.begin(), std::ranges::find_if(c.description, is_too_far)};
+std::string title_of(const session_request& c) {
+  return c.description.empty() ? "#" + c.reference.substr(0, c.reference.find('-')) : first_characters(c.description, 100);
 }
 
 std::string return_url_of(const subject& c, const system_settings& settings) {
@@ -99,6 +133,8 @@ std::string return_url_of(const subject& c, const system_settings& settings) {
 
 webhook_verdict read_return(const webhook_context& x) {
   const auto named = x.request.query("reference").value_or("");
+  if (named.starts_with(check_prefix))
+    return webhook_verdict::hint(0, compose<note_check_visit>(reference{named})).redirecting_to(public_url(x.settings) + "/");
   const auto number = number_in(named);
   if (!number) return webhook_verdict::refused("Parameter 'reference' is not the reference of a checkout.");
   auto path = std::get<std::string>(x.settings.at(return_path_setting));
@@ -106,6 +142,36 @@ webhook_verdict read_return(const webhook_context& x) {
   if (const auto at = path.find(placeholder); at != std::string::npos) path.replace(at, placeholder.size(), std::to_string(*number));
   return webhook_verdict::hint(*number, compose<follow_hint>(reference{named}, is_about_refund{false}))
       .redirecting_to(public_url(x.settings) + path);
+}
+
+std::string mistake_in_key(payment_mode of_key, const std::string& key_setting, const secrets_context& x) {
+  const bool is_of_mode = of_key == mode_in(x.settings);
+  if (of_key == payment_mode::test)
+    return is_of_mode ? "" : key_setting + " holds no live key, but payment.mode is live; change one of them";
+  std::string needs;
+  if (!x.requires_sign_in) needs += "; configure sign-in (docs/access.md), or anybody can refund payments";
+  if (is_on_this_machine(public_url(x.settings)))
+    needs += "; set payment.publicUrl to an address that customers can reach, not to localhost";
+  if (!is_of_mode) needs += "; set payment.mode=live to take real money";
+  return needs.empty() ? "" : key_setting + " holds a live key" + needs;
+}
+
+call_verdict not_payable(const subject& c, payment_failure cause, const std::string& why) {
+  auto told = blank_statement(c);
+  told.state = session_state::declined;
+  told.failure = cause;
+  told.reason = why;
+  const auto noted = compose<note_statement>(statement{std::move(told)});
+  return cause == payment_failure::unavailable ? call_verdict::refused(noted, why) : call_verdict::failed(noted, why);
+}
+
+call_verdict unsettled_creation(const create_session& c, call_verdict verdict, bool is_stored_error, const call_context& x) {
+  if (verdict.is != call_verdict::kind::look_up) return verdict;
+  if (!is_stored_error && x.now < c.expires_at) return call_verdict::retry(verdict.reason);
+  auto told = blank_statement(c);
+  told.is_unknown = true;
+  told.reason = verdict.reason;
+  return call_verdict::unknown(compose<note_statement>(statement{std::move(told)}), verdict.reason);
 }
 
 provider_statement blank_statement(const subject& c) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <crema/payments.hpp>
+#include "modules/payments/limits.hpp"
 #include "modules/payments/settings.hpp"
 
 namespace crema::payments {
@@ -13,39 +14,77 @@ namespace crema::payments {
 namespace {
 
 // A run that has not completed leaves its whole period to the next one.
-std::int64_t usual_since_ms(const reconciliation& s, std::string_view chosen, timestamp now) {
-  if (s.provider != chosen) return now.ms - first_period_ms;
-  return s.status == reconciliation_status::completed ? std::min(s.began_at.ms, now.ms) - overlap_ms : s.since.ms;
+timestamp next_since(const reconciliation& s, timestamp now) {
+  return s.status == reconciliation_status::completed ? timestamp{std::min(s.began_at, now).ms - overlap_ms} : s.since;
+}
+
+outcome begin_run(outcome so_far, const reconciliation& s, const run_request& wanted, const given& g) {
+  const provider chosen{wanted.provider.value_or(std::string(provider_in(*g.settings)))};
+  const bool has_run = s.run > 0 && s.mode == mode_in(*g.settings);
+  auto own = has_run ? std::optional(next_since(s, g.now)) : std::nullopt, other = has_run ? s.other_since : std::nullopt;
+  if (chosen.provider != s.provider) std::swap(own, other);
+  const auto since = std::min(own.value_or(timestamp{g.now.ms - overlap_ms}), wanted.since.value_or(g.now));
+  const auto began = compose<reconciliation_began>(run{s.run + 1}, chosen, mode{mode_in(*g.settings)},
+                                                   period{std::max(since, timestamp{}), g.now}, other_since{other});
+  return std::move(so_far).also(began).then_call_at<list_movements>(began.provider, began, cursor{});
+}
+
+outcome continue_run(outcome so_far, const reconciliation& s, const cursor& next, const given& g) {
+  if (!next.cursor.empty()) return std::move(so_far).then_call_at<list_movements>(s.provider, s, next);
+  auto completed = std::move(so_far).also<reconciliation_completed>(s);
+  if (s.next_provider.empty()) return completed;
+  return begin_run(std::move(completed), compose<reconciliation>(s, status{reconciliation_status::completed}),
+                   {.provider = s.next_provider}, g);
 }
 
 bool is_present_run(const reconciliation& s, const run& told) { return s.status == reconciliation_status::running && s.run == told.run; }
 
 }  // namespace
 
-void evolve(reconciliation& s, const reconciliation_began& e) { s = compose<reconciliation>(reconciliation{}, e); }
-void evolve(reconciliation& s, const page_listed& e) { s.listed += std::ssize(e.entries); }
+void evolve(reconciliation& s, const reconciliation_began& e) {
+  s = compose<reconciliation>(
+      reconciliation{}, e, next_provider{s.next_provider == e.provider ? "" : s.next_provider},
+      follows_failure{s.status == reconciliation_status::running ? s.follows_failure : s.status == reconciliation_status::failed});
+}
+void evolve(reconciliation& s, const page_listed& e) {
+  s = compose<reconciliation>(s, e);
+  s.listed += std::ssize(e.entries) + std::ssize(e.others);
+}
 void evolve(reconciliation& s, const reconciliation_completed& e) {
   s = compose<reconciliation>(s, e, status{reconciliation_status::completed});
 }
 void evolve(reconciliation& s, const reconciliation_failed& e) { s = compose<reconciliation>(s, e, status{reconciliation_status::failed}); }
 
 result<outcome> decide(const reconciliation& s, const reconcile& c, const given& g) {
+  if (c.provider && c.provider != stripe_name && c.provider != toss_name)
+    return rejection::invalid("provider", "Field 'provider' must be stripe or toss.");
   if (!has_provider(g)) return rejection::conflict("There is no payment provider to compare with; set payment.provider.");
-  const provider chosen{std::string(provider_in(*g.settings))};
-  const auto since_ms = std::min(usual_since_ms(s, chosen.provider, g.now), c.since.value_or(g.now).ms);
-  const auto began = compose<reconciliation_began>(run{s.run + 1}, chosen, period{{std::max<std::int64_t>(0, since_ms)}, g.now});
-  return record_event(began).then_call_at<list_payments>(chosen.provider, began, cursor{});
+  if (c.provider && c.provider != provider_in(*g.settings) && c.provider != s.provider && !s.other_since)
+    return rejection::invalid("provider",
+                              "Field 'provider' names one that has never been compared; leave it out, or set payment.provider.");
+  return begin_run({}, s, c, g);
 }
 
-result<outcome> decide(const reconciliation& s, const note_page& c, const given&) {
+result<outcome> decide(const reconciliation& s, const reconcile_soon& c, const given& g) {
+  if (!g.exists || s.status != reconciliation_status::running) return begin_run({}, s, {.provider = c.provider}, g);
+  return s.next_provider == c.provider ? nothing() : record_event<rerun_requested>(next_provider{c.provider});
+}
+
+result<outcome> decide(const reconciliation& s, const note_page& c, const given& g) {
   if (!is_present_run(s, c)) return nothing();
-  auto listed = c.entries.empty() ? nothing() : record_event<page_listed>(c);
-  if (c.cursor.empty()) return std::move(listed).also<reconciliation_completed>(s);
-  return std::move(listed).then_call_at<list_payments>(s.provider, s, c);
+  if (s.mode != mode_in(*g.settings)) return has_provider(g) ? begin_run({}, s, {}, g) : nothing();
+  if (!c.entries.empty()) return record_event<page_listed>(s, c);  // a checkout acknowledges it
+  return continue_run(c.others.empty() ? nothing() : record_event<page_listed>(s, c), s, c, g);
 }
 
-result<outcome> decide(const reconciliation& s, const note_list_failed& c, const given&) {
-  return is_present_run(s, c) ? record_event<reconciliation_failed>(c) : nothing();
+result<outcome> decide(const reconciliation& s, const continue_listing& c, const given& g) {
+  return is_present_run(s, c) ? continue_run({}, s, c, g) : nothing();
+}
+
+result<outcome> decide(const reconciliation& s, const note_list_failed& c, const given& g) {
+  if (!is_present_run(s, c)) return nothing();
+  auto failed = record_event<reconciliation_failed>(s, c);
+  return s.next_provider.empty() ? failed : begin_run(std::move(failed), s, {.provider = s.next_provider}, g);
 }
 
 }  // namespace crema::payments

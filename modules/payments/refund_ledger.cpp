@@ -33,6 +33,16 @@ std::int64_t refund_ledger::committed() const noexcept {
   return at_provider() + sum_of(refund_status::requested) + sum_of(refund_status::unknown);
 }
 
+std::int64_t refund_ledger::unrequested() const noexcept {
+  std::int64_t sum = 0;
+  for (const auto& r : refunds) sum += r.cause == refund_cause::provider && r.status != refund_status::failed ? r.amount : 0;
+  return sum;
+}
+
+bool refund_ledger::has(const std::string& provider_id) const noexcept {
+  return !provider_id.empty() && std::ranges::count(refunds, provider_id, &refund_entry::provider_id) > 0;
+}
+
 bool refund_ledger::has_unsettled() const noexcept { return sum_of(refund_status::pending) + sum_of(refund_status::unknown) > 0; }
 
 void refund_ledger::put(const refund_entry& changed) {
@@ -48,9 +58,9 @@ std::vector<refund_entry> refund_ledger::changes_by(const provider_statement& to
   for (const auto& r : told.refunds) {
     const auto known = std::ranges::find_if(refunds, [&](const auto& k) { return is_same_refund(k, r); });
     if (known == refunds.end())
-      changes.push_back({r.key, r.provider_id, r.amount, r.status, refund_cause::provider, now});
+      changes.push_back({r.key, r.provider_id, r.amount, r.status, refund_cause::provider, now, r.tax_free});
     else if (moves_forward(*known, r) && (known->provider_id.empty() || !r.provider_id.empty()))
-      changes.push_back({known->key, r.provider_id, r.amount, r.status, known->cause, known->requested_at});
+      changes.push_back({known->key, r.provider_id, r.amount, r.status, known->cause, known->requested_at, known->tax_free});
   }
   if (told.coverage != refund_coverage::all) return changes;
   for (const auto& known : refunds) {
@@ -58,7 +68,6 @@ std::vector<refund_entry> refund_ledger::changes_by(const provider_statement& to
     if (!is_listed && known.status == refund_status::unknown && now.ms - known.requested_at.ms >= completes_within_ms)
       changes.emplace_back(known).status = refund_status::failed;
   }
-  std::stable_partition(changes.begin(), changes.end(), [](const auto& r) { return r.status == refund_status::failed; });
   return changes;
 }
 

@@ -17,13 +17,16 @@ struct refund_ledger {
   std::int64_t at_provider() const noexcept;
   /// The sum of the refunds that have not failed. Only the rest of a payment can be refunded.
   std::int64_t committed() const noexcept;
+  /// The part of at_provider() that the checkout has not requested.
+  std::int64_t unrequested() const noexcept;
+  /// Whether the provider has this id for one of them.
+  bool has(const std::string& provider_id) const noexcept;
   /// Whether the provider has to be asked about one of them.
   bool has_unsettled() const noexcept;
 
   /// Adds the refund, or replaces its entry.
   void put(const refund_entry& changed);
-  /// The entries that the statement adds or moves forward. An old or repeated statement changes none. Of a whole list, failures come
-  /// first, so that a refund and its replacement never count together.
+  /// The entries that the statement adds or moves forward. An old or repeated statement changes none.
   std::vector<refund_entry> changes_by(const provider_statement& told, timestamp now) const;
 
   static field_list fields() { return {field<&refund_ledger::refunds>("refunds").items(0, refunds_max)}; }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <crema/payments/fields.hpp>
+#include "modules/payments/dispute.hpp"
 
 namespace crema::payments {
 
@@ -27,9 +28,11 @@ constexpr auto texts(session_state) {
   return one_of("Unstated", "Open", "Authorized", "Processing", "Paid", "Declined", "Expired", "Missing");
 }
 
-/// Audit: a fetch whose answer is entered in the books.
-enum class statement_source : std::uint8_t { webhook, list, create, fetch, audit, confirm, close, refund };
-constexpr auto texts(statement_source) { return one_of("Webhook", "List", "Create", "Fetch", "Audit", "Confirm", "Close", "Refund"); }
+/// Audit: a fetch whose answer is compared, like a list. Check: the fetch that precedes a refund.
+enum class statement_source : std::uint8_t { webhook, list, create, fetch, audit, confirm, close, refund, check };
+constexpr auto texts(statement_source) {
+  return one_of("Webhook", "List", "Create", "Fetch", "Audit", "Confirm", "Close", "Refund", "Check");
+}
 
 /// Some: those in the statement. Unlisted: there are refunds, and they have to be fetched.
 enum class refund_coverage : std::uint8_t { some, all, unlisted };
@@ -43,8 +46,11 @@ struct provider_statement {
   std::string page_url{};
   std::vector<refund_entry> refunds{};
   refund_coverage coverage = refund_coverage::some;
-  std::string reason{};     ///< the provider's code for a failure
+  std::string reason{};     ///< the provider's words for a failure
   bool is_unknown = false;  ///< the call has ended without a result
+  std::optional<payment_failure> failure{};
+  std::vector<dispute_entry> disputes{};
+  std::string refund_id{};  ///< with Unlisted, if it is known: the one refund that the statement is about
 
   bool mentions_refunds() const noexcept { return !refunds.empty() || coverage == refund_coverage::unlisted; }
 
@@ -60,8 +66,11 @@ struct provider_statement {
             field<&s::page_url>("pageUrl").length(0, 4096),
             field<&s::refunds>("refunds").items(0, refunds_max),
             field<&s::coverage>("coverage"),
-            field<&s::reason>("reason"),
-            field<&s::is_unknown>("isUnknown")};
+            field<&s::reason>("reason").length(0, reason_length_max),
+            field<&s::is_unknown>("isUnknown"),
+            field<&s::failure>("failure"),
+            field<&s::disputes>("disputes").items(0, disputes_max),
+            field<&s::refund_id>("refundId")};
   }
 };
 

@@ -1,5 +1,5 @@
 // Stripe's hosted Checkout: requests, and what responses and webhooks mean. Pure.
-// Sources: Stripe's "Idempotent requests", "Advanced error handling", "Fulfill orders", "Refunds" and "Webhooks".
+// Sources: Stripe's "Idempotent requests", "Advanced error handling", "Fulfill orders", "Refunds", "Webhooks" and "Reporting categories".
 #include <algorithm>
 #include <charconv>
 #include <stdexcept>
@@ -8,6 +8,8 @@
 #include <crema/external/signature.hpp>
 #include "modules/payments/limits.hpp"
 #include "modules/payments/provider.hpp"
+#include "modules/payments/reconciliation.hpp"
+#include "modules/payments/settings.hpp"
 
 namespace crema::payments {
 
@@ -21,14 +23,12 @@ constexpr char reference_key[] = "crema_reference", refund_key[] = "crema_refund
 constexpr std::int64_t signature_tolerance_s = 300;
 // Stripe requires a session to live for 30 minutes from when the request arrives, which may be as late as the checkout's expiry.
 constexpr std::int64_t session_margin_s = 3600;
-constexpr std::int64_t clock_margin_s = 120;
-constexpr std::int64_t refund_fails_within_s = 30 * 24 * 3600;
 
 std::int64_t seconds_of(timestamp t) { return t.ms / 1000; }
 
 http_request get(const std::string& path, form query, const std::string& after = {}) {
   if (!after.empty()) query.emplace_back("starting_after", after);
-  return {"GET", path + "?" + form_encoded(query), {{"Stripe-Version", api_version}}};
+  return {"GET", query.empty() ? path : path + "?" + form_encoded(query), {{"Stripe-Version", api_version}}};
 }
 
 http_request post(std::string path, const form& fields, const call_context& x) {
@@ -44,11 +44,16 @@ std::string error_code(const http_response& r) {
   return code.empty() ? text_or_empty(member(body, "error"), "type") : code;
 }
 
+std::string refusal(const http_response& r) {
+  const auto body = json::parse(r.body, nullptr, false);
+  return describe_error(r, error_code(r), text_or_empty(member(body, "error"), "message"), "Request-Id");
+}
+
 // Returns nullopt for a 200 or a final rejection.
 std::optional<call_verdict> unsettled(const http_response& r) {
   if (r.status == 200) return std::nullopt;
   const auto code = error_code(r);
-  const auto why = describe_error(r, code);
+  const auto why = refusal(r);
   const auto advice = r.header("Stripe-Should-Retry");
   if (r.status == 401 || (r.status == 403 && !code.empty()))
     return call_verdict::unauthorized("Stripe refuses the key in stripe.apiKeyFile (" + why + ")");
@@ -59,7 +64,6 @@ std::optional<call_verdict> unsettled(const http_response& r) {
   return std::nullopt;
 }
 
-std::string refusal(const http_response& r) { return describe_error(r, error_code(r)); }
 bool is_missing(const http_response& r) { return r.status != 200 && error_code(r) == "resource_missing"; }
 
 // The id of a member that may be expanded.
@@ -93,13 +97,12 @@ provider_statement of_session(const json& session) {
                           .price = from_stripe_units(required_amount(session, "amount_total"), required_text(session, "currency"))};
   if (told.state == session_state::paid) told.payment_id = id_of(session, "payment_intent");
   if (told.state == session_state::paid && told.payment_id.empty()) throw std::runtime_error("a paid session has no payment_intent");
+  if (const auto& error = member(member(session, "payment_intent"), "last_payment_error");
+      error.is_object() && told.state == session_state::open) {
+    told.failure = payment_failure::declined;
+    told.reason = provider_words(text_or_empty(error, "code"), text_or_empty(error, "message"));
+  }
   return told;
-}
-
-call_verdict created(const create_session& c, const json& session) {
-  auto told = of_session(session);
-  if (told.state == session_state::open) told.page_url = required_url(session, "url");
-  return succeeded_with(c, std::move(told));
 }
 
 void add_refund(provider_statement& told, const json& item) {
@@ -120,10 +123,9 @@ void add_own_refund(provider_statement& told, const subject& c, const json& item
   if (told.payment_id != c.payment_id) throw std::runtime_error("the refund belongs to another payment");
 }
 
-// Returns nullopt if the refund belongs to no checkout. A refund that was made in Stripe's dashboard has the reference only in its payment.
+// Returns nullopt if the refund does not name a checkout. For one that was made in Stripe's dashboard, charge.refunded does.
 std::optional<provider_statement> of_refund(const json& item) {
   provider_statement told{.provider = stripe_name, .reference = reference_in_metadata(item)};
-  if (told.reference.empty()) told.reference = reference_in_metadata(member(item, "payment_intent"));
   if (!number_in(told.reference)) return std::nullopt;
   add_refund(told, item);
   return told;
@@ -133,12 +135,14 @@ std::optional<provider_statement> of_own_session(const json& session) {
   return number_in(text_or_empty(session, "client_reference_id")) ? std::optional(of_session(session)) : std::nullopt;
 }
 
-http_request make_create(const create_session& c, const call_context& x) {
+http_request make_create(const session_request& c, const call_context& x) {
   auto currency = c.price.currency;
   for (auto& letter : currency) letter = static_cast<char>(letter - 'A' + 'a');
   const auto back = return_url_of(c, *x.settings);
   return post("/v1/checkout/sessions",
               {{"mode", "payment"},
+               {"managed_payments[enabled]", "false"},  // on in new accounts, where it requires tax codes and may add tax
+               {"payment_method_types[0]", "card"},     // includes Apple Pay and Google Pay; a bank debit would take days
                {"client_reference_id", c.reference},
                {"metadata[crema_reference]", c.reference},
                {"payment_intent_data[metadata][crema_reference]", c.reference},
@@ -152,33 +156,24 @@ http_request make_create(const create_session& c, const call_context& x) {
               x);
 }
 
-call_verdict read_create(const create_session& c, const http_response& r, const call_context&) {
-  if (auto verdict = unsettled(r)) return *verdict;
-  return r.status == 200 ? created(c, parse_json(r.body)) : failed_with(c, refusal(r));
+call_verdict read_create(const create_session& c, const http_response& r, const call_context& x) {
+  if (auto verdict = unsettled(r)) return unsettled_creation(c, *verdict, r.status == 500 || r.header("Stripe-Should-Retry") == "false", x);
+  if (r.status != 200)
+    return not_payable(c, error_code(r) == "amount_too_small" ? payment_failure::amount_too_small : payment_failure::unavailable,
+                       refusal(r));
+  const auto session = parse_json(r.body);
+  auto told = of_session(session);
+  if (told.state == session_state::open) told.page_url = required_url(session, "url");
+  return succeeded_with(c, std::move(told));
 }
 
-// Search lags behind, so this reads the list, newest first.
-http_request sessions_since_call(const call_context& x, const std::string& after = {}) {
-  return get("/v1/checkout/sessions", {{"limit", "100"}, {"created[gte]", std::to_string(seconds_of(x.recorded_at) - clock_margin_s)}},
-             after);
-}
-
-call_verdict find_created(const create_session& c, const http_response& r, const call_context& x) {
-  if (r.status != 200) return unsettled(r).value_or(call_verdict::retry(refusal(r)));
-  const auto list = parse_json(r.body);
-  auto after = next_after(list);
-  for (const auto& session : member(list, "data")) {
-    if (text_or_empty(session, "client_reference_id") != c.reference) continue;
-    if (required_text(session, "id") != c.session_id) return created(c, session);
-    after.clear();  // the rest is older than the session before
-    break;
-  }
-  if (!after.empty()) return call_verdict::follow(sessions_since_call(x, after));
-  if (!x.is_repeatable) return failed_with(c, "Stripe has created no session.");
-  return x.now < c.expires_at ? call_verdict::retry("Stripe has no such session yet") : call_verdict::unknown("the checkout has expired");
+checked_session read_checked(const json& session) {
+  return {required_text(session, "id"), member(session, "livemode").get<bool>() ? payment_mode::live : payment_mode::test,
+          state_of(session) == session_state::open};
 }
 
 std::string session_path(const subject& c) { return "/v1/checkout/sessions/" + percent_encoded(c.session_id); }
+http_request make_expire(const subject& c, const call_context& x) { return post(session_path(c) + "/expire", {}, x); }
 http_request make_fetch(const subject& c, const call_context&) { return get(session_path(c), {{"expand[]", "payment_intent"}}); }
 
 template <class Call>
@@ -195,20 +190,18 @@ http_request refunds_of(const subject& c, const std::string& after = {}) {
   return get("/v1/refunds", {{"payment_intent", c.payment_id}, {"limit", "100"}}, after);
 }
 
-template <class Call>
-call_verdict refunded(const Call& c, const json& item) {
+call_verdict refunded(const create_refund& c, const json& item) {
   auto told = blank_statement(c);
   add_own_refund(told, c, item);
   if (told.refunds.front().key != c.refund.key) throw std::runtime_error("the response is about another refund");
   return succeeded_with(c, std::move(told));
 }
 
-template <class Create, class Fetch>
 void declare_refunds(service_builder& service) {
   const auto make_list = [](const subject& c, const call_context&) { return refunds_of(c); };
-  declare_call<Create>(
+  declare_call<create_refund>(
       service,
-      [](const Create& c, const call_context& x) {
+      [](const create_refund& c, const call_context& x) {
         return post("/v1/refunds",
                     {{"payment_intent", c.payment_id},
                      {"amount", std::to_string(to_stripe_units({c.refund.amount, c.price.currency}))},
@@ -216,11 +209,11 @@ void declare_refunds(service_builder& service) {
                      {"metadata[crema_refund]", c.refund.key}},
                     x);
       },
-      [](const Create& c, const http_response& r, const call_context&) {
-        if (auto verdict = unsettled(r)) return *verdict;
+      [](const create_refund& c, const http_response& r, const call_context& x) {
+        if (auto verdict = unsettled(r)) return unsettled_refund(c, *verdict, x);
         return r.status == 200 ? refunded(c, parse_json(r.body)) : failed_with(c, refusal(r));
       })
-      .looked_up_by(make_list, [](const Create& c, const http_response& r, const call_context& x) {
+      .looked_up_by(make_list, [](const create_refund& c, const http_response& r, const call_context& x) {
         if (r.status != 200) return unsettled(r).value_or(call_verdict::retry(refusal(r)));
         const auto list = parse_json(r.body);
         const auto after = next_after(list);
@@ -229,7 +222,7 @@ void declare_refunds(service_builder& service) {
         if (!after.empty()) return call_verdict::follow(refunds_of(c, after));
         return x.is_repeatable ? call_verdict::retry("Stripe has no such refund yet") : failed_with(c, "Stripe has made no refund.");
       });
-  declare_call<Fetch>(service, make_list, [](const Fetch& c, const http_response& r, const call_context&) {
+  declare_call<fetch_refunds>(service, make_list, [](const fetch_refunds& c, const http_response& r, const call_context&) {
     if (auto verdict = unsettled(r)) return *verdict;
     if (is_missing(r)) return failed_with(c, refusal(r), session_state::missing);
     if (r.status != 200) return call_verdict::retry(refusal(r));
@@ -241,28 +234,149 @@ void declare_refunds(service_builder& service) {
   }).only_reads();
 }
 
-// The cursor is "s" or "r", for sessions and then refunds, followed by the last id of the page before.
-http_request make_list(const list_payments& c, const call_context&) {
-  const auto after = c.cursor.empty() ? "" : c.cursor.substr(1);
-  if (!c.cursor.starts_with('r'))
-    return get("/v1/checkout/sessions", {{"limit", "100"}, {"created[gte]", std::to_string(seconds_of(c.since))}, {"status", "complete"}},
-               after);
-  const auto since_s = std::max<std::int64_t>(0, seconds_of(c.since) - refund_fails_within_s);
-  return get("/v1/refunds", {{"limit", "100"}, {"created[gte]", std::to_string(since_s)}, {"expand[]", "data.payment_intent"}}, after);
+money money_in(const json& object, std::string_view name) {
+  return from_stripe_units(signed_amount(object, name), required_text(object, "currency"));
+}
+timestamp time_in(const json& object, std::string_view name) { return {required_amount(object, name) * 1000}; }
+
+// Stripe adds statuses. One that is not known here stays under observation.
+dispute_status dispute_status_of(std::string_view status) {
+  if (status.ends_with("needs_response")) return dispute_status::needs_response;
+  if (status == "won" || status == "warning_closed" || status == "prevented") return dispute_status::won;
+  return status == "lost" ? dispute_status::lost : dispute_status::under_review;
 }
 
-call_verdict read_list(const list_payments& c, const http_response& r, const call_context&) {
+// Its movements tell where the money is; its status does not. They are in the account's currency, which may be another.
+dispute_entry of_dispute(const json& item) {
+  const auto disputed = money_in(item, "amount");
+  dispute_entry d{.provider_id = required_text(item, "id"),
+                  .amount = disputed.amount,
+                  .status = dispute_status_of(required_text(item, "status")),
+                  .reason = code_or_empty(text_or_empty(item, "reason"))};
+  for (const auto& transaction : required_list(member(item, "balance_transactions"))) {
+    const auto moved = money_in(transaction, "amount");
+    d.withdrawn -= moved.currency == disputed.currency ? moved.amount : std::clamp<std::int64_t>(moved.amount, -1, 1) * disputed.amount;
+    ++d.movements;
+  }
+  d.withdrawn = std::max<std::int64_t>(0, d.withdrawn);
+  const auto& evidence = member(item, "evidence_details");
+  if (member(evidence, "due_by").is_number() && time_in(evidence, "due_by").ms > 0) d.respond_by = time_in(evidence, "due_by");
+  return d;
+}
+
+http_request make_fetch_disputes(const fetch_disputes& c, const call_context&) {
+  return get("/v1/disputes", {{"payment_intent", c.payment_id}, {"limit", "100"}});
+}
+
+call_verdict read_disputes(const fetch_disputes& c, const http_response& r, const call_context&) {
   if (auto verdict = unsettled(r)) return *verdict;
-  if (r.status != 200) return call_verdict::failed(compose<note_list_failed>(c, reason{refusal(r)}), refusal(r));
-  const bool is_of_refunds = c.cursor.starts_with('r');
+  if (r.status != 200) return failed_with(c, refusal(r));
   const auto list = parse_json(r.body);
+  auto told = blank_statement(c);
+  for (const auto& item : required_list(member(list, "data"))) told.disputes.push_back(of_dispute(item));
+  return succeeded_with(c, std::move(told));
+}
+
+call_verdict read_identified(const identify_payment& c, const http_response& r, const call_context&) {
+  if (auto verdict = unsettled(r)) return *verdict;
+  if (r.status != 200 && !is_missing(r)) return call_verdict::retry(refusal(r));
+  auto told = c.statement;
+  if (r.status == 200 && id_of(parse_json(r.body), "payment_intent") == told.payment_id) told.session_id = c.session_id;
+  return succeeded_with(c, std::move(told));
+}
+
+// Of a charge, a refund or a dispute; otherwise nullopt. Each states its payment, since the list has the newest first.
+std::optional<provider_statement> of_listed(const json& object) {
+  const auto& intent = member(object, "payment_intent");
+  if (!intent.is_object() || required_amount(intent, "amount_received") == 0) return std::nullopt;
+  const auto named = reference_in_metadata(intent), type = text_or_empty(object, "object");
+  provider_statement told{.source = statement_source::list,
+                          .provider = stripe_name,
+                          .reference = number_in(named) ? named : "",
+                          .payment_id = required_text(intent, "id"),
+                          .state = session_state::paid,
+                          .price = money_in(intent, "amount_received")};
+  if (type == "refund") add_refund(told, object);
+  if (type == "dispute") told.disputes.push_back(of_dispute(object));
+  return told;
+}
+
+// The part of a payout that a balance transaction belongs to.
+std::int64_t payout_breakdown::*part_of(const json& transaction) {
+  const auto category = text_or_empty(transaction, "reporting_category");
+  if (category == "charge") return &payout_breakdown::payments;
+  if (category == "refund" || category == "refund_failure") return &payout_breakdown::refunds;
+  if (category == "dispute" || category == "dispute_reversal") return &payout_breakdown::disputes;
+  return category == "fee" ? &payout_breakdown::fees : &payout_breakdown::other;
+}
+
+movement of_account(const json& transaction) {
+  const auto type = required_text(transaction, "type");
+  const auto at = time_in(transaction, "created");
+  if (const auto& payout = member(transaction, "source"); type == "payout")
+    return {movement_kind::payout,
+            required_text(payout, "id"),
+            type,
+            at,
+            -money_in(transaction, "amount"),
+            member(payout, "automatic") == true};
+  const auto kind = part_of(transaction) == &payout_breakdown::fees ? movement_kind::fee : movement_kind::other;
+  return {kind, required_text(transaction, "id"), type, at, money_in(transaction, "net")};
+}
+
+void add_transaction(note_page& page, const json& transaction) {
+  const auto part = part_of(transaction);
+  const bool is_of_account = part == &payout_breakdown::fees || part == &payout_breakdown::other;
+  if (auto told = is_of_account ? std::nullopt : of_listed(member(transaction, "source")))
+    page.entries.push_back(std::move(*told));
+  else
+    page.others.push_back(of_account(transaction));
+}
+
+// The cursor is "b" or "d", for balance transactions and then disputes, followed by the last id of the page before. Disputes are listed,
+// too, since an inquiry has a deadline but moves no money.
+http_request make_list(const list_movements& c, const call_context&) {
+  const auto after = c.cursor.empty() ? "" : c.cursor.substr(1), since = std::to_string(seconds_of(c.since));
+  if (c.cursor.starts_with('d'))
+    return get("/v1/disputes", {{"limit", "100"}, {"created[gte]", since}, {"expand[]", "data.payment_intent"}}, after);
+  return get("/v1/balance_transactions",
+             {{"limit", "100"}, {"created[gte]", since}, {"expand[]", "data.source"}, {"expand[]", "data.source.payment_intent"}}, after);
+}
+
+call_verdict read_list(const list_movements& c, const json& list) {
+  const bool is_of_disputes = c.cursor.starts_with('d');
   const auto after = next_after(list);
   auto page =
-      compose<note_page>(c, entries{}, cursor{is_of_refunds ? (after.empty() ? "" : "r" + after) : (after.empty() ? "r" : "s" + after)});
-  for (const auto& item : member(list, "data"))
-    if (auto told = is_of_refunds ? of_refund(item) : of_own_session(item))
-      page.entries.emplace_back(*told).source = statement_source::list;
+      compose<note_page>(c, entries{}, cursor{is_of_disputes ? (after.empty() ? "" : "d" + after) : (after.empty() ? "d" : "b" + after)});
+  for (const auto& item : member(list, "data")) {
+    if (!is_of_disputes)
+      add_transaction(page, item);
+    else if (auto told = of_listed(item))
+      page.entries.push_back(std::move(*told));
+  }
   return call_verdict::succeeded(std::move(page));
+}
+
+// The first request is for the payout itself, which says whether its list is complete. Then the cursor is as above.
+http_request make_payout_list(const list_payout& c, const call_context&) {
+  if (c.cursor.empty()) return get("/v1/payouts/" + percent_encoded(c.provider_id), {});
+  return get("/v1/balance_transactions", {{"payout", c.provider_id}, {"limit", "100"}}, c.cursor.substr(1));
+}
+
+call_verdict read_payout_list(const list_payout& c, const json& body) {
+  if (c.cursor.empty() && required_text(body, "reconciliation_status") != "completed")
+    return call_verdict::succeeded(note_payout_unlisted{});
+  if (c.cursor.empty()) return call_verdict::succeeded(compose<note_payout_page>(c, cursor{"b"}));
+  const auto after = next_after(body);
+  auto sums = c.breakdown.value_or(payout_breakdown{});
+  for (const auto& transaction : member(body, "data")) {
+    if (id_of(transaction, "source") == c.provider_id) continue;
+    const auto part = part_of(transaction);
+    const bool is_income = part == &payout_breakdown::payments || part == &payout_breakdown::other;
+    sums.*part += money_in(transaction, "amount").amount * (is_income ? 1 : -1);
+    sums.fees += money_in(transaction, "fee").amount;
+  }
+  return call_verdict::succeeded(compose<note_payout_page>(c, breakdown{sums}, cursor{after.empty() ? "" : "b" + after}));
 }
 
 // Returns "" if the signature is valid. The header has several v1 while a secret is being rolled, and may have other items.
@@ -285,11 +399,14 @@ std::string signature_mistake(const webhook_context& x) {
   return signed_at_s < seconds_of(x.now) - signature_tolerance_s ? "The header Stripe-Signature is older than 300 seconds." : "";
 }
 
-webhook_verdict read_webhook(const webhook_context& x) {
-  if (auto why = signature_mistake(x); !why.empty()) return webhook_verdict::refused(std::move(why));
-  const auto body = parse_json(x.request.body);
+webhook_verdict read_event(const json& body) {
   const auto type = required_text(body, "type");
   const auto& object = member(member(body, "data"), "object");
+  if (type.starts_with("v1.")) throw std::runtime_error("it is a thin event; set the endpoint's payload style to Snapshot");
+  if (!object.is_object() && !type.starts_with("v2.")) throw std::runtime_error("it has no data.object");
+  if (const auto named = text_or_empty(object, "client_reference_id"); named.starts_with(check_prefix))
+    return webhook_verdict::hint(0, compose<note_check_webhook>(reference{named}));
+  if (type.starts_with("charge.dispute.")) return webhook_verdict::accepted(0, compose<reconcile_soon>(provider{stripe_name}));
   std::optional<provider_statement> told;
   if (type.starts_with("checkout.session.")) {
     told = of_own_session(object);
@@ -306,29 +423,49 @@ webhook_verdict read_webhook(const webhook_context& x) {
   return webhook_verdict::accepted(*number_in(told->reference), compose<note_statement>(statement{*told}));
 }
 
+webhook_verdict read_webhook(const webhook_context& x) {
+  if (auto why = signature_mistake(x); !why.empty()) return webhook_verdict::refused(std::move(why));
+  const auto body = json::parse(x.request.body, nullptr, false);
+  try {
+    if (member(body, "livemode") == json(mode_in(x.settings) != payment_mode::live))
+      throw std::runtime_error("its mode differs from payment.mode; put the secret of the right endpoint in stripe.webhookSecretFile");
+    return read_event(body);
+  } catch (const std::exception& e) {
+    const auto why = provider_words(text_or_empty(body, "id"), text_or_empty(body, "type") + " cannot be read: " + e.what());
+    return webhook_verdict::unreadable(0, compose<note_unreadable_webhook>(reason{why}), why);
+  }
+}
+
+std::string check_key(const secrets_context& x) {
+  const bool is_live = x.secrets.at("apiKey").find("_live_") != std::string::npos;
+  return mistake_in_key(is_live ? payment_mode::live : payment_mode::test, "stripe.apiKeyFile", x);
+}
+
 }  // namespace
 }  // namespace stripe
 
 void declare_stripe(service_builder service) {
-  service.secret("apiKey", "Stripe's secret key (sk_…), or a restricted key that may write Checkout Sessions and refunds.")
+  service.secret("apiKey", "Stripe's secret key (sk_…), or a restricted key that may do what docs/payments.md lists.")
       .webhook_secret("webhookSecret", "The signing secret of the webhook endpoint (whsec_…).")
       .authorized_by([](const service_secrets& secrets) {
         return std::vector<http_header>{{"Authorization", "Bearer " + secrets.at("apiKey")}};
       })
+      .checks_secrets(stripe::check_key)
       .webhook("/webhooks/stripe", stripe::read_webhook)
       .return_url("/webhooks/stripe/return", read_return);
 
-  declare_call<create_session>(service, stripe::make_create, stripe::read_create)
-      .looked_up_by([](const create_session&, const call_context& x) { return stripe::sessions_since_call(x); }, stripe::find_created)
-      .fails_fast();
+  declare_call<create_session>(service, stripe::make_create, stripe::read_create).fails_fast();
+  declare_check<create_check_session>(service, stripe::make_create, stripe::read_checked, stripe::refusal);
+  declare_check<close_check_session>(service, stripe::make_expire, stripe::read_checked, stripe::refusal);
   declare_call<fetch_session>(service, stripe::make_fetch, stripe::read_session<fetch_session>).only_reads();
-  declare_call<close_session>(
-      service, [](const close_session& c, const call_context& x) { return stripe::post(stripe::session_path(c) + "/expire", {}, x); },
-      stripe::read_session<close_session>)
+  declare_call<close_session>(service, stripe::make_expire, stripe::read_session<close_session>)
       .looked_up_by(stripe::make_fetch, stripe::read_session<close_session>);
-  stripe::declare_refunds<create_refund, fetch_refunds>(service);
-  stripe::declare_refunds<create_unmatched_refund, fetch_unmatched_refunds>(service);
-  declare_list(service, stripe::make_list, stripe::read_list);
+  stripe::declare_refunds(service);
+  declare_call<fetch_disputes>(service, stripe::make_fetch_disputes, stripe::read_disputes).only_reads();
+  declare_call<identify_payment>(service, stripe::make_fetch, stripe::read_identified).only_reads();
+  declare_list<list_movements, note_list_failed>(service, stripe::make_list, stripe::read_list, stripe::unsettled, stripe::refusal);
+  declare_list<list_payout, note_payout_unlisted>(service, stripe::make_payout_list, stripe::read_payout_list, stripe::unsettled,
+                                                  stripe::refusal);
 }
 
 }  // namespace crema::payments

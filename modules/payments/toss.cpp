@@ -2,9 +2,12 @@
 // Sources: Toss Payments' API reference, idempotency guide, error codes and webhook guide.
 //
 // Only a confirm takes money. Webhooks and the browser's return are not signed, so they are hints.
+// Toss documents the lookup only for approved payments. It may show earlier states, too, but nothing depends on that.
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cstdio>
+#include <cstdlib>
 #include <stdexcept>
 #include <vector>
 
@@ -12,6 +15,7 @@
 #include "modules/payments/checkout.hpp"
 #include "modules/payments/limits.hpp"
 #include "modules/payments/provider.hpp"
+#include "modules/payments/reconciliation.hpp"
 
 namespace crema::payments {
 
@@ -27,6 +31,10 @@ constexpr std::array<std::string_view, 6> open_errors{"PROVIDER_ERROR",
                                                       "ALREADY_PROCESSING_REQUEST",
                                                       "CARD_PROCESSING_ERROR",
                                                       "UNAPPROVED_ORDER_ID"};
+// Of a confirm: the merchant's contract is the cause, not the card.
+constexpr std::array<std::string_view, 3> merchant_errors{"INVALID_UNREGISTERED_SUBMALL", "NOT_REGISTERED_BUSINESS",
+                                                          "NOT_FOUND_TERMINAL_ID"};
+constexpr std::int64_t approves_within_ms = 15 * 60'000;  // ten minutes, and a margin
 
 http_request post(std::string path, const json& body, const call_context& x) {
   return {"POST",
@@ -42,18 +50,27 @@ http_request make_fetch(const subject& c, const call_context&) { return {"GET", 
 std::string paid_path(const subject& c) { return "/v1/payments/" + percent_encoded(c.payment_id); }
 http_request make_fetch_paid(const subject& c, const call_context&) { return {"GET", paid_path(c)}; }
 
-std::string error_code(const http_response& r) {
+std::string error_text(const http_response& r, std::string_view name) {
   const auto body = json::parse(r.body, nullptr, false);
-  return text_or_empty(body.contains("error") ? member(body, "error") : body, "code");
+  return text_or_empty(body.contains("error") ? member(body, "error") : body, name);
 }
 
-std::string refusal(const http_response& r) { return describe_error(r, error_code(r)); }
+std::string error_code(const http_response& r) { return error_text(r, "code"); }
+std::string refusal(const http_response& r) {
+  return describe_error(r, error_code(r), error_text(r, "message"), "X-Tosspayments-Trace-Id");
+}
+
+payment_failure failure_of(const http_response& r, payment_failure otherwise) {
+  const auto code = error_code(r);
+  if (code == "BELOW_MINIMUM_AMOUNT") return payment_failure::amount_too_small;
+  return std::ranges::count(merchant_errors, code) > 0 ? payment_failure::unavailable : otherwise;
+}
 
 // Returns nullopt for a 200 or a final rejection.
 std::optional<call_verdict> unsettled(const http_response& r) {
   if (r.status == 200) return std::nullopt;
   const auto code = error_code(r);
-  const auto why = describe_error(r, code);
+  const auto why = refusal(r);
   if (r.status == 401 || std::ranges::count(key_errors, code) > 0)
     return call_verdict::unauthorized("Toss Payments refuses the key in toss.secretKeyFile (" + why + ")");
   if (r.status == 409 || r.status == 429) return call_verdict::retry(why);
@@ -76,20 +93,25 @@ session_state state_of(std::string_view status) {
 refund_entry of_cancel(const json& cancel) {
   const auto why = text_or_empty(cancel, "cancelReason"), status = text_or_empty(cancel, "cancelStatus");
   const bool has_key = why.starts_with(refund_prefix) && why.size() == refund_prefix.size() + 32;
-  return {has_key ? code_or_empty(why.substr(refund_prefix.size())) : "", required_text(cancel, "transactionKey"),
+  return {has_key ? code_or_empty(why.substr(refund_prefix.size())) : "",
+          required_text(cancel, "transactionKey"),
           required_amount(cancel, "cancelAmount"),
           status == "ABORTED"                  ? refund_status::failed
           : status == "DONE" || status.empty() ? refund_status::succeeded  // older versions of the API have no cancelStatus
-                                               : refund_status::pending};
+                                               : refund_status::pending,
+          refund_cause::provider,
+          {},
+          member(cancel, "taxFreeAmount").is_null() ? 0 : required_amount(cancel, "taxFreeAmount")};
 }
 
 provider_statement of_payment(const json& payment) {
-  provider_statement told{.provider = toss_name,
-                          .reference = required_text(payment, "orderId"),
-                          .session_id = required_text(payment, "paymentKey"),
-                          .state = state_of(required_text(payment, "status")),
-                          .price = {required_amount(payment, "totalAmount"), required_text(payment, "currency")},
-                          .reason = code_or_empty(text_or_empty(member(payment, "failure"), "code"))};
+  provider_statement told{
+      .provider = toss_name,
+      .reference = required_text(payment, "orderId"),
+      .session_id = required_text(payment, "paymentKey"),
+      .state = state_of(required_text(payment, "status")),
+      .price = {required_amount(payment, "totalAmount"), required_text(payment, "currency")},
+      .reason = provider_words(text_or_empty(member(payment, "failure"), "code"), text_or_empty(member(payment, "failure"), "message"))};
   if (told.state != session_state::paid) return told;
   told.payment_id = told.session_id;
   told.coverage = refund_coverage::all;
@@ -112,36 +134,45 @@ std::optional<call_verdict> not_fetched(const Call& c, const http_response& r) {
   return r.status == 404 ? failed_with(c, refusal(r), session_state::missing) : call_verdict::retry(refusal(r));
 }
 
-http_request make_create(const create_session& c, const call_context& x) {
+http_request make_create(const session_request& c, const call_context& x) {
   const auto back = return_url_of(c, *x.settings);
   return post("/v1/payments",
               {{"method", "CARD"},
                {"amount", c.price.amount},
+               {"taxFreeAmount", c.tax_free},
                {"orderId", c.reference},
                {"orderName", title_of(c)},
                {"successUrl", back},
-               {"failUrl", back}},
+               {"failUrl", back + "&attempt=" + std::to_string(c.attempt)}},
               x);
 }
 
 call_verdict read_create(const create_session& c, const http_response& r, const call_context& x) {
-  if (auto verdict = unsettled(r))
-    return verdict->is == call_verdict::kind::look_up && x.now >= c.expires_at ? call_verdict::unknown("the checkout has expired")
-                                                                               : *verdict;
-  if (r.status != 200) return failed_with(c, refusal(r));
+  if (auto verdict = unsettled(r)) return unsettled_creation(c, *verdict, r.status <= 500 && !error_code(r).empty(), x);
+  if (r.status != 200) return not_payable(c, failure_of(r, payment_failure::unavailable), refusal(r));
   const auto payment = parse_json(r.body);
   auto told = of_payment(payment);
   if (told.state == session_state::open) told.page_url = required_url(member(payment, "checkout"), "url");
   return succeeded_with(c, std::move(told));
 }
 
+// A window cannot be closed; it expires by itself. A response does not state the mode.
+checked_session read_checked(const json& payment) {
+  required_url(member(payment, "checkout"), "url");
+  return {required_text(payment, "paymentKey"), std::nullopt, false};
+}
+
+bool is_rejection(const http_response& r) { return r.status != 200 && !unsettled(r); }
+
 call_verdict read_fetch(const fetch_session& c, const http_response& r, const call_context&) {
+  if (c.payment_id.empty() && is_rejection(r)) return succeeded_with(c, blank_statement(c));  // not approved yet
   if (auto verdict = not_fetched(c, r)) return *verdict;
   return succeeded_with(c, of_response(r, c.session_id));
 }
 
 // A window cannot be closed. But one that has not been confirmed never will be, so it takes no money.
 call_verdict read_close(const close_session& c, const http_response& r, const call_context&) {
+  if (!c.is_confirmed && is_rejection(r)) return failed_with(c, refusal(r), session_state::expired);
   if (auto verdict = not_fetched(c, r)) return *verdict;
   auto told = of_response(r, c.session_id);
   if (!c.is_confirmed && (told.state == session_state::open || told.state == session_state::authorized))
@@ -153,7 +184,8 @@ http_request make_confirm(const confirm_session& c, const call_context& x) {
   return post("/v1/payments/confirm", {{"paymentKey", c.session_id}, {"orderId", c.reference}, {"amount", c.price.amount}}, x);
 }
 
-call_verdict find_confirmed(const confirm_session& c, const http_response& r, const call_context&) {
+call_verdict find_confirmed(const confirm_session& c, const http_response& r, const call_context& x) {
+  if (is_rejection(r) && x.now.ms - x.recorded_at.ms < approves_within_ms) return call_verdict::retry("the payment is not approved yet");
   if (auto verdict = not_fetched(c, r)) return *verdict;
   auto told = of_response(r, c.session_id);
   if (told.state == session_state::open || told.state == session_state::authorized)
@@ -164,40 +196,43 @@ call_verdict find_confirmed(const confirm_session& c, const http_response& r, co
 
 call_verdict read_confirm(const confirm_session& c, const http_response& r, const call_context& x) {
   if (auto verdict = unsettled(r)) return *verdict;
-  if (r.status == 404) return call_verdict::look_up(refusal(r));  // the ten minutes are over, maybe after an earlier confirm
-  return r.status == 200 ? find_confirmed(c, r, x) : failed_with(c, refusal(r), session_state::declined);
+  // The customer has not agreed yet, or the ten minutes are over. Polling finds a payment that an earlier confirm has approved.
+  if (r.status == 404) return failed_with(c, refusal(r), session_state::open);
+  return r.status == 200 ? find_confirmed(c, r, x) : not_payable(c, failure_of(r, payment_failure::declined), refusal(r));
 }
 
-template <class Create, class Fetch>
 void declare_refunds(service_builder& service) {
-  const auto find_refund = [](const Create& c, const http_response& r, const call_context& x) {
+  const auto find_refund = [](const create_refund& c, const http_response& r, const call_context& x) {
     if (r.status != 200) return unsettled(r).value_or(call_verdict::retry(refusal(r)));
     auto told = of_response(r, c.payment_id);
     if (std::ranges::count(told.refunds, c.refund.key, &refund_entry::key) > 0) return succeeded_with(c, std::move(told));
     return x.is_repeatable ? call_verdict::retry("Toss Payments has no such cancel yet")
                            : failed_with(c, "Toss Payments has made no cancel.");
   };
-  declare_call<Create>(
+  declare_call<create_refund>(
       service,
-      [](const Create& c, const call_context& x) {
+      [](const create_refund& c, const call_context& x) {
         json body{{"cancelReason", std::string(refund_prefix) + c.refund.key}};
-        if (c.refund.amount != c.price.amount) body["cancelAmount"] = c.refund.amount;  // some payments can only be canceled whole
+        if (c.refund.amount != c.price.amount)  // some payments can only be canceled whole
+          body.update({{"cancelAmount", c.refund.amount}, {"taxFreeAmount", c.refund.tax_free}});
         return post(paid_path(c) + "/cancel", body, x);
       },
-      [find_refund](const Create& c, const http_response& r, const call_context& x) {
-        if (auto verdict = unsettled(r)) return *verdict;
+      [find_refund](const create_refund& c, const http_response& r, const call_context& x) {
+        if (auto verdict = unsettled(r)) return unsettled_refund(c, *verdict, x);
         return r.status == 200 ? find_refund(c, r, x) : failed_with(c, refusal(r));
       })
       .looked_up_by(make_fetch_paid, find_refund);
-  declare_call<Fetch>(service, make_fetch_paid, [](const Fetch& c, const http_response& r, const call_context&) {
+  declare_call<fetch_refunds>(service, make_fetch_paid, [](const fetch_refunds& c, const http_response& r, const call_context&) {
     if (auto verdict = not_fetched(c, r)) return *verdict;
     return succeeded_with(c, of_response(r, c.payment_id));
   }).only_reads();
 }
 
-// "2026-01-31T09:00:00", in Korea, which has no daylight saving time.
+constexpr std::int64_t korea_offset_ms = 9 * 3'600'000;  // there is no daylight saving time
+
+// "2026-01-31T09:00:00", in Korea.
 std::string korean_time(std::int64_t utc_ms) {
-  const timestamp local{utc_ms + 9 * 3'600'000};
+  const timestamp local{utc_ms + korea_offset_ms};
   const auto day = day_of(local).yyyymmdd;
   const auto second = static_cast<int>(local.ms / 1000 % 86'400);
   char text[48];
@@ -207,7 +242,7 @@ std::string korean_time(std::int64_t utc_ms) {
 }
 
 // The cursor is the last transactionKey of the page before.
-http_request make_list(const list_payments& c, const call_context&) {
+http_request make_list(const list_movements& c, const call_context&) {
   constexpr std::int64_t clock_margin_ms = 120'000;
   std::vector<std::pair<std::string, std::string>> query{{"startDate", korean_time(c.since.ms)},
                                                          {"endDate", korean_time(c.began_at.ms + clock_margin_ms)},
@@ -216,24 +251,60 @@ http_request make_list(const list_payments& c, const call_context&) {
   return {"GET", "/v1/transactions?" + form_encoded(query)};
 }
 
-// A cancel's transaction does not say which refund it is, so its checkout fetches them.
-call_verdict read_list(const list_payments& c, const http_response& r, const call_context&) {
-  if (auto verdict = unsettled(r)) return *verdict;
-  if (r.status != 200) return call_verdict::failed(compose<note_list_failed>(c, reason{refusal(r)}), refusal(r));
-  const auto list = parse_json(r.body);
-  auto page =
-      compose<note_page>(c, entries{}, cursor{required_list(list).size() < page_size ? "" : required_text(list.back(), "transactionKey")});
+// A cancel's transaction does not say who has requested it, so a checkout that does not know it fetches its refunds.
+note_page of_transactions(const list_movements& c, const json& list) {
+  const cursor next{required_list(list).size() < page_size ? "" : required_text(list.back(), "transactionKey")};
+  auto page = compose<note_page>(c, entries{}, next);
   for (const auto& item : list) {
-    const auto named = text_or_empty(item, "orderId"), status = required_text(item, "status");
-    if (!number_in(named) || (status != "DONE" && !has_cancels(status))) continue;
+    const auto status = required_text(item, "status");
+    if (status != "DONE" && !has_cancels(status)) continue;  // no money has moved
     const auto key = required_text(item, "paymentKey");
-    auto& told = page.entries.emplace_back(provider_statement{statement_source::list, toss_name, named, key, key});
+    auto& told = page.entries.emplace_back(provider_statement{statement_source::list, toss_name, required_text(item, "orderId"), key, key});
     if (has_cancels(status)) {
       told.coverage = refund_coverage::unlisted;
+      told.refund_id = required_text(item, "transactionKey");
     } else {
       told.state = session_state::paid;
       told.price = {required_amount(item, "amount"), required_text(item, "currency")};
     }
+  }
+  return page;
+}
+
+// Toss has no object for a payout. The settlements that are paid on one day stand for it, so each day that is over may have one.
+std::vector<movement> possible_payouts(const period& p) {
+  std::vector<movement> days;
+  const auto today_ms = (p.began_at.ms + korea_offset_ms) / day_ms * day_ms - korea_offset_ms;
+  for (auto ms = today_ms - day_ms; ms + day_ms > p.since.ms && days.size() < page_size; ms -= day_ms)
+    days.push_back({movement_kind::payout, korean_time(ms).substr(0, 10), "settlement", {ms}, {0, "KRW"}, true});
+  return days;
+}
+
+call_verdict read_list(const list_movements& c, const json& list) {
+  auto page = of_transactions(c, list);
+  if (page.cursor.empty()) page.others = possible_payouts(c);
+  return call_verdict::succeeded(std::move(page));
+}
+
+std::int64_t page_number(const list_payout& c) { return c.cursor.empty() ? 1 : std::stoll(c.cursor); }
+
+http_request make_payout_list(const list_payout& c, const call_context&) {
+  return {"GET", "/v1/settlements?" + form_encoded({{"dateType", "paidOutDate"},
+                                                    {"startDate", c.provider_id},
+                                                    {"endDate", c.provider_id},
+                                                    {"page", std::to_string(page_number(c))},
+                                                    {"size", std::to_string(page_size)}})};
+}
+
+call_verdict read_payout_list(const list_payout& c, const json& list) {
+  auto page = compose<note_payout_page>(c, cursor{required_list(list).size() < page_size ? "" : std::to_string(page_number(c) + 1)});
+  if (list.empty()) return call_verdict::succeeded(std::move(page));
+  auto& sums = page.breakdown.emplace(c.breakdown.value_or(payout_breakdown{}));
+  for (const auto& item : list) {
+    const auto amount = signed_amount(item, "amount");
+    (amount < 0 ? sums.refunds : sums.payments) += std::abs(amount);
+    sums.fees += signed_amount(item, "fee");
+    page.amount.amount += signed_amount(item, "payOutAmount");
   }
   return call_verdict::succeeded(std::move(page));
 }
@@ -249,6 +320,30 @@ webhook_verdict read_webhook(const webhook_context& x) {
   return webhook_verdict::hint(*number, compose<follow_hint>(reference{named}, is_about_refund{mentions_cancel}));
 }
 
+// 0 unless the parameter is a number.
+std::int64_t number_in_query(const http_request& r, std::string_view name) {
+  const auto text = r.query(name).value_or("");
+  std::int64_t number = 0;
+  return std::from_chars(text.data(), text.data() + text.size(), number).ptr == text.data() + text.size() ? number : 0;
+}
+
+// Toss adds paymentKey and amount to the successUrl, and code to the failUrl.
+webhook_verdict read_window_result(const webhook_context& x) {
+  auto verdict = read_return(x);
+  const auto* const hint = verdict.command ? verdict.command.as<follow_hint>() : nullptr;
+  if (hint == nullptr) return verdict;
+  const auto code = code_or_empty(x.request.query("code").value_or(""));
+  if (const auto key = x.request.query("paymentKey"))
+    verdict.command = value::of(compose<note_authorized>(*hint, session_id{*key}, price{{number_in_query(x.request, "amount"), "KRW"}}));
+  else if (!code.empty() && code != "PAY_PROCESS_CANCELED")
+    verdict.command = value::of(compose<note_declined>(*hint, attempt{number_in_query(x.request, "attempt")}, reason{code}));
+  return verdict;
+}
+
+std::string check_key(const secrets_context& x) {
+  return mistake_in_key(x.secrets.at("secretKey").starts_with("live_") ? payment_mode::live : payment_mode::test, "toss.secretKeyFile", x);
+}
+
 }  // namespace
 }  // namespace toss
 
@@ -257,16 +352,18 @@ void declare_toss(service_builder service) {
       .authorized_by([](const service_secrets& secrets) {
         return std::vector<http_header>{{"Authorization", "Basic " + base64(secrets.at("secretKey") + ":")}};
       })
+      .checks_secrets(toss::check_key)
       .webhook("/webhooks/toss", toss::read_webhook)
-      .return_url("/webhooks/toss/return", read_return);
+      .return_url("/webhooks/toss/return", toss::read_window_result);
 
   declare_call<create_session>(service, toss::make_create, toss::read_create).fails_fast();
+  declare_check<create_check_session>(service, toss::make_create, toss::read_checked, toss::refusal);
   declare_call<fetch_session>(service, toss::make_fetch, toss::read_fetch).only_reads();
   declare_call<close_session>(service, toss::make_fetch, toss::read_close).only_reads();
   declare_call<confirm_session>(service, toss::make_confirm, toss::read_confirm).looked_up_by(toss::make_fetch, toss::find_confirmed);
-  toss::declare_refunds<create_refund, fetch_refunds>(service);
-  toss::declare_refunds<create_unmatched_refund, fetch_unmatched_refunds>(service);
-  declare_list(service, toss::make_list, toss::read_list);
+  toss::declare_refunds(service);
+  declare_list<list_movements, note_list_failed>(service, toss::make_list, toss::read_list, toss::unsettled, toss::refusal);
+  declare_list<list_payout, note_payout_unlisted>(service, toss::make_payout_list, toss::read_payout_list, toss::unsettled, toss::refusal);
 }
 
 }  // namespace crema::payments

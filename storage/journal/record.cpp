@@ -4,6 +4,7 @@
 
 #include <cstring>
 #include "core/codec.hpp"
+#include "core/principal_codec.hpp"
 
 namespace crema::storage {
 
@@ -103,19 +104,26 @@ void read_request(wire::reader& in, dead_letter& d) {
   if ((flags & request_has_owners) != 0) d.owners = read_owner_claims(in);
 }
 
-// The record or hold that carries a message or a hold. Sender, conversation and trace are written only where they differ from its own.
+// The record or hold that carries a message or a hold. What they have in common with it is not written again.
 struct bearer {
   const address& subject;
   const address& correlation;
   const trace_context& trace;
+  const crema::principal& principal;
 };
+
+template <class RecordOrHold>
+bearer bearer_of(const RecordOrHold& r) {
+  return {r.subject, r.correlation, r.trace, r.principal};
+}
 
 const address no_address;
 const trace_context no_trace;
-constexpr bearer nobody{no_address, no_address, no_trace};
+const principal no_principal{};
+constexpr bearer nobody{no_address, no_address, no_trace, no_principal};
 // For writing. No address equals this one, so each is written: an implied context would be whichever is declared first.
 const address unlike_any{0xFFFF, 0, {}};
-constexpr bearer alone{unlike_any, unlike_any, no_trace};
+constexpr bearer alone{unlike_any, unlike_any, no_trace, no_principal};
 
 // How something differs from its bearer. A varint, so a byte in most cases: what is rare has the high numbers. FROZEN.
 enum difference_flag : std::uint32_t {
@@ -135,8 +143,10 @@ enum difference_flag : std::uint32_t {
   has_timer_name = 8192,
   cancels_timer = 16384,
   is_sweep = 32768,
+  other_principal = 65536,
 };
-constexpr unsigned conversation_flags = other_correlation | is_sampled | other_trace_id | other_span_id | other_trace_state;
+constexpr unsigned conversation_flags =
+    other_correlation | is_sampled | other_trace_id | other_span_id | other_trace_state | other_principal;
 
 std::string_view state_of(const trace_context& t) { return t.state ? std::string_view(*t.state) : std::string_view(); }
 
@@ -145,24 +155,25 @@ void read_id(wire::reader& in, std::array<std::uint8_t, N>& id) {
   std::memcpy(id.data(), in.take(N).data(), N);
 }
 
-unsigned differences(const address& subject, const address& correlation, const trace_context& trace, const bearer& by) {
+unsigned differences(const bearer& own, const bearer& by) {
   unsigned flags = 0;
-  if (trace.sampled) flags |= is_sampled;
-  if (trace.trace_id != by.trace.trace_id) flags |= other_trace_id;
-  if (trace.span_id != by.trace.span_id) flags |= other_span_id;
-  if (&subject != &by.subject && subject != by.subject) flags |= other_subject;
-  if (correlation != by.correlation) flags |= other_correlation;
-  if (trace.state != by.trace.state && state_of(trace) != state_of(by.trace)) flags |= other_trace_state;
+  if (own.trace.sampled) flags |= is_sampled;
+  if (own.trace.trace_id != by.trace.trace_id) flags |= other_trace_id;
+  if (own.trace.span_id != by.trace.span_id) flags |= other_span_id;
+  if (&own.subject != &by.subject && own.subject != by.subject) flags |= other_subject;
+  if (own.correlation != by.correlation) flags |= other_correlation;
+  if (own.trace.state != by.trace.state && state_of(own.trace) != state_of(by.trace)) flags |= other_trace_state;
+  if (own.principal != by.principal) flags |= other_principal;
   return flags;
 }
 
-void put_differences(wire::writer& out, unsigned flags, const address& subject, const address& correlation, const trace_context& trace,
-                     const type_catalog& types) {
-  if ((flags & other_subject) != 0) put_address(out, subject, types);
-  if ((flags & other_correlation) != 0) put_address(out, correlation, types);
-  if ((flags & other_trace_id) != 0) out.raw(as_bytes(trace.trace_id));
-  if ((flags & other_span_id) != 0) out.raw(as_bytes(trace.span_id));
-  if ((flags & other_trace_state) != 0) out.bytes(state_of(trace));
+void put_differences(wire::writer& out, unsigned flags, const bearer& own, const type_catalog& types) {
+  if ((flags & other_subject) != 0) put_address(out, own.subject, types);
+  if ((flags & other_correlation) != 0) put_address(out, own.correlation, types);
+  if ((flags & other_trace_id) != 0) out.raw(as_bytes(own.trace.trace_id));
+  if ((flags & other_span_id) != 0) out.raw(as_bytes(own.trace.span_id));
+  if ((flags & other_trace_state) != 0) out.bytes(state_of(own.trace));
+  if ((flags & other_principal) != 0) put_principal(out, own.principal);
 }
 
 void read_trace(wire::reader& in, unsigned flags, trace_context& trace) {
@@ -176,12 +187,13 @@ void read_trace(wire::reader& in, unsigned flags, trace_context& trace) {
 }
 
 // Reads the output of put_differences, and takes the other fields from the bearer.
-void read_differences(wire::reader& in, unsigned flags, address& subject, address& correlation, trace_context& trace, const bearer& by,
-                      const type_catalog& types) {
+template <class MessageOrHold>
+void read_differences(wire::reader& in, unsigned flags, address& subject, MessageOrHold& own, const bearer& by, const type_catalog& types) {
   read_address_or(in, (flags & other_subject) != 0, subject, by.subject, types);
-  read_address_or(in, (flags & other_correlation) != 0, correlation, by.correlation, types);
-  trace = by.trace;
-  read_trace(in, flags, trace);
+  read_address_or(in, (flags & other_correlation) != 0, own.correlation, by.correlation, types);
+  own.trace = by.trace;
+  read_trace(in, flags, own.trace);
+  own.principal = (flags & other_principal) != 0 ? read_principal(in) : principal(by.principal);
 }
 
 unsigned read_flags(wire::reader& in, std::uint64_t known) {
@@ -216,7 +228,8 @@ stored_call read_call(wire::reader& in) {
 
 // A message without its number: that is its record's, or stands before it.
 void put_message(wire::writer& out, const stored_message& m, const bearer& by, const type_catalog& types) {
-  unsigned flags = differences(m.from, m.correlation, m.trace, by);
+  const bearer own{m.from, m.correlation, m.trace, m.principal};
+  unsigned flags = differences(own, by);
   if (m.compensating) flags |= is_compensating;
   if (m.due_ms > 0) flags |= is_timer;
   if (m.ref.where.context != m.to.context) flags |= other_lane_context;
@@ -227,7 +240,7 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by, c
   if (!m.timer_name.empty()) flags |= m.payload ? has_timer_name : has_timer_name | cancels_timer;
   if (m.sweep_cursor) flags |= is_sweep;
   out.varint(flags);
-  put_differences(out, flags, m.from, m.correlation, m.trace, types);
+  put_differences(out, flags, own, types);
   if ((flags & is_timer) != 0) out.varint(static_cast<std::uint64_t>(m.due_ms));
   if ((flags & other_lane_context) != 0) put_context(out, m.ref.where.context, types);
   if ((flags & has_first_id) != 0) put_message_id(out, m.first_id);
@@ -245,7 +258,7 @@ stored_message read_message(wire::reader& in, const bearer& by, const type_catal
   const auto flags = read_flags(in, conversation_flags | other_subject | is_compensating | is_timer | other_lane_context | has_first_id |
                                         has_first_history | has_call | is_external_fact | has_timer_name | cancels_timer | is_sweep);
   stored_message m;
-  read_differences(in, flags, m.from, m.correlation, m.trace, by, types);
+  read_differences(in, flags, m.from, m, by, types);
   m.compensating = (flags & is_compensating) != 0;
   if ((flags & is_timer) != 0) m.due_ms = static_cast<std::int64_t>(in.varint());
   if ((flags & other_lane_context) != 0) m.ref.where.context = read_context(in, types);
@@ -271,21 +284,21 @@ stored_message read_whole_message(wire::reader& in, const bearer& by, const type
 }
 
 void put_hold(wire::writer& out, const hold& h, const bearer& by, const type_catalog& types) {
-  const auto flags = differences(h.subject, h.correlation, h.trace, by);
+  const auto flags = differences(bearer_of(h), by);
   out.varint(flags);
-  put_differences(out, flags, h.subject, h.correlation, h.trace, types);
+  put_differences(out, flags, bearer_of(h), types);
   out.byte(h.undo ? '\1' : '\0');
   if (h.undo) encode_value(h.undo, out);
   out.varint(h.messages.size());
-  for (const auto& m : h.messages) put_message(out, m, {h.subject, h.correlation, h.trace}, types);
+  for (const auto& m : h.messages) put_message(out, m, bearer_of(h), types);
 }
 
 hold read_hold(wire::reader& in, const bearer& by, const type_catalog& types) {
   hold h;
   const auto flags = read_flags(in, conversation_flags | other_subject);
-  read_differences(in, flags, h.subject, h.correlation, h.trace, by, types);
+  read_differences(in, flags, h.subject, h, by, types);
   if (in.byte() != 0) h.undo = decode_value(in, types);
-  for (auto n = in.varint(); n > 0; --n) h.messages.push_back(read_message(in, {h.subject, h.correlation, h.trace}, types));
+  for (auto n = in.varint(); n > 0; --n) h.messages.push_back(read_message(in, bearer_of(h), types));
   return h;
 }
 
@@ -297,6 +310,7 @@ void read_before_parts(Head& r, wire::reader& in, const type_catalog& types) {
   read_address(in, r.subject, types);
   read_address_or(in, (flags & other_correlation) != 0, r.correlation, r.subject, types);
   read_trace(in, flags, r.trace);
+  if ((flags & other_principal) != 0) r.principal = read_principal(in);
   r.compensating = (flags & is_compensating) != 0;
   r.previous = in.varint();
   r.version = in.varint();
@@ -384,13 +398,13 @@ dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types
 std::string encode_body(const journal_record& r, const type_catalog& types) {
   wire::writer out;
   out.reserve(512);
-  const bearer own{r.subject, r.correlation, r.trace};
-  unsigned flags = differences(r.subject, r.correlation, r.trace, {r.subject, r.subject, no_trace});
+  const auto own = bearer_of(r);
+  unsigned flags = differences(own, {r.subject, r.subject, no_trace, no_principal});
   if (r.compensating) flags |= is_compensating;
   out.varint(flags);
   out.varint(static_cast<std::uint64_t>(r.at.ms));
   put_address(out, r.subject, types);
-  put_differences(out, flags, r.subject, r.correlation, r.trace, types);
+  put_differences(out, flags, own, types);
   out.varint(r.previous);
   out.varint(r.version);
   out.varint(r.causation);
@@ -430,7 +444,7 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
   r.sequence = sequence;
   r.partition = partition;
   read_before_parts(r, in, types);
-  for (auto which = in.byte(); which != part_end; which = in.byte()) read_part(r, which, in, {r.subject, r.correlation, r.trace}, types);
+  for (auto which = in.byte(); which != part_end; which = in.byte()) read_part(r, which, in, bearer_of(r), types);
   // The sequence is allocated when the record is appended, after its body was encoded: messages get theirs here.
   std::uint32_t index = 0;
   for (auto& m : r.messages) {
@@ -456,9 +470,10 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
     timestamp at;
     std::uint64_t previous, version, causation;
     bool compensating;
+    crema::principal principal;
   } r;
   read_before_parts(r, in, types);
-  record_head head{sequence, 0, r.subject.context, r.subject.id, r.at, std::move(r.trace), r.causation, in.rest()};
+  record_head head{sequence, 0, r.subject.context, r.subject.id, r.at, std::move(r.trace), r.causation, in.rest(), std::move(r.principal)};
   for (; in.byte() == part_event; ++head.events) {
     in.bytes();  // as encode_value writes it: name, version, fields
     in.varint();

@@ -73,7 +73,7 @@ struct outbox_ref {
 struct stored_call {
   std::string key;
   timestamp recorded_at;
-  http_request request;  ///< no method: erased by a restore because it had personal data
+  http_request request;  ///< no method: erased, because it had personal data
   friend bool operator==(const stored_call&, const stored_call&) = default;
 };
 
@@ -95,6 +95,7 @@ struct stored_message {
   /// Set for a sweep, whose `to` has no number. The position at which it resumes in the finder's index keys, after their common prefix.
   std::shared_ptr<const std::string> sweep_cursor{};
   std::shared_ptr<const stored_call> call{};  ///< set: `payload` is a call to an external service
+  crema::principal principal{};
 
   /// The external id of a notification. It stays the same whichever record enqueues it.
   const message_id& external_id() const noexcept { return first_id.sequence != 0 ? first_id : ref.id; }
@@ -120,6 +121,7 @@ struct hold {
   trace_context trace;
   value undo;  ///< command to the same aggregate; empty: nothing needs undoing
   std::vector<stored_message> messages;
+  crema::principal principal{};
 };
 
 /// How a dead letter was originally delivered. FROZEN: the numbers are on disk.
@@ -153,6 +155,7 @@ class boxed {
   void reset() noexcept { one_.clear(); }
   explicit operator bool() const noexcept { return !one_.empty(); }
   const T& operator*() const noexcept { return one_.front(); }
+  T& operator*() noexcept { return one_.front(); }
   const T* operator->() const noexcept { return one_.data(); }
   T* operator->() noexcept { return one_.data(); }
 
@@ -183,6 +186,7 @@ struct journal_record {
   address correlation;
   trace_context trace;
   bool compensating = false;
+  crema::principal principal{};
 
   /// True for a filler record, which belongs to no aggregate. Sequences before it may have been skipped to catch up with other shards.
   bool skips() const noexcept { return events.empty() && subject.id == 0 && subject.key.empty(); }

@@ -104,7 +104,7 @@ std::string encode_chain_end(const chain_end& end) {
 }  // namespace
 
 std::uint64_t seal(std::string_view body, std::uint64_t previous, std::uint16_t partition, std::uint64_t sequence) {
-  return checksum(body, previous ^ (sequence * 0x9E3779B97F4A7C15ULL) ^ partition);
+  return checksum(body, (sequence * 0x9E3779B97F4A7C15ULL) ^ partition) ^ (previous << 32U);
 }
 
 bool raw_record::intact() const noexcept { return seal(body, previous_checksum, partition, sequence) == checksum; }
@@ -199,6 +199,32 @@ chain_end read_chain_end(const snapshot& s) {
   if (!bytes) return {};
   wire::reader in(*bytes);
   return {.sequence = in.fixed64(), .checksum = in.fixed64()};
+}
+
+bool rewrite_records(const snapshot& s, const std::set<std::uint64_t>& sequences, const std::function<std::string(const raw_record&)>& edit,
+                     wire::writer& changes) {
+  const auto at = s.open(table::journal);
+  std::optional<chain_end> resealed;  // the last record, if its checksum has changed
+  for (auto next = sequences.begin(); resealed ? at->next() : next != sequences.end() && seek_block(*at, *next);) {
+    block_builder rewritten;
+    bool has_changed = resealed.has_value();
+    for (block_reader block(tail_number(at->key()), at->value()); auto r = block.next();) {
+      if (!r->intact()) refuse(r->sequence, "it does not match its checksum");
+      std::string body;
+      if (next != sequences.end() && *next == r->sequence) {
+        r->body = body = edit(*r);
+        ++next;
+      }
+      if (resealed) r->previous_checksum = resealed->checksum;
+      const auto before = std::exchange(r->checksum, seal(r->body, r->previous_checksum, r->partition, r->sequence));
+      resealed = r->checksum != before ? std::optional(chain_end{r->sequence, r->checksum}) : std::nullopt;
+      has_changed = has_changed || resealed;
+      rewritten.add(*r);
+    }
+    if (has_changed) append_change(changes, {table::journal, at->key(), rewritten.finish()});
+  }
+  if (resealed) append_change(changes, {table::meta, chain_key(), encode_chain_end(*resealed)});
+  return resealed.has_value();
 }
 
 journal_writer::journal_writer(store& s, const system_declaration& system)

@@ -4,9 +4,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -30,7 +32,8 @@ struct raw_record {
   bool intact() const noexcept;
 };
 
-/// The checksum covers the record's position, so a moved or duplicated record is detected.
+/// The checksum covers the record's position, so a moved or duplicated record is detected. It depends on the body of the record before it,
+/// but on no earlier one, so that no checksum of a redacted body remains.
 std::uint64_t seal(std::string_view body, std::uint64_t previous, std::uint16_t partition, std::uint64_t sequence);
 
 /// Builds a block: consecutive records of one commit in one value, compressed if that saves space. The size is limited, because a larger
@@ -99,6 +102,11 @@ struct chain_end {
   std::uint64_t checksum = 0;
 };
 chain_end read_chain_end(const snapshot& s);
+
+/// Adds the changes that give the records with these sequences the bodies from `edit`, which is called in log order. Returns whether the
+/// journal's last checksum changes; no journal_writer may continue then. Throws storage_error (corrupt).
+bool rewrite_records(const snapshot& s, const std::set<std::uint64_t>& sequences, const std::function<std::string(const raw_record&)>& edit,
+                     wire::writer& changes);
 
 /// Appends records, and writes the rows, messages, timers and counters that follow from them. Not thread-safe.
 class journal_writer {

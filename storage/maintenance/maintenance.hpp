@@ -16,7 +16,6 @@
 #include <crema/declaration.hpp>
 #include <crema/placement.hpp>
 #include "storage/journal/stored_journal.hpp"
-#include "storage/maintenance/forget.hpp"
 #include "storage/maintenance/job_options.hpp"
 #include "storage/node_store.hpp"
 #include "storage/store.hpp"
@@ -130,17 +129,16 @@ restore_target resolve_target(const data_source& from, const system_declaration&
 
 /// What `restore` would keep. Writes nothing, and throws as it does. `shards`: into how many; 0: as before.
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
-                            const job_options& job = progress_to_stderr, eraser* forgets = nullptr, shard_id shards = 0);
+                            const job_options& job = progress_to_stderr, shard_id shards = 0);
 
 /// Replays the journal of `from` into the empty `to`, up to a target from resolve_target. The shard count may differ (redistribution.hpp).
 /// Chains left unfinished at the target are undone at the next start. The restored data begin a new history with the random id
-/// `new_history`. `forgets` is an unused eraser for personal data. Calls to external services stay paused until something recorded after
+/// `new_history`. Calls to external services stay paused until something recorded after
 /// `now` resumes them (restore_marks.hpp).
-/// Throws storage_error: format (`to` is not empty, `from` belongs to another system or lacks a shard, a subject to erase has no data),
+/// Throws storage_error: format (`to` is not empty, `from` belongs to another system or lacks a shard),
 /// corrupt (a record of `from` is damaged), and write errors.
 restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
-                       const restore_target& resolved, const job_options& job = progress_to_stderr, eraser* forgets = nullptr,
-                       timestamp now = {});
+                       const restore_target& resolved, const job_options& job = progress_to_stderr, timestamp now = {});
 
 /// Why restore_by_copy did not copy. It has left no data in the target, and `restore` can do the work.
 struct needs_replay : std::runtime_error {

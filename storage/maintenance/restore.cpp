@@ -1,4 +1,4 @@
-// `restore`: resolves the target, then replays the journal into new data. On the way, records may be erased and redistributed.
+// `restore`: resolves the target, then replays the journal into new data. On the way, records may be redistributed.
 // `restore_by_copy`: where none of that is needed, checks and copies the backup, and replays only the tails of its shards.
 #include <algorithm>
 #include <deque>
@@ -215,11 +215,9 @@ class conversion {
   /// Gets each record with its new shard.
   using writer = std::function<void(batched_record)>;
 
-  conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards, const job_options& job,
-             eraser* forgets)
-      : from_(from), system_(system), upto_(upto), job_(job), forgets_(forgets) {
+  conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards, const job_options& job)
+      : from_(from), system_(system), upto_(upto), job_(job) {
     check_source(from, system);
-    if (forgets != nullptr) find_personal_data();
     change_ = {static_cast<shard_id>(from.size()), shards, has_placement_changed(*from.front()->read(), system)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
     for (const auto* const s : from) histories_.emplace_back(*s);
@@ -232,10 +230,6 @@ class conversion {
       const auto shard = one.shard;
       groups_->take_new(r, shard);
       dead_letters_ = dead_letters_ + (r.dead_lettered ? 1 : 0) - r.dead_letters_removed.size();
-      for (const auto& m : r.messages)
-        if (m.call && m.call->request.method.empty()) erased_calls_.emplace(std::pair(shard, m.ref.id), m.call->key);
-      if (!erased_calls_.empty())
-        for (const auto& ref : r.consumed) erased_calls_.erase({shard, ref.id});
       write(std::move(one));
     };
     if (change_.moves()) {
@@ -336,18 +330,11 @@ class conversion {
     return log.report(system_);
   }
 
-  void find_personal_data() {
-    walk(looking, [&](const batched_record& one) { forgets_->look(*one.record); });
-    forgets_->require_found();
-  }
-
   void read(const std::string& doing, bool is_last, const writer& take) {
     report_ = walk(doing, [&](batched_record one) {
       auto& r = *one.record;
       if (is_last) groups_->take_old(r, one.shard);
-      if (forgets_ != nullptr) forgets_->erase(r);  // before it is placed: a pseudonym has another lane
-      // A stored body may have personal data in fields that were removed since. Encoding it again drops them.
-      if (keep_notification_ids(r, histories_[one.shard]) || forgets_ != nullptr) one.body.clear();
+      if (keep_notification_ids(r, histories_[one.shard])) one.body.clear();
       take(std::move(one));
     });
   }
@@ -367,8 +354,6 @@ class conversion {
     auto& all = report_.not_kept;
     all.emplace_back("the history: members of groups join again, and a reader that keeps its own position must start over");
     for (auto& what : groups_->not_kept()) all.push_back(std::move(what));
-    for (const auto& [place, key] : erased_calls_)
-      all.push_back("the request of the call with the key " + key + ", which names a forgotten person: its result will be unknown");
     if (!change_.moves()) return;
     for (const auto& v : system_.views)
       if (highest_number(from_, view_number_key(v.resource.id.id)) > 0)
@@ -381,14 +366,12 @@ class conversion {
   const system_declaration& system_;
   const restore_target& upto_;
   const job_options& job_;
-  eraser* const forgets_;
   const type_catalog types_ = system_.catalog();
   shard_change change_;
   std::unique_ptr<group_offsets> groups_;
   std::vector<history_list> histories_;  // by shard
   restored_placement shard_map_;
   std::size_t dead_letters_ = 0;
-  std::map<std::pair<shard_id, message_id>, std::string> erased_calls_;  // that still wait, with their keys
   restore_report report_;
 };
 
@@ -489,15 +472,15 @@ restore_target resolve_target(const data_source& from, const system_declaration&
 }
 
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
-                            const job_options& job, eraser* forgets, shard_id shards) {
-  conversion records(from, system, resolved, shards == 0 ? static_cast<shard_id>(from.size()) : shards, job, forgets);
+                            const job_options& job, shard_id shards) {
+  conversion records(from, system, resolved, shards == 0 ? static_cast<shard_id>(from.size()) : shards, job);
   return records.run(conversion::looking, [](const batched_record&) {});
 }
 
 restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
-                       const restore_target& resolved, const job_options& job, eraser* forgets, timestamp now) {
+                       const restore_target& resolved, const job_options& job, timestamp now) {
   for (const auto* const s : to) check_empty(*s);
-  conversion records(from, system, resolved, static_cast<shard_id>(to.size()), job, forgets);
+  conversion records(from, system, resolved, static_cast<shard_id>(to.size()), job);
   const auto partitions = partitions_of(*from.front());
   const auto shards = static_cast<shard_id>(to.size());
   for (shard_id s = 0; s < shards; ++s) prepare_to_restore(*to[s], system, partitions, new_history + s, {s, shards});
@@ -532,7 +515,7 @@ restore_report restore_by_copy(const data_source& from, const std::vector<std::f
   check_source(from, system);
   replay_if_damaged([&] { require_nothing_to_change(from, system); });
   const restore_target everything;
-  conversion records(from, system, everything, static_cast<shard_id>(from.size()), job, nullptr);
+  conversion records(from, system, everything, static_cast<shard_id>(from.size()), job);
   backup_copy files(to, options, job);
   pipeline_stage values(job);
   replay_if_damaged([&] {

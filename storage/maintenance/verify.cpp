@@ -289,6 +289,7 @@ class books_check {
     if (!in_.report.clean() || given_up_ || in_.now.count(table::outbox) > 0 || in_.now.count(table::timers) > 0) return;
     for (std::size_t i = 0; i < in_.system.books.size(); ++i) {
       const auto& book = in_.system.books[i];
+      if (compares_with_service(book)) continue;
       for (const auto& d : sums_.of(i, {}, faults_of_a_book_max).oldest)
         in_.fault("The book '" + book.name + "' does not balance, and nothing is in progress: " + in_.name_of(book.context, d.number) +
                   " has " + std::to_string(d.left) + " " + book.left + " and " + std::to_string(d.right) + " " + book.right + ".");
@@ -296,6 +297,17 @@ class books_check {
   }
 
  private:
+  // Both sides are in one context, which receives the results of calls. Such a difference is a fact about the outside world, not damage.
+  bool compares_with_service(const book_declaration& book) const {
+    const auto& context = in_.system.contexts[book.context];
+    const auto is_own = [&](const book_entry& e) { return context.evolver_of(*e.event) != nullptr; };
+    const auto ends_here = [&](const call_declaration& c) {
+      return c.unknown_type != nullptr && context.handler_of(*c.unknown_type) != nullptr;
+    };
+    const auto is_called = [&](const context_declaration& c) { return c.service && std::ranges::any_of(c.service->calls, ends_here); };
+    return std::ranges::all_of(book.entries, is_own) && std::ranges::any_of(in_.system.contexts, is_called);
+  }
+
   static constexpr std::size_t numbers_max = 1'000'000;  // of one book at one time
   static constexpr std::size_t faults_of_a_book_max = 10;
 

@@ -59,7 +59,7 @@ class visible_records {
       for (const auto* const v : views_)
         if (const auto* p = v->projection_of(r.events[i].type())) {
           auto&& rows = rows_of(*v);
-          p->apply(rows, r.events[i].data(), event_meta{r.subject.id, r.sequence + i, r.at});
+          p->apply(rows, r.events[i].data(), event_meta{r.subject.id, r.sequence + i, r.at, r.principal});
         }
   }
 

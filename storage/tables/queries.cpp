@@ -63,7 +63,8 @@ bool take_events(event_page& page, const event_query& q, const journal_record& r
     }
     ++seen;
     page.next = offset + 1;
-    if (wanted(q, r, r.events[i])) page.events.push_back({offset, r.subject.context, r.subject.id, r.at, r.trace, r.events[i]});
+    if (wanted(q, r, r.events[i]))
+      page.events.push_back({offset, r.subject.context, r.subject.id, r.at, r.trace, r.events[i], r.principal});
   }
   return true;
 }

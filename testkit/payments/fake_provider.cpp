@@ -1,14 +1,11 @@
 #include "testkit/payments/fake_provider.hpp"
 
 #include <algorithm>
-#include <set>
 #include <stdexcept>
 #include <utility>
 
 #include "core/json.hpp"
-#include "modules/payments/checkout.hpp"
 #include "modules/payments/reconciliation.hpp"
-#include "modules/payments/unmatched_payment.hpp"
 
 namespace crema::sim {
 
@@ -24,9 +21,9 @@ std::string checkout_path(const std::string& reference) { return "/checkouts/" +
 
 }  // namespace
 
-fake_factories fake_providers(const active_orders& standing) {
-  return {{"stripe", [standing](testing::service_environment& world) { return make_fake_stripe(world, standing); }},
-          {"toss", [standing](testing::service_environment& world) { return make_fake_toss(world, standing); }}};
+fake_factories fake_providers(const merchant_records& merchant) {
+  return {{"stripe", [merchant](testing::service_environment& world) { return make_fake_stripe(world, merchant); }},
+          {"toss", [merchant](testing::service_environment& world) { return make_fake_toss(world, merchant); }}};
 }
 
 // A checkout that lasts a second expires while faults fire.
@@ -36,26 +33,23 @@ std::map<std::string, std::vector<setting_value>> payment_settings() {
           {"payment.pollMs", {std::int64_t{60'000}, std::int64_t{300'000}}}};
 }
 
-std::int64_t fake_provider::ledger_payment::refundable() const {
-  auto left = state == payment_state::paid ? amount : 0;
-  for (const auto& r : refunds) left -= r.state == refund_state::failed ? 0 : r.amount;
-  return left;
-}
-
-fake_provider::fake_provider(testing::service_environment& world, active_orders standing) : world_(world), standing_(std::move(standing)) {
+fake_provider::fake_provider(testing::service_environment& world, merchant_records merchant)
+    : world_(world),
+      merchant_(std::move(merchant)),
+      manager_(world, [this](const std::string& id, std::int64_t amount) { on_cash_paid(id, amount); }) {
   quiet_days = 2;  // one reconciliation finds what webhooks did not bring, the manager acts on it, and the next finds nothing
 }
 
-fake_provider::ledger_payment& fake_provider::open(ledger_payment p) {
+ledger_payment& fake_provider::open(ledger_payment p) {
   p.created = world_.now();
-  auto& added = ledger_.emplace_back(std::move(p));
+  auto& added = ledger_.payments.emplace_back(std::move(p));
   await_page(added, 0);
   return added;
 }
 
-fake_provider::ledger_payment* fake_provider::find(std::string_view id) {
-  const auto found = std::ranges::find(ledger_, id, &ledger_payment::id);
-  return found == ledger_.end() ? nullptr : &*found;
+ledger_payment* fake_provider::find(std::string_view id) {
+  const auto found = std::ranges::find(ledger_.payments, id, &ledger_payment::id);
+  return found == ledger_.payments.end() ? nullptr : &*found;
 }
 
 void fake_provider::await_page(ledger_payment& p, int tries) {
@@ -97,19 +91,52 @@ void fake_provider::take_money(ledger_payment& p) {
   p.state = payment_state::paid;
   p.paid_at = world_.now();
   world_.count("paid");
-  const auto part = world_.one_in(3) ? p.amount : 1 + static_cast<std::int64_t>(world_.below(static_cast<std::uint64_t>(p.amount)));
-  if (world_.one_in(8)) manage(p.reference, some_time(48h), "refund", {{"amount", part}});
-  if (!world_.one_in(16)) return;
-  world_.after(some_time(48h), [this, &p, part] {
-    if (p.refundable() < part) return;
-    world_.count("refunded in the dashboard");
-    refund(p, part, {}, false);
-  });
+  on_paid(p);
+  if (world_.one_in(4)) world_.after(some_time(48h), [this, &p] { manager_.refund(checkout_path(p.reference), some_part_of(p.amount)); });
+  if (world_.one_in(6)) world_.after(some_time(48h), [this, &p] { refund_in_dashboard(p, some_part_of(p.amount)); });
+  if (world_.one_in(16)) sell_elsewhere(p);
 }
 
-fake_provider::ledger_refund& fake_provider::refund(ledger_payment& p, std::int64_t amount, std::string note, bool may_fail_after_success) {
+// Another business uses the same account.
+void fake_provider::sell_elsewhere(const ledger_payment& like) {
+  world_.count("sold elsewhere");
+  on_paid(ledger_.payments.emplace_back(ledger_payment{like.id + "x",
+                                                       like.payment_id + "x",
+                                                       "invoice",
+                                                       like.currency,
+                                                       like.amount,
+                                                       {},
+                                                       {},
+                                                       world_.now(),
+                                                       world_.now(),
+                                                       payment_state::paid}));
+}
+
+void fake_provider::refund_in_dashboard(ledger_payment& p, std::int64_t amount) {
+  if (is_quiet() || p.refundable() < amount || p.charged_back() > 0) return;
+  world_.count("refunded in the dashboard");
+  refund(p, amount, {});
+  alert_manager(p);
+}
+
+// The merchant may have lost patience while the system could not reach the provider.
+void fake_provider::begin_reading_refunds(ledger_payment& p) {
+  if (p.state != payment_state::paid) return;
+  if (p.refunds.empty() && world_.one_in(8)) refund_in_dashboard(p, some_part_of(p.amount));
+  if (std::ranges::none_of(p.refunds, [](const auto& r) { return r.note.empty() && r.returned() > 0; })) p.was_read_untouched = true;
+}
+
+void fake_provider::note_refund_request(ledger_payment& p) const {
+  if (!p.was_read_untouched && !manager_.has_allowed_refund(p.payment_id)) p.was_refunded_blindly = true;
+}
+
+void fake_provider::on_cash_paid(const std::string& payment_id, std::int64_t amount) {
+  if (!world_.one_in(3)) refund_in_dashboard(*std::ranges::find(ledger_.payments, payment_id, &ledger_payment::payment_id), amount);
+}
+
+ledger_refund& fake_provider::refund(ledger_payment& p, std::int64_t amount, std::string note) {
   auto& r = p.refunds.emplace_back(ledger_refund{"re_" + std::to_string(++refunds_), amount, std::move(note), world_.now()});
-  const bool fails = !is_quiet_ && !r.note.empty() && world_.one_in(5), is_pending = world_.one_in(4) || (fails && !may_fail_after_success);
+  const bool fails = !is_quiet() && world_.one_in(4), is_pending = world_.one_in(6) || (fails && !refunds_fail_late_);
   world_.count(is_pending ? "refund pending" : "refunded at once");
   settle_refund(p, r, is_pending ? refund_state::pending : refund_state::succeeded);
   if (is_pending || fails)
@@ -123,70 +150,52 @@ void fake_provider::settle_refund(ledger_payment& p, ledger_refund& r, refund_st
   on_refund_changed(p, r);
   if (to != refund_state::failed) return;
   world_.count("refund failed later");
-  if (world_.one_in(2)) manage(p.reference, some_time(48h), "retry-refund", json::object());
+  alert_manager(p);
 }
 
-// The request may be rejected or lost, and is not retried.
-void fake_provider::manage(const std::string& reference, milliseconds delay, const std::string& action, const json& body) {
-  http_request request{"POST", checkout_path(reference) + "/" + action, {{"Content-Type", "application/json"}}, body.dump()};
-  world_.after(delay, [this, request = std::move(request), action] {
-    world_.visit(request, [this, action](const std::optional<http_response>& r) {
-      if (r && r->status == 200) world_.count("manager's " + action);
-    });
-  });
+void fake_provider::alert_manager(const ledger_payment& p) {
+  if (!world_.one_in(3)) world_.after(some_time(48h), [this, &p] { manager_.resolve_one_item(p.payment_id); });
+}
+
+void fake_provider::move(ledger_movement m) {
+  m.id = "txn_" + std::to_string(ledger_.movements.size() + 1);
+  m.created = world_.now();
+  const bool needs_payout = m.payout_id.empty() && !is_quiet();
+  ledger_.movements.push_back(std::move(m));
+  if (needs_payout && !std::exchange(is_payout_planned_, true)) world_.after(milliseconds(world_.below(7'200'000)), [this] { pay_out(); });
+}
+
+void fake_provider::pay_out() {
+  is_payout_planned_ = false;
+  const auto id = payout_id();
+  std::int64_t amount = world_.one_in(8) ? -some_part_of(100) : 0;  // the provider's mistake
+  for (const auto& m : ledger_.movements) amount += m.payout_id.empty() ? m.amount - m.fee : 0;
+  if (amount <= 0 || std::ranges::count(ledger_.movements, id, &ledger_movement::payout_id) > 0) return;
+  for (auto& m : ledger_.movements)
+    if (m.payout_id.empty()) m.payout_id = id;
+  world_.count("paid out");
+  move({.is = movement_type::payout, .amount = -amount, .payout_id = id});
 }
 
 void fake_provider::begin_quiet_day() {
-  is_quiet_ = true;
-  world_.visit({"GET", "/checkouts/search/findByRefundStatus?refundStatus=Failed&size=1000"},
-               [this](const std::optional<http_response>& r) {
-                 if (!r || r->status != 200) return;  // check() finds what is left
-                 for (const auto list = json::parse(r->body); const auto& checkout : list.at("_embedded").at("checkouts"))
-                   manage(checkout.at("reference"), 0ms, world_.one_in(4) ? "waive-refund" : "retry-refund", json::object());
-               });
+  if (++quiet_days_begun_ == quiet_days) manager_.resolve_all_items();
+}
+
+void fake_provider::end_quiet_day(const testing::system_data& now) const {
+  if (quiet_days_begun_ < quiet_days) audit_ledger(ledger_, manager_, merchant_, now);
 }
 
 void fake_provider::check(const testing::system_data& end) const {
-  auto unpaid = standing_(end);
-  const auto checkouts = end.rows<payments::checkout>();
-  std::set<std::uint64_t> paid;
-  for (const auto& p : ledger_) {
-    if (p.state != payment_state::paid) continue;
-    const auto number = std::stoull(p.reference);
-    const auto name = "order " + std::to_string(number);
-    expect(checkouts.contains(number) && checkouts.at(number).reference == p.reference, "the payment " + p.id + " belongs to no checkout");
-    expect(paid.insert(number).second, name + " was paid twice");
-    const auto order = unpaid.extract(number);
-    expect(!order || order.mapped() == p.amount, name + " was paid with " + std::to_string(p.amount) + ", which is not its price");
-    check_payment(p, checkouts.at(number), !order.empty());
-  }
-  if (!unpaid.empty()) throw testing::failure("order " + std::to_string(unpaid.begin()->first) + " stands, and was not paid");
-  for (const auto& [number, c] : checkouts)
-    expect(!payments::is_waiting(c) && payments::is_paid(c) == paid.contains(number),
-           "the ledger does not bear out " + testing::to_string(c));
-  expect(end.rows<payments::unmatched_payment>().empty(), "a reconciliation has found a payment without a checkout");
+  audit_ledger(ledger_, manager_, merchant_, end);
+  if (quiet_days_begun_ == quiet_days) expect_no_open_items(end);
   const auto runs = end.rows<payments::reconciliation>();
   expect(!runs.empty() && runs.begin()->second.status == payments::reconciliation_status::completed &&
              world_.now().ms - runs.begin()->second.began_at.ms < milliseconds(48h).count(),
          "the last night had no complete reconciliation");
 }
 
-void fake_provider::check_payment(const ledger_payment& p, const payments::checkout& known, bool stands) const {
-  const auto kept = p.refundable();
-  const auto require = [&](bool holds, const std::string& problem) {
-    if (!holds)
-      throw testing::failure("the payment " + p.id + ", of which " + std::to_string(kept) + " is kept, " + problem + ": " +
-                             testing::to_string(known));
-  };
-  if (stands)
-    require(std::ranges::count(known.refunds, payments::refund_cause::cancel, &payments::refund_entry::cause) == 0,
-            "was refunded though its order stands");
-  else
-    require(kept == known.waived, "belongs to no order that stands");
-  std::set<std::string> notes;
-  for (const auto& r : p.refunds) require(r.note.empty() || notes.insert(r.note).second, "was refunded twice for one request");
-  require(known.refunded == p.amount - kept && payments::outstanding(known) == 0, "has other refunds than its checkout");
-  require(known.comparison == payments::comparison_status::equal, "was not found equal by the last reconciliation");
+std::int64_t fake_provider::some_part_of(std::int64_t amount) {
+  return world_.one_in(3) ? amount : 1 + static_cast<std::int64_t>(world_.below(static_cast<std::uint64_t>(amount)));
 }
 
 milliseconds fake_provider::some_time(milliseconds longest) {

@@ -1,11 +1,9 @@
-// The base of the fake Stripe and the fake Toss: the ledger, the customers who come to the payment pages, the merchant, and the
-// comparison of the ledger with the system. They speak HTTP only, so the real requests, readers and signature checks run.
+// The base of the fake Stripe and the fake Toss, with the people who act there at random: customers at the payment pages, and the merchant
+// in the dashboard. The fakes speak HTTP only, so the real requests, readers and signature checks run.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
-#include <deque>
-#include <functional>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -14,66 +12,48 @@
 #include <vector>
 
 #include <crema/testing/fake_service.hpp>
+#include "testkit/payments/ledger_audit.hpp"
 #include "testkit/sim/workload.hpp"
-
-namespace crema::payments {
-struct checkout;
-}
 
 namespace crema::sim {
 
-/// The price of each order still in effect, in minor units, by the number of its checkout.
-using active_orders = std::function<std::map<std::uint64_t, std::int64_t>(const testing::system_data&)>;
-
 /// Of both providers.
-fake_factories fake_providers(const active_orders& standing);
+fake_factories fake_providers(const merchant_records& merchant);
 /// The values of the settings payment.* among which a seed chooses.
 std::map<std::string, std::vector<setting_value>> payment_settings();
 
-std::unique_ptr<testing::fake_service> make_fake_stripe(testing::service_environment& world, active_orders standing);
-std::unique_ptr<testing::fake_service> make_fake_toss(testing::service_environment& world, active_orders standing);
+std::unique_ptr<testing::fake_service> make_fake_stripe(testing::service_environment& world, merchant_records merchant);
+std::unique_ptr<testing::fake_service> make_fake_toss(testing::service_environment& world, merchant_records merchant);
 
 class fake_provider : public testing::fake_service {
  public:
-  /// The manager retries or waives each refund that the system shows as failed. No refund fails any more.
+  /// From the first quiet day on, only the system moves money, and no refund fails. On the second, the manager resolves all open items.
   void begin_quiet_day() final;
-  /// Each order still in effect is paid once. All other money has been returned, or a manager has waived its failed refund.
+  void end_quiet_day(const testing::system_data& now) const final;
   void check(const testing::system_data& end) const final;
 
  protected:
-  enum class refund_state : std::uint8_t { pending, succeeded, failed };
-  struct ledger_refund {
-    std::string id;
-    std::int64_t amount = 0;
-    std::string note;  ///< what the merchant sent with it; empty: it was made in the provider's dashboard
-    timestamp created;
-    refund_state state = refund_state::pending;
-  };
-  /// Confirming: the customer has done everything, and no money has moved yet.
-  enum class payment_state : std::uint8_t { open, confirming, paid, declined, expired };
-  /// One payment session and its outcome.
-  struct ledger_payment {
-    std::string id, reference, currency;
-    std::int64_t amount = 0;
-    std::string success_url, cancel_url;
-    timestamp created = {}, paid_at = {};
-    payment_state state = payment_state::open;
-    std::deque<ledger_refund> refunds = {};
+  using refund_state = ledger_refund_state;
+  using movement_type = ledger_movement::type;
 
-    std::string page() const { return "https://provider.example/pay/" + id; }
-    /// Pending refunds count as made.
-    std::int64_t refundable() const;
-  };
-
-  fake_provider(testing::service_environment& world, active_orders standing);
+  fake_provider(testing::service_environment& world, merchant_records merchant);
 
   /// Adds it to the ledger. Its customer comes once the system shows its page.
   ledger_payment& open(ledger_payment p);
   /// Null: there is none.
   ledger_payment* find(std::string_view id);
   void take_money(ledger_payment& p);
-  /// Most succeed at once. Some are pending first, and some fail, also after they have succeeded if `may_fail_after_success`.
-  ledger_refund& refund(ledger_payment& p, std::int64_t amount, std::string note, bool may_fail_after_success);
+  /// Most succeed at once. Some are pending first, and some fail, also after they have succeeded if `refunds_fail_late_`.
+  ledger_refund& refund(ledger_payment& p, std::int64_t amount, std::string note);
+  /// Call it before the system is told the payment's refunds.
+  void begin_reading_refunds(ledger_payment& p);
+  /// Call it for each request of a refund, even one that is refused.
+  void note_refund_request(ledger_payment& p) const;
+  /// Changes the balance. A payout follows.
+  void move(ledger_movement m);
+  /// The manager may see to an open item of this payment, sooner or later.
+  void alert_manager(const ledger_payment& p);
+  bool is_quiet() const { return quiet_days_begun_ > 0; }
   /// The customer's browser follows the provider's redirect, unless the tab is closed.
   void send_back(const std::string& url);
   /// Mostly within a second, so that it meets faults; sometimes up to `longest`.
@@ -85,21 +65,30 @@ class fake_provider : public testing::fake_service {
 
   /// The customer submits the page of an open payment.
   virtual void submit(ledger_payment& p) = 0;
+  virtual void on_paid(ledger_payment& p) = 0;
+  /// Of a payout that is made now. Each is used once.
+  virtual std::string payout_id() const = 0;
   virtual void on_refund_changed(ledger_payment& p, const ledger_refund& r) = 0;
 
   testing::service_environment& world_;
-  std::deque<ledger_payment> ledger_;  // oldest first
+  provider_ledger ledger_;
+  bool refunds_fail_late_ = false;
 
  private:
   void await_page(ledger_payment& p, int tries);
   void arrive_at_page(ledger_payment& p, timestamp merchant_expiry);
   void settle_refund(ledger_payment& p, ledger_refund& r, refund_state to);
-  void manage(const std::string& reference, std::chrono::milliseconds delay, const std::string& action, const nlohmann::json& body);
-  void check_payment(const ledger_payment& p, const payments::checkout& known, bool stands) const;
+  void refund_in_dashboard(ledger_payment& p, std::int64_t amount);
+  void on_cash_paid(const std::string& payment_id, std::int64_t amount);
+  void sell_elsewhere(const ledger_payment& like);
+  void pay_out();
+  std::int64_t some_part_of(std::int64_t amount);
 
-  const active_orders standing_;
+  const merchant_records merchant_;
+  fake_manager manager_;
   std::uint64_t refunds_ = 0;
-  bool is_quiet_ = false;
+  int quiet_days_begun_ = 0;
+  bool is_payout_planned_ = false;
 };
 
 }  // namespace crema::sim

@@ -1,5 +1,7 @@
-// The part of Stripe's API v1 that hosted Checkout and refunds need, as its documentation describes it.
+// The part of Stripe's API v1 that hosted Checkout, refunds and the balance need, as its documentation describes it. The customers' banks
+// dispute payments at random.
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -12,12 +14,14 @@ namespace {
 
 using namespace std::chrono_literals;
 using nlohmann::json;
+using dispute_state = ledger_dispute_state;
 
 class fake_stripe final : public fake_provider {
  public:
-  fake_stripe(testing::service_environment& world, active_orders standing) : fake_provider(world, std::move(standing)) {
+  fake_stripe(testing::service_environment& world, merchant_records merchant) : fake_provider(world, std::move(merchant)) {
     secrets = {{"apiKey", "sk_test_simulation"}, {"webhookSecret", "whsec_simulation"}};
     keys = idempotency_keys{24h, "Idempotency-Key", error(409, "idempotency_error", "idempotency_key_in_use"), error(500, "api_error", "")};
+    refunds_fail_late_ = true;
   }
 
   http_response handle(const http_request& r) override {
@@ -26,8 +30,12 @@ class fake_stripe final : public fake_provider {
     const http_request form{r.method, is_post ? "?" + r.body : r.target};
     const auto path = r.target.substr(0, r.target.find('?'));
     constexpr std::string_view one_session = "/v1/checkout/sessions/";
-    if (path == "/v1/checkout/sessions") return is_post ? create_session(form) : list_sessions(form);
+    if (path == "/v1/checkout/sessions" && is_post) return create_session(form);
     if (path == "/v1/refunds") return is_post ? create_refund(form) : list_refunds(form);
+    if (path == "/v1/disputes") return list_disputes(form);
+    if (path == "/v1/balance_transactions") return list_balance(form);
+    if (path.starts_with("/v1/payouts/"))
+      return json_response(200, {{"reconciliation_status", is_quiet() || world_.one_in(2) ? "completed" : "in_progress"}});
     if (!path.starts_with(one_session)) throw std::invalid_argument("the fake has no such endpoint");
     const auto rest = path.substr(one_session.size());
     auto* const p = find(rest.substr(0, rest.find('/')));
@@ -43,15 +51,15 @@ class fake_stripe final : public fake_provider {
     return json_response(status, {{"error", details}});
   }
   static std::int64_t number(const http_request& form, std::string_view name) { return std::stoll(form.query(name).value()); }
-  static std::string intent_id(const ledger_payment& p) { return "pi_" + p.id.substr(3); }
 
   http_response create_session(const http_request& form) {
     const auto lasts = std::chrono::milliseconds(number(form, "expires_at") * 1000 - world_.now().ms);
-    if (lasts < 30min || lasts > 24h) {
+    if (lasts < 30min || lasts > 24h || form.query("managed_payments[enabled]") != "false") {
       world_.count("session refused");
       return error(400, "invalid_request_error", "parameter_invalid_integer");
     }
-    auto& p = open({"cs_" + std::to_string(ledger_.size() + 1), form.query("client_reference_id").value(),
+    const auto serial = std::to_string(ledger_.payments.size() + 1);
+    auto& p = open({"cs_" + serial, "pi_" + serial, form.query("client_reference_id").value(),
                     form.query("line_items[0][price_data][currency]").value(),
                     number(form, "line_items[0][price_data][unit_amount]") * number(form, "line_items[0][quantity]"),
                     form.query("success_url").value(), form.query("cancel_url").value()});
@@ -97,30 +105,73 @@ class fake_stripe final : public fake_provider {
     auto* const p = find("cs_" + form.query("payment_intent").value().substr(3));
     if (p == nullptr) return error(404, "invalid_request_error", "resource_missing");
     const auto amount = form.query("amount") ? number(form, "amount") : p->refundable();
+    note_refund_request(*p);
+    if (p->charged_back() > 0) return error(400, "invalid_request_error", "charge_disputed");
     if (p->refundable() == 0) return error(400, "invalid_request_error", "charge_already_refunded");
     if (amount > p->refundable()) return error(400, "invalid_request_error", "amount_too_large");
-    return json_response(200, refund_object(*p, refund(*p, amount, form.query("metadata[crema_refund]").value(), true), false));
+    return json_response(200, refund_object(*p, refund(*p, amount, form.query("metadata[crema_refund]").value()), false));
   }
 
   void on_refund_changed(ledger_payment& p, const ledger_refund& r) override {
-    const bool is_new = r.created.ms == world_.now().ms;
+    const bool is_new = std::ranges::count(ledger_.movements, &r, &ledger_movement::refund) == 0;
+    if (is_new || r.state == refund_state::failed) move({movement_type::refund, converted(r.amount) * (is_new ? -1 : 1), 0, &p, &r});
     publish(r.state == refund_state::failed ? "refund.failed" : is_new ? "refund.created" : "refund.updated", refund_object(p, r, false));
-    if (is_new) publish("charge.refunded", {{"object", "charge"}, {"payment_intent", intent_id(p)}, {"metadata", metadata(p)}});
+    if (is_new) publish("charge.refunded", {{"object", "charge"}, {"payment_intent", p.payment_id}, {"metadata", metadata(p)}});
   }
 
-  http_response list_sessions(const http_request& form) const {
+  std::int64_t converted(std::int64_t amount) const { return converts_ ? amount / 14 + 1 : amount; }
+  std::string payout_id() const override { return "po_" + std::to_string(ledger_.movements.size()); }
+
+  void on_paid(ledger_payment& p) override {
+    move({movement_type::payment, converted(p.amount), converted(p.amount) * 3 / 100, &p});
+    if (world_.one_in(8)) move({world_.one_in(2) ? movement_type::fee : movement_type::adjustment, -20});
+    if (world_.one_in(4)) world_.after(some_time(20 * 24h), [this, &p] { open_dispute(p); });
+  }
+
+  // The bank does not know what was refunded.
+  void open_dispute(ledger_payment& p) {
+    const timestamp next_week{(world_.now().ms / 1000 + 7 * 86'400) * 1000};
+    p.dispute = ledger_dispute{world_.one_in(4) ? p.amount / 2 : p.amount, world_.now(), next_week};
+    advance_dispute(p, world_.one_in(4) ? dispute_state::inquiry : dispute_state::chargeback, "charge.dispute.created");
+  }
+  void advance_dispute(ledger_payment& p, dispute_state to, const std::string& event) {
+    p.dispute->state = to;
+    world_.count("dispute " + status_of(to));
+    if (to == dispute_state::chargeback) move({movement_type::dispute, -converted(p.dispute->amount), converted(1500), &p});
+    if (to == dispute_state::won) move({movement_type::dispute, converted(p.dispute->amount), 0, &p});
+    publish(event, dispute_object(p, false));
+    alert_manager(p);
+    if ((to != dispute_state::inquiry && to != dispute_state::chargeback) || world_.one_in(4)) return;
+    const auto outcomes = to == dispute_state::inquiry ? std::array{dispute_state::closed, dispute_state::chargeback}
+                                                       : std::array{dispute_state::won, dispute_state::lost};
+    world_.after(some_time(20 * 24h), [this, &p, next = outcomes[world_.below(2)]] {
+      advance_dispute(p, next, next == dispute_state::chargeback ? "charge.dispute.updated" : "charge.dispute.closed");
+    });
+  }
+
+  http_response list_refunds(const http_request& form) {
+    auto* const p = find("cs_" + form.query("payment_intent").value().substr(3));
+    if (p == nullptr) return error(404, "invalid_request_error", "resource_missing");
+    begin_reading_refunds(*p);
     std::vector<json> all;
-    for (const auto& p : ledger_)
-      if (auto s = session_object(p, form.query("expand[]") == "data.payment_intent");
-          s["status"] == form.query("status").value_or(s["status"]))
-        all.push_back(std::move(s));
+    for (const auto& r : p->refunds) all.push_back(refund_object(*p, r, false));
     return list(std::move(all), form);
   }
-  http_response list_refunds(const http_request& form) const {
+  http_response list_disputes(const http_request& form) const {
     std::vector<json> all;
-    for (const auto& p : ledger_)
-      if (form.query("payment_intent").value_or(intent_id(p)) == intent_id(p))
-        for (const auto& r : p.refunds) all.push_back(refund_object(p, r, form.query("expand[]") == "data.payment_intent"));
+    for (const auto& p : ledger_.payments)
+      if (p.dispute && form.query("payment_intent").value_or(p.payment_id) == p.payment_id)
+        all.push_back(dispute_object(p, form.query("expand[]") == "data.payment_intent"));
+    return list(std::move(all), form);
+  }
+  http_response list_balance(const http_request& form) const {
+    const bool expands = form.target.find("=data.source.payment_intent") != std::string::npos;
+    std::vector<json> all;
+    for (const auto& m : ledger_.movements) {
+      if (form.query("payout").value_or(m.payout_id) != m.payout_id) continue;
+      const auto source = source_object(m);
+      all.emplace_back(transaction_object(m))["source"] = expands || source.is_null() ? source : source.at("id");
+    }
     return list(std::move(all), form);
   }
   // Newest first. Pages are short, so that a run has several.
@@ -143,11 +194,13 @@ class fake_stripe final : public fake_provider {
   static json metadata(const ledger_payment& p) { return {{"crema_reference", p.reference}}; }
   static json intent(const ledger_payment& p, bool expands) {
     if (p.state == payment_state::open || p.state == payment_state::expired) return nullptr;
-    if (!expands) return intent_id(p);
+    if (!expands) return p.payment_id;
     const auto* const status = p.state == payment_state::paid         ? "succeeded"
                                : p.state == payment_state::confirming ? "processing"
                                                                       : "requires_payment_method";
-    return {{"id", intent_id(p)}, {"status", status}, {"amount", p.amount}, {"currency", p.currency}, {"metadata", metadata(p)}};
+    return {{"id", p.payment_id},     {"status", status},
+            {"amount", p.amount},     {"amount_received", p.state == payment_state::paid ? p.amount : 0},
+            {"currency", p.currency}, {"metadata", metadata(p)}};
   }
   static json session_object(const ledger_payment& p, bool expands) {
     const bool is_open = p.state == payment_state::open;
@@ -179,6 +232,53 @@ class fake_stripe final : public fake_provider {
             {"metadata", r.note.empty() ? json::object() : json{{"crema_reference", p.reference}, {"crema_refund", r.note}}},
             {"payment_intent", intent(p, expands)}};
   }
+  static std::string status_of(dispute_state state) {
+    return std::array{"warning_needs_response", "warning_closed", "needs_response", "won", "lost"}.at(static_cast<std::size_t>(state));
+  }
+  json dispute_object(const ledger_payment& p, bool expands) const {
+    auto transactions = json::array();
+    for (const auto& m : ledger_.movements)
+      if (m.payment == &p && m.is == movement_type::dispute) transactions.push_back(transaction_object(m));
+    return {{"id", "du_" + p.id.substr(3)},
+            {"object", "dispute"},
+            {"created", p.dispute->created.ms / 1000},
+            {"amount", p.dispute->amount},
+            {"currency", p.currency},
+            {"status", status_of(p.dispute->state)},
+            {"reason", "fraudulent"},
+            {"evidence_details", {{"due_by", p.dispute->respond_by.ms / 1000}}},
+            {"balance_transactions", transactions},
+            {"payment_intent", intent(p, expands)}};
+  }
+  json source_object(const ledger_movement& m) const {
+    switch (m.is) {
+      case movement_type::payment:
+        return {{"id", "ch_" + m.payment->id.substr(3)}, {"object", "charge"}, {"payment_intent", intent(*m.payment, true)}};
+      case movement_type::refund: return refund_object(*m.payment, *m.refund, true);
+      case movement_type::dispute: return dispute_object(*m.payment, true);
+      case movement_type::payout: return {{"id", m.payout_id}, {"object", "payout"}, {"automatic", true}};
+      default: return nullptr;
+    }
+  }
+  static std::pair<const char*, const char*> type_and_category(const ledger_movement& m) {
+    switch (m.is) {
+      case movement_type::payment: return {"charge", "charge"};
+      case movement_type::refund: return m.amount < 0 ? std::pair("refund", "refund") : std::pair("refund_failure", "refund_failure");
+      case movement_type::dispute: return {"adjustment", m.amount < 0 ? "dispute" : "dispute_reversal"};
+      case movement_type::fee: return {"stripe_fee", "fee"};
+      case movement_type::adjustment: return {"adjustment", "other_adjustment"};
+      case movement_type::payout: break;
+    }
+    return {"payout", "payout"};
+  }
+  json transaction_object(const ledger_movement& m) const {
+    const auto [type, category] = type_and_category(m);
+    return {
+        {"id", m.id},   {"object", "balance_transaction"}, {"created", m.created.ms / 1000},
+        {"type", type}, {"reporting_category", category},  {"amount", m.amount},
+        {"fee", m.fee}, {"net", m.amount - m.fee},         {"currency", converts_ ? other_currency() : ledger_.payments.front().currency}};
+  }
+  std::string other_currency() const { return ledger_.payments.front().currency == "usd" ? "eur" : "usd"; }
 
   // The event has the object as it is now, however late it arrives.
   void publish(const std::string& type, const json& object) {
@@ -190,13 +290,14 @@ class fake_stripe final : public fake_provider {
     });
   }
 
+  const bool converts_ = world_.one_in(2);  // the balance has another currency than the payments
   std::uint64_t events_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<testing::fake_service> make_fake_stripe(testing::service_environment& world, active_orders standing) {
-  return std::make_unique<fake_stripe>(world, std::move(standing));
+std::unique_ptr<testing::fake_service> make_fake_stripe(testing::service_environment& world, merchant_records merchant) {
+  return std::make_unique<fake_stripe>(world, std::move(merchant));
 }
 
 }  // namespace crema::sim

@@ -1,4 +1,4 @@
-// The part of Toss Payments' API that its payment window and cancels need, as its documentation describes it.
+// The part of Toss Payments' API that its payment window, cancels and settlements need, as its documentation describes it.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -15,7 +15,7 @@ using nlohmann::json;
 
 class fake_toss final : public fake_provider {
  public:
-  fake_toss(testing::service_environment& world, active_orders standing) : fake_provider(world, std::move(standing)) {
+  fake_toss(testing::service_environment& world, merchant_records merchant) : fake_provider(world, std::move(merchant)) {
     secrets = {{"secretKey", "test_sk_simulation"}};
     keys = idempotency_keys{15 * 24h, "Idempotency-Key", error(409, "IDEMPOTENT_REQUEST_PROCESSING"),
                             error(500, "FAILED_INTERNAL_SYSTEM_PROCESSING")};
@@ -28,11 +28,15 @@ class fake_toss final : public fake_provider {
     if (path == "/v1/payments") return create(json::parse(r.body));
     if (path == "/v1/payments/confirm") return confirm(json::parse(r.body));
     if (path == "/v1/transactions") return list_transactions(r);
+    if (path == "/v1/settlements") return list_settlements(r);
     if (!path.starts_with(one_payment)) throw std::invalid_argument("the fake has no such endpoint");
     const auto rest = path.substr(one_payment.size());
     auto* const p = find(rest.substr(0, rest.find('/')));
     if (p == nullptr) return error(404, "NOT_FOUND_PAYMENT");
-    return r.method == "POST" ? cancel(*p, json::parse(r.body)) : json_response(200, payment_object(*p));
+    if (r.method == "GET" && hides_unapproved_ && p->state != payment_state::paid) return error(404, "NOT_FOUND_PAYMENT");
+    if (r.method == "POST") return cancel(*p, json::parse(r.body));
+    begin_reading_refunds(*p);
+    return json_response(200, payment_object(*p));
   }
 
  private:
@@ -42,10 +46,10 @@ class fake_toss final : public fake_provider {
 
   http_response create(const json& body) {
     const std::string order = body.at("orderId");
-    if (std::ranges::any_of(ledger_, [&](const auto& p) { return p.reference == order && p.state == payment_state::paid; }))
+    if (std::ranges::any_of(ledger_.payments, [&](const auto& p) { return p.reference == order && p.state == payment_state::paid; }))
       return error(400, "DUPLICATED_ORDER_ID");
-    auto& p =
-        open({"pay_" + std::to_string(ledger_.size() + 1), order, "KRW", body.at("amount"), body.at("successUrl"), body.at("failUrl")});
+    const auto key = "pay_" + std::to_string(ledger_.payments.size() + 1);
+    auto& p = open({key, key, order, "KRW", body.at("amount"), body.at("successUrl"), body.at("failUrl")});
     expire_after(p, 30min);
     return json_response(200, payment_object(p));
   }
@@ -100,14 +104,46 @@ class fake_toss final : public fake_provider {
 
   http_response cancel(ledger_payment& p, const json& body) {
     if (p.state != payment_state::paid) return error(403, "NOT_CANCELABLE_PAYMENT");
+    note_refund_request(p);
     if (p.refundable() == 0) return error(400, "ALREADY_CANCELED_PAYMENT");
     const auto amount = body.value("cancelAmount", p.refundable());
     if (amount > p.refundable()) return error(403, "NOT_CANCELABLE_AMOUNT");
-    refund(p, amount, body.at("cancelReason"), false);
+    refund(p, amount, body.at("cancelReason"));
     return json_response(200, payment_object(p));
   }
 
-  void on_refund_changed(ledger_payment& p, const ledger_refund&) override { publish(p); }
+  void on_refund_changed(ledger_payment& p, const ledger_refund& r) override {
+    if (r.state == refund_state::succeeded) move({movement_type::refund, -r.amount, -r.amount * 3 / 100, &p, &r});
+    publish(p);
+  }
+  void on_paid(ledger_payment& p) override { move({movement_type::payment, p.amount, p.amount * 3 / 100, &p}); }
+
+  // The date in Korea.
+  std::string payout_id() const override {
+    return std::to_string(day_of({world_.now().ms + std::chrono::milliseconds(9h).count()}).yyyymmdd).insert(6, "-").insert(4, "-");
+  }
+
+  // A payout is only the sum of its settlements, so the last of them has its mistake.
+  http_response list_settlements(const http_request& r) const {
+    if (r.query("dateType") != "paidOutDate") throw std::invalid_argument("the fake lists settlements only by paidOutDate");
+    std::vector<json> all;
+    std::int64_t balance = 0;
+    for (const auto& m : ledger_.movements) {
+      if (m.payout_id < r.query("startDate").value() || m.payout_id > r.query("endDate").value()) continue;
+      balance += m.amount - m.fee;
+      if (m.is == movement_type::payout)
+        all.back()["payOutAmount"] = all.back()["payOutAmount"].get<std::int64_t>() - std::exchange(balance, 0);
+      else
+        all.push_back({{"paymentKey", m.payment->id},
+                       {"amount", m.amount},
+                       {"fee", m.fee},
+                       {"payOutAmount", m.amount - m.fee},
+                       {"paidOutDate", m.payout_id}});
+    }
+    const std::ptrdiff_t size = std::stol(r.query("size").value_or("100")), page = std::stol(r.query("page").value_or("1"));
+    return json_response(
+        200, std::vector(all.begin() + std::min((page - 1) * size, std::ssize(all)), all.begin() + std::min(page * size, std::ssize(all))));
+  }
 
   // Oldest first. The dates are in Korean time.
   http_response list_transactions(const http_request& r) const {
@@ -122,7 +158,7 @@ class fake_toss final : public fake_provider {
                                    {"amount", amount},
                                    {"currency", p.currency}});
     };
-    for (const auto& p : ledger_) {
+    for (const auto& p : ledger_.payments) {
       if (p.state == payment_state::paid) add(p, p.paid_at, "tx_" + p.id, "DONE", p.amount);
       for (const auto& c : p.refunds) add(p, c.created, c.id, c.amount == p.amount ? "CANCELED" : "PARTIAL_CANCELED", c.amount);
     }
@@ -166,12 +202,14 @@ class fake_toss final : public fake_provider {
       return {"POST", "/webhooks/toss", {{"Content-Type", "application/json"}}, body};
     });
   }
+
+  const bool hides_unapproved_ = world_.one_in(2);  // the lookup is documented only for approved payments
 };
 
 }  // namespace
 
-std::unique_ptr<testing::fake_service> make_fake_toss(testing::service_environment& world, active_orders standing) {
-  return std::make_unique<fake_toss>(world, std::move(standing));
+std::unique_ptr<testing::fake_service> make_fake_toss(testing::service_environment& world, merchant_records merchant) {
+  return std::make_unique<fake_toss>(world, std::move(merchant));
 }
 
 }  // namespace crema::sim

@@ -174,6 +174,7 @@ decision detail::decision_inputs::run(result<outcome> (*rule)(const void*, const
   g.now = now;
   g.local = known.local_time(now, "");
   g.id = id;
+  g.principal = principal;
   g.exists = exists;
   g.settings = &settings;
   g.replies = replies;
@@ -215,10 +216,10 @@ detail::any_projection::any_projection(const system_declaration& system, std::st
 
 detail::any_projection::~any_projection() = default;
 
-void detail::any_projection::take(const value& event, std::uint64_t id, call_site where) {
+void detail::any_projection::take(const value& event, std::uint64_t id, const principal& by, call_site where) {
   const auto* handler = parts_->view.projection_of(event.type());
   if (handler == nullptr) throw failure("the view '" + parts_->view.name + "' does not handle " + std::string(event.type().name), where);
-  handler->apply(parts_->rows, event.data(), {id, ++parts_->offset, default_time});
+  handler->apply(parts_->rows, event.data(), {id, ++parts_->offset, default_time, by});
 }
 
 value detail::any_projection::row(std::uint64_t id, call_site where) const {

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include <crema/payments.hpp>
+#include "testkit/payments/payment_canaries.hpp"
 
 namespace crema::sim {
 
@@ -25,6 +25,13 @@ constexpr std::array names{
     std::pair{canary::change_request, std::string_view("change-request")},
     std::pair{canary::outlive_key, std::string_view("outlive-key")},
     std::pair{canary::drop_late_success, std::string_view("drop-late-success")},
+    std::pair{canary::ignore_dispute, std::string_view("ignore-dispute")},
+    std::pair{canary::absorb_dashboard_refund, std::string_view("absorb-dashboard-refund")},
+    std::pair{canary::send_held_refund, std::string_view("send-held-refund")},
+    std::pair{canary::absorb_excess_refund, std::string_view("absorb-excess-refund")},
+    std::pair{canary::ignore_lost_payment, std::string_view("ignore-lost-payment")},
+    std::pair{canary::refund_lost_order, std::string_view("refund-lost-order")},
+    std::pair{canary::ignore_fees, std::string_view("ignore-fees")},
     std::pair{canary::answer_before_sync, std::string_view("answer-before-sync")},
     std::pair{canary::forget_names, std::string_view("forget-names")},
     std::pair{canary::cut_damaged_log, std::string_view("cut-damaged-log")},
@@ -127,25 +134,6 @@ void repeat_calls_for_ever(system_declaration& system) {
         if (call.repeatable_for.count() > 0) call.repeatable_for = std::chrono::years(100);
 }
 
-// A rule is a plain function, so each position among the checkout's commands has a wrapper of its own.
-constexpr std::size_t checkout_commands_max = 32;
-std::array<decltype(command_handler::decide), checkout_commands_max> checkout_rules;
-
-template <std::size_t At>
-result<outcome> without_late_payment(const void* state, const void* command, const given& g) {
-  auto decided = checkout_rules[At](state, command, g);
-  const auto is_late = [](const value& event) { return event.as<payments::checkout_paid_late>() != nullptr; };
-  if (decided.ok() && std::ranges::any_of(decided->events, is_late)) return nothing();
-  return decided;
-}
-
-template <std::size_t... At>
-void drop_late_payments(system_declaration& system, std::index_sequence<At...>) {
-  constexpr std::array wrappers{&without_late_payment<At>...};
-  auto& commands = system.contexts[system.context_named("checkout").index].commands;
-  for (std::size_t at = 0; at < commands.size(); ++at) checkout_rules.at(at) = std::exchange(commands[at].decide, wrappers.at(at));
-}
-
 }  // namespace
 
 std::string_view name_of(canary c) noexcept { return names[static_cast<std::size_t>(c)].second; }
@@ -166,7 +154,7 @@ bool is_of_files(canary c) noexcept { return c >= canary::answer_before_sync && 
 
 bool is_of_clusters(canary c) noexcept { return c >= canary::read_without_asking; }
 
-bool is_of_services(canary c) noexcept { return c >= canary::call_before_commit && c <= canary::drop_late_success; }
+bool is_of_services(canary c) noexcept { return c >= canary::call_before_commit && c < canary::answer_before_sync; }
 
 bool concerns(canary c, const system_declaration& system) {
   return c != canary::deny_what_is_there ||
@@ -186,7 +174,7 @@ std::shared_ptr<store> make_denying_store(std::shared_ptr<store> below) { return
 
 void break_rules(system_declaration& system, canary c) {
   if (c == canary::outlive_key) repeat_calls_for_ever(system);
-  if (c == canary::drop_late_success) drop_late_payments(system, std::make_index_sequence<checkout_commands_max>());
+  break_payment_rules(system, c);
   if (c != canary::skip_compensation) return;
   constexpr std::array undos{std::string_view("void_payment"), std::string_view("void_pay"), std::string_view("return_gift")};
   for (auto& context : system.contexts)

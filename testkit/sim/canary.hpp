@@ -23,6 +23,13 @@ enum class canary : std::uint8_t {
   change_request,             ///< of services: a repeated request has the time of its try in a header
   outlive_key,                ///< of services: a call is repeated however old it is
   drop_late_success,          ///< of services: a payment that arrives after its checkout has closed is ignored
+  ignore_dispute,             ///< of services: a dispute is not recorded
+  absorb_dashboard_refund,    ///< of services: a refund in the dashboard opens no item
+  send_held_refund,           ///< of services: a refund that has waited is sent, though it was made in the dashboard meanwhile
+  absorb_excess_refund,       ///< of services: a refund in the dashboard after one in cash opens no item
+  ignore_lost_payment,        ///< of services: the payment of an order that a restore has lost is not recorded
+  refund_lost_order,          ///< of services: a payment whose page a restore has lost is refunded as late
+  ignore_fees,                ///< of services: a payout is summed without its fees
   answer_before_sync,         ///< of files: a sync returns before anything is durable
   forget_names,               ///< of files: a directory sync has no effect
   cut_damaged_log,            ///< a log that is corrupt in the middle is silently truncated there

@@ -169,6 +169,18 @@ void check_effects_once(const final_state& end, violations& found) {
   }
 }
 
+void check_principals(const final_state& end, violations& found) {
+  std::map<decltype(trace_context::trace_id), std::optional<principal>> senders;
+  for (const auto& a : end.requests) senders.try_emplace(a.trace().trace_id);
+  for (const auto& r : end.journal) {
+    if (r.events.empty() || r.principal.kind() == principal_kind::timer || r.principal.kind() == principal_kind::node_operator) continue;
+    const auto request = senders.find(r.trace.trace_id);
+    if (request == senders.end()) continue;
+    const auto& first = request->second ? *request->second : request->second.emplace(r.principal);
+    found.expect(r.principal == first, "record ", r.sequence, " names ", r.principal.text(), ", but its request came from ", first.text());
+  }
+}
+
 void check_refusals(const final_state& end, violations& found) {
   std::set<std::size_t> refused;
   for (const auto& a : end.requests)
@@ -269,6 +281,7 @@ static std::string place_in_journal(const std::string& id) {
 }
 
 void check_delivered_notifications(const final_state& end, violations& found) {
+  if (end.is_restored) return;
   std::map<std::string, std::string> due, delivered;
   for (const auto& r : end.journal)
     for (const auto& m : r.messages)
@@ -320,8 +333,11 @@ void check_results(const final_state& end, violations& found) {
 }
 
 void check_no_dead_letters(const final_state& end, violations& found) {
+  const auto is_webhook_of_lost_aggregate = [&](const auto& letter) {
+    return end.is_restored && letter.message.is_external_fact && letter.error.starts_with("There is no ");
+  };
   for (const auto& r : end.journal)
-    if (r.dead_lettered)
+    if (r.dead_lettered && !is_webhook_of_lost_aggregate(*r.dead_lettered))
       found.add("record ", r.sequence, " gives up ", r.dead_lettered->message.payload.type().name, ": ", r.dead_lettered->error);
 }
 
@@ -363,8 +379,8 @@ void check_verify(const final_state& end, violations& found) {
 }
 
 void check_system(const final_state& end, violations& found) {
-  for (const auto check :
-       {check_acknowledged, check_reads, check_effects_once, check_refusals, check_folds, check_no_dead_letters, check_books})
+  for (const auto check : {check_acknowledged, check_reads, check_effects_once, check_refusals, check_principals, check_folds,
+                           check_no_dead_letters, check_books})
     check(end, found);
 }
 

@@ -22,6 +22,8 @@ void check_reads(const final_state& end, violations& found);
 void check_effects_once(const final_state& end, violations& found);
 /// A request whose attempts were all definitely rejected was never executed.
 void check_refusals(const final_state& end, violations& found);
+/// All events that a request causes have its principal, unless a timer or an operator took over.
+void check_principals(const final_state& end, violations& found);
 /// Every durable message was consumed exactly once, after it was sent.
 void check_messages_once(const final_state& end, violations& found);
 /// Between each sender and receiver, messages were consumed in the order in which they were sent.

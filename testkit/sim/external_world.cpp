@@ -237,10 +237,17 @@ void external_world::begin_quiet_day() {
   for (const auto& [context, s] : services_) s.fake->begin_quiet_day();
 }
 
-void external_world::check(const testing::system_data& end) const {
+void external_world::note_restore() {
+  note("node: restored");
+  count("restored");
+  sent_.clear();
+}
+
+void external_world::run_checks(void (testing::fake_service::*which)(const testing::system_data&) const,
+                                const testing::system_data& data) const {
   for (const auto& [context, s] : services_) {
     try {
-      s.fake->check(end);
+      std::invoke(which, *s.fake, data);
     } catch (const std::exception& e) { found_.add("'", s.declared->name, "' and the system disagree: ", e.what()); }
   }
 }

@@ -58,9 +58,14 @@ class external_world final : public testing::service_environment {
   std::chrono::milliseconds key_lifetime() const;
   int quiet_days() const;
   void begin_quiet_day();
+  void end_quiet_day(const testing::system_data& now) const { run_checks(&testing::fake_service::end_quiet_day, now); }
+
+  /// The records of the calls so far may be lost.
+  void note_restore();
+  bool has_seen_restore() const { return cases_.contains("restored"); }
 
   /// Runs the fakes' own checks.
-  void check(const testing::system_data& end) const;
+  void check(const testing::system_data& end) const { run_checks(&testing::fake_service::check, end); }
   const std::vector<sent_request>& sent() const noexcept { return sent_; }
   /// One line for each request that a service carried out, each fault and each webhook.
   const std::vector<std::string>& transcript() const noexcept { return transcript_; }
@@ -112,6 +117,7 @@ class external_world final : public testing::service_environment {
   void end(attempt& a, exchange_report report);
   void deliver_webhook(const std::function<http_request()>& make, std::chrono::milliseconds delay, int tries);
 
+  void run_checks(void (testing::fake_service::*which)(const testing::system_data&) const, const testing::system_data& data) const;
   bool strikes(fault_kind kind);
   std::chrono::milliseconds up_to(std::chrono::milliseconds longest);
   std::chrono::milliseconds latency() { return up_to(std::chrono::milliseconds(4)); }

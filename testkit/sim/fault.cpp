@@ -53,6 +53,7 @@ constexpr std::array fault_names{
     std::pair{fault_kind::lose_webhooks, std::string_view("lose-webhooks")},
     std::pair{fault_kind::shuffle_webhooks, std::string_view("shuffle-webhooks")},
     std::pair{fault_kind::service_outage, std::string_view("service-outage")},
+    std::pair{fault_kind::restore, std::string_view("restore")},
 };
 
 fault_kind some_kind(testing::rng& random, place where) {

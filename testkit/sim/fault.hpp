@@ -58,6 +58,7 @@ enum class fault_kind : std::uint8_t {
   lose_webhooks,     ///< some are never sent
   shuffle_webhooks,  ///< some come late or twice
   service_outage,    ///< services stop responding, and minutes or days pass before they are back
+  restore,           ///< of one node with one shard: its data go back to an earlier record, and the services remember everything
 };
 
 struct fault {

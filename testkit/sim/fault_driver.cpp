@@ -29,7 +29,7 @@ std::string_view actor_killed_by(fault_kind kind) {
 
 }  // namespace
 
-void fault_driver::fire_fault(std::uint64_t step) {
+std::optional<fault_kind> fault_driver::fire_fault(std::uint64_t step) {
   for (; next_ < faults_.size() && faults_[next_].step <= step; ++next_) waiting_.push_back(faults_[next_]);
   for (std::size_t i = 0; i < lasting_.size();) {
     if (lasting_[i].ends > step) {
@@ -41,9 +41,10 @@ void fault_driver::fire_fault(std::uint64_t step) {
     stop();
   }
   const auto still = std::find_if(waiting_.begin(), waiting_.end(), [&](const fault& f) { return strikes(f); });
-  if (still == waiting_.end()) return;
+  if (still == waiting_.end()) return std::nullopt;
   fired_faults_.push_back(*still);
   waiting_.erase(still);
+  return fired_faults_.back().kind;
 }
 
 void fault_driver::end() {

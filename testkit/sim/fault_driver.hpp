@@ -18,7 +18,8 @@ class fault_driver {
  public:
   fault_driver(fault_list faults, site& whom, external_world& services) : faults_(std::move(faults)), whom_(whom), services_(services) {}
 
-  void fire_fault(std::uint64_t step);
+  /// Fires at most one fault that is due, and returns its kind.
+  std::optional<fault_kind> fire_fault(std::uint64_t step);
   /// Stops firing, and heals active faults. Faults of services continue until external_world::end_faults().
   void end();
   /// A context stays stopped until it is started, so this asks again where a node ended before it had answered. Call it at each step.

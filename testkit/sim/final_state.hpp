@@ -32,6 +32,7 @@ struct final_state {
   std::vector<testing::virtual_node*> shards = {};
   std::vector<sent_request> sent = {};        ///< to external services
   std::vector<std::string> of_services = {};  ///< external_world::transcript()
+  bool is_restored = false;                   ///< the journal lacks what a restore has lost
 
   template <record Row>
   std::map<std::uint64_t, Row> rows(std::string_view context) const {

@@ -42,6 +42,16 @@ void simulated_clients::disconnect(person& p) {
   if (!again) p.asking.reset();
 }
 
+void simulated_clients::forget_responses() {
+  for (auto& p : persons_) p = {};
+  for (auto& a : asked_) {
+    a.granted.reset();
+    a.missed.reset();
+  }
+  versions_.clear();
+  next_event_ = 0;
+}
+
 bool simulated_clients::content() const {
   return std::none_of(persons_.begin(), persons_.end(), [](const auto& p) { return p.asking.has_value(); });
 }

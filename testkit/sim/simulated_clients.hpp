@@ -25,6 +25,8 @@ class simulated_clients {
   bool hear(std::int64_t now_ms);
   /// Clients abandon requests that timed out or lost their connection.
   void time_out_requests(std::int64_t now_ms);
+  /// After a restore, no earlier response proves anything.
+  void forget_responses();
   /// From now on, clients only retry unanswered requests.
   void stop_generating() { generating_ = false; }
   /// Whether no request is in flight or left to send.

@@ -33,7 +33,19 @@ constexpr std::chrono::hours service_retry_max{12};  // a call whose error is st
 constexpr std::uint64_t rest_steps_max = 500000;     // also catches a livelock in which time does not advance
 
 // Independent random streams: adding or removing a fault does not change the clients' operations.
-enum class stream : std::uint64_t { composition = 1, faults, simulated_clients, schedule, disk, transport, skips, limits, services, lies };
+enum class stream : std::uint64_t {
+  composition = 1,
+  faults,
+  simulated_clients,
+  schedule,
+  disk,
+  transport,
+  skips,
+  limits,
+  services,
+  lies,
+  restore
+};
 std::uint64_t seed_of(std::uint64_t seed, stream s) { return seed * 0x9E3779B97F4A7C15ULL + static_cast<std::uint64_t>(s); }
 
 // A run's configuration. Some seeds use tiny limits, one record per commit, or passivation of every aggregate.
@@ -131,7 +143,10 @@ class seeded_run {
  private:
   void live(fault_driver& fault_driver) {
     for (std::uint64_t step = 0; step < steps * plan_.stretch; ++step) {
-      if (step % plan_.stretch == 0) fault_driver.fire_fault(step / plan_.stretch);
+      if (step % plan_.stretch == 0 && fault_driver.fire_fault(step / plan_.stretch) == fault_kind::restore) {
+        simulated_clients_.forget_responses();
+        external_world_.note_restore();
+      }
       fault_driver.start_contexts();
       if (schedule_.one_in(furniture_.time_one_in)) site_->pass_time(some_time());
       take_step(some_time());
@@ -141,19 +156,25 @@ class seeded_run {
     if (workload_.timers_run_for) timers_end_ms_ = site_->now_ms() + workload_.timers_run_for->count();
     come_to_rest(fault_driver);
     external_world_.end_faults();
-    for (int day = 0; day < external_world_.quiet_days() && out_.found.none(); ++day) {
-      external_world_.begin_quiet_day();
-      come_to_rest(fault_driver);
-      site_->pass_time(std::chrono::days(1));
-      if (timers_end_ms_) *timers_end_ms_ += milliseconds(std::chrono::days(1)).count();
-      for (std::uint64_t step = 0; step < steps_of_schedules; ++step) take_step(some_time());
-      come_to_rest(fault_driver);
-    }
+    for (int day = 0; day < external_world_.quiet_days() && out_.found.none(); ++day) pass_quiet_day(fault_driver);
     if (out_.found.none()) {  // the checks must also hold after a recovery
       site_->restart();
       come_to_rest(fault_driver);
     }
     look();
+  }
+
+  void pass_quiet_day(fault_driver& fault_driver) {
+    external_world_.begin_quiet_day();
+    come_to_rest(fault_driver);
+    site_->pass_time(std::chrono::days(1));
+    if (timers_end_ms_) *timers_end_ms_ += milliseconds(std::chrono::days(1)).count();
+    for (std::uint64_t step = 0; step < steps_of_schedules; ++step) take_step(some_time());
+    come_to_rest(fault_driver);
+    if (!out_.found.none()) return;
+    auto now = state_of(*site_->acting().front(), site_->facade());
+    now.shards = site_->acting();
+    external_world_.end_quiet_day(data_at_end(now));
   }
 
   std::unique_ptr<site> make_site() {
@@ -271,6 +292,7 @@ class seeded_run {
     end.refusal_may_be_one_event = workload_.refusal_may_be_one_event;
     if (timers_end_ms_) end.timers_end_ms = n.clock().wall().ms;
     end.shards = {&n};
+    end.is_restored = external_world_.has_seen_restore();
     return end;
   }
   std::uint64_t hash_of(const final_state& end) const {
@@ -317,6 +339,13 @@ fault_list with_service_faults(fault_list faults, std::uint64_t seed) {
   for (const auto kind : all_fault_kinds())
     if (is_service_message_fault(kind) && random.one_in(2)) faults.push_back({kind, random.below(steps / 3), random.below(pick_max)});
   for (auto n = random.below(3); n > 0; --n) faults.push_back({fault_kind::service_outage, random.below(steps), random.below(pick_max)});
+  std::ranges::stable_sort(faults, {}, &fault::step);
+  return faults;
+}
+
+fault_list with_restore(fault_list faults, std::uint64_t seed) {
+  rng random(seed_of(seed, stream::restore));
+  if (seed % 3 == 0) faults.push_back({fault_kind::restore, steps - 1 - random.below(steps / 3), random.below(10000)});
   std::ranges::stable_sort(faults, {}, &fault::step);
   return faults;
 }

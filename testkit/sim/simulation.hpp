@@ -46,6 +46,8 @@ fault_list faults_of(std::uint64_t seed, place where = place::in_memory);
 fault_list with_skips_to_timers(fault_list faults, std::uint64_t seed);
 /// Adds faults of external services.
 fault_list with_service_faults(fault_list faults, std::uint64_t seed);
+/// Adds a restore to every third seed.
+fault_list with_restore(fault_list faults, std::uint64_t seed);
 /// Where a seed runs by default.
 place place_of_seed(std::uint64_t seed, std::size_t nodes);
 run_result run(const workload& s, const run_plan& plan);

@@ -104,6 +104,18 @@ TEST_CASE("health: given a service that cannot be called, then health says why, 
     n.wait(2min);
     CHECK(n.problems().empty());
   }
+  SECTION("three refusals, until a call of that type succeeds") {
+    const auto problems_after = [&](const char* label, unsigned status) {
+      n.carrier->answers = scripted_carrier::always(status);
+      n.book_and_wait(label);
+      return n.problems();
+    };
+    for (const unsigned status : {422U, 200U, 422U, 402U, 422U}) CHECK(problems_after("a", status).empty());
+    CHECK(problems_after("a", 422) == json::array({"carrier: the service keeps refusing book_parcel: no contract"}));
+    CHECK_THAT(n.node().metrics(), Contains("crema_service_refusing{context=\"carrier\"} 1"));
+    CHECK(problems_after("read", 200).size() == 1);
+    CHECK(problems_after("a", 200).empty());
+  }
   SECTION("a pause, which holds only calls that change something") {
     n.node().shared().contexts[n.service()].service.paused = true;
     n.carrier->answers = [](const http_request&) { return std::nullopt; };
@@ -114,8 +126,18 @@ TEST_CASE("health: given a service that cannot be called, then health says why, 
     CHECK(n.calls().at(1)["state"] == "in transit");
     CHECK_THAT(n.node().metrics(), Contains("crema_service_paused{context=\"carrier\"} 1"));
   }
-  CHECK(n.node().health()["services"]["status"] == "UP");
+  CHECK(n.node().health()["services"]["status"] == (n.problems().empty() ? "UP" : "DEGRADED"));
   CHECK(n.node().ready());
+}
+
+TEST_CASE("calls: a call that is known to be slow gets its own timeout") {
+  auto system = shipping();
+  system.contexts.back().service->calls.at(2).takes_up_to = 60s;
+  operated_node n(std::move(system));
+  n.book_and_wait("a");
+  n.book_and_wait("read");
+  CHECK(n.carrier->requests.at(0).time_limit == n.shared().contexts[n.service()].settings.bulkhead.call_timeout);
+  CHECK(n.carrier->requests.at(1).time_limit == 60s);
 }
 
 TEST_CASE("reports: given contexts that the settings do not use, then they are left out until something waits for them") {
@@ -164,6 +186,20 @@ TEST_CASE("operators: given a failing call, when it is resolved, then its aggreg
   CHECK(n.results_of(1) == (knows_response ? "failed a, " : "unknown a, "));
   CHECK(n.carrier->requests.size() == 1);
   CHECK(n.calls().empty());
+}
+
+TEST_CASE("principal: the result of a call inherits it after retries and a crash, unless an operator resolves the call") {
+  const bool is_resolved = GENERATE(false, true);
+  operated_node n;
+  const auto usual = std::exchange(n.carrier->answers, scripted_carrier::always(503));
+  n.send({.id = {}, .command = value::of(compose<send_parcel>(label{"a"})), .principal = principal(principal_kind::user, "kim")});
+  n.wait(100ms, 10ms);
+  if (is_resolved) REQUIRE(n.resolve(n.id_of(0), {}) == "done");
+  n.crash();
+  n.carrier->answers = usual;
+  n.wait(10s);
+  REQUIRE_FALSE(n.results_of(1).empty());
+  CHECK(n.node().events({}).events.back().principal.text() == (is_resolved ? "operator" : "user kim"));
 }
 
 TEST_CASE("operators: given a resolution that is not durable yet, when the node stops, then its outcome is unknown") {

@@ -66,6 +66,7 @@ inline call_verdict read_booking(const label& c, const http_response& r, const c
     case 400: return call_verdict::look_up("already booked");
     case 401: return call_verdict::unauthorized("wrong key");
     case 402: return call_verdict::failed(noting("failed", c), "declined");
+    case 422: return call_verdict::refused(noting("refused", c), "no contract");
     default: return call_verdict::retry("status " + std::to_string(r.status));
   }
 }

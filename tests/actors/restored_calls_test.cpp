@@ -225,8 +225,7 @@ TEST_CASE("restored calls: forgetting a person erases their requests, and one th
   n.post(0, "Ingeborg");
   n.take_requests();
   n.post_unanswered({"Waldemar", "Other"});
-  const auto report = n.restore(1, {}, {"name=Ingeborg", GENERATE(as<std::string>(), "letter/2", "name=Waldemar")});
-  CHECK(std::ranges::count_if(report.not_kept, [](const std::string& what) { return what.starts_with("the request of the call"); }) == 1);
+  n.restore(1, {}, {"name=Ingeborg", GENERATE(as<std::string>(), "letter/2", "name=Waldemar")});
   std::string stored;
   {
     const auto now = n[0].disk()->read();

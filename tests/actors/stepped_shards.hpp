@@ -9,6 +9,7 @@
 
 #include "storage/maintenance/maintenance.hpp"
 #include "tests/actors/stepped_node.hpp"
+#include "tests/support/forget_offline.hpp"
 
 namespace crema::testing {
 
@@ -24,6 +25,7 @@ class stepped_shards {
 
   /// Optional. Returning true removes the batch from the transport.
   std::function<bool(const actors::message_batch&)> intercepts;
+  std::string erasure_list;  ///< for restore()
 
   stepped_node& operator[](shard_id shard) { return *nodes_.at(shard); }
   shard_id size() const { return static_cast<shard_id>(nodes_.size()); }
@@ -75,9 +77,11 @@ class stepped_shards {
     message_route_.clear();
     nodes_.clear();
     auto to = empty_stores(shards);
-    storage::eraser forgets(system_, forget, 1);
-    const auto report = storage::restore(storage::data_source(stores_), storage::data_target(to), system_, ++restores_, upto, quiet,
-                                         forget.empty() ? nullptr : &forgets, time);
+    const auto report = storage::restore(storage::data_source(stores_), storage::data_target(to), system_, ++restores_, upto, quiet, time);
+    if (const auto erasures = storage::erasures_to_restore(storage::data_source(stores_), erasure_list, shards, "secret");
+        !erasures.empty())
+      storage::restore_erasures(storage::data_target(to), system_, erasures, time);
+    if (!forget.empty()) testing::forget_offline(storage::data_target(to), system_, forget);
     start(std::move(to), time);
     verify();
     return report;

@@ -54,11 +54,12 @@ struct simulation_totals {
 };
 
 /// Runs a workload under random faults, in 1, 2, 3 and 16 shards, and requires its invariants. `inspect` sees the end of each run.
-inline simulation_totals simulate(const sim::workload& workload, const std::function<void(const sim::final_state&)>& inspect = {}) {
+inline simulation_totals simulate(const sim::workload& workload, const std::function<void(const sim::final_state&)>& inspect = {},
+                                  std::uint64_t seed_count = 15) {
   constexpr std::array<shard_id, 8> shard_counts{16, 1, 2, 1, 3, 1, 2, 1};
   CHECK(workload.declare().sharding_error().empty());
   simulation_totals totals;
-  const auto [first, last] = seeds(15);
+  const auto [first, last] = seeds(seed_count);
   for (auto seed = first; seed <= last; ++seed) {
     INFO("CREMA_SEEDS=" << seed);
     sim::run_plan plan{seed, sim::faults_of(seed)};

@@ -425,8 +425,11 @@ TEST_CASE("command forwarder: a forwarded command keeps its owner claims") {
   all.lead(1, "n1", node);
   (void)all.order(*all.n2);
   auto sent = std::get<forwarded_command>(decode_forwarded(all.under_way.front().message, fake::make_system().catalog()));
+  sent.request.principal = principal(principal_kind::device, "3", "Tablet");
+  sent.request.trace = {};
   sent.request.owners = {{stored_id_of("phoneNumber"), "010"}};
   all.n1->receive("n2", encode(sent));
+  CHECK(node->asked.at(0).principal == sent.request.principal);
   CHECK(node->asked.at(0).owners == sent.request.owners);
 }
 

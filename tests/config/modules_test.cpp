@@ -8,8 +8,8 @@ namespace crema::config::modules_test {
 
 TEST_CASE("modules: a program without them has none of their settings") {
   const auto without = runtime_settings(), with = sample_settings();
-  for (const auto* name : {"security.devices", "security.guestRatePerSecond", "kafka.listen", "kafka.aliases", "notify.adapter",
-                           "trace.otlp.url", "phone.country", "postgresql.url"}) {
+  for (const auto* name :
+       {"security.devices", "kafka.listen", "kafka.aliases", "notify.adapter", "trace.otlp.url", "phone.country", "postgresql.url"}) {
     CAPTURE(name);
     CHECK((without.find(name) == nullptr && with.find(name) != nullptr));
   }

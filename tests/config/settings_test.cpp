@@ -68,12 +68,6 @@ TEST_CASE("settings: given one that is changed, when the members are filled, the
   }
 }
 
-TEST_CASE("settings: the rate of a role is a whole number from 1 to 1000000") {
-  for (const auto* const good : {"customer=1", "customer=1000000"}) CHECK(is_rate_of_role(good));
-  for (const auto* const bad : {"customer=0", "customer=1000001", "customer=", "customer", "=5", "customer=5.5", "customer=-1"})
-    CHECK_FALSE(is_rate_of_role(bad));
-}
-
 TEST_CASE("settings: a password is detected anywhere in a database URL") {
   const auto set = [](const char* url) { load(sample_settings(), {{}, {}, {{"postgresql.url", url, "--set"}}}); };
   for (const auto* url :

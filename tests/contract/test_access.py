@@ -13,7 +13,7 @@ import time
 import pytest
 import requests
 
-from crema import ANSWER_DEADLINE_S, BINARY, REPOSITORY, drink_of, free_port, order_body, run, total, wait_until
+from crema import ANSWER_DEADLINE_S, BINARY, REPOSITORY, drink_of, free_port, id_of, order_body, run, total, wait_until
 from restarts import SOCKET_PARENT
 from samples import SYSTEMS as SAMPLES
 
@@ -295,6 +295,18 @@ def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
     assert tried > 0
 
 
+def test_only_managers_and_operators_have_a_customer_forgotten_and_staff_stay_named(serve, token):
+    node = serve()
+    manager = Caller(node, token("manager", sub="the-boss"))
+    order = Caller(node, token("customer", phoneNumber="01098765432", sub="ingeborg")).post("/orders", json=order_body("01098765432"))
+    assert manager.patch(f"/orders/{id_of(order.headers['Location'])}", json={"status": "OrderCanceled"}).ok and "ingeborg" in manager.get("/events").text
+    for role, status in (("customer", 403), ("barista", 403), ("manager", 202), ("operator", 202)):
+        assert Caller(node, token(role)).post("/actuator/erasures", json={"subjects": ["phoneNumber=01098765432"]}).status_code == status
+    assert Caller(node).get("/actuator/erasures").status_code == 401
+    wait_until(lambda: "ingeborg" not in manager.get("/events").text, 30, "the erasure")
+    assert "the-boss" in manager.get("/events").text
+
+
 def test_operators_and_probes(serve, token):
     node = serve(**{"http.managementToken": "the-one"})
     for way in (Caller(node, token("operator")), Caller(node, "the-one")):
@@ -497,26 +509,19 @@ def test_a_key_ends_though_another_file_is_wrong(make_node, token, tmp_path):
     wait_until(lambda: Caller(node, key).get("/drinks").status_code == 401, what="the end of the key")
 
 
-def test_who_tries_secrets_slows_himself_down(make_node):
-    node = make_node({"http.managementToken": "the-one", "http.rateLimitPerSecond": 1, "http.rateLimitBurst": 50})
-    answers = [Caller(node, f"guess-{n}").get("/actuator/contexts").status_code for n in range(10)]
-    assert answers[:5] == [401] * 5 and 429 in answers[5:]  # each second allows one more
-    assert Caller(node).get("/actuator/health").status_code == 200
+def test_trying_tokens_uses_up_the_budget_of_strangers_only(serve, token):
+    node = serve(**{"http.budget.processorMsPerSecond": 1})
+    guessing, operator = Caller(node, "guess"), Caller(node, token("operator"))
+    wait_until(lambda: not guessing.get("/orders").ok and "budgets" in operator.get("/actuator/health").json()["components"], 60, pause_s=0)
+    assert Caller(node, token("customer", phoneNumber=MINE)).get("/orders/1").status_code == 404
 
 
-def test_each_person_has_a_rate_by_role_and_is_told_what_is_left(serve, token):
-    node = serve(**{"security.rateLimits": "customer=1", "http.rateLimitBurst": 5})
-    hasty, other = (Caller(node, token("customer", sub=name, phoneNumber=MINE)) for name in ("kim", "lee"))
-    began = time.monotonic()
-    answers = [hasty.get("/orders/1") for _ in range(20)]
-    refilled = int(time.monotonic() - began + 0.001)  # one request per second, so usually 0
-    for answer, left in zip(answers, [4, 3, 2, 1, 0]):
-        assert answer.status_code == 404 and left <= int(answer.headers["RateLimit-Remaining"]) <= left + refilled
-    refused = [answer for answer in answers if answer.status_code == 429]
-    assert len(refused) >= 15 - refilled and int(refused[0].headers["Retry-After"]) >= 1
-    assert other.get("/orders/1").status_code == 404
-    barista = Caller(node, token("barista"))
-    assert {barista.get("/drinks").status_code for _ in range(10)} == {200}
+@pytest.mark.parametrize("enabled, third", [("true", 429), ("false", 201)])
+def test_each_customer_has_a_budget_and_staff_have_none(serve, token, enabled, third):
+    node = serve(**{"http.budget.writesPerMinute": 4, "http.budget.enabled": enabled})
+    for role, name, expected in [("customer", "kim", [201, 201, third]), ("customer", "lee", [201]), ("manager", "park", [201] * 5)]:
+        caller = Caller(node, token(role, sub=name, phoneNumber=MINE))
+        assert [caller.post("/orders", json=order_body(MINE)).status_code for _ in expected] == expected
 
 
 def test_an_operator_may_change_what_roles_may_do(serve, token, tmp_path, make_node):

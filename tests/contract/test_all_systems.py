@@ -54,9 +54,9 @@ def test_what_belongs_to_a_system_is_not_above_it(house, path):
 @pytest.mark.parametrize("path", ["/%63afeteria/orders", "/cafeteri%61/%6frders", "/cafeteria/orders/"])
 def test_a_path_has_many_spellings_and_one_meaning(house, path):
     with house.connect() as s:  # a raw request, because a library would normalize the URL
-        s.sendall(f"GET {path} HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n".encode())
+        s.sendall(f"GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".encode())
         answer = s.makefile("rb").read()
-    assert answer.startswith(b"HTTP/1.1 200 ") and b'"http://h/cafeteria/orders{?page,size,sort}"' in answer
+    assert answer.startswith(b"HTTP/1.1 200 ") and b'"http://localhost/cafeteria/orders{?page,size,sort}"' in answer
 
 
 def test_systems_do_not_see_each_other(house):

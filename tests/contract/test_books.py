@@ -41,7 +41,7 @@ def test_an_order_that_lacks_its_drink_is_pending_then_broken_and_balances_in_th
     assert node.get("/actuator/books").json()["status"] == "broken"
     assert 'crema_books_broken{book="drinks"} 1' in node.get("/actuator/prometheus").text
     shown = run("books", "--url", node.base)
-    assert shown.returncode == 1 and f"broken  order/{order}: orders 1, drinks 0" in shown.stdout, shown.stdout
+    assert shown.returncode == 1 and f"broken  order/{order}: orders 1 above drinks" in shown.stdout, shown.stdout
     assert f"crema trace order/{order}" in shown.stdout
     node.context("drink").start()
     wait_until(lambda: node.get("/actuator/books").json()["status"] == "balanced", what="balanced books")

@@ -185,17 +185,6 @@ def test_one_key_for_two_bodies_is_422(node, phone):
     is_problem(node.post("/orders", json=order_body(phone, qty=3), headers=key), 422)
 
 
-def test_over_the_rate_limit_is_429_with_headers(make_node):
-    limited = make_node({"http.rateLimitPerSecond": 20, "http.rateLimitBurst": 20})
-    answers = [limited.get("/orders") for _ in range(200)]
-    refused = [a for a in answers if a.status_code == 429]
-    assert refused and any(a.status_code == 200 for a in answers)
-    is_problem(refused[0], 429)
-    assert int(refused[0].headers["Retry-After"]) >= 1
-    assert any(name.lower().startswith("ratelimit") for name in refused[0].headers)
-    assert limited.get("/actuator/health/liveness").status_code in (200, 429)
-
-
 def nothing_remains(node):
     return [total(node, c) for c in ("orders", "payments", "drinks", "sales")] == [0, 0, 0, 0]
 

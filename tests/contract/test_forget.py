@@ -1,119 +1,126 @@
-"""Erasing a person: the orders stay in the books, but no longer identify the person."""
+"""Erasing a person while the node serves: the orders stay in the books, and no file or answer identifies the person."""
 
+import concurrent.futures
 import shutil
 
 import pytest
 
-from cluster import Cluster, answered, back_up
-from crema import Node, books_balance, nothing_under_way, order_body, run, wait_until
+from cluster import Cluster, answered, back_up, place_with_key
+from crema import all_events, all_rows, books_balance, mypages, nothing_under_way, place, run, set_status, total, wait_until
+from erasure import SMALL_FILES, answers_with, files_with, forget
 
 HIS, OTHERS = "01098765432", "01011112222"
+HIS_DIGITS = HIS[3:]
 
 
-def order(node, phone):
-    return node.post("/orders", json=order_body(phone)).json()
+def verify(data):
+    checked = run("verify", "--data", data)
+    assert checked.returncode == 0, checked.stdout + checked.stderr
+
+
+def last_erasure(node):
+    return answered(lambda: node.get("/actuator/erasures")).json()["erasures"][0]
 
 
 @pytest.fixture
-def restored(make_node, tmp_path):
-    """Stops the node, and starts another on a restore that erases those people."""
-    def go_on(node, *whom, system="cafeteria"):
-        nothing_under_way(node)
-        node.stop()
-        (tmp_path / "new").mkdir()
-        there = Node(tmp_path / "new", system=system)
-        said = run("restore", node.data, "--data", there.data, *[word for one in whom for word in ("--forget", one)])
-        assert said.returncode == 0, said.stderr
-        assert "forgotten: personal data in" in said.stdout
-        checked = run("verify", "--system", system, "--data", there.data)
-        assert checked.returncode == 0, checked.stdout + checked.stderr
-        return there.start()
-    return go_on
-
-
-def test_a_phone_number_is_forgotten_everywhere(make_node, restored):
-    node = make_node()
-    for phone in (HIS, OTHERS, HIS):
-        order(node, phone)
-    wait_until(lambda: len(node.get("/salePages?size=10").json()["_embedded"]["salePages"]) == 3, what="the sales")
+def with_orders(make_node):
+    node = make_node(SMALL_FILES)
+    for key, phone in enumerate((HIS, OTHERS, HIS)):
+        place(node, phone, {"Idempotency-Key": f"key-{key}"})
     nothing_under_way(node)
-    before = node.get("/events").text
-    assert HIS in before
-    there = restored(node, f"phoneNumber={HIS}")
-    try:
-        for path in ("/orders", "/payments", "/drinks", "/sales", "/mypages", "/salePages", "/events"):
-            shown = there.get(path).text
-            assert HIS not in shown and OTHERS in shown, path
-            assert "forgotten-" in shown, path
-        assert there.get("/events").text.count("\n") == before.count("\n")
-        assert len({o["phoneNumber"] for o in there.get("/orders").json()["_embedded"]["orders"]}) == 2
-        assert there.get(f"/mypages/search/findByPhoneNumber?phoneNumber={HIS}").json() == []
-        sums = lambda: {s["phoneNumber"]: s["sumAmt"] for s in there.get("/sales").json()["_embedded"]["sales"]}  # noqa: E731
-        assert sorted(sums().values()) == [1000, 2000]
-        assert there.patch("/orders/1", json={"status": "OrderCanceled"}).status_code == 200
-        wait_until(lambda: set(sums().values()) == {1000}, what="the sale without what he canceled")
-        order(there, HIS)  # the person can return as a new customer
-        wait_until(lambda: len(there.get(f"/mypages/search/findByPhoneNumber?phoneNumber={HIS}").json()) == 1, what="his new page")
-    finally:
-        there.kill9()
+    return node
 
 
-def test_a_customer_is_forgotten_by_number(make_node, restored):
-    node = make_node(system="breakfast")
-    node.post("/customers", json={"name": "Kim", "phone": HIS, "address": "Seoul", "age": 30})
-    node.post("/customers", json={"name": "Lee"})
-    there = restored(node, "customer/1", system="breakfast")
-    try:
-        kim, lee = (there.get(f"/customers/{n}").json() for n in (1, 2))
-        assert (kim["name"], kim["phone"], kim["address"], kim["age"]) == ("(forgotten)", None, None, None)
-        assert lee["name"] == "Lee"
-    finally:
-        there.kill9()
+def test_no_file_and_no_answer_has_the_number_and_his_orders_still_work(with_orders):
+    node = with_orders.restart()  # fills the data file
+    assert files_with(node.data, HIS_DIGITS) >= {"data.mdb", "data.mdb, unpacked", "log/0000000000000001.log, unpacked", "logs/crema.log"}
+    assert answers_with(node, HIS_DIGITS) >= {"/orders/1", "/drinks/1/events", "/sales", "/events"}
+    offsets = [event["offset"] for event in all_events(node)]
+    forget(node, "phoneNumber=+82 10-9876-5432")
+    assert [event["offset"] for event in all_events(node)] == offsets
 
-
-def test_a_cluster_forgets_by_the_documented_steps(tmp_path):
-    """docs/operations.md. No node has all shards."""
-    cluster = Cluster(tmp_path / "cluster", settings={"cluster.shards": 3, "cluster.replicas": 2, "data.logSegmentBytes": 4 << 20})
-    nodes = list(cluster.nodes.values())
-    first = nodes[0]
-
-    def files_with(phone):
-        return [file for node in nodes for file in node.data.glob("shard-*/**/*") if file.is_file() and phone[1:].encode() in file.read_bytes()]
-
-    try:
-        cluster.start()
-        for key, phone in enumerate([HIS, HIS, OTHERS, *(f"010{n:08}" for n in range(6))]):
-            assert answered(lambda: first.post("/orders", json=order_body(phone), headers={"Idempotency-Key": f"key-{key}"})).ok
-        nothing_under_way(first)
-        back_up(first, tmp_path / "backup")
-        cluster.end()
-        assert files_with(HIS)
-        for node in nodes:
-            shutil.rmtree(node.data)
-        said = run("restore", tmp_path / "backup", "--data", first.data, "--forget", f"phoneNumber={HIS}")
-        assert said.returncode == 0, said.stderr
-        join = first.settings.pop("cluster.join")
-        cluster.start()
-        first.settings["cluster.join"] = join
-        first.restart()
-        for node in nodes:
-            for path in ("/orders", "/payments", "/drinks", "/sales", "/mypages", "/events"):
-                shown = answered(lambda: node.get(path)).text
-                assert HIS not in shown and OTHERS in shown and "forgotten-" in shown, path
-        assert answered(lambda: first.get("/orders")).json()["page"]["totalElements"] == 9
-        books_balance(first)
-    finally:
-        cluster.end()
-    assert files_with(OTHERS) and not files_with(HIS)
-
-
-def test_nothing_is_written_where_nobody_is_found(make_node, tmp_path):
-    node = make_node()
-    order(node, OTHERS)
-    nothing_under_way(node)
+    assert set_status(node, "/orders/1", "OrderCanceled").ok
+    wait_until(lambda: [sale["sumAmt"] for _, sale in all_rows(node, "sales")] == [1000, 1000], what="the sale without what he canceled")
+    books_balance(node)
+    assert not files_with(node.data, HIS_DIGITS) and not answers_with(node, HIS_DIGITS)
+    assert files_with(node.data, OTHERS) >= {"data.mdb", "logs/crema.log"}
+    place(node, HIS)  # he can return as a new customer
+    wait_until(lambda: len(mypages(node, HIS)) == 1, what="his new page")
     node.stop()
-    for whom, why in ((f"phoneNumber={HIS}", "no data matches"), ("qty=2", "there are phoneNumber")):
-        said = run("restore", node.data, "--data", tmp_path / "to", "--forget", whom)
+    verify(node.data)
+
+
+def test_others_order_meanwhile(with_orders):
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        forgetting, orders = pool.submit(forget, with_orders, "order/1"), 3
+        while not forgetting.done():
+            orders = place(with_orders, OTHERS)
+        forgetting.result()
+    with_orders.kill9()
+    assert total(with_orders.start(), "orders") == orders > 3
+    with_orders.stop()
+    verify(with_orders.data)
+    assert not files_with(with_orders.data, HIS_DIGITS)
+
+
+def test_a_customer_is_forgotten_and_a_food_of_the_same_name_stays(make_node):
+    node = make_node(system="breakfast")
+    assert node.post("/customers", json={"name": "Kiwi", "phone": HIS, "address": "Seoul", "age": 30}).ok
+    assert node.post("/foodCatalogs", json={"name": "Kiwi", "stock": 1, "price": 1}).ok
+    forget(node, "name=Kiwi")
+    kiwi = node.get("/customers/1").json()
+    assert (kiwi["name"][:10], kiwi["phone"], kiwi["address"], kiwi["age"]) == ("forgotten-", None, None, None)
+    assert node.get("/foodCatalogs/1").json()["name"] == "Kiwi"
+
+
+def test_a_restore_of_an_older_backup_forgets_him_again(with_orders, tmp_path):
+    back_up(with_orders, tmp_path / "backup")
+    shutil.copytree(tmp_path / "backup", tmp_path / "archived")
+    forget(with_orders, f"phoneNumber={HIS}")
+    back_up(with_orders, tmp_path / "newer")
+    assert files_with(tmp_path / "backup", HIS_DIGITS) and not files_with(tmp_path / "newer", HIS_DIGITS)
+    ways = [["backup"], ["backup", "--replay"], ["backup", "--shards", 2], ["archived", "--erasures", with_orders.data / "erasures"], ["newer", "--shards", 2]]
+    for number, (backup, *options) in enumerate(ways):
+        data = tmp_path / f"restored-{number}"
+        said = run("restore", tmp_path / backup, "--data", data, *options, "--set", f"data.logSegmentBytes={1 << 20}")
+        assert said.returncode == 0 and ("erasures to repeat: 1" in said.stdout) == (backup != "newer"), said.stdout + said.stderr
+        assert files_with(data, OTHERS) and not files_with(data, HIS_DIGITS), options
+        verify(data)
+    back_up(with_orders, tmp_path / "backup", "--incremental")
+    assert not files_with(tmp_path / "backup", HIS_DIGITS)
+    verify(tmp_path / "backup")
+
+
+def test_a_cluster_loses_its_leader_in_the_middle_and_waits_for_its_files(tmp_path):
+    cluster = Cluster(tmp_path / "cluster", settings={"cluster.shards": 3, **SMALL_FILES})
+    try:
+        cluster.start()
+        leader, (follower, _) = cluster.leader_and_followers()
+        for phone in (HIS, HIS, OTHERS, *(f"010{n:08}" for n in range(4))):
+            place_with_key(follower, phone)
+        nothing_under_way(follower)
+        back_up(follower, tmp_path / "backup")
+        wait_until(lambda: all(files_with(node.data, HIS_DIGITS) for node in cluster.running()), what="his number on each node")
+        assert answered(lambda: follower.post("/actuator/erasures", json={"subjects": [f"phoneNumber={HIS}"]})).status_code == 202
+        leader.kill9()
+        wait_until(lambda: last_erasure(follower)["waitsFor"] == [f"The purge of node {cluster.name_of(leader)} has not finished."], 60, "the wait")
+        leader.start()
+        wait_until(lambda: last_erasure(follower)["state"] == "complete", 60, "the erasure")
+        assert [files_with(node.data, HIS_DIGITS) for node in cluster.running()] == [set()] * 3
+        assert not answers_with(leader, HIS_DIGITS)
+        books_balance(follower)
+    finally:
+        cluster.end()
+    verify(leader.data)
+    assert run("restore", tmp_path / "backup", "--data", tmp_path / "restored").returncode == 0
+    assert not files_with(tmp_path / "restored", HIS_DIGITS)
+
+
+def test_the_command_says_when_nobody_is_found(make_node):
+    node = make_node(SMALL_FILES)
+    for subject, why in ((f"phoneNumber={HIS}", "No data matches"), ("qty=2", "phoneNumber=TEXT")):
+        said = run("forget", subject, "--url", node.base)
         assert said.returncode == 1 and why in said.stderr, said.stderr
-    planned = run("restore", node.data, "--data", tmp_path / "to", "--forget", f"phoneNumber={OTHERS}", "--dry-run")
-    assert planned.returncode == 0 and "forgotten: personal data in 4 aggregates" in planned.stdout
+    assert "complete" in run("forget", "--list", "--url", node.base).stdout
+    assert node.post("/actuator/erasures", json={"subjects": [1]}).json()["field"] == "subjects"
+    assert not files_with(node.data, HIS_DIGITS)  # the request had it

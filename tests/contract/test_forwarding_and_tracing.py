@@ -12,7 +12,7 @@ FORWARDED = {"X-Forwarded-Proto": "https", "X-Forwarded-Host": "coffee.example",
 
 @pytest.fixture(scope="module")
 def behind_proxy(tmp_path_factory):
-    node = Node(tmp_path_factory.mktemp("proxied"), {"http.trustedProxies": "127.0.0.1"}).start()
+    node = Node(tmp_path_factory.mktemp("proxied"), {"http.trustedProxies": "127.0.0.1", "security.insecure": "true"}).start()
     yield node
     node.stop()
 
@@ -46,13 +46,15 @@ def test_problems_and_the_document_carry_the_prefix(behind_proxy):
     assert behind_proxy.get("/openapi.json").json()["servers"][0]["url"] == "/"
 
 
-def test_a_forwarded_header_is_not_believed_from_anybody(node):
+def test_a_forwarded_header_is_not_believed_from_anybody(make_node):
+    node = make_node({"security.insecure": "true"})
     created = node.post("/orders", json=order_body(), headers={"Forwarded": "for=192.0.2.1;host=coffee.example;proto=https"})
     assert created.headers["Location"].startswith(f"{node.base}/orders/")
     assert node.get("/actuator/contexts", headers={"Forwarded": "for=192.0.2.1"}).status_code == 403  # a local proxy relays remote clients
 
 
-def test_nobody_else_is_believed(node):
+def test_nobody_else_is_believed(make_node):
+    node = make_node({"security.insecure": "true"})
     created = node.post("/orders", json=order_body(), headers=FORWARDED)
     assert created.headers["Location"].startswith(f"{node.base}/orders/")
     assert "coffee.example" not in node.get("/orders", headers=FORWARDED).text

@@ -93,7 +93,7 @@ def test_a_reader_that_leaves_any_node_while_it_waits_keeps_no_partition(tmp_pat
     for node in cluster.start().nodes.values():
         read_to_the_end(node, "billing")
         with node.connect() as left:
-            left.sendall(b"GET /events?group=billing&context=order&waitMs=30000 HTTP/1.1\r\nHost: crema\r\n\r\n")
+            left.sendall(b"GET /events?group=billing&context=order&waitMs=30000 HTTP/1.1\r\nHost: localhost\r\n\r\n")
             left.shutdown(socket.SHUT_WR)
             number = place(node)
             assert b"Crema-Receipt" not in left.makefile("rb").read()

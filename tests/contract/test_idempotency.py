@@ -57,7 +57,7 @@ def test_a_key_with_another_value_in_any_field_is_422(node, phone):
 def test_several_keys_are_refused_and_nothing_is_done(node, phone):
     with socket.create_connection(("127.0.0.1", node.port), timeout=20) as s:
         body = json.dumps(order_body(phone)).encode()
-        s.sendall(b"POST /orders HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Type: application/json\r\nIdempotency-Key: a\r\n"
+        s.sendall(b"POST /orders HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\nIdempotency-Key: a\r\n"
                   b"idempotency-key: a\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
         answer = b"".join(iter(lambda: s.recv(65536), b""))
     assert answer.startswith(b"HTTP/1.1 400 ") and b"Idempotency-Key" in answer

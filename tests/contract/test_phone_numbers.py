@@ -65,9 +65,8 @@ def test_the_country_is_fixed_by_the_first_order_also_after_a_restore(make_node)
     replayed.start()
 
 
-def test_a_restore_reads_numbers_by_the_country_of_the_data(make_node, tmp_path):
+def test_an_erasure_reads_numbers_by_the_country_of_the_data(make_node):
     node = make_node({"phone.country": "US"})
     place(node, "(201) 555-0123")
     nothing_under_way(node)
-    node.stop()
-    assert "forgotten: personal data" in restore(node.data, tmp_path / "new", "--forget", "phoneNumber=+1 201 555 0123")
+    assert run("forget", "phoneNumber=+1 201 555 0123", "--url", node.base).returncode == 0

@@ -3,16 +3,20 @@
 import json
 import os
 import socket
+import ssl
 import subprocess
 
 import pytest
 import requests
 
 import extract
+from certificates import make_certificate
 from crema import ANSWER_DEADLINE_S, REPOSITORY, free_port, order_body, place, set_status, wait_until
+from people import People
 
 PAGE = REPOSITORY / "docs" / "operate" / "proxies.md"
 AS_IT_COMES = "server { listen 80; location / { proxy_pass http://127.0.0.1:8080; } }"
+INSECURE = {"security.insecure": "true"}
 GZIP = "gzip on; gzip_types *; gzip_min_length 1;"
 
 
@@ -21,14 +25,18 @@ def of_page(file):
 
 
 class Proxy:
-    """A proxy in front of a node. Only the addresses in its configuration are changed."""
+    """A proxy in front of a node. Only the addresses and the certificate in its configuration are changed."""
 
     def __init__(self, kind, text, node, directory):
-        self.port = free_port()
-        self.base = f"http://127.0.0.1:{self.port}"
-        node_at = f"127.0.0.1:{node.port}"
-        assert "127.0.0.1:8080" in text and (" 80;" in text or " :80\n" in text)
-        text = text.replace("127.0.0.1:8080", node_at).replace("listen 80;", f"listen 127.0.0.1:{self.port};").replace("bind :80\n", f"bind 127.0.0.1:{self.port}\n")
+        plain, secure = free_port(), free_port()
+        self.certificate, key = make_certificate(directory)
+        (directory / "shop.pem").write_text(self.certificate.read_text() + key.read_text())
+        self.plain_base = f"http://127.0.0.1:{plain}"
+        self.port, self.base = (secure, f"https://127.0.0.1:{secure}") if " ssl" in text else (plain, self.plain_base)
+        for documented, here in {"127.0.0.1:8080": f"127.0.0.1:{node.port}", "/etc/ssl/private": str(directory),
+                                 "listen 80": f"listen 127.0.0.1:{plain}", "bind :80": f"bind 127.0.0.1:{plain}",
+                                 "listen 443": f"listen 127.0.0.1:{secure}", "bind :443": f"bind 127.0.0.1:{secure}"}.items():
+            text = text.replace(documented, here)
         config = directory / f"{kind}.conf"
         config.write_text(text if kind == "haproxy" else f"""
             daemon off; master_process off; pid {directory}/nginx.pid; error_log stderr; events {{}}
@@ -46,12 +54,16 @@ class Proxy:
     def answers(self):
         assert self.process.poll() is None, self.output.read_text()
         try:
-            return self.request("GET", "/").ok
+            return self.request("GET", "/").status_code < 500
         except requests.ConnectionError:
             return False
 
     def request(self, method, path, **options):
-        return requests.request(method, self.base + path, timeout=ANSWER_DEADLINE_S, **options)
+        return requests.request(method, self.base + path, timeout=ANSWER_DEADLINE_S, verify=str(self.certificate), **options)
+
+    def connect(self):
+        plain = socket.create_connection(("127.0.0.1", self.port), timeout=ANSWER_DEADLINE_S)
+        return ssl.create_default_context(cafile=self.certificate).wrap_socket(plain, server_hostname="127.0.0.1")
 
     def end(self):
         self.process.kill()
@@ -80,7 +92,7 @@ as_told = pytest.mark.parametrize("kind", FILES)
                          ids=["nginx-as-it-comes", *FILES])
 @pytest.mark.parametrize("accept", ["text/event-stream", "application/x-ndjson"])
 def test_a_new_event_comes_through_at_once(make_node, start_proxy, kind, text, accept):
-    node = make_node({"http.sseHeartbeatMs": 600_000})  # so that no heartbeat flushes the event
+    node = make_node({**INSECURE, "http.sseHeartbeatMs": 600_000})  # so that no heartbeat flushes the event
     proxy = start_proxy(kind, text, node)
     for path in ("/events", "/orders/{}/events"):
         order_id = place(node)
@@ -91,22 +103,37 @@ def test_a_new_event_comes_through_at_once(make_node, start_proxy, kind, text, a
 
 
 @as_told
-def test_links_are_those_of_the_proxy_and_nobody_manages_through_it(make_node, start_proxy, kind):
-    node = make_node({"http.trustedProxies": "127.0.0.1"})
+def test_clients_need_tls_and_sign_in_and_their_forwarding_headers_are_dropped(make_node, start_proxy, tmp_path, kind):
+    people = People(tmp_path)
+    node = make_node({**people.settings, "http.trustedProxies": "127.0.0.1"})
     proxy = start_proxy(kind, of_page(FILES[kind]), node)
-    placed = proxy.request("POST", "/orders", json=order_body())
-    assert placed.headers["Location"].startswith(proxy.base)
-    assert proxy.request("GET", "/actuator/settings", headers={"Host": "localhost"}).status_code == 403
-    assert node.get("/actuator/settings").status_code == 200
+    assert requests.get(proxy.plain_base, allow_redirects=False, timeout=ANSWER_DEADLINE_S).headers["Location"].startswith("https://")
+    claimed = {"X-Forwarded-For": "192.0.2.1", "X-Forwarded-Proto": "http", "X-Forwarded-Host": "other.example", "X-Forwarded-Port": "81",
+               "X-Forwarded-Prefix": "/other", "Forwarded": "for=192.0.2.1;host=other.example"}
+    assert proxy.request("GET", "/orders", headers=claimed).status_code == 401
+    audit = node.data / "logs" / "audit.log"
+    wait_until(lambda: audit.exists() and "/orders" in audit.read_text(), what="the audit line")
+    assert "192.0.2.1" not in audit.read_text()
+    placed = proxy.request("POST", "/orders", json=order_body(), headers={**claimed, "Authorization": f"Bearer {people.token('manager')}"})
+    assert placed.headers["Location"] == proxy.base + "/orders/1"
+    assert placed.headers["Strict-Transport-Security"] == "max-age=31536000"
+
+
+@as_told
+@pytest.mark.parametrize("settings,path", [({}, "/orders"), (INSECURE, "/actuator/settings")])
+def test_a_node_without_sign_in_refuses_what_the_proxy_forwards(make_node, start_proxy, kind, settings, path):
+    node = make_node({**settings, "http.trustedProxies": "127.0.0.1"})
+    assert start_proxy(kind, of_page(FILES[kind]), node).request("GET", path, headers={"Host": "localhost"}).status_code == 403
+    assert node.get(path).status_code == 200
 
 
 @as_told
 def test_a_slow_upload_is_waited_for_by_the_proxy(make_node, start_proxy, kind):
-    node = make_node({"http.requestReadTimeoutMs": 200})
+    node = make_node({**INSECURE, "http.requestReadTimeoutMs": 200})
     proxy = start_proxy(kind, of_page(FILES[kind]), node)
     body = json.dumps(order_body()).encode()
-    head = b"POST /orders HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n" % len(body)
-    with node.connect() as direct, socket.create_connection(("127.0.0.1", proxy.port), timeout=ANSWER_DEADLINE_S) as through:
+    head = b"POST /orders HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n" % len(body)
+    with node.connect() as direct, proxy.connect() as through:
         through.sendall(head + body[:9])
         direct.sendall(head + body[:9])
         assert direct.recv(65536).startswith(b"HTTP/1.1 408 ")  # proves that the read timeout has elapsed
@@ -115,7 +142,7 @@ def test_a_slow_upload_is_waited_for_by_the_proxy(make_node, start_proxy, kind):
 
 
 def test_who_is_refused_as_a_proxy_has_compressed_is_told_so_and_what_helps(make_node, start_proxy):
-    node = make_node()
+    node = make_node(INSECURE)
     path = f"/orders/{place(node)}"
     proxy = start_proxy("nginx", GZIP + AS_IT_COMES, node)
     tag = proxy.request("GET", path).headers["ETag"]

@@ -380,7 +380,8 @@ def test_root_links_every_collection(node):
         assert links[collection] == {"href": f"{node.base}/{collection}{{?page,size,sort}}", "templated": True}
 
 
-def test_links_carry_the_host_of_the_request(node):
+def test_links_carry_the_host_of_the_request(make_node):
+    node = make_node({"security.allowedHosts": "coffee.example"})
     answer = node.get("/orders", headers={"Host": "coffee.example:81"})
     assert answer.json()["_links"]["self"]["href"] == "http://coffee.example:81/orders{?page,size,sort}"
     created = node.post("/orders", json=order_body(), headers={"Host": "coffee.example"})

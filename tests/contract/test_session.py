@@ -171,32 +171,6 @@ def test_each_system_has_a_session_of_its_own(make_node, secrets, token):
     assert Browser(house.base).post("/hotel/session", json={"token": barista}).status_code == 401
 
 
-def test_who_tries_tokens_at_the_door_slows_himself_down(serve, token):
-    browser = Browser(serve(**{"http.rateLimitPerSecond": 1, "http.rateLimitBurst": 50}).base)
-    answers = [browser.post("/session", json={"token": f"guess-{n}"}).status_code for n in range(10)]
-    assert answers[:5] == [401] * 5 and 429 in answers[5:]  # each second allows one more
-
-
-def test_one_client_has_only_so_much_open(serve, token, make_node):
-    """Reaches the limit http.inFlightPerClientMax, then drops below it."""
-    asking, open_to_all = serve(**{"http.inFlightPerClientMax": 3}), make_node({"http.inFlightPerClientMax": 3})
-    kim, lee = ({"Authorization": f"Bearer {token('manager', sub=name)}"} for name in ("kim", "lee"))
-
-    def follow(node, headers):
-        return requests.get(node.base + "/events?follow=true", headers=headers, stream=True, timeout=ANSWER_DEADLINE_S)
-    for node, headers in ((asking, kim), (open_to_all, {})):
-        streams = [follow(node, headers) for _ in range(3)]
-        assert [s.status_code for s in streams] == [200] * 3
-        for refused in (follow(node, headers), requests.post(node.base + "/orders", json=order_body(), headers=headers, timeout=ANSWER_DEADLINE_S)):
-            assert refused.status_code == 429 and "You have 3 requests and event streams open" in refused.json()["detail"]
-            assert int(refused.headers["Retry-After"]) > 0
-        streams.pop().close()
-        wait_until(lambda: requests.post(node.base + "/orders", json=order_body(), headers=headers, timeout=ANSWER_DEADLINE_S).status_code == 201,
-                   what="the place of the stream that ended")
-    others = follow(asking, lee)
-    assert others.status_code == 200
-
-
 def test_no_other_site_shows_a_page_in_a_frame(node):
     page = requests.get(node.base + "/ui/", headers={"Accept": "text/html"}, timeout=ANSWER_DEADLINE_S)
     if page.status_code == 404:

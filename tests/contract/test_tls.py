@@ -73,11 +73,12 @@ def handshake(node, certificates, **options):
 
 
 def test_orders_go_over_tls_and_links_lead_there(serve):
-    _, caller = serve(**{"http.hstsSeconds": 60})
+    _, caller = serve(**{"security.allowedHosts": "shop.example"})
     for _ in range(3):  # on one connection
         placed = caller.request("POST", "/orders", json=order_body())
         assert placed.status_code == 201 and placed.headers["Location"].startswith(caller.base)
-        assert placed.headers["Strict-Transport-Security"] == "max-age=60"
+        assert "Strict-Transport-Security" not in placed.headers  # for localhost
+    assert caller.request("GET", "/", headers={"Host": "shop.example"}).headers["Strict-Transport-Security"] == "max-age=31536000"
     page = caller.request("GET", "/orders?size=1000").json()
     assert len(page["_embedded"]["orders"]) == 3
 
@@ -258,7 +259,7 @@ def test_the_beginning_of_a_record_keeps_no_connection_open(serve, certificates)
 def test_a_refusal_is_read_though_the_client_is_still_sending(serve, certificates):
     node, _ = serve()
     with handshake(node, certificates) as client:
-        client.sendall(b"POST /orders HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 9000000\r\n\r\n")
+        client.sendall(b"POST /orders HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 9000000\r\n\r\n")
         try:
             for _ in range(100):
                 client.sendall(b" " * 16384)
@@ -274,7 +275,7 @@ def test_a_stream_ends_with_its_reader_and_with_the_node(serve, certificates):
         return "crema_http_event_streams 1\n" in caller.request("GET", "/actuator/prometheus").text
 
     reader = handshake(node, certificates)
-    reader.sendall(b"GET /events?follow=true HTTP/1.1\r\nHost: x\r\n\r\n")
+    reader.sendall(b"GET /events?follow=true HTTP/1.1\r\nHost: localhost\r\n\r\n")
     wait_until(streams, what="the stream")
     reader.close()
     wait_until(lambda: not streams(), what="its end")

@@ -197,10 +197,10 @@ def test_a_chunked_body_is_taken(node):
 @pytest.mark.parametrize("garbage", [
     b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03" + b"\x00" * 200,  # a TLS hello
     b"\x00" * 1000, b"\r\n\r\n\r\n\r\n", b"GET\r\n\r\n", b"GET / HTTP/9.9\r\n\r\n", b"HELO there\r\n\r\n", b"GET / HTTP/1.1\r\nno colon here\r\n\r\n",
-    b"GET / HTTP/1.1\r\nHost: a\r\nContent-Length: -1\r\n\r\n", b"GET / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nx",
-    b"POST /orders HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
-    b"POST /orders HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n", b"GET /%zz HTTP/1.1\r\nHost: a\r\n\r\n",
-    b"GET /\xff\xfe HTTP/1.1\r\nHost: a\r\n\r\n", b"GET /orders/../../etc/passwd HTTP/1.1\r\nHost: a\r\n\r\n", b"GET http:// HTTP/1.1\r\nHost: a\r\n\r\n",
+    b"GET / HTTP/1.1\r\nHost: localhost\r\nContent-Length: -1\r\n\r\n", b"GET / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nx",
+    b"POST /orders HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
+    b"POST /orders HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n", b"GET /%zz HTTP/1.1\r\nHost: localhost\r\n\r\n",
+    b"GET /\xff\xfe HTTP/1.1\r\nHost: localhost\r\n\r\n", b"GET /orders/../../etc/passwd HTTP/1.1\r\nHost: localhost\r\n\r\n", b"GET http:// HTTP/1.1\r\nHost: localhost\r\n\r\n",
     b"G" * 20000,
 ], ids=lambda g: repr(g[:24]))
 def test_garbage_is_refused_or_dropped(quick, garbage):
@@ -214,11 +214,11 @@ def test_garbage_is_refused_or_dropped(quick, garbage):
     assert quick.get("/actuator/health/liveness").status_code == 200
 
 
-SECOND = b"GET /orders/77777777 HTTP/1.1\r\nHost: a\r\n\r\n"
+SECOND = b"GET /orders/77777777 HTTP/1.1\r\nHost: localhost\r\n\r\n"
 
 
 def framed(*lines, body=b"", version=b"HTTP/1.1"):
-    return b"POST /orders " + version + b"\r\nHost: a\r\nContent-Type: application/json\r\n" + b"".join(line + b"\r\n" for line in lines) + b"\r\n" + body
+    return b"POST /orders " + version + b"\r\nHost: localhost\r\nContent-Type: application/json\r\n" + b"".join(line + b"\r\n" for line in lines) + b"\r\n" + body
 
 
 @pytest.mark.parametrize("status,request_bytes", [
@@ -243,10 +243,10 @@ def framed(*lines, body=b"", version=b"HTTP/1.1"):
     (400, framed(b"Transfer-Encoding: chunked", body=b"fffffffffffffffff\r\n")),
     (400, framed(b"Transfer-Encoding: chunked", body=b"2\n{}\r\n0\r\n\r\n")),
     (400, b"GET / HTTP/1.1\r\n\r\n"),
-    (400, b"GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n"),
-    (400, b"GET / HTTP/1.1\r\nHost: a\r\nHost: a\r\n\r\n"),
+    (400, b"GET / HTTP/1.1\r\nHost: localhost\r\nHost: b\r\n\r\n"),
+    (400, b"GET / HTTP/1.1\r\nHost: localhost\r\nHost: localhost\r\n\r\n"),
     (400, b"GET / HTTP/1.1\r\nHost: a b\r\n\r\n"),
-    (400, b"GET http://user@a/ HTTP/1.1\r\nHost: a\r\n\r\n"),
+    (400, b"GET http://user@a/ HTTP/1.1\r\nHost: localhost\r\n\r\n"),
     (400, b"GET / HTTP/1.1\nHost: a\n\n"),
 ], ids=lambda r: repr(r[-60:]) if isinstance(r, bytes) else str(r))
 def test_where_a_request_ends_is_never_guessed(quick, status, request_bytes):
@@ -261,14 +261,14 @@ def test_where_a_request_ends_is_never_guessed(quick, status, request_bytes):
 
 def test_the_authority_of_an_absolute_target_wins_over_host(quick):
     with quick.connect() as s:
-        s.sendall(b"GET http://shop.example:81/orders?size=1 HTTP/1.1\r\nHost: other.example\r\nConnection: close\r\n\r\n")
+        s.sendall(b"GET http://localhost:81/orders?size=1 HTTP/1.1\r\nHost: other.example\r\nConnection: close\r\n\r\n")
         got = read_to_end(s)
-    assert statuses(got) == [200] and b"http://shop.example:81/orders" in got and b"other.example" not in got
+    assert statuses(got) == [200] and b"http://localhost:81/orders" in got and b"other.example" not in got
 
 
 def test_options_for_the_whole_server(quick):
     with quick.connect() as s:
-        s.sendall(b"OPTIONS * HTTP/1.1\r\nHost: a\r\n\r\nGET * HTTP/1.1\r\nHost: a\r\n\r\n")
+        s.sendall(b"OPTIONS * HTTP/1.1\r\nHost: localhost\r\n\r\nGET * HTTP/1.1\r\nHost: localhost\r\n\r\n")
         assert statuses(read_to_end(s)) == [200, 400]
 
 

@@ -61,7 +61,7 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     books_balance(empty)
 
     def seen(node, path, **headers):
-        answer = answered(lambda: node.get(path, headers={"Host": "shop", **headers}))
+        answer = answered(lambda: node.get(path, headers={"Host": "localhost", **headers}))
         return answer.status_code, answer.headers.get("ETag"), answer.text if answer.ok else answer.json()["detail"]
 
     for path in ["/orders", "/orders?sort=phoneNumber,desc&page=1&size=5", f"/orders/{orders[0]}", f"/orders/{orders[0]}/events", "/orders/999",

@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "http/access/authenticator.hpp"
-#include "http/access/limits.hpp"
 
 namespace crema::http::access_test {
 
@@ -72,24 +71,6 @@ TEST_CASE("pages: a change authenticated by cookie must pass the CSRF check") {
   const auto proxied = [](request& r) { r.origin = "https://coffee.example", r.x_forwarded_host = "coffee.example"; };
   CHECK(refused(proxied));
   CHECK_FALSE(refused([&](request& r) { proxied(r), r.trusted_peer = true; }));
-}
-
-TEST_CASE("open requests: each client has its own slots, which are released") {
-  open_requests open(2);
-  auto first = open.enter(1);
-  const auto second = open.enter(1);
-  CHECK((first && second));
-  CHECK_FALSE(open.enter(1));
-  CHECK(open.enter(2));
-  first.reset();
-  auto moved = open.enter(1);
-  REQUIRE(moved);
-  const open_requests::place kept = std::move(*moved);
-  moved.reset();
-  CHECK_FALSE(open.enter(1));
-  open_requests unlimited(0);
-  std::vector<open_requests::place> places;
-  for (int i = 0; i < 100; ++i) places.push_back(*unlimited.enter(1));
 }
 
 }  // namespace crema::http::access_test

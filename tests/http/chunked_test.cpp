@@ -1,7 +1,6 @@
 // The small pure parts of http/: negotiation, forwarding, targets, tags, paging links, rate limiting.
 #include <catch2/catch.hpp>
 
-#include "http/access/limits.hpp"
 #include "http/connection/request_telemetry.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/message/message.hpp"
@@ -219,32 +218,6 @@ TEST_CASE("paging: a collection's template names what its query does not") {
   CHECK(out == R"("self":{"href":"http://h/c{?page}","templated":true})");
 }
 
-TEST_CASE("rate limit: a burst, then as fast as it refills") {
-  rate_limiter limiter(2, 3);
-  for (int i = 0; i < 3; ++i) CHECK(limiter.take("1.2.3.4", 1000).allowed);
-  const auto refused = limiter.take("1.2.3.4", 1000);
-  CHECK_FALSE(refused.allowed);
-  CHECK(refused.retry_after_ms == 500);
-  CHECK(refused.reset_ms == 1500);
-  CHECK(limiter.take("1.2.3.5", 1000).allowed);
-  CHECK(limiter.take("1.2.3.4", 1500).allowed);
-  CHECK_FALSE(limiter.take("1.2.3.4", 1500).allowed);
-  CHECK(rate_limiter(0, 1).take("1.2.3.4", 0).allowed);
-}
-
-TEST_CASE("rate limit: an IPv6 client is its /64, and a flood of addresses does not grow the table without end") {
-  rate_limiter limiter(1, 1);
-  CHECK(limiter.take("2001:db8::1", 0).allowed);
-  CHECK_FALSE(limiter.take("2001:db8::2", 0).allowed);
-  CHECK(limiter.take("2001:db8:0:1::1", 0).allowed);
-  std::size_t refused = 0;
-  for (std::uint32_t i = 0; i < 2 * rate_limiter::clients_max; ++i) {
-    const auto address = "10." + std::to_string(i >> 16) + "." + std::to_string(i >> 8 & 255) + "." + std::to_string(i & 255);
-    if (!limiter.take(address, 0).allowed) ++refused;
-  }
-  CHECK(refused > 0);  // new clients share one bucket
-}
-
 TEST_CASE("http: trace sampler: the limit per second resets in the next second") {
   trace_sampler three(100, 3);
   const auto taken_in = [&](std::uint32_t second) {
@@ -264,35 +237,6 @@ TEST_CASE("http: trace sampler: the configured percentage is sampled, in full if
     for (std::uint64_t dice = 0; dice < 100; ++dice) n += some.take(dice, 1) ? 1U : 0U;
     CHECK(n == percent);
   }
-}
-
-TEST_CASE("rate limit: a charge counts as requests, and never makes the balance negative") {
-  rate_limiter limiter(1, 10);
-  limiter.charge("1.2.3.4", 9, 0);
-  CHECK(limiter.take("1.2.3.4", 0).allowed);
-  limiter.charge("1.2.3.4", 100, 0);
-  CHECK_FALSE(limiter.take("1.2.3.4", 0).allowed);
-  CHECK(limiter.take("1.2.3.4", 1000).allowed);
-}
-
-TEST_CASE("role_rate_limits: a person has the highest of his roles, by his name or else by his token") {
-  role_rate_limits all({"customer=1", "barista=100"}, 2);
-  const auto take = [&](const identity::principal& requester, std::string_view token) {
-    return all.take(requester, client_of(requester, token), 0);
-  };
-  const identity::principal kim{"kim", {"customer"}, {}, 0}, lee{"lee", {"customer"}, {}, 0}, nobody{"", {"customer"}, {}, 0};
-  CHECK(take(kim, "a")->remaining == 1);
-  CHECK(take(kim, "b")->remaining == 0);
-  CHECK_FALSE(take(kim, "c")->allowed);
-  CHECK(take(lee, "a")->allowed);
-  CHECK(take(nobody, "a")->remaining == 1);
-  CHECK(take(nobody, "b")->remaining == 1);
-  const identity::principal both{"kim", {"customer", "barista"}, {}, 0}, free{"kim", {"host"}, {}, 0};
-  const identity::principal of_keycloak{"kim", {"offline_access", "customer"}, {}, 0};
-  CHECK(take(both, "")->allowed);
-  CHECK_FALSE(take(free, ""));
-  CHECK_FALSE(take(of_keycloak, "")->allowed);
-  CHECK_FALSE(role_rate_limits({}, 1).take(kim, 1, 0));
 }
 
 TEST_CASE("targets: logs are not told what is searched for, or signed in with") {

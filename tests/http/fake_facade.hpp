@@ -216,6 +216,7 @@ class facade : public shard_facade {
     resolved_with.push_back(std::move(response));
     done(std::nullopt);
   }
+  void forget(const std::vector<std::string>&, erasure_handler done) override { done(result<nlohmann::json>(nlohmann::json::object())); }
   void resume_calls(std::optional<std::uint16_t>, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
   std::string metrics() const override { return "up 1\n"; }
   void switch_context(std::string_view, bool, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }

@@ -99,4 +99,36 @@ TEST_CASE("management: a configured token decides access, regardless of the requ
   CHECK(refused(guard, r) == 0);
 }
 
+TEST_CASE("a node without sign-in refuses other machines and proxies, unless security.insecure is set") {
+  server_settings settings;
+  CHECK_FALSE(refuse_foreign_request(local_post(), settings));
+  for (const auto member :
+       {&request::remote_address, &request::host, &request::forwarded, &request::x_forwarded_for, &request::x_forwarded_host,
+        &request::x_forwarded_proto, &request::x_forwarded_port, &request::x_forwarded_prefix, &request::x_real_ip, &request::via}) {
+    auto r = local_post();
+    r.*member = "192.0.2.1";
+    settings.insecure = false;
+    CHECK(refuse_foreign_request(r, settings));
+    settings.insecure = true;
+    CHECK_FALSE(refuse_foreign_request(r, settings));
+  }
+}
+
+TEST_CASE("a node without sign-in answers only to localhost and security.allowedHosts") {
+  server_settings settings;
+  settings.insecure = GENERATE(false, true);
+  settings.allowed_hosts = {"crema", ".svc"};
+  const auto answers_to = [&](const char* host) {
+    auto r = local_post();
+    r.host = host;
+    return !refuse_foreign_request(r, settings);
+  };
+  for (const auto* const host : {"", "LocalHost", "127.0.0.2:80", "[::1]:80", "Crema:8080", "a.b.svc"}) CHECK(answers_to(host));
+  for (const auto* const host : {"other", "localhost.example", "127.0.0.1.example", "a.crema", "svc", "asvc", "a.svc.example"})
+    CHECK_FALSE(answers_to(host));
+  CHECK(answers_to("[2001:db8::1]:80") == settings.insecure);
+  settings.allowed_hosts = {"*"};
+  CHECK(answers_to("other"));
+}
+
 }  // namespace crema::http::management_guard_test

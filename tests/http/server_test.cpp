@@ -78,6 +78,7 @@ struct running {
   std::optional<server> it;
 
   running() {
+    settings.allowed_hosts = {"h"};
     settings.listen = "127.0.0.1:0";
     settings.request_read_timeout_ms = 300;
     settings.drain_idle_ms = 50;
@@ -539,26 +540,17 @@ TEST_CASE("server: a slow query is dropped if its client has gone while it waite
   CHECK(queries == 1);
 }
 
-TEST_CASE("server: in-flight and rate limits refuse at once") {
+TEST_CASE("server: the in-flight limit refuses at once") {
   running s;
   s.settings.in_flight_max = 1;
-  s.settings.rate_requests_per_s = 0.001;
-  s.settings.rate_burst = 3;
   s.facade.how = fake::facade::mode::hold;
   const auto port = s.start();
-  client a(port), b(port), c(port);
+  client a(port), b(port);
   a.send(post(order));
   REQUIRE(s.facade.wait_held(1));
   b.send(post(order));
   REQUIRE(b.until("Retry-After: 1\r\n"));
   CHECK(b.seen.find("503") != std::string::npos);
-  c.send(get("/cups") + get("/cups") + get("/actuator/health"));
-  REQUIRE(c.until("\"UP\""));
-  CHECK(c.seen.find("429 Too Many Requests") != std::string::npos);
-  CHECK(c.seen.find("RateLimit-Limit: 3\r\n") != std::string::npos);
-  const auto refused = c.count("HTTP/1.1 429");
-  c.send(get("/actuator/health", "Authorization: Bearer guess\r\n"));
-  CHECK(c.until("HTTP/1.1 429", refused + 1));
   s.facade.release();
   CHECK(a.until("201 Created"));
 }
@@ -872,19 +864,6 @@ TEST_CASE("server: webhooks have a body limit of their own") {
   c.send(webhook("unwanted", 100) + webhook("unwanted", 101));
   REQUIRE(c.until("larger than 100 bytes"));
   CHECK(c.count("The signature is wrong.") > 0);
-}
-
-TEST_CASE("server: authentic webhooks do not count against the rate limit, and hints do") {
-  running s;
-  fake::add_service(s.facade);
-  s.facade.put("010", 1);
-  s.settings.rate_requests_per_s = 0.01;
-  s.settings.rate_burst = 1;
-  client c(s.start());
-  c.send(webhook("accepted") + webhook("accepted") + webhook("hint") + webhook("hint"));
-  REQUIRE(c.until("HTTP/1.1 ", 4));
-  CHECK(c.count("HTTP/1.1 200") == 3);
-  CHECK(c.count("HTTP/1.1 429") == 1);
 }
 
 TEST_CASE("server: a returning browser is redirected even if the node does not respond") {

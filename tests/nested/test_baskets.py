@@ -11,6 +11,7 @@ import pytest
 from playwright.sync_api import expect
 
 from crema import BINARY, nothing_under_way, wait_until
+from erasure import files_with
 from postgresql import PROGRAMS, Database
 from sql import exported
 
@@ -158,16 +159,13 @@ def test_a_person_in_a_list_is_forgotten(start):
     create(node, **FULL)
     create(node, delivery={"city": "Seoul"})
     nothing_under_way(node)
+    command("forget", f"phone={PHONE}", "--url", node.base)
+    hers, other = node.get("/baskets/1").json(), node.get("/baskets/2").json()
+    assert hers["contacts"][0]["phone"] == "" and hers["contacts"][0]["card"] is None
+    assert (hers["delivery"]["city"], hers["lines"], other["delivery"]["city"]) == ("", FULL["lines"], "Seoul")
     node.stop()
-    there = start(started=False)
-    command("restore", node.data, "--data", there.data, "--forget", f"phone={PHONE}")
-    command("verify", "--data", there.data)
-    hers, other = there.start().get("/baskets/1").json(), there.get("/baskets/2").json()
-    assert hers["contacts"][0]["phone"].startswith("forgotten-") and hers["contacts"][0]["card"] is None
-    assert (hers["delivery"]["city"], hers["lines"], other["delivery"]["city"]) == ("(forgotten)", FULL["lines"], "Seoul")
-    there.stop()
-    stored = b"".join(file.read_bytes() for file in there.data.rglob("*") if file.is_file())
-    assert [text for text in (PHONE, "Busan", "Seoul") if text.encode() in stored] == ["Seoul"]
+    command("verify", "--data", node.data)
+    assert files_with(node.data, "Seoul") and not files_with(node.data, PHONE, "Busan")
 
 
 @pytest.mark.skipif(PROGRAMS is None, reason="Debian's package postgresql is not installed.")

@@ -161,8 +161,10 @@ run_plan plan_of(const campaign& c, std::uint64_t seed) {
   const auto where = nodes > 1 ? place::on_cluster : place_of_one_node(c, seed);
   auto drawn = faults_of(seed, where);
   if (c.payments) drawn = with_service_faults(with_skips_to_timers(std::move(drawn), seed), seed);
+  if (c.payments && where == place::in_memory && c.shards <= 1) drawn = with_restore(std::move(drawn), seed);
   run_plan plan{seed, c.faults.value_or(drawn), c.broken, where == place::on_files, nodes};
   plan.shards = std::max<shard_id>(1, c.shards);
+  if (c.payments && nodes == 1 && seed % 2 == 0) plan.stretch = 3;  // so that more orders are refunded while the dashboard and the bank act
   return plan;
 }
 

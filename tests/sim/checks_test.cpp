@@ -127,6 +127,16 @@ TEST_CASE("checks: an order that was rejected for certain and is in the journal 
   CHECK(m.look(check_refusals).empty());
 }
 
+TEST_CASE("checks: an effect that has lost its request's principal is found") {
+  made_up m;
+  m.ordered_by(1);
+  for (int i = 0; i < 2; ++i) m.order_record(1);
+  m.journal.front().principal = principal(principal_kind::user, "kim");
+  CHECK(says(m.look(check_principals), "came from user kim"));
+  m.journal.back().principal = m.journal.front().principal;
+  CHECK(m.look(check_principals).empty());
+}
+
 TEST_CASE("checks: a key that two records use, one that none uses, and a request that made two orders are found") {
   made_up m;
   m.ordered_by(1);

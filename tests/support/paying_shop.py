@@ -3,7 +3,7 @@
 import functools
 
 from cafe import WAIT, Vouchers
-from crema import id_of, set_status, wait_until
+from crema import all_rows, drink_of, id_of, set_status, wait_until
 
 
 def quick(provider):
@@ -46,6 +46,11 @@ class PayingShop:
             raise AssertionError(f"{late}: {seen}\n{self.node.tail(15)}") from None
         return seen
 
+    def void(self, number):
+        """Voids a paid order, which refunds it."""
+        answer = self.node.post(f"/orders/{drink_of(self.node, number)}/void", json={"reason": "Wrong order"})
+        assert answer.status_code == 200, answer.text
+
     def cancel(self, number):
         answer = set_status(self.node, f"/orders/{number}", "OrderCanceled")
         assert answer.status_code == 200, answer.text
@@ -61,6 +66,23 @@ class PayingShop:
         """The amounts that the provider has charged and refunded."""
         payment = self.at_provider(number)
         return payment["charged"], payment["refunded"]
+
+    def refund_in_dashboard(self, number, amount):
+        self.sandbox.post(f"/sandbox/payments/{self.at_provider(number)['id']}/refund", json={"amount": amount})
+
+    def dispute(self, number, status="needs_response"):
+        """The customer's bank opens or advances a dispute. Returns Stripe's object."""
+        return self.sandbox.post(f"/sandbox/payments/{self.at_provider(number)['id']}/dispute", json={"status": status}).json()
+
+    def open_items(self):
+        return [item for _, item in all_rows(self.node, "openItems")]
+
+    def resolve(self, kind, resolution):
+        """Waits for an open item of this kind, resolves it, and returns it."""
+        item = wait_until(lambda: [item for item in self.open_items() if item["kind"] == kind], 20, f"an item {kind}")[0]
+        answer = self.node.post(f"/{item['collection']}/{item['number']}/resolve", json={"kind": kind, "amount": item["amount"], "resolution": resolution})
+        assert answer.status_code == 200, answer.text
+        return item
 
     def reconcile(self):
         answer = self.node.post("/reconciliations", json={}, headers={"Prefer": "wait=15"})

@@ -96,7 +96,7 @@ TEST_CASE("kit: given an invariant that the rules do not keep, then generated co
   });
   const auto report = found_and_repeated(s);
   CHECK_THAT(report.violations.at(0), Contains("the invariant 'no seat is sold twice' does not hold"));
-  CHECK(report.requests.size() <= 2);
+  CHECK(report.requests.size() <= 3);  // two collide; a generated command also depends on which orders exist
 }
 
 TEST_CASE("kit: given a rule that is not pure, then the second run of a seed shows it") {

@@ -57,12 +57,33 @@ tests:
       - {eval_time: 5m30s, expr: *firing, exp_samples: []}
       - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{alertname="CremaBooksBroken", severity="critical", instance="a"}', value: 1}]}
 
+  - name: a payment has an open item
+    interval: 30s
+    input_series: [{series: 'crema_books_broken{instance="a", book="open-items"}', values: '0x10 1x10'}]
+    promql_expr_test:
+      - {eval_time: 5m30s, expr: *firing, exp_samples: []}
+      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{alertname="CremaPaymentsDiffer", severity="warning", instance="a"}', value: 1}]}
+
   - name: a service refuses its key
     interval: 30s
     input_series: [{series: 'crema_service_misconfigured{instance="a", context="stripe"}', values: '0x10 1x10'}]
     promql_expr_test:
       - {eval_time: 7m, expr: *firing, exp_samples: []}
       - {eval_time: 8m, expr: *firing, exp_samples: [{labels: '{alertname="CremaServiceMisconfigured", severity="critical", instance="a"}', value: 1}]}
+
+  - name: a service keeps refusing calls
+    interval: 30s
+    input_series: [{series: 'crema_service_refusing{instance="a", context="stripe"}', values: '0x10 1x10'}]
+    promql_expr_test:
+      - {eval_time: 5m, expr: *firing, exp_samples: []}
+      - {eval_time: 6m, expr: *firing, exp_samples: [{labels: '{alertname="CremaCallsRefused", severity="critical", instance="a"}', value: 1}]}
+
+  - name: a webhook cannot be read
+    interval: 30s
+    input_series: [{series: 'crema_webhooks_total{instance="a", service="stripe", result="unreadable"}', values: '0x10 1x10'}]
+    promql_expr_test:
+      - {eval_time: 5m, expr: *firing, exp_samples: []}
+      - {eval_time: 6m, expr: *firing, exp_samples: [{labels: '{alertname="CremaWebhooksUnreadable", severity="warning", instance="a"}', value: 1}]}
 
   - name: calls stay paused after a restore
     interval: 30s
@@ -206,3 +227,11 @@ tests:
     promql_expr_test:
       - {eval_time: 21m, expr: *firing, exp_samples: [{labels: '{alertname="CremaDeadLetters", severity="warning", instance="a"}', value: 1}]}
       - {eval_time: 40m, expr: *firing, exp_samples: []}
+
+  - name: a budget is exceeded once, and later all the time
+    interval: 30s
+    input_series:
+      - {series: 'crema_http_budget_exceeded_total{instance="a", budget="connections"}', values: '0 0 9x20 10+5x20'}
+    promql_expr_test:
+      - {eval_time: 7m, expr: *firing, exp_samples: []}
+      - {eval_time: 20m, expr: *firing, exp_samples: [{labels: '{alertname="CremaBudgetExceeded", severity="warning", instance="a"}', value: 1}]}

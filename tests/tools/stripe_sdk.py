@@ -46,6 +46,7 @@ def use(sandbox):
     api = client(KEY)
     sessions = api.checkout.sessions
     order = {"mode": "payment", "success_url": "http://shop.example/{CHECKOUT_SESSION_ID}", "client_reference_id": "7", "metadata": {"order": "7"},
+             "managed_payments": {"enabled": False},
              "line_items": [{"quantity": 2, "price_data": {"currency": "krw", "unit_amount": 1500, "product_data": {"name": "커피"}}}]}
 
     with raises(stripe.AuthenticationError):
@@ -75,6 +76,10 @@ def use(sandbox):
     assert api.refunds.retrieve(part.id).status == "failed"
     assert api.refunds.create({"charge": intent.latest_charge.id}).amount == 3000
     assert [r.amount for r in api.refunds.list({"payment_intent": intent.id}).data] == [3000, 1000]
+    requests.post(f"{sandbox}/sandbox/payments/{first.id}/dispute", json={}).raise_for_status()
+    movements = api.balance_transactions.list({"limit": 2, "expand": ["data.source"]}).auto_paging_iter()
+    assert [(type(m.source), m.amount) for m in movements] == [
+        (stripe.Dispute, -3000), (stripe.Refund, -3000), (stripe.Refund, 1000), (stripe.Refund, -1000), (stripe.Charge, 3000)]
 
     awaited = {"checkout.session.expired": ids[1], "checkout.session.completed": first.id, "refund.failed": part.id}
     while awaited:

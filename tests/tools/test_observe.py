@@ -34,14 +34,17 @@ def queries(panel):
 
 
 class Observed(Prometheus):
-    """Scrapes a process with all systems, a cluster with one shard, and a cluster with more nodes than replicas."""
+    """Scrapes a process with all systems, the café, a cluster with one shard, and a cluster with more nodes than replicas."""
 
     def __init__(self, directory):
         self.everything = Node(directory, {**FAULTS, "postgresql.url": f"postgresql://127.0.0.1:{free_port()}/nobody"}, system="--all")
+        (directory / "cafe").mkdir()
+        self.cafe = Node(directory / "cafe", system="cafe")  # has webhooks
         self.plain = Cluster(directory / "plain", names=["p1", "p2"])
         self.sharded = Cluster(directory / "sharded", names=["n1", "n2", "n3", "n4"], settings={
             **FAULTS, "cluster.shards": 4, "cluster.replicas": 3, "payment.bulkhead.consecutiveErrors": 2, "payment.bulkhead.openMs": 3600000})
-        super().__init__(directory, {"crema": {"all": self.everything}, "crema-plain": self.plain.nodes, "crema-sharded": self.sharded.nodes})
+        super().__init__(directory, {"crema": {"all": self.everything, "cafe": self.cafe}, "crema-plain": self.plain.nodes,
+                                     "crema-sharded": self.sharded.nodes})
 
     def use(self):
         """Sends a request that succeeds, and one that is rejected because its context is stopped."""
@@ -76,6 +79,7 @@ def observed(tmp_path_factory):
     made = Observed(tmp_path_factory.mktemp("observed"))
     with contextlib.ExitStack() as ends:
         ends.callback(made.everything.start().kill9)
+        ends.callback(made.cafe.start().kill9)
         for cluster in (made.plain, made.sharded):
             ends.callback(cluster.end)
             cluster.start()

@@ -10,7 +10,7 @@ import pytest
 import requests
 
 from cafe import add_product, basket
-from crema import all_events, all_rows, free_port, wait_until
+from crema import all_events, free_port, wait_until
 from fixtures import paying_node, sandbox  # noqa: F401
 from paying_shop import PayingShop, quick
 from tools import HERE, TOOLS, run_tool
@@ -44,7 +44,7 @@ def stripe_mock(tmp_path):
 
 
 def kind_of(request):
-    return f"{request['method']} {re.sub(r'/(cs|re|pi|ch)_[^/]+', '/ID', request['path'])}"
+    return f"{request['method']} {re.sub(r'/(cs|re|pi|ch|po)_[^/]+', '/ID', request['path'])}"
 
 
 def test_stripe_mock_accepts_every_kind_of_request_that_crema_sends(paying_node, sandbox, stripe_mock):
@@ -55,25 +55,28 @@ def test_stripe_mock_accepts_every_kind_of_request_that_crema_sends(paying_node,
     assert shop.refund(paid, amount=100).ok
     shop.wait_for(f"/checkouts/{paid}", refunded=100)
 
-    # A stored 500 makes Crema look a session and a refund up.
+    # A stored 500 makes Crema open a new session, and look a refund up.
     sandbox.faults(store500=1)
-    shop.cancel(paid)
+    shop.void(paid)
     assert shop.node.post("/orders", json=basket(add_product(shop.node, "커피 & 차=100%"))).ok
-    wait_until(lambda: {"GET /v1/checkout/sessions", "GET /v1/refunds"} <= set(map(kind_of, sandbox.requests())), 30, "both lookups")
+    wait_until(lambda: len({kind_of(request) for request in sandbox.requests() if request["status"] == 500}) == 2, 30, "both errors")
     sandbox.faults()
+    shop.cancel(paid + 1)
 
     # More than one page for the reconciliation.
     for n in range(101):
         reference = f"{1000 + n}-{'ab' * 16}"
         sandbox.post("/sandbox/payments", json={"provider": "stripe", "reference": reference, "amount": 1000, "metadata": {"crema_reference": reference}})
+    sandbox.post("/sandbox/payouts", json={"provider": "stripe"})
+    shop.dispute(paid)
     shop.reconcile()
-    unmatched = min(wait_until(lambda: dict(all_rows(shop.node, "unmatchedPayments")), what="an unmatched payment"))
-    assert shop.node.post(f"/unmatchedPayments/{unmatched}/refund", json={}).ok
-    shop.wait_for(f"/unmatchedPayments/{unmatched}", status="Refunded")
+    shop.wait_for(f"/checkouts/{shop.resolve('UnmatchedPayment', 'Refund')['number']}", refundStatus="Succeeded")
+    wait_until(lambda: any("payout=" in request["query"] for request in sandbox.requests()), what="the list of the payout's parts")
 
     sent = sandbox.requests()
-    assert set(map(kind_of, sent)) == {"POST /v1/checkout/sessions", "GET /v1/checkout/sessions", "GET /v1/checkout/sessions/ID",
-                                       "POST /v1/checkout/sessions/ID/expire", "POST /v1/refunds", "GET /v1/refunds"}
+    assert set(map(kind_of, sent)) == {"POST /v1/checkout/sessions", "GET /v1/checkout/sessions/ID",
+                                       "POST /v1/checkout/sessions/ID/expire", "POST /v1/refunds", "GET /v1/refunds",
+                                       "GET /v1/balance_transactions", "GET /v1/disputes", "GET /v1/payouts/ID"}
     assert any("starting_after" in request["query"] for request in sent)
 
     def replay(request, more=""):

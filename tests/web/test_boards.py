@@ -103,6 +103,7 @@ def test_the_riders_board_loses_no_delivery(make_node, visit, touch):
     expect(first).to_contain_text("Toast × 1")
     expect(page.get_by_role("button", name=f"To send {MANY}")).to_be_visible()
     first.tap()
+    page.get_by_role("button", name=re.compile("^On .* way")).tap()
     put_back(page).tap()
     wait_until(lambda: node.get(f"/deliveries/{orders[0]}").json()["status"] == "Ordered", what="it waits again")
 

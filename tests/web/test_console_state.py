@@ -15,6 +15,7 @@ PAGES = {
     "console/contexts": "Contexts",
     "console/services": "External services",
     "console/groups": "Consumer groups",
+    "console/erasures": "Erasures",
     "console/cluster": "Cluster",
     "console/settings": "Settings",
 }

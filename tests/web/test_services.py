@@ -25,7 +25,7 @@ def test_failing_calls_are_resolved_and_retried(paying_node, sandbox, visit, che
     page.get_by_label("HTTP status").fill("400")
     page.get_by_label("Body of the response").fill(json.dumps({"error": {"type": "invalid_request_error", "message": "No."}}))
     page.get_by_role("button", name="Resolve with this response").click()
-    wait_until(lambda: node.get(first).json()["status"] == "PaymentFailed", what="the result")
+    wait_until(lambda: node.get(first).json().get("paymentFailure"), what="the result")
 
     sandbox.faults()
     page.get_by_role("button", name="Retry all now").click()
@@ -40,4 +40,4 @@ def test_failing_calls_are_resolved_and_retried(paying_node, sandbox, visit, che
 def test_a_reconciliation_is_started_at_the_books(paying_node, visit):
     page = visit(paying_node("stripe"), "console/books")
     page.get_by_role("button", name="Compare with the provider now").click()
-    expect(page.get_by_text("The last reconciliation is complete.")).to_be_visible()
+    expect(page.get_by_text("Compared with the provider on")).to_be_visible()

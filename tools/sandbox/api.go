@@ -15,6 +15,8 @@ type request struct {
 	Path     string `json:"path"` // without the provider's prefix
 	Query    string `json:"query"`
 	Body     string `json:"body"`
+	isLive   bool
+	version  string
 }
 
 func (r *request) route() string { return r.Method + " " + r.Path }
@@ -71,17 +73,22 @@ type provider interface {
 	completesLater(r *request) bool
 }
 
+var requestIDHeaders = map[string]string{"stripe": "Request-Id", "toss": "X-Tosspayments-Trace-Id"}
+
 func (s *sandbox) serveAPI(w http.ResponseWriter, r *http.Request, name, path string) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	asked := &request{name, r.Method, r.Host, path, r.URL.RawQuery, string(body)}
+	asked := &request{name, r.Method, r.Host, path, r.URL.RawQuery, string(body), r.Header.Get("Authorization") == "Bearer "+stripeLiveKey, r.Header.Get("Stripe-Version")}
 
 	s.Lock()
 	s.counts.Requests++
 	s.counts.InFlight++
+	if header := requestIDHeaders[name]; header != "" {
+		w.Header().Set(header, "req_"+strconv.Itoa(s.counts.Requests))
+	}
 	result := s.answerAPI(asked, r, w.Header())
 	s.counts.InFlight--
 	s.isDirty = s.isDirty || r.Method != http.MethodGet
@@ -116,7 +123,7 @@ func (s *sandbox) answerAPI(asked *request, r *http.Request, headers http.Header
 	key := r.Header.Get(rules.header)
 	hasKey := key != "" && r.Method == http.MethodPost
 	switch {
-	case !p.isAuthorized(r):
+	case !p.isAuthorized(r) || s.faults.RefuseKeys:
 		return p.errorFor(wrongKey)
 	case hasKey && len(key) > rules.lengthMax:
 		return p.errorFor(keyTooLong)

@@ -38,7 +38,7 @@ type sums struct {
 }
 
 func (total sums) with(p *payment) sums {
-	return sums{total.Charges + 1, total.Charged + p.charged(), total.Refunded + p.refunded(), total.Net + p.charged() - p.refunded()}
+	return sums{total.Charges + 1, total.Charged + p.charged(), total.Refunded + p.refunded(), total.Net + p.net()}
 }
 
 type controlRequest struct {
@@ -57,18 +57,22 @@ func (r controlRequest) read(into any) error {
 var errNotFound = errors.New("not found: tools/sandbox/README.md lists the routes, and GET /sandbox/payments the IDs")
 
 var controlRoutes = map[string]func(*sandbox, controlRequest) (any, error){
-	"GET health":          (*sandbox).getHealth,
-	"GET ledger":          (*sandbox).getLedger,
-	"GET payments":        (*sandbox).getPayments,
-	"POST payments":       (*sandbox).postPayment,
-	"PATCH payments/*":    (*sandbox).patchPayment,
-	"DELETE payments/*":   (*sandbox).deletePayment,
-	"POST refunds/*/fail": (*sandbox).postRefundFailure,
-	"PUT faults":          (*sandbox).putFaults,
-	"POST webhooks":       (*sandbox).postWebhooks,
-	"POST clock":          (*sandbox).postClock,
-	"GET faults":          func(s *sandbox, _ controlRequest) (any, error) { return s.faults, nil },
-	"GET messages":        func(s *sandbox, _ controlRequest) (any, error) { return append([]*message{}, s.Messages...), nil },
+	"GET health":              (*sandbox).getHealth,
+	"GET ledger":              (*sandbox).getLedger,
+	"GET payments":            (*sandbox).getPayments,
+	"POST payments":           (*sandbox).postPayment,
+	"PATCH payments/*":        (*sandbox).patchPayment,
+	"DELETE payments/*":       (*sandbox).deletePayment,
+	"POST refunds/*/fail":     (*sandbox).postRefundFailure,
+	"POST payments/*/refund":  (*sandbox).postDashboardRefund,
+	"POST payments/*/dispute": (*sandbox).postDispute,
+	"POST fees":               (*sandbox).postFee,
+	"POST payouts":            (*sandbox).postPayout,
+	"PUT faults":              (*sandbox).putFaults,
+	"POST webhooks":           (*sandbox).postWebhooks,
+	"POST clock":              (*sandbox).postClock,
+	"GET faults":              func(s *sandbox, _ controlRequest) (any, error) { return s.faults, nil },
+	"GET messages":            func(s *sandbox, _ controlRequest) (any, error) { return append([]*message{}, s.Messages...), nil },
 	"GET requests": func(s *sandbox, _ controlRequest) (any, error) {
 		return append([]recordedRequest{}, s.recorded...), nil
 	},
@@ -190,6 +194,11 @@ func (s *sandbox) patchPayment(r controlRequest) (any, error) {
 	if given.Amount < 1 || given.Status != "" && (given.Status != expired || p.Status != open && p.Status != authorized) {
 		return nil, errors.New(`amount must be positive, and status can only become "expired", while the payment waits`)
 	}
+	for _, t := range s.Balance {
+		if t.PaymentID == p.ID && t.Category == "charge" {
+			t.Amount = t.Amount * given.Amount / p.Amount
+		}
+	}
 	if p.Amount = given.Amount; given.Status == expired {
 		paymentProviders[p.Provider].expire(s, p)
 	}
@@ -212,6 +221,7 @@ func (s *sandbox) deletePayment(r controlRequest) (any, error) {
 	}
 	s.Payments = without(s.Payments, func(other *payment) bool { return other == p })
 	s.Refunds = without(s.Refunds, func(r *refund) bool { return r.PaymentID == p.ID })
+	s.Balance = without(s.Balance, func(t *balanceTransaction) bool { return t.PaymentID == p.ID })
 	s.Transactions = without(s.Transactions, func(t *transaction) bool { return t.PaymentID == p.ID })
 	s.byID, s.byOrderID = map[string]*payment{}, map[string]*payment{}
 	for _, other := range s.Payments {

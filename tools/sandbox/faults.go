@@ -20,10 +20,18 @@ type faults struct {
 	DuplicateWebhooks float64 `json:"duplicateWebhooks,omitempty"`
 	ShuffleWebhooksMs int64   `json:"shuffleWebhooksMs,omitempty"`
 	LateMs            int64   `json:"lateMs"`
+	RefuseKeys        bool    `json:"refuseKeys,omitempty"`
+	ExchangeRate      float64 `json:"exchangeRate,omitempty"`
+	OldAccount        bool    `json:"oldAccount,omitempty"`
+	RefuseSessions    string  `json:"refuseSessions,omitempty"`
+	ThinEvents        bool    `json:"thinEvents,omitempty"`
+	HideUnapproved    bool    `json:"hideUnapproved,omitempty"`
 	AutoPay           bool    `json:"autoPay,omitempty"`
 }
 
 var noFaults = faults{LateMs: 120_000, ConfirmTimeMs: 600_000}
+
+const sessionRefused = "The sandbox was told to refuse this payment."
 
 // A request that got a 500 is completed within this time, or never.
 const completionMax = time.Second

@@ -26,18 +26,21 @@ type payment struct {
 
 	// Stripe only. Both IDs are assigned at the first attempt.
 	IntentID, ChargeID       string
+	IsLive                   bool
 	Metadata, IntentMetadata metadata
+	Dispute                  dispute // without an ID: there is none
 
 	// Toss only.
 	Outcome            string // the customer's choice, which takes effect at the confirmation
 	LastTransactionKey string
+	TaxFree            int64
 
 	refunds []*refund
 }
 
 type refund struct {
 	ID, PaymentID, Reason string
-	Amount                int64
+	Amount, TaxFree       int64
 	CreatedAt             instant
 	HasFailed             bool
 	Metadata              metadata
@@ -59,8 +62,14 @@ func (p *payment) refunded() (sum int64) {
 	return sum
 }
 
+// net is what the shop keeps, before fees.
+func (p *payment) net() int64 { return p.charged() - p.refunded() - p.disputed() }
+
 func (s *sandbox) index(p *payment) {
 	s.byID[p.ID] = p
+	if p.Dispute.ID != "" {
+		s.byID[p.Dispute.ID] = p
+	}
 	if p.IntentID != "" {
 		s.byID[p.IntentID], s.byID[p.ChargeID] = p, p
 	}
@@ -76,7 +85,7 @@ func (s *sandbox) openPayment(p *payment, host string) {
 	s.index(p)
 	s.schedule(&task{Kind: expire, At: p.ExpiresAt, ID: p.ID})
 	if s.faults.AutoPay {
-		s.schedule(&task{Kind: autoPay, At: p.CreatedAt, ID: p.ID})
+		s.schedule(&task{Kind: autoPay, At: s.later(), ID: p.ID})
 	}
 }
 
@@ -97,6 +106,10 @@ type paymentProvider interface {
 	// finish ends a payment that is processing.
 	finish(s *sandbox, p *payment, result status)
 	expire(s *sandbox, p *payment)
+	// refund makes a refund whose amount was checked.
+	refund(s *sandbox, p *payment, r *refund)
+	// payOut sends the balance to the shop's bank, less `missing`. It returns the amount sent.
+	payOut(s *sandbox, missing int64) int64
 }
 
 var paymentProviders = map[string]paymentProvider{"stripe": stripe{}, "toss": toss{}}

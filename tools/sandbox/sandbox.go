@@ -21,9 +21,10 @@ func (i instant) seconds() int64               { return int64(i) / 1000 }
 // state is the content of the --state file.
 type state struct {
 	ClockOffsetMs int64
-	Payments      []*payment // oldest first, as are the next three
+	Payments      []*payment // oldest first, as are the next four
 	Refunds       []*refund
-	Transactions  []*transaction
+	Balance       []*balanceTransaction // Stripe
+	Transactions  []*transaction        // Toss
 	Messages      []*message
 	Keys          map[string]*storedAnswer // by provider, scope and idempotency key
 	Expiries      taskQueue
@@ -36,7 +37,7 @@ type state struct {
 type sandbox struct {
 	sync.Mutex
 	state
-	byID        map[string]*payment // also by the IDs of its payment intent and its charge
+	byID        map[string]*payment // also by the IDs of its payment intent, its charge and its dispute
 	byOrderID   map[string]*payment // Toss: the approved one, else the newest
 	faults      faults
 	endpoints   endpoints

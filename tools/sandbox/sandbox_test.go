@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-const aSession = "mode=payment&success_url=http://shop/back&client_reference_id=order-1&line_items[0][quantity]=2" +
+const aSession = "mode=payment&managed_payments[enabled]=false&success_url=http://shop/back&client_reference_id=order-1&line_items[0][quantity]=2" +
 	"&line_items[0][price_data][currency]=krw&line_items[0][price_data][unit_amount]=1000&line_items[0][price_data][product_data][name]=Tea"
 
 const aTossPayment = `{"method":"CARD","amount":1100,"orderId":"order-1","orderName":"Tea","successUrl":"http://shop/a","failUrl":"http://shop/b"}`
@@ -77,6 +77,13 @@ func (f fixture) waitUntil(what string, holds func() bool) {
 			f.Fatal("not in time: ", what)
 		}
 	}
+}
+
+func TestStripeIsANewAccount(t *testing.T) {
+	f, managed := newFixture(t), strings.Replace(aSession, "&managed_payments[enabled]=false", "", 1)
+	f.expect(400, "tax code", "POST /stripe/v1/checkout/sessions", "", managed)
+	f.control("PUT faults", `{"oldAccount":true}`)
+	f.expect(200, "", "POST /stripe/v1/checkout/sessions", "", managed)
 }
 
 func TestStripeReplaysWhatWasFor24Hours(t *testing.T) {

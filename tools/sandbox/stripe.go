@@ -9,17 +9,18 @@ import (
 
 const (
 	stripeKey           = "sk_test_sandbox"
+	stripeLiveKey       = "sk_live_sandbox" // for the same account
 	stripeWebhookSecret = "whsec_sandbox"
 	stripeVersion       = "2026-12-16.endive"
 	stripeAmountMax     = 99_999_999
 )
 
-// stripe is hosted Checkout for one-time payments, and refunds, as Stripe's API reference describes them.
+// stripe is hosted Checkout for one-time payments, refunds, disputes and the balance, as Stripe's API reference describes them.
 type stripe struct{}
 
 func (stripe) isAuthorized(r *http.Request) bool {
 	user, _, _ := r.BasicAuth()
-	return user == stripeKey || r.Header.Get("Authorization") == "Bearer "+stripeKey
+	return user == stripeKey || contains([]string{"Bearer " + stripeKey, "Bearer " + stripeLiveKey}, r.Header.Get("Authorization"))
 }
 
 func (stripe) keyRules() keyRules {
@@ -74,6 +75,7 @@ var stripeRoutes = []struct {
 	plan       func(s *sandbox, f *form, id string) func() answer
 }{
 	{"POST /v1/checkout/sessions", setOf(`mode ui_mode success_url cancel_url client_reference_id expires_at locale submit_type customer_email
+		managed_payments[enabled] payment_method_types[]
 		allowed_payment_method_types[] metadata[*] payment_intent_data[metadata][*] payment_intent_data[description] adaptive_pricing[enabled]
 		line_items[][quantity] line_items[][price_data][currency] line_items[][price_data][unit_amount]
 		line_items[][price_data][product_data][name] line_items[][price_data][product_data][description]`), createSession},
@@ -87,6 +89,10 @@ var stripeRoutes = []struct {
 	{"POST /v1/refunds", setOf("payment_intent charge amount reason metadata[*]"), createRefund},
 	{"GET /v1/refunds", setOf(listParameters + "payment_intent charge"), listRefunds},
 	{"GET /v1/refunds/*", nil, retrieveRefund},
+	{"GET /v1/disputes", setOf(listParameters + "payment_intent charge"), listDisputes},
+	{"GET /v1/disputes/*", nil, retrieve("dispute", "du_", disputeOf)},
+	{"GET /v1/balance_transactions", setOf(listParameters + "payout source type"), listBalance},
+	{"GET /v1/payouts/*", nil, retrievePayout},
 }
 
 func (stripe) plan(s *sandbox, r *request) (func() answer, answer) {
@@ -105,7 +111,7 @@ func (stripe) plan(s *sandbox, r *request) (func() answer, answer) {
 
 func createSession(s *sandbox, f *form, _ string) func() answer {
 	p := &payment{Provider: "stripe", Reference: f.text("client_reference_id", 200), SuccessURL: f.url("success_url"), CancelURL: f.url("cancel_url"),
-		Metadata: f.metadata("metadata"), IntentMetadata: f.metadata("payment_intent_data[metadata]")}
+		Metadata: f.metadata("metadata"), IntentMetadata: f.metadata("payment_intent_data[metadata]"), IsLive: f.isLive}
 	f.require("mode", "success_url")
 	f.oneOf("mode", "payment")
 	f.oneOf("ui_mode", "hosted_page")
@@ -128,6 +134,12 @@ func createSession(s *sandbox, f *form, _ string) func() answer {
 	if p.Amount < 50 || p.Currency == "krw" && p.Amount < 100 {
 		f.refuse(invalidRequest("amount_too_small", "", "The total amount is below the minimum."))
 	}
+	if f.oneOf("managed_payments[enabled]", "true", "false") != "false" && !s.faults.OldAccount {
+		f.refuse(invalidRequest("", "line_items[0]", "Managed Payments is enabled by default, and needs a tax code. Pass managed_payments[enabled]=false."))
+	}
+	if code := s.faults.RefuseSessions; code != "" {
+		f.refuse(invalidRequest(code, "", sessionRefused))
+	}
 	now := s.now()
 	latest := now.plus(24 * time.Hour).seconds()
 	p.ExpiresAt = instant(1000 * f.integer("expires_at", latest, now.plus(30*time.Minute).seconds(), latest))
@@ -138,7 +150,7 @@ func createSession(s *sandbox, f *form, _ string) func() answer {
 	}
 }
 
-// stripePayment finds a payment by the ID of its session ("cs_"), payment intent ("pi_") or charge ("ch_").
+// stripePayment finds a payment by the ID of its session ("cs_"), payment intent ("pi_"), charge ("ch_") or dispute ("du_").
 func (s *sandbox) stripePayment(prefix, id string) *payment {
 	if strings.HasPrefix(id, prefix) {
 		return s.byID[id]
@@ -181,8 +193,8 @@ func listSessions(s *sandbox, f *form, _ string) func() answer {
 func listTried(idOf func(*payment) string, render func(*payment, expansions) any) func(*sandbox, *form, string) func() answer {
 	return func(s *sandbox, f *form, _ string) func() answer {
 		intent := f.Get("payment_intent")
-		return list(f, s.Payments, render, func(p *payment) (string, instant, bool) {
-			return idOf(p), p.TriedAt, p.IntentID != "" && (intent == "" || intent == p.IntentID)
+		return list(f, oldestFirst(s.Payments, func(p *payment) instant { return p.TriedAt }), render, func(p *payment) (string, instant, bool) {
+			return idOf(p), p.TriedAt, intent == "" || intent == p.IntentID
 		})
 	}
 }
@@ -213,6 +225,8 @@ func createRefund(s *sandbox, f *form, _ string) func() answer {
 		switch {
 		case p.Status != paid:
 			return invalidRequest("", "", "This PaymentIntent (%s) does not have a successful charge to refund.", p.IntentID)
+		case p.disputed() > 0:
+			return invalidRequest("charge_disputed", "", "Charge %s has been charged back; cannot issue a refund.", p.ChargeID)
 		case left <= 0:
 			return invalidRequest("charge_already_refunded", "", "Charge %s has already been refunded.", p.ChargeID)
 		case r.Amount > left:
@@ -220,15 +234,20 @@ func createRefund(s *sandbox, f *form, _ string) func() answer {
 		case r.Amount == 0:
 			r.Amount = left
 		}
-		r.ID = s.newID("re_")
-		s.addRefund(p, r)
-		s.emitStripe("refund.created", p, r.render)
-		s.emitStripe("charge.refunded", p, chargeOf)
+		stripe{}.refund(s, p, r)
 		if s.strikes("failRefunds", s.faults.FailRefunds) {
 			s.schedule(&task{Kind: failRefund, At: s.later(), ID: r.ID})
 		}
 		return answerOf(200, r.render(p, f.expand))
 	}
+}
+
+func (stripe) refund(s *sandbox, p *payment, r *refund) {
+	r.ID = s.newID("re_")
+	s.addRefund(p, r)
+	s.moveMoneyOf(p, "refund", r.ID, -r.Amount)
+	s.emitStripe("refund.created", p, r.render)
+	s.emitStripe("charge.refunded", p, chargeOf)
 }
 
 func (s *sandbox) stripeRefund(id string) *refund {
@@ -261,6 +280,7 @@ func (s *sandbox) failStripeRefund(id string) (exists bool) {
 	r := s.stripeRefund(id)
 	if r != nil && !r.HasFailed {
 		r.HasFailed = true
+		s.moveMoneyOf(s.byID[r.PaymentID], "refund_failure", r.ID, r.Amount)
 		s.emitStripe("refund.updated", s.byID[r.PaymentID], r.render)
 		s.emitStripe("refund.failed", s.byID[r.PaymentID], r.render)
 	}
@@ -280,7 +300,7 @@ func (stripe) act(s *sandbox, p *payment, outcome string) string {
 		s.emitStripe("payment_intent.payment_failed", p, intentOf)
 		return ""
 	case "pay":
-		p.Status, p.PaidAt = paid, s.now()
+		s.chargeAtStripe(p)
 		s.emitStripe("payment_intent.succeeded", p, intentOf)
 	case "late":
 		p.Status = processing
@@ -295,7 +315,7 @@ func (stripe) act(s *sandbox, p *payment, outcome string) string {
 
 func (stripe) finish(s *sandbox, p *payment, result status) {
 	if p.Status = result; result == paid {
-		p.PaidAt = s.now()
+		s.chargeAtStripe(p)
 		s.emitStripe("payment_intent.succeeded", p, intentOf)
 		s.emitStripe("checkout.session.async_payment_succeeded", p, sessionOf)
 	} else {
@@ -311,7 +331,10 @@ func (stripe) expire(s *sandbox, p *payment) {
 
 func (s *sandbox) emitStripe(event string, p *payment, render func(*payment, expansions) any) {
 	s.emit("stripe", event, func() any {
-		return object{"id": s.newID("evt_"), "object": "event", "api_version": stripeVersion, "created": s.now().seconds(), "livemode": false,
+		if s.faults.ThinEvents {
+			return object{"id": s.newID("evt_"), "object": "v2.core.event", "livemode": p.IsLive, "type": "v1." + event}
+		}
+		return object{"id": s.newID("evt_"), "object": "event", "api_version": stripeVersion, "created": s.now().seconds(), "livemode": p.IsLive,
 			"pending_webhooks": 1, "type": event, "data": object{"object": render(p, nil)}}
 	})
 }

@@ -12,6 +12,7 @@ import (
 type form struct {
 	url.Values
 	host, path string
+	isLive     bool
 	expand     expansions
 	refusal    answer
 }
@@ -26,14 +27,14 @@ func setOf(words string) map[string]bool {
 
 func parseForm(r *request, allowed map[string]bool) *form {
 	values, err := url.ParseQuery(r.Query + "&" + r.Body)
-	f := &form{Values: values, host: r.Host, path: r.Path}
+	f := &form{Values: values, host: r.Host, path: r.Path, isLive: r.isLive}
 	if err != nil {
 		f.refuse(invalidRequest("", "", "Invalid request body: %v", err))
 	}
 	for name, given := range values {
 		if shape := shapeOf(name); shape == "expand[]" {
 			f.expand = append(f.expand, given...)
-		} else if !allowed[shape] {
+		} else if !allowed[shape] || shape == "payment_method_types[]" && (r.version == "" || r.version >= "2026-09-30") {
 			f.refuse(invalidRequest("parameter_unknown", name, "Received unknown parameter: %s", name))
 		} else if given[0] == "" && !strings.HasSuffix(shape, "[*]") {
 			f.refuse(invalidRequest("parameter_invalid_empty", name, "You passed an empty string for '%s'.", name))
@@ -124,58 +125,48 @@ func (f *form) metadata(prefix string) metadata {
 	return found
 }
 
-type entry[T any] struct {
-	item     T
-	at       instant
-	isCursor bool
+// oldestFirst sorts the items by a time, and leaves out those that have none.
+func oldestFirst[T any](items []T, at func(T) instant) []T {
+	kept := without(items, func(item T) bool { return at(item) == 0 })
+	sort.SliceStable(kept, func(i, j int) bool { return at(kept[i]) < at(kept[j]) })
+	return kept
 }
 
-// list returns one page, newest first. describe returns an item's ID, its creation time, and whether it matches the route's filters.
+// list returns one page, newest first, of items that are given oldest first. describe returns an item's ID, its creation time, and whether
+// it matches the route's filters.
 func list[T any](f *form, items []T, render func(T, expansions) any, describe func(T) (string, instant, bool)) func() answer {
 	const never = 1 << 40
 	bound := func(name string, absent int64) int64 { return f.integer(name, absent, 0, never) }
 	exactly, gt, gte := bound("created", -1), bound("created[gt]", -1), bound("created[gte]", 0)
 	lt, lte := bound("created[lt]", never), bound("created[lte]", never)
 	limit := int(f.integer("limit", 10, 1, 100))
-	cursor, isBackwards := f.Get("starting_after"), f.Has("ending_before")
-	if isBackwards {
-		cursor = f.Get("ending_before")
+	cursor, next, step := f.Get("starting_after"), len(items)-1, -1
+	if f.Has("ending_before") {
+		cursor, next, step = f.Get("ending_before"), 0, 1
 	}
 
-	// The cursor's item is kept for its position, even if it no longer matches the filters.
-	var kept []entry[T]
-	for i := len(items) - 1; i >= 0; i-- {
-		id, at, isKept := describe(items[i])
-		t, isCursor := at.seconds(), cursor != "" && id == cursor
-		if isCursor || isKept && (exactly < 0 || t == exactly) && t > gt && t >= gte && t < lt && t <= lte {
-			kept = append(kept, entry[T]{items[i], at, isCursor})
+	var positions []int
+	for ; next >= 0 && next < len(items) && len(positions) <= limit; next += step {
+		id, at, isKept := describe(items[next])
+		if t := at.seconds(); cursor == "" && isKept && (exactly < 0 || t == exactly) && t > gt && t >= gte && t < lt && t <= lte {
+			positions = append(positions, next)
+		} else if id == cursor { // it need not match the filters any more
+			cursor = ""
 		}
 	}
-	sort.SliceStable(kept, func(i, j int) bool { return kept[i].at > kept[j].at })
 	if cursor != "" {
-		at := 0
-		for at < len(kept) && !kept[at].isCursor {
-			at++
-		}
-		if at == len(kept) {
-			f.refuse(noSuch(400, "object", "starting_after", cursor))
-		} else if isBackwards {
-			kept = kept[:at]
-		} else {
-			kept = kept[at+1:]
-		}
+		f.refuse(noSuch(400, "object", "starting_after", cursor))
 	}
-	hasMore := len(kept) > limit
-	if hasMore && isBackwards {
-		kept = kept[len(kept)-limit:]
-	} else if hasMore {
-		kept = kept[:limit]
+	hasMore := len(positions) > limit
+	if hasMore {
+		positions = positions[:limit]
 	}
+	sort.Sort(sort.Reverse(sort.IntSlice(positions)))
 	return func() answer {
 		expand, _ := f.expand.below("data")
-		data := make([]any, len(kept))
-		for i, e := range kept {
-			data[i] = render(e.item, expand)
+		data := make([]any, len(positions))
+		for i, position := range positions {
+			data[i] = render(items[position], expand)
 		}
 		return answerOf(200, object{"object": "list", "url": f.path, "has_more": hasMore, "data": data})
 	}

@@ -64,7 +64,7 @@ func sessionOf(p *payment, e expansions) any {
 	s := &session{ID: p.ID, Object: "checkout.session", AmountSubtotal: p.Amount, AmountTotal: p.Amount, CancelURL: orNull(p.CancelURL),
 		ClientReferenceID: orNull(p.Reference), Created: p.CreatedAt.seconds(), Currency: p.Currency, ExpiresAt: p.ExpiresAt.seconds(),
 		Metadata: p.Metadata.orEmpty(), Mode: "payment", PaymentIntent: e.link("payment_intent", p.IntentID, p, intentOf), PaymentStatus: "unpaid",
-		Status: sessionStatus(p), SuccessURL: p.SuccessURL, UIMode: "hosted_page"}
+		Status: sessionStatus(p), SuccessURL: p.SuccessURL, UIMode: "hosted_page", Livemode: p.IsLive}
 	if p.Status == paid {
 		s.PaymentStatus = "paid"
 	}
@@ -87,7 +87,7 @@ func intentOf(p *payment, e expansions) any {
 		lastError = object{"type": "card_error", "code": "card_declined", "decline_code": "generic_decline", "message": "Your card was declined."}
 	}
 	return object{"id": p.IntentID, "object": "payment_intent", "amount": p.Amount, "amount_received": p.charged(), "created": p.TriedAt.seconds(),
-		"currency": p.Currency, "last_payment_error": lastError, "latest_charge": e.link("latest_charge", p.ChargeID, p, chargeOf), "livemode": false,
+		"currency": p.Currency, "last_payment_error": lastError, "latest_charge": e.link("latest_charge", p.ChargeID, p, chargeOf), "livemode": p.IsLive,
 		"metadata": p.IntentMetadata.orEmpty(), "status": status}
 }
 
@@ -99,7 +99,7 @@ func chargeOf(p *payment, e expansions) any {
 		status = "pending"
 	}
 	charge := object{"id": p.ChargeID, "object": "charge", "amount": p.Amount, "amount_captured": p.charged(), "amount_refunded": p.refunded(),
-		"captured": p.Status == paid, "created": p.TriedAt.seconds(), "currency": p.Currency, "disputed": false, "livemode": false,
+		"captured": p.Status == paid, "created": p.TriedAt.seconds(), "currency": p.Currency, "disputed": p.Dispute.ID != "", "livemode": p.IsLive,
 		"metadata": p.IntentMetadata.orEmpty(), "paid": p.Status == paid, "payment_intent": e.link("payment_intent", p.IntentID, p, intentOf),
 		"refunded": p.refunded() == p.Amount, "status": status}
 	if _, isExpanded := e.below("refunds"); isExpanded {

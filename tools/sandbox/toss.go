@@ -29,7 +29,8 @@ type toss struct{}
 type transaction struct {
 	Key, PaymentID, Status string
 	Amount                 int64 // of a cancellation; an approval has its payment's
-	At                     instant
+	At, PaidOutAt          instant
+	PaidOut                int64
 }
 
 func (toss) isAuthorized(r *http.Request) bool {
@@ -69,7 +70,7 @@ func (toss) errorFor(t trouble) answer {
 // tossBody has the fields of all three POST requests. Others are ignored.
 type tossBody struct {
 	Method, OrderID, OrderName, SuccessURL, FailURL, Currency, PaymentKey, CancelReason string
-	Amount                                                                              int64
+	Amount, TaxFreeAmount                                                               int64
 	CancelAmount, RefundableAmount                                                      *int64
 	Metadata                                                                            metadata
 }
@@ -96,6 +97,8 @@ func (toss) plan(s *sandbox, r *request) (func() answer, answer) {
 		return func() answer { return s.confirm(body) }, answer{}
 	case "GET /v1/transactions":
 		return s.listTransactions(r.Query)
+	case "GET /v1/settlements":
+		return s.listSettlements(r.Query)
 	}
 	if key, ok := match(route, "POST /v1/payments/*/cancel"); ok {
 		if !hasLength(body.CancelReason, 200) || body.CancelAmount != nil && *body.CancelAmount < 1 {
@@ -111,7 +114,7 @@ func (toss) plan(s *sandbox, r *request) (func() answer, answer) {
 	} else {
 		return nil, tossError(404, "NOT_FOUND", "The sandbox has only a part of the API, without "+route+".")
 	}
-	if found == nil {
+	if found == nil || s.faults.HideUnapproved && found.Status != paid {
 		return nil, tossNotFound
 	}
 	return func() answer { return answerOf(200, tossPaymentOf(found)) }, answer{}
@@ -145,6 +148,10 @@ func (s *sandbox) createAtToss(body tossBody, host string) (func() answer, answe
 		return invalidAtToss("successUrl and failUrl are required, each with its origin.")
 	case body.Currency != "" && body.Currency != "KRW":
 		return nil, tossError(400, "NOT_SUPPORTED_CURRENCY", "The sandbox has only KRW.")
+	case body.TaxFreeAmount < 0 || body.TaxFreeAmount > body.Amount:
+		return invalidAtToss("taxFreeAmount is from 0 to amount.")
+	case s.faults.RefuseSessions != "":
+		return nil, tossError(400, s.faults.RefuseSessions, sessionRefused)
 	case body.Amount < 100:
 		return nil, tossError(400, "BELOW_MINIMUM_AMOUNT", "A card payment is at least 100 won.")
 	}
@@ -153,7 +160,7 @@ func (s *sandbox) createAtToss(body tossBody, host string) (func() answer, answe
 			return tossDuplicated
 		}
 		p := &payment{ID: s.newID("tsbx"), Provider: "toss", Reference: body.OrderID, Description: body.OrderName, Amount: body.Amount, Currency: "krw",
-			SuccessURL: body.SuccessURL, CancelURL: body.FailURL, ExpiresAt: s.now().plus(tossWindowTime), Metadata: body.Metadata}
+			SuccessURL: body.SuccessURL, CancelURL: body.FailURL, ExpiresAt: s.now().plus(tossWindowTime), Metadata: body.Metadata, TaxFree: body.TaxFreeAmount}
 		s.openPayment(p, host)
 		return answerOf(200, tossPaymentOf(p))
 	}, answer{}
@@ -191,9 +198,9 @@ func (s *sandbox) cancel(p *payment, body tossBody) answer {
 		return tossNotFound
 	}
 	left := p.charged() - p.refunded()
-	r := &refund{ID: s.newID("txrd_"), Amount: left, Reason: body.CancelReason}
+	r := &refund{Amount: left, TaxFree: p.taxFreeLeft(), Reason: body.CancelReason}
 	if body.CancelAmount != nil {
-		r.Amount = *body.CancelAmount
+		r.Amount, r.TaxFree = *body.CancelAmount, body.TaxFreeAmount
 	}
 	switch {
 	case p.Status == paid && left <= 0:
@@ -204,16 +211,34 @@ func (s *sandbox) cancel(p *payment, body tossBody) answer {
 		return tossError(400, "NOT_MATCHES_REFUNDABLE_AMOUNT", "refundableAmount differs from the balance.")
 	case r.Amount > left:
 		return tossError(403, "NOT_CANCELABLE_AMOUNT", "cancelAmount is more than the balance.")
+	case r.TaxFree > r.Amount || r.TaxFree > p.taxFreeLeft() || r.Amount-r.TaxFree > left-p.taxFreeLeft():
+		return tossError(400, "INVALID_TAX_FREE_AMOUNT", "The taxed or the tax-free part is more than its balance.")
 	}
+	toss{}.refund(s, p, r)
+	return answerOf(200, tossPaymentOf(p))
+}
+
+func (p *payment) taxFreeLeft() int64 {
+	left := p.TaxFree
+	for _, r := range p.refunds {
+		left -= r.TaxFree
+	}
+	return left
+}
+
+func (toss) refund(s *sandbox, p *payment, r *refund) {
+	if taxedLeft := p.Amount - p.refunded() - p.taxFreeLeft(); r.Amount-r.TaxFree > taxedLeft { // the dashboard returns the taxed part first
+		r.TaxFree = r.Amount - taxedLeft
+	}
+	r.ID = s.newID("txrd_")
 	s.addRefund(p, r)
 	s.addTransaction(p, r.ID, r.Amount)
 	s.emitToss(p)
-	return answerOf(200, tossPaymentOf(p))
 }
 
 func (s *sandbox) addTransaction(p *payment, key string, amount int64) {
 	p.LastTransactionKey = key
-	s.Transactions = append(s.Transactions, &transaction{key, p.ID, tossStatus(p), amount, s.now()})
+	s.Transactions = append(s.Transactions, &transaction{Key: key, PaymentID: p.ID, Status: tossStatus(p), Amount: amount, At: s.now()})
 }
 
 func (s *sandbox) listTransactions(query string) (func() answer, answer) {
@@ -223,11 +248,9 @@ func (s *sandbox) listTransactions(query string) (func() answer, answer) {
 	if !hasStart || !hasEnd || end < start {
 		return nil, tossError(400, "INVALID_DATE", "startDate and endDate are required, in this order, as yyyy-MM-ddTHH:mm:ss.")
 	}
-	limit := 100
-	if q.Has("limit") {
-		if limit, _ = strconv.Atoi(q.Get("limit")); limit < 1 || limit > 5000 {
-			return invalidAtToss("limit is 1 to 5000.")
-		}
+	limit := numberIn(q, "limit", 100)
+	if limit < 1 || limit > 5000 {
+		return invalidAtToss("limit is 1 to 5000.")
 	}
 	rest := s.Transactions
 	if after := q.Get("startingAfter"); after != "" {
@@ -326,12 +349,13 @@ func tossPaymentOf(p *payment) object {
 	for _, r := range p.refunds {
 		balance -= r.Amount
 		cancels = append(cancels, object{"transactionKey": r.ID, "cancelAmount": r.Amount, "cancelReason": r.Reason, "canceledAt": tossTime(r.CreatedAt),
-			"cancelStatus": "DONE", "refundableAmount": balance, "taxFreeAmount": 0})
+			"cancelStatus": "DONE", "refundableAmount": balance, "taxFreeAmount": r.TaxFree})
 	}
-	vat := (2*balance + 11) / 22 // an eleventh, rounded half up
+	taxed := balance - p.taxFreeLeft()
+	vat := (2*taxed + 11) / 22 // an eleventh, rounded half up
 	rendered := object{"mId": "sandbox", "version": "2022-11-16", "type": "NORMAL", "paymentKey": p.ID, "orderId": p.Reference, "orderName": p.Description,
-		"status": tossStatus(p), "currency": "KRW", "country": "KR", "totalAmount": p.Amount, "balanceAmount": balance, "suppliedAmount": balance - vat,
-		"vat": vat, "taxFreeAmount": 0, "isPartialCancelable": true, "requestedAt": tossTime(p.CreatedAt), "approvedAt": nil, "method": nil, "failure": nil,
+		"status": tossStatus(p), "currency": "KRW", "country": "KR", "totalAmount": p.Amount, "balanceAmount": balance, "suppliedAmount": taxed - vat,
+		"vat": vat, "taxFreeAmount": p.taxFreeLeft(), "isPartialCancelable": true, "requestedAt": tossTime(p.CreatedAt), "approvedAt": nil, "method": nil, "failure": nil,
 		"lastTransactionKey": orNull(p.LastTransactionKey), "cancels": cancels, "metadata": p.Metadata, "checkout": object{"url": p.URL}}
 	switch p.Status {
 	case paid:

@@ -18,6 +18,7 @@ export const consolePages: readonly Page[] = [
   { path: "console/events", title: () => say("events"), load: () => import("./events/page"), roles: readers },
   { path: "console/groups", title: () => say("groups"), load: () => import("./groups/page"), roles },
   { path: "console/data", title: () => say("data"), load: () => import("./data/page"), roles: readers },
+  { path: "console/erasures", title: () => say("erasures"), load: () => import("./erasures/page"), roles: readers },
   { path: "console/cluster", title: () => say("cluster"), load: () => import("./cluster/page"), roles },
   { path: "console/settings", title: () => say("settings"), load: () => import("./settings/page"), roles },
 ];

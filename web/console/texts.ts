@@ -12,6 +12,7 @@ export const say = texts({
   services: ["External services", "외부 서비스"],
   events: ["Events", "이벤트"],
   groups: ["Consumer groups", "컨슈머 그룹"],
+  erasures: ["Erasures", "개인정보 삭제 요청"],
   data: ["Data", "데이터"],
   cluster: ["Cluster", "클러스터"],
   settings: ["Settings", "설정"],

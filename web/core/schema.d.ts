@@ -149,6 +149,7 @@ export type components = {
             marksComplete?: boolean;
             message?: string;
             notes?: string[];
+            principal?: components["schemas"]["recordedPrincipal"];
             /** Format: double */
             queuedMs?: number;
             /** Format: int64 */
@@ -369,6 +370,22 @@ export type components = {
             state: "replayable" | "given up";
             traceId: string;
         };
+        erasure: {
+            /** Format: int64 */
+            aggregates: number;
+            id: string;
+            requestedAt: string;
+            /** @enum {string} */
+            state: "searching" | "redacting" | "rechecking" | "purging" | "complete";
+            waitsFor: string[];
+        };
+        erasureRequest: {
+            subjects: string[];
+        };
+        erasures: {
+            erasures: components["schemas"]["erasure"][];
+            fields: string[];
+        };
         externalService: {
             /** @enum {string} */
             circuit: "CLOSED" | "OPEN" | "HALF_OPEN";
@@ -376,6 +393,7 @@ export type components = {
             name: string;
             /** Format: int64 */
             oldestAgeMs?: number;
+            refusal?: string;
             /** @enum {string} */
             state: "running" | "paused" | "stopped";
             unauthorized?: string;
@@ -469,6 +487,13 @@ export type components = {
         };
         health: {
             components: {
+                budgets?: {
+                    details: {
+                        [key: string]: string;
+                    };
+                    /** @enum {string} */
+                    status: "DEGRADED";
+                };
                 builds?: {
                     /** @enum {string} */
                     status: "UP" | "DOWN";
@@ -533,7 +558,7 @@ export type components = {
                     details?: components["schemas"]["externalService"][];
                     problems: string[];
                     /** @enum {string} */
-                    status: "UP" | "DOWN";
+                    status: "UP" | "DEGRADED";
                 };
                 storage?: {
                     /** Format: int64 */
@@ -722,6 +747,13 @@ export type components = {
              * @description A page that explains this kind of problem.
              */
             type: string;
+        };
+        /** @description Who made the change. Only managers and operators see it. Omitted if it is unknown. */
+        recordedPrincipal: {
+            id?: string;
+            /** @enum {string} */
+            kind: "user" | "device" | "key" | "guest" | "timer" | "webhook" | "operator";
+            name?: string;
         };
         removed: {
             /** Format: int64 */

@@ -2,6 +2,7 @@
 
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
+import type { NodeEvent } from "../core/events";
 import { eventsOf, useEvents } from "../core/live";
 import { notify } from "./notices";
 import { say } from "./texts";
@@ -48,18 +49,19 @@ function ring(sound: Sound): void {
 }
 
 /** `ordered`, `canceled`: types of the context's events. */
-interface Props extends Readonly<Record<Sound, string | readonly string[]>> {
+interface Props extends Readonly<Record<Sound, string>> {
   readonly title: string;
   readonly context: string;
   /** The number on a card, where that is not the row's. */
   readonly numberOf?: (id: unknown) => number | undefined;
+  /** Whether an `ordered` event puts a card on the board. By default, each does. */
+  readonly isWork?: (event: NodeEvent) => boolean;
 }
 
-export function TitleWithBell({ title, context, ordered, canceled, numberOf }: Props) {
+export function TitleWithBell({ title, context, ordered, canceled, numberOf, isWork = () => true }: Props) {
   useEvents(eventsOf(context), ({ events }) => {
-    const of = (types: Props[Sound]) =>
-      events.filter(event => event.context === context && [types].flat().includes(event.eventType));
-    if (of(ordered).length > 0) ring("ordered");
+    const of = (type: string) => events.filter(event => event.context === context && event.eventType === type);
+    if (of(ordered).some(isWork)) ring("ordered");
     const ids = of(canceled).map(({ id }) => numberOf?.(id) ?? `#${id}`);
     if (ids.length === 0) return;
     ring("canceled");

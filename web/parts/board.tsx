@@ -1,5 +1,5 @@
 // A work board with one column per status; one tap advances a card. A narrow screen shows one column at a time. Cards do not move under a finger
-// (places.ts), and a step can be undone for a short time.
+// (places.ts): one that has left a column leaves a blank placeholder for a moment.
 
 import type { Signal } from "@preact/signals";
 import type { ComponentChildren, RefObject } from "preact";
@@ -29,12 +29,22 @@ export function withMoved<T extends Work>(status: string, { rows, total }: Found
   return { rows: all, total: total - (rows.length - stay.length) + come.length };
 }
 
+/** Each status has its own request, so a row that moves meanwhile may be in two answers. It stays in the later status. */
+export const withoutDuplicates = <T extends Work>(columns: readonly Found<T>[]): Found<T>[] =>
+  columns.map(({ rows, total }, at) => {
+    const later = new Set(columns.slice(at + 1).flatMap(column => column.rows.map(({ id }) => id)));
+    const stay = rows.filter(({ id }) => !later.has(id));
+    return { rows: stay, total: total - (rows.length - stay.length) };
+  });
+
 export interface BoardRows<T extends Work> {
   readonly in: (status: string) => Found<T>;
   readonly loaded: Signal<Loaded<unknown>>;
   readonly readAgain: () => void;
   /** Returns a function that moves a row to this status. */
   readonly moveTo: (status: T["status"]) => (row: T) => Promise<void>;
+  /** Likewise, by one of the row's actions. */
+  readonly moveBy: (action: string) => (row: T) => Promise<void>;
   /** Reads further rows of each status. */
   readonly readMore: () => void;
 }
@@ -52,24 +62,39 @@ export function useBoardRows<T extends Work>(
   const [moved, setMoved] = useState<readonly { row: T; at: number }[]>([]);
   const readOpen = async (path: string, signal: AbortSignal) => {
     const askedAt = performance.now();
-    const readStatus = async (status: string) =>
-      [status, await readPages<T>(`${path}?status=${encodeURIComponent(status)}`, signal, pages.current)] as const;
-    return { askedAt, open: Object.fromEntries(await Promise.all(statuses.map(readStatus))) };
+    const readStatus = (status: string) =>
+      readPages<T>(`${path}?status=${encodeURIComponent(status)}`, signal, pages.current);
+    return { askedAt, open: withoutDuplicates(await Promise.all(statuses.map(readStatus))) };
   };
   const [loaded, readAgain] = useLoaded(finder, { after: anyEventOf(context), read: readOpen });
   const { data } = loaded.value;
   const ahead = moved.filter(({ at }) => !data || at > data.askedAt).map(({ row }) => row);
-  const moveTo = (status: string) => async (from: T) => {
-    const row = numbered(await request<T>("PATCH", `/${collection}/${from.id}`, { body: { status } }));
+  const noteMoved = (answer: T) => {
+    const row = numbered(answer);
     const at = performance.now();
-    setMoved(now => [...now.filter(other => other.row.id !== from.id && at - other.at < 60_000), { row, at }]);
+    setMoved(now => [...now.filter(other => other.row.id !== row.id && at - other.at < 60_000), { row, at }]);
     readAgain();
   };
+  const moveTo =
+    (status: string) =>
+    ({ id }: T) =>
+      request<T>("PATCH", `/${collection}/${id}`, { body: { status } }).then(noteMoved);
+  const moveBy =
+    (action: string) =>
+    ({ id }: T) =>
+      request<T>("POST", `/${collection}/${id}/${action}`, { body: {} }).then(noteMoved);
   const readMore = () => {
     ++pages.current;
     readAgain();
   };
-  return { in: status => withMoved(status, data?.open[status] ?? none, ahead), loaded, readAgain, moveTo, readMore };
+  return {
+    in: status => withMoved(status, data?.open[statuses.indexOf(status)] ?? none, ahead),
+    loaded,
+    readAgain,
+    moveTo,
+    moveBy,
+    readMore,
+  };
 }
 
 interface Step<T> {
@@ -82,8 +107,10 @@ export interface Column<T> extends Found<T> {
   readonly title: string;
   /** The text for an empty column. */
   readonly empty: string;
-  /** Absent in a final column. `done` names the resulting status in one word; `back` undoes the move. */
-  readonly move?: (Step<T> & { readonly done: string; readonly back?: Step<T> }) | undefined;
+  /** Absent in a final column. `done` names the resulting status in one word. */
+  readonly move?: (Step<T> & { readonly done: string }) | undefined;
+  /** Undoes the step that brought a card here. */
+  readonly back?: (Step<T> & { readonly isPossible?: (row: T) => boolean }) | undefined;
 }
 
 const TICK_MS = 200;
@@ -109,14 +136,14 @@ function useTouch(board: RefObject<HTMLElement | null>): RefObject<Touch> {
 
 function usePlaces<T extends Numbered>(
   rows: readonly T[],
-  offered: (id: number) => boolean,
+  isOwn: (id: number) => boolean,
   touch: RefObject<Touch>,
 ): readonly Place<T>[] {
   const places = useRef<readonly Place<T>[]>([]);
   const [, go] = useState(0);
   const now = performance.now();
   const next = held(places.current ?? [], rows, now);
-  const moves = touch.current !== null && !isInOrder(next, rows) && mayMove(next, offered, touch.current, now);
+  const moves = touch.current !== null && !isInOrder(next, rows) && mayMove(next, isOwn, touch.current, now);
   places.current = moves ? inOrder(next, rows, now) : next;
   const waits = !isInOrder(places.current, rows) || places.current.some(place => !isFirm(place, now));
   useEffect(() => {
@@ -127,43 +154,42 @@ function usePlaces<T extends Numbered>(
   return places.current;
 }
 
-interface CardProps<T> extends Pick<Column<T>, "move"> {
+interface CardProps<T> extends Pick<Column<T>, "move" | "back"> {
   readonly place: Place<T>;
   /** Its last step was made here. */
-  readonly isOffered: boolean;
-  readonly offer: (offered: boolean) => void;
+  readonly isOwn: boolean;
+  readonly setOwn: (own: boolean) => void;
   readonly children: (row: T) => ComponentChildren;
 }
 
-function Card<T extends Numbered>({ place, move, isOffered, offer, children }: CardProps<T>) {
+function Card<T extends Numbered>({ place, move, back, isOwn, setOwn, children }: CardProps<T>) {
   const { row, leftAt } = place;
   const what = <span class="what">{children(row)}</span>;
   const disabled = !isFirm(place, performance.now());
   if (!move) return <div class="ended">{what}</div>;
   const go = () => {
-    offer(true); // before the card disappears, since keyboard use does not hold it in place
+    setOwn(true); // before the card disappears, since keyboard use does not hold it in place
     return move.act(row);
   };
-  if (leftAt === undefined)
-    return (
-      <Act disabled={disabled} onAct={go}>
-        {what}
-        <span class="word">{move.word}</span>
-      </Act>
-    );
-  const { back, done } = move;
   return (
-    <div class="gone">
-      {what}
-      {isOffered && back ? (
-        <Act disabled={disabled} title={`${back.word}: ${row.id}`} onAct={() => back.act(row).then(() => offer(false))}>
-          <small>{done}</small>
-          {back.word}
+    <>
+      {leftAt === undefined ? (
+        <Act disabled={disabled} onAct={go}>
+          {what}
+          <span class="word">{move.word}</span>
         </Act>
       ) : (
-        <span class="word">{isOffered ? done : say("gone")}</span>
+        <div class="gone">
+          {what}
+          <span class="word">{isOwn ? move.done : say("gone")}</span>
+        </div>
       )}
-    </div>
+      {back && (back.isPossible?.(row) ?? true) && (
+        <Act kind="quiet" disabled={disabled} onAct={() => back.act(row).then(() => setOwn(false))}>
+          {back.word}
+        </Act>
+      )}
+    </>
   );
 }
 
@@ -173,19 +199,19 @@ interface CardsProps<T> extends Column<T> {
   readonly children: (row: T) => ComponentChildren;
 }
 
-function Cards<T extends Numbered>({ rows, total, empty, move, touch, onMore, children }: CardsProps<T>) {
+function Cards<T extends Numbered>({ rows, total, empty, move, back, touch, onMore, children }: CardsProps<T>) {
   const [movedHere, setMovedHere] = useState<ReadonlySet<number>>(new Set());
-  const isOffered = (id: number) => movedHere.has(id);
-  const offer = (id: number) => (offered: boolean) =>
-    setMovedHere(ids => new Set([...[...ids].filter(other => other !== id), ...(offered ? [id] : [])]));
-  const places = usePlaces(rows, isOffered, touch);
+  const isOwn = (id: number) => movedHere.has(id);
+  const setOwn = (id: number) => (own: boolean) =>
+    setMovedHere(ids => new Set([...[...ids].filter(other => other !== id), ...(own ? [id] : [])]));
+  const places = usePlaces(rows, isOwn, touch);
   return (
     <>
       {places.length === 0 && <Empty>{empty}</Empty>}
       <ul>
         {places.map(place => (
           <li key={place.row.id} class="arrives">
-            <Card place={place} isOffered={isOffered(place.row.id)} offer={offer(place.row.id)} move={move}>
+            <Card place={place} isOwn={isOwn(place.row.id)} setOwn={setOwn(place.row.id)} move={move} back={back}>
               {children}
             </Card>
           </li>

@@ -5,14 +5,14 @@ import type { Numbered } from "../core/rows";
 
 export interface Place<T> {
   readonly row: T;
-  /** When the row was removed. It is still shown in its last state. */
+  /** When the row was removed. Its last state keeps the size of the placeholder. */
   readonly leftAt?: number;
   /** When the row took this position. A tap just after that was aimed at the previous row. */
   readonly since: number;
 }
 
 export const QUIET_MS = 2000; // the time without touches before reordering
-export const OFFERED_MS = 6000; // the minimum time for which undo is offered
+export const CONFIRMED_MS = 2000; // the minimum time for which a placeholder confirms the user's own step
 export const AIMED_MS = 500; // reaction time, and the interval of a double tap
 
 export interface Touch {
@@ -55,15 +55,15 @@ export function inOrder<T extends Numbered>(
 export const isInOrder = <T extends Numbered>(places: readonly Place<T>[], rows: readonly T[]): boolean =>
   places.length === rows.length && places.every(({ row, leftAt }, i) => leftAt === undefined && row.id === rows[i]?.id);
 
-/** `offered`: the rows whose last step can be undone here. */
+/** `isOwn`: the rows whose last step was made here. */
 export function mayMove<T extends Numbered>(
   places: readonly Place<T>[],
-  offered: (id: number) => boolean,
+  isOwn: (id: number) => boolean,
   touch: Touch,
   now: number,
 ): boolean {
   if (touch.isDown || now - touch.at < QUIET_MS) return false;
-  return !places.some(({ row, leftAt }) => leftAt !== undefined && now - leftAt < OFFERED_MS && offered(row.id));
+  return !places.some(({ row, leftAt }) => leftAt !== undefined && now - leftAt < CONFIRMED_MS && isOwn(row.id));
 }
 
 export const isFirm = <T>({ since }: Place<T>, now: number): boolean => now - since >= AIMED_MS;

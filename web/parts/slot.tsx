@@ -1,13 +1,19 @@
-// Places in the kit's own pages that a module can fill.
+// Places in pages that a module can fill.
 
 import type { ComponentType } from "preact";
 
 /** The properties that each slot passes. */
-interface SlotProps {
+export interface SlotProps {
   /** Above the books. */
   readonly books: { readonly names: readonly string[] };
   /** Below the ways to read as a consumer group. */
   readonly consumers: object;
+  /** For a manager: open items, disputes and payouts. `orderPath`: the page of an order. `onlyIfOpen`: empty without open items. */
+  readonly providerBook: {
+    readonly timeZone?: string;
+    readonly orderPath?: (number: number) => string;
+    readonly onlyIfOpen?: boolean;
+  };
   /** Among the ways to sign in. `isOnlyWay`: the node accepts no tokens, and the page has no other content. */
   readonly signIn: { readonly isOnlyWay: boolean };
 }

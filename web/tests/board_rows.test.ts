@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withMoved } from "../parts/board";
+import { withMoved, withoutDuplicates } from "../parts/board";
 
 const row = (id: number, status: string) => ({ id, status });
 const ids = (rows: readonly { id: number }[]) => rows.map(({ id }) => id);
@@ -20,3 +20,11 @@ test("a row that the node tells of already does not count twice", () => {
 
 test("a new row with a low number stays behind older ones", () =>
   assert.deepEqual(ids(withMoved("new", { rows: [row(90, "new"), row(1, "new")], total: 2 }, []).rows), [90, 1]));
+
+test("a row that moved between two requests is in one column", () => {
+  const made = { rows: [row(2, "made")], total: 1 };
+  assert.deepEqual(withoutDuplicates([{ rows: [row(1, "new"), row(2, "new")], total: 9 }, made]), [
+    { rows: [row(1, "new")], total: 8 },
+    made,
+  ]);
+});

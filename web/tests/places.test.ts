@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { held, inOrder, isFirm, isInOrder, mayMove, OFFERED_MS, type Place, QUIET_MS } from "../parts/places";
+import { CONFIRMED_MS, held, inOrder, isFirm, isInOrder, mayMove, type Place, QUIET_MS } from "../parts/places";
 
 interface Row {
   readonly id: number;
@@ -33,14 +33,14 @@ test("while a finger is on the list, or was just now, nothing moves", () => {
   );
 });
 
-test("a step that can be taken back is offered for a while", () => {
+test("the user's own step is confirmed for a while", () => {
   const places = held(held([], rows(1, 2), 0), rows(2), 0);
   assert.equal(
-    mayMove(places, id => id === 1, longAgo, OFFERED_MS - 1),
+    mayMove(places, id => id === 1, longAgo, CONFIRMED_MS - 1),
     false,
   );
   assert.equal(
-    mayMove(places, id => id === 1, longAgo, OFFERED_MS),
+    mayMove(places, id => id === 1, longAgo, CONFIRMED_MS),
     true,
   );
   assert.equal(

@@ -63,18 +63,14 @@ export default function Delivery() {
       title: say("toSend"),
       ...deliveries.in("Ordered"),
       empty: say("nothingToSend"),
-      move: {
-        word: say("send"),
-        act: moveTo("Delivery Start"),
-        done: say("sent"),
-        back: { word: say("putBack"), act: moveTo("Ordered") },
-      },
+      move: { word: say("send"), act: moveTo("Delivery Start"), done: say("sent") },
     },
     {
       title: say("onTheWay"),
       ...deliveries.in("Delivery Start"),
       empty: say("nothingOnTheWay"),
       move: { word: say("arrived"), act: moveTo("Delivery Completed"), done: say("delivered") },
+      back: { word: say("putBack"), act: moveTo("Ordered") },
     },
     { title: say("delivered"), rows: arrived, total: arrived.length, empty: say("nothingDelivered") },
   ];

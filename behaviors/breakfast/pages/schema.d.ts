@@ -16,7 +16,7 @@ export type components = {
             age: number | null;
             /** Format: int64 */
             readonly id?: number;
-            /** @example egg */
+            /** @example Ann */
             name: string;
             phone: string | null;
         };

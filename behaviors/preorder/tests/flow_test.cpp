@@ -57,12 +57,13 @@ TEST_CASE("preorder: given faults and failing chains, then the invariants hold f
     return operation;
   };
   int lost_replies = 0;  // the payment was recorded, and the reservation ended unpaid
-  auto totals = simulate(workload, [&](const sim::final_state& end) {
+  const auto count_lost_replies = [&](const sim::final_state& end) {
     std::set<std::uint64_t> paid;
     for (const auto& [id, e] : end.recorded<payment_created>()) paid.insert(id);
     for (const auto& [id, e] : end.recorded<reservation_cancelled>())
       if (e.unpaid && paid.contains(id)) ++lost_replies;
-  });
+  };
+  auto totals = simulate(workload, count_lost_replies, 100);  // few seeds lose a reply
   CHECK(totals.cross_shard_commands.empty());
   CHECK(totals.recorded<reservation_created>() > totals.recorded<reservation_cancelled>() + 20);
   CHECK(totals.recorded<payment_cancelled>() > 20);

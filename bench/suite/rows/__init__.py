@@ -1,7 +1,7 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
 from suite.rows import (access, again, author, before, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances,
-                        kafka, messages, outage, overload, pages, paid, post, profile, query, restore, rival, scale, scan, single, stored, waiting)
+                        kafka, messages, outage, overload, pages, paid, post, profile, query, reconcile, restore, rival, scale, scan, single, stored, strangers, waiting)
 
 ROWS = {
     "post": post.measure,
@@ -12,6 +12,7 @@ ROWS = {
     "cpu": cpu.measure,
     "paid": paid.measure,
     "waiting": waiting.measure,
+    "reconcile": reconcile.measure,
     "before": before.measure,
     "get": get.measure,
     "finder": finder.measure,
@@ -27,6 +28,8 @@ ROWS = {
     "inflight": inflight.measure,
     "overload": overload.measure,
     "access": access.measure,
+    "strangers": strangers.measure,
+    "costs": strangers.measure_costs,
     "cluster": cluster.measure,
     "failover": cluster.measure_failover,
     "newcomer": cluster.measure_newcomer,

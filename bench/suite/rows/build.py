@@ -20,10 +20,10 @@ def check_out(bench, commit):
     return checkout
 
 
-def program_of(bench, commit):
+def program_of(bench, commit, name="crema"):
     checkout = check_out(bench, commit)
-    subprocess.run([checkout / "tools/build.sh", "release", "crema"], check=True)
-    return checkout / "build/release/crema"
+    subprocess.run([checkout / "tools/build.sh", "release", name], check=True)
+    return checkout / "build/release" / name
 
 
 def build(bench, commit):

@@ -48,7 +48,7 @@ def curve(bench, kind, binary, seed, seconds):
         start, basket = started, None
         if kind == "call":
             provider = stack.enter_context(Sandbox(bench.directory / "sandbox"))
-            provider.faults(delayMs=1000)
+            provider.faults(delayMs=1000, oldAccount=True)  # the earlier commit cannot use a new account
             settings, headers, proof = {**paying(provider), "stripe.bulkhead.maxConcurrent": CAPACITY}, "Prefer: wait=10\r\n", b'"paymentUrl":"http'
             if binary.with_name("cafe").exists():
                 start, basket = started_cafe, BASKET

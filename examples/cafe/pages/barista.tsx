@@ -4,9 +4,12 @@ import { parseTime } from "crema-web/core/format";
 import { TitleWithBell } from "crema-web/parts/bell";
 import { Board, type BoardRows, type Column } from "crema-web/parts/board";
 import { now } from "crema-web/parts/values";
+import { say as sayBasket } from "./basket_texts";
 import { latestDay } from "./counting";
 import { type Drink, useDrinks } from "./drinks";
+import { today } from "./in_shop";
 import { dayName } from "./months";
+import { ProductName } from "./product_name";
 import { say } from "./staff_texts";
 import "./staff.css";
 import "./barista.css";
@@ -24,17 +27,21 @@ function Waited({ since }: { since: Date }) {
 
 /** A ticket from before the `latest` day shows its day: another ticket may have the same number. */
 function Ticket({ drink, latest }: { drink: Drink; latest: string }) {
-  const { pickupNumber, day, createTime, lines, note } = drink;
+  const { pickupNumber, day, createTime, lines, note, dining, status, paymentMode } = drink;
+  // Ready-made products appear only when there is something to hand over.
+  const shown = lines.filter(({ readyMade }) => !readyMade || status === "Made");
   return (
     <span class="ticket">
       <span class="ticket-head">
         <strong>{pickupNumber}</strong>
+        <span class={dining === "TakeAway" ? "take-away" : ""}>{sayBasket(dining)}</span>
         <Waited since={parseTime(createTime)} />
       </span>
       {day && day < latest && <mark>{dayName(day)}</mark>}
-      {lines.map(({ qty, productName, options }, at) => (
+      {paymentMode === "Test" && <mark>{say("testTicket")}</mark>}
+      {shown.map(({ qty, productName, options }, at) => (
         <span key={at} class="ticket-line">
-          <b>{qty}</b> <b>{productName}</b> <span>{options.map(({ name }) => name).join(" · ")}</span>
+          <b>{qty}</b> <ProductName name={productName} /> <span>{options.map(({ name }) => name).join(" · ")}</span>
         </span>
       ))}
       {note && <span class="order-note">{note}</span>}
@@ -43,37 +50,34 @@ function Ticket({ drink, latest }: { drink: Drink; latest: string }) {
 }
 
 function columnsOf(drinks: BoardRows<Drink>): readonly Column<Drink>[] {
-  const { moveTo } = drinks;
+  const { moveTo, moveBy } = drinks;
   return [
     {
       title: say("new"),
       ...drinks.in("PaymentApproved"),
       empty: say("newEmpty"),
-      move: {
-        word: say("start"),
-        act: moveTo("Receipted"),
-        done: say("started"),
-        back: { word: say("putBack"), act: moveTo("PaymentApproved") },
-      },
+      move: { word: say("start"), act: moveTo("Receipted"), done: say("started") },
     },
     {
       title: say("making"),
       ...drinks.in("Receipted"),
       empty: say("makingEmpty"),
       move: { word: say("finish"), act: moveTo("Made"), done: say("ready") },
+      back: { word: say("putBack"), act: moveTo("PaymentApproved") },
     },
     {
       title: say("ready"),
       ...drinks.in("Made"),
       empty: say("readyEmpty"),
       move: { word: say("handOver"), act: moveTo("HandedOver"), done: say("handedOver") },
+      back: { word: say("reopen"), act: moveBy("reopen"), isPossible: ({ _links }) => Boolean(_links?.reopen) },
     },
   ];
 }
 
 export default function Barista() {
   const drinks = useDrinks();
-  const latest = latestDay(drinks.all);
+  const latest = latestDay(drinks.all, today());
   const numberOf = (id: unknown) => drinks.all.find(drink => drink.id === id)?.pickupNumber;
   return (
     <div class="barista">
@@ -81,7 +85,8 @@ export default function Barista() {
         title={say("barista")}
         context="drink"
         ordered="DrinkOrdered"
-        canceled={["DrinkCanceled", "DrinkVoided"]}
+        canceled="DrinkVoided"
+        isWork={({ status }) => status !== "HandedOver"}
         numberOf={numberOf}
       />
       <Board label={say("columns")} of={drinks} columns={columnsOf(drinks)}>

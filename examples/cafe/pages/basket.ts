@@ -1,6 +1,6 @@
 // The basket. Pure functions: each returns a new basket.
 
-import type { Money } from "./money";
+import type { Money } from "crema-web/core/money";
 
 export interface Option {
   readonly name: string;
@@ -17,8 +17,11 @@ export interface Product {
   readonly category?: string;
   readonly position?: number;
   readonly taxRate?: number;
+  readonly takeAwayTaxRate?: number;
   readonly pictureId?: number;
   readonly options?: readonly Option[];
+  readonly requiredGroups?: readonly string[];
+  readonly readyMade?: boolean;
 }
 
 export interface Line {
@@ -32,6 +35,8 @@ export interface Line {
 }
 
 export type Basket = readonly Line[];
+
+export type Dining = "EatIn" | "TakeAway";
 
 export const LINES_MAX = 30; // the node's limit
 export const QTY_MAX = 99;
@@ -49,6 +54,17 @@ function lineOf({ id, productName, price, options = [] }: Product, names: readon
 
 const isSame = (a: Line, b: Line) =>
   a.productId === b.productId && a.unitPrice === b.unitPrice && JSON.stringify(a.options) === JSON.stringify(b.options);
+
+/** The required groups of which the line has no option. */
+export function missingChoices(line: Line, menu: readonly Product[]): readonly string[] {
+  const { options = [], requiredGroups = [] } = menu.find(({ id }) => id === line.productId) ?? {};
+  return requiredGroups.filter(
+    wanted => !options.some(({ name, group }) => group === wanted && line.options.includes(name)),
+  );
+}
+
+export const isComplete = (basket: Basket, menu: readonly Product[]) =>
+  basket.every(line => missingChoices(line, menu).length === 0);
 
 /** Joins equal lines. */
 export function merged(basket: Basket): Basket {

@@ -5,9 +5,20 @@ import { useLoaded } from "crema-web/core/live";
 import { Quantity } from "crema-web/parts/quantity";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type Basket, type Correction, countOf, type Product, QTY_MAX, withOption, withQty } from "./basket";
+import {
+  type Basket,
+  type Correction,
+  countOf,
+  type Dining,
+  missingChoices,
+  type Product,
+  QTY_MAX,
+  withOption,
+  withQty,
+} from "./basket";
 import { say } from "./basket_texts";
 import { money, publicPath } from "./in_shop";
+import { longestWordEm, ProductName } from "./product_name";
 import "./basket.css";
 
 /** Loaded lazily. Without a picture, shows the first letters of the product's name. */
@@ -50,7 +61,7 @@ function Tile({ product, basket, onChoose, isDisabled }: MenuProps & { product: 
       onClick={() => onChoose(product)}
     >
       <Picture product={product} />
-      <strong>{productName}</strong>
+      <ProductName name={productName} />
       <span class="amount">{soldOut ? say("soldOut") : money(price)}</span>
       {count > 0 && (
         <span class="in-basket">
@@ -94,7 +105,7 @@ export function MenuGrid(props: MenuProps) {
       {categories.map(([name, products]) => (
         <section key={name}>
           {categories.length > 1 && <h2>{name}</h2>}
-          <ul>
+          <ul style={{ "--longest-word": longestWordEm(products.map(({ productName }) => productName).join(" ")) }}>
             {products.map(product => (
               <li key={product.id}>
                 <Tile {...props} product={product} />
@@ -118,23 +129,52 @@ export function OptionChips({ menu, basket, index, onChange }: BasketProps & { i
   const line = basket[index];
   const product = menu.find(({ id }) => id === line?.productId);
   if (!line || !product?.options?.length) return null;
+  const groups = [...grouped(product.options, ({ group }) => group ?? "")];
+  const missing = missingChoices(line, menu);
   return (
-    <fieldset class="option-chips">
-      <legend class="unseen">{say("optionsOf", { name: product.productName })}</legend>
-      {product.options.map(({ name, price }) => (
-        <button
-          key={name}
-          type="button"
-          aria-pressed={line.options.includes(name)}
-          onClick={() => onChange(withOption(basket, index, product, name))}
-        >
-          {name}
-          {price.amount !== 0 && <small> {(price.amount > 0 ? "+" : "") + money(price)}</small>}
-        </button>
+    <fieldset class="option-chips" aria-label={say("optionsOf", { name: product.productName })}>
+      {groups.map(([group, options]) => (
+        <fieldset key={group}>
+          <legend class={group || groups.length > 1 ? "" : "unseen"}>
+            {group || say("extras")} {missing.includes(group) && <b class="bad">{say("required")}</b>}
+          </legend>
+          {options.map(({ name, price }) => (
+            <button
+              key={name}
+              type="button"
+              aria-pressed={line.options.includes(name)}
+              onClick={() => onChange(withOption(basket, index, product, name))}
+            >
+              {name}
+              {price.amount !== 0 && <small> {(price.amount > 0 ? "+" : "") + money(price)}</small>}
+            </button>
+          ))}
+        </fieldset>
       ))}
     </fieldset>
   );
 }
+
+/** Says why the basket cannot be ordered yet: its first incomplete line may be scrolled out of view. */
+export function MissingChoice({ menu, basket }: Omit<BasketProps, "onChange">) {
+  const line = basket.find(one => missingChoices(one, menu).length > 0);
+  if (!line) return null;
+  return (
+    <small class="bad" role="status">
+      {say("chooseFirst", { name: line.productName, groups: missingChoices(line, menu).join(", ") })}
+    </small>
+  );
+}
+
+export const DiningChoice = ({ value, onChange }: { value: Dining; onChange: (dining: Dining) => void }) => (
+  <fieldset class="segments dining-choice" aria-label={say("dining")}>
+    {(["EatIn", "TakeAway"] as const).map(dining => (
+      <button key={dining} type="button" aria-pressed={dining === value} onClick={() => onChange(dining)}>
+        {say(dining)}
+      </button>
+    ))}
+  </fieldset>
+);
 
 /** A line's description and price, in a basket or an order. */
 export function LineSummary({
@@ -162,6 +202,7 @@ export function BasketLines({ opensLast = true, ...props }: BasketProps & { open
   const [opened, setOpened] = useState<{ index: number; count: number }>();
   const byDefault = opensLast ? basket.length - 1 : -1;
   const open = opened?.count === count ? opened.index : byDefault;
+  const isOpen = basket.map((line, index) => index === open || missingChoices(line, menu).length > 0);
   return (
     <ul class="basket-lines">
       {basket.map(({ productId, productName, options, qty, unitPrice }, index) => (
@@ -179,14 +220,14 @@ export function BasketLines({ opensLast = true, ...props }: BasketProps & { open
               <button
                 type="button"
                 class="quiet"
-                aria-expanded={index === open}
+                aria-expanded={isOpen[index]}
                 onClick={() => setOpened({ index: index === open ? -1 : index, count })}
               >
                 {say("options")}
               </button>
             )}
           </div>
-          {index === open && <OptionChips {...props} index={index} />}
+          {isOpen[index] && <OptionChips {...props} index={index} />}
         </li>
       ))}
     </ul>

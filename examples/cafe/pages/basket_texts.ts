@@ -7,6 +7,12 @@ export const say = texts({
   inBasket: ["in the basket", "개 담김"],
   optionsOf: ["Options for {name}", "{name} 옵션"],
   options: ["Options", "옵션 변경"],
+  required: ["Required", "필수"],
+  extras: ["Extras", "추가 선택"],
+  chooseFirst: ["{name}: please choose {groups}.", "{name}: {groups} 옵션을 골라 주세요."],
+  dining: ["Eat in or take away", "매장 또는 포장"],
+  EatIn: ["Eat in", "매장"],
+  TakeAway: ["Take away", "포장"],
   qtyOf: ["Quantity of {name}", "{name} 수량"],
   removed: [
     "{name} is no longer on the menu, so we took it out of the basket.",

@@ -9,20 +9,30 @@ import { useOnce } from "crema-web/parts/act";
 import { AIMED_MS } from "crema-web/parts/places";
 import { Empty } from "crema-web/parts/shown";
 import { useEffect, useState } from "preact/hooks";
-import { type Basket, type Correction, corrected, type Product, requestOf, totalOf } from "./basket";
-import { BasketLines, wordsOf } from "./basket_parts";
+import {
+  type Basket,
+  type Correction,
+  corrected,
+  type Dining,
+  isComplete,
+  type Product,
+  requestOf,
+  totalOf,
+} from "./basket";
+import { BasketLines, DiningChoice, MissingChoice, wordsOf } from "./basket_parts";
 import { type Attempt, newAttempt, openAttempt, pageOf, placeOrder } from "./guest_orders";
 import { say } from "./guest_texts";
 import { currency, money, setUp } from "./in_shop";
 
 interface Draft {
   readonly basket: Basket;
+  readonly dining: Dining;
   readonly note: string;
   readonly email: string;
 }
 
 const STORED_AS = "crema.draft";
-const EMPTY: Draft = { basket: [], note: "", email: "" };
+const EMPTY: Draft = { basket: [], dining: "EatIn", note: "", email: "" };
 
 /** The guest's basket and input. It survives a reload of the tab. */
 export function useDraft(): [Draft, (changes: Partial<Draft>) => void] {
@@ -59,10 +69,11 @@ function reasonFor({ outcome, status, field, message }: Problem): string {
   return status === 409 || status === 422 ? message : say("tryLater");
 }
 
-function bodyOf({ basket, note, email }: Draft) {
+function bodyOf({ basket, dining, note, email }: Draft) {
   const phoneNumber = signInNeeded.value ? "" : own("phoneNumber");
   return {
     ...requestOf(basket, currency()),
+    dining,
     language: language.value,
     ...(note.trim() && { note: note.trim() }),
     ...(email && setUp.value?.asksForEmail && { email }),
@@ -112,7 +123,8 @@ export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
   }, [isShown]);
 
   const isRetrying = waiting.value.length > 0; // also if the guest has left this page and come back
-  const canOrder = wasSeen && basket.length > 0 && corrections.length === 0 && !isPlaced && !isRetrying;
+  const canOrder =
+    wasSeen && basket.length > 0 && isComplete(basket, menu) && corrections.length === 0 && !isPlaced && !isRetrying;
   const submit = (event: Event) => {
     event.preventDefault();
     if (canOrder) void send(newAttempt(bodyOf(draft)));
@@ -122,6 +134,7 @@ export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
       <div class="contents">
         {basket.length === 0 && <Empty>{say("emptyBasket")}</Empty>}
         <fieldset disabled={isBusy || isPlaced} hidden={basket.length === 0}>
+          <DiningChoice value={draft.dining} onChange={dining => onChange({ dining })} />
           <BasketLines menu={menu} basket={basket} opensLast={false} onChange={next => onChange({ basket: next })} />
           <label class="field">
             {say("note")}
@@ -146,6 +159,7 @@ export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
           )}
         </fieldset>
       </div>
+      <MissingChoice menu={menu} basket={basket} />
       <Corrections of={corrections} onAccept={() => onChange({ basket })} />
       {refusal && corrections.length === 0 && (
         <p class="basket-alert" role="alert">

@@ -24,7 +24,7 @@ import "./staff.css";
 import "./counter.css";
 
 const tabs = ["menu", "unpaid", "inProgress", "soldOut"] as const;
-const blank: Draft = { basket: [], note: "" };
+const blank: Draft = { basket: [], dining: "EatIn", note: "" };
 
 const shownOrder = () => Number(place.value.query.get("order"));
 const showOrder = (id?: number) => setQuery({ order: id?.toString() });
@@ -54,9 +54,7 @@ const Orders = ({ rows }: { rows: readonly (Order | Drink)[] }) =>
 
 function InProgress() {
   const { loaded, readAgain, all } = useDrinks();
-  const rows = [...new Map(all.map(drink => [drink.id, drink])).values()].sort((a, b) =>
-    a.createTime.localeCompare(b.createTime),
-  );
+  const rows = all.toSorted((a, b) => a.createTime.localeCompare(b.createTime));
   return (
     <Shown of={loaded} onRetry={readAgain}>
       {() => <Orders rows={rows} />}
@@ -90,7 +88,7 @@ function Counter({ menu, readMenu }: { menu: readonly Product[]; readMenu: () =>
     toBasket();
   };
   const amend = (order: Order, version: string | undefined) => {
-    setAmendment({ order, version, basket: basketOf(order), note: order.note ?? "" });
+    setAmendment({ order, version, basket: basketOf(order), dining: order.dining, note: order.note ?? "" });
     toBasket();
   };
   const end = (order = draft.order, instruction?: string) => {
@@ -99,7 +97,8 @@ function Counter({ menu, readMenu }: { menu: readonly Product[]; readMenu: () =>
     setLast(order && { id: order.id, instruction });
     showOrder(order?.id);
   };
-  const waiting = unpaid.value.data?.filter(({ paymentMethod }) => paymentMethod === "Counter").length ?? 0;
+  const waiting =
+    unpaid.value.data?.filter(order => order.paymentMethod === "Counter" || order.paymentFailure).length ?? 0;
   return (
     <div class="till">
       <h1 class="unseen">{say("counter")}</h1>

@@ -4,8 +4,8 @@ import { Act } from "crema-web/parts/act";
 import { notify } from "crema-web/parts/notices";
 import { Empty } from "crema-web/parts/shown";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
-import { type Basket, corrected, type Line, type Product, requestOf, totalOf } from "./basket";
-import { BasketLines, wordsOf } from "./basket_parts";
+import { type Basket, corrected, type Dining, isComplete, type Line, type Product, requestOf, totalOf } from "./basket";
+import { BasketLines, DiningChoice, MissingChoice, wordsOf } from "./basket_parts";
 import { currency } from "./in_shop";
 import { changeFor } from "./order_panel";
 import { type Order, send } from "./staff_orders";
@@ -14,6 +14,7 @@ import { type Payment, Tender, Total } from "./tender";
 
 export interface Draft {
   readonly basket: Basket;
+  readonly dining: Dining;
   readonly note: string;
   /** The order that it changes, and the version that was seen. */
   readonly order?: Order;
@@ -51,7 +52,7 @@ interface Props {
 }
 
 export function CounterBasket({ menu, draft, offersProvider, onChange, onEnd }: Props) {
-  const { order, note, version, isSent = false } = draft;
+  const { order, dining, note, version, isSent = false } = draft;
   const { basket, corrections } = isSent ? { ...draft, corrections: [] } : priced(draft, menu);
   useEffect(() => {
     for (const words of new Set(corrections.map(wordsOf))) notify(words, "unknown");
@@ -67,7 +68,7 @@ export function CounterBasket({ menu, draft, offersProvider, onChange, onEnd }: 
   const submit = async (path: string, more: object, instruction?: string) => {
     onChange({ ...draft, basket, isSent: true });
     try {
-      onEnd(await send(path, { ...requestOf(basket, currency()), ...more }, version), instruction);
+      onEnd(await send(path, { ...requestOf(basket, currency()), dining, ...more }, version), instruction);
     } catch (why) {
       onChange({ ...draft, basket });
       throw why;
@@ -85,6 +86,7 @@ export function CounterBasket({ menu, draft, offersProvider, onChange, onEnd }: 
         </button>
       </div>
       <div class="scrolls" inert={isSent} ref={list}>
+        <DiningChoice value={dining} onChange={next => onChange({ ...draft, dining: next })} />
         <BasketLines menu={menu} basket={basket} onChange={next => onChange({ ...draft, basket: next })} />
         {isEmpty ? (
           <Empty>{say("tapAProduct")}</Empty>
@@ -98,8 +100,9 @@ export function CounterBasket({ menu, draft, offersProvider, onChange, onEnd }: 
           />
         )}
       </div>
+      <MissingChoice menu={menu} basket={basket} />
       <Total amt={amt} />
-      <fieldset disabled={isSent || isEmpty}>
+      <fieldset disabled={isSent || isEmpty || !isComplete(basket, menu)}>
         {order ? (
           <div class="tender">
             <Act kind="main" onAct={() => submit(`/orders/${order.id}/amend`, { note: note.trim() })}>

@@ -26,9 +26,12 @@ interface Dated {
   readonly createTime: string;
 }
 
-export const latestDay = (all: readonly Dated[], atLeast = "") =>
-  all.reduce((latest, { day = "" }) => (day > latest ? day : latest), atLeast);
+/** Not after `today`, so that a sale with a wrong date does not displace today's. */
+export function latestDay(all: readonly Dated[], today: string, atLeast = ""): string {
+  const latest = all.reduce((most, { day = "" }) => (day > most ? day : most), atLeast);
+  return latest > today ? today : latest;
+}
 
 /** Pickup numbers restart each day, so only those of the latest day are called. Once that is over, only those of the last hour. */
-export const isCalled = ({ day, createTime }: Dated, latest: string, today: string, now: Date) =>
-  day === latest && (day >= today || now.getTime() - parseTime(createTime).getTime() < HOUR_MS);
+export const isCalled = ({ day = "", createTime }: Dated, latest: string, today: string, now: Date) =>
+  day >= latest && (day >= today || now.getTime() - parseTime(createTime).getTime() < HOUR_MS);

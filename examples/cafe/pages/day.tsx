@@ -1,32 +1,31 @@
-// The business day: its totals, the cash count that closes it, and the closed days.
+// The business day: its totals since the last closing, or all closings of one day.
 
-import { number, parseTime } from "crema-web/core/format";
+import { number } from "crema-web/core/format";
 import { anyEventOf, useLoaded } from "crema-web/core/live";
-import { read, request } from "crema-web/core/node";
-import { go, href } from "crema-web/core/router";
-import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { less, type Money } from "crema-web/core/money";
+import { read } from "crema-web/core/node";
+import { href, place } from "crema-web/core/router";
+import { rowsOf } from "crema-web/core/rows";
 import type { PageProps } from "crema-web/pages";
-import { Sure } from "crema-web/parts/act";
 import { List, useRows } from "crema-web/parts/lists";
-import { explained } from "crema-web/parts/notices";
 import { Empty, Shown } from "crema-web/parts/shown";
 import { type Column, Table } from "crema-web/parts/table";
 import { Badge, Facts } from "crema-web/parts/values";
 import { useState } from "preact/hooks";
-import { AmountInput, amountIn } from "./amount_input";
+import { type Closed, type Day, Difference, Drawer, InterimCounts } from "./drawer";
 import { EmptyCafe } from "./empty_cafe";
-import { FailedRefunds } from "./failed_refunds";
-import { asMoney, inShop, money, setUp, timeZone } from "./in_shop";
-import type { Money } from "./money";
+import { GuestLimits } from "./guest_limits";
+import { inShop, money, setUp, today } from "./in_shop";
 import { dayName } from "./months";
 import { say } from "./owner_texts";
-import type { components } from "./schema";
+import { PaymentProblems } from "./payment_account";
+import { TestPayments } from "./payment_notes";
+import { ProviderBook } from "./provider_book";
+import { Reversals } from "./reversals";
 import { say as sayStaff } from "./staff_texts";
+import { WrongDay } from "./wrong_day";
 import "./staff.css";
 import "./manager.css";
-
-type Closed = components["schemas"]["closedDay"] & Numbered & { day: string };
-type Day = (components["schemas"]["till"] & { day: string }) | Closed;
 
 const amount = <T,>(title: string, of: (row: T) => Money | number): Column<T> => ({
   title,
@@ -57,7 +56,7 @@ function Takings({ of: { byMethod, taxes, firstReceipt, lastReceipt, day } }: { 
         keyOf={row => row.taxRate}
         columns={[
           { title: say("rate"), cell: row => `${number(row.taxRate, 3)}%` },
-          amount(say("beforeTax"), row => row.amt.amount - row.tax.amount),
+          amount(say("beforeTax"), row => less(row.amt, row.tax)),
           amount(say("tax"), row => row.tax),
           amount(say("withTax"), row => row.amt),
         ]}
@@ -96,61 +95,8 @@ function Unfinished({ of: { unpaid, unmade, unlisted } }: { of: Day }) {
   );
 }
 
-function Difference({ of }: { of: number | null | undefined }) {
-  if (typeof of !== "number") return <span class="muted">{say("notCounted")}</span>;
-  if (of === 0) return <b class="good">{say("drawerAgrees")}</b>;
-  return <b class="bad">{say(of < 0 ? "short" : "over", { amt: money(Math.abs(of)) })}</b>;
-}
-
-function Closing({ of: { day, cashExpected } }: { of: Day }) {
-  const [typed, type] = useState("");
-  const [note, setNote] = useState("");
-  const cashCounted = amountIn(typed);
-  const close = async () => {
-    const body = { day, cashCounted: asMoney(cashCounted ?? 0), note: note.trim() || undefined };
-    await explained(request("POST", "/tills/1/close", { body }), { conflict: say("cannotClose") });
-    go(`day/${day}`);
-  };
-  return (
-    <div class="stack not-printed">
-      <AmountInput label={say("cashCounted")} typed={typed} onType={type} />
-      <output>
-        <Difference of={cashCounted === undefined ? null : cashCounted - cashExpected.amount} />
-      </output>
-      <label class="field">
-        {sayStaff("note")}
-        <input maxLength={200} value={note} onInput={({ currentTarget }) => setNote(currentTarget.value)} />
-      </label>
-      <Sure
-        kind="main"
-        disabled={cashCounted === undefined}
-        question={say("closeIt", { day: dayName(day) })}
-        costs={say("closingCosts")}
-        onAct={close}
-      >
-        {say("closeDay")}
-      </Sure>
-    </div>
-  );
-}
-
-const Count = ({ of: { cashCounted, cashDifference, closedAt, note } }: { of: Closed }) => (
-  <Facts
-    class="drawer-sums"
-    of={[
-      [say("cashCounted"), cashCounted && money(cashCounted)],
-      [say("difference"), <Difference key="difference" of={cashDifference?.amount} />],
-      [
-        say("closedAt"),
-        parseTime(closedAt).toLocaleString("sv-SE", { dateStyle: "short", timeStyle: "short", timeZone: timeZone() }),
-      ],
-      [sayStaff("note"), note],
-    ]}
-  />
-);
-
 function Summary({ of }: { of: Day }) {
-  const { day, sales, refunds, tax, cashFloat, cashExpected } = of;
+  const { day, sales, refunds, tax } = of;
   const isClosed = "closedAt" in of;
   return (
     <div>
@@ -171,29 +117,19 @@ function Summary({ of }: { of: Day }) {
       <Facts
         class="totals"
         of={[
-          [say("sumAmt"), money(sales.amount - refunds.amount)],
+          [say("sumAmt"), money(less(sales, refunds))],
           [say("sales"), money(sales)],
           [say("refunds"), money(refunds)],
           [say("tax"), money(tax)],
         ]}
       />
+      <TestPayments amt={of.testPayments} />
       <div class="split day-parts">
         <div class="stack">
           <Takings of={of} />
           <Unfinished of={of} />
         </div>
-        <section class="card" aria-label={say("drawer")}>
-          <h2>{say("drawer")}</h2>
-          <Facts
-            class="drawer-sums"
-            of={[
-              [say("cashFloat"), money(cashFloat)],
-              [say("cashTaken"), money(cashExpected.amount - cashFloat.amount)],
-              [say("cashExpected"), money(cashExpected)],
-            ]}
-          />
-          {isClosed ? <Count of={of} /> : <Closing key={day} of={of} />}
-        </section>
+        <Drawer of={of} />
       </div>
     </div>
   );
@@ -210,8 +146,17 @@ function ClosedDays() {
           keyOf={row => row.id}
           columns={[
             { title: sayStaff("day"), cell: ({ day }) => <a href={href(`day/${day}`)}>{dayName(day)}</a> },
-            amount(say("sumAmt"), row => row.sales.amount - row.refunds.amount),
-            { title: say("drawer"), class: "number", cell: row => <Difference of={row.cashDifference?.amount} /> },
+            amount(say("sumAmt"), row => less(row.sales, row.refunds)),
+            {
+              title: say("drawer"),
+              class: "number",
+              cell: row =>
+                row.correctedTo ? (
+                  `${say("correctedTo")}: ${dayName(row.correctedTo)}`
+                ) : (
+                  <Difference of={row.cashDifference} />
+                ),
+            },
           ]}
         />
       </List>
@@ -219,15 +164,18 @@ function ClosedDays() {
   );
 }
 
+/** The till moves to a new day only with its first receipt. */
+const asOfToday = (open: Day): Day => (open.lastReceipt === 0 && open.day < today() ? { ...open, day: today() } : open);
+
 const VIEW_FOLLOWS_MS = 1000;
 
 export default inShop(({ rest }: PageProps) => {
   const [isFound, setFound] = useState(!rest);
   const readDay = async (path: string, end: AbortSignal): Promise<readonly Day[]> => {
-    if (!rest) return [await read<Day>(path, end)];
+    if (!rest) return [asOfToday(await read<Day>(path, end))];
     const found = rowsOf<Closed>(await read(path, end));
-    setFound(found.length > 0);
-    return found;
+    setFound(found.some(({ lastReceipt }) => lastReceipt >= Number(place.value.query.get("receipt"))));
+    return found.toReversed();
   };
   // The event of a day that was just closed came before this page, and the view may not have it yet.
   const options = { read: readDay, after: anyEventOf("till"), everyMs: isFound ? 0 : VIEW_FOLLOWS_MS };
@@ -238,9 +186,20 @@ export default inShop(({ rest }: PageProps) => {
   if (!setUp.value) return <EmptyCafe />;
   return (
     <div class="office stack">
-      <FailedRefunds />
+      <PaymentProblems />
+      <GuestLimits />
+      <ProviderBook />
       <Shown of={day} onRetry={again} empty={say("noSuchClosing")}>
-        {([one]) => one && <Summary of={one} />}
+        {all => (
+          <>
+            {all[0] && !("closedAt" in all[0]) && <WrongDay day={all[0].day} />}
+            {all.map((one, at) => (
+              <Summary key={at} of={one} />
+            ))}
+            {all[0] && <Reversals day={all[0].day} />}
+            {all[0] && <InterimCounts day={all[0].day} />}
+          </>
+        )}
       </Shown>
       <ClosedDays />
     </div>

@@ -1,10 +1,10 @@
 // Helpers for the owner's and staff's forms. They convert between displayed values and API values.
 
 import { Conflict, type Edit, type Value } from "crema-web/core/edits";
+import { type Money, minorUnitsOf, toMajor } from "crema-web/core/money";
 import type { Field } from "crema-web/parts/form";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { currency } from "./in_shop";
-import { type Money, minorUnitsOf, toMajor } from "./money";
 
 export const amountLimits = (code = currency()) => ({
   min: 0,

@@ -13,11 +13,12 @@ interface Props {
   readonly onDone: (instruction: string) => void;
 }
 
-const reasonField = (required: boolean): Field => ({
+const reasonField = (): Field => ({
   name: "reason",
   label: say("reason"),
+  hint: say("reasonHint"),
   kind: "text",
-  required,
+  required: true,
   maxLength: 200,
   suggestions: [say("wrongOrder"), say("changedMind"), say("notGood")],
 });
@@ -28,7 +29,7 @@ export function VoidForm({ order, version, onDone }: Props & { version: string |
     onDone(settlement(order, order.amt.amount));
   };
   return (
-    <Form fields={[reasonField(false)]} send={say("voidIt")} onSend={voidIt}>
+    <Form fields={[reasonField()]} send={say("voidIt")} onSend={voidIt}>
       <small>
         {order.status === "AwaitingPayment"
           ? say("nothingPaid")
@@ -69,7 +70,7 @@ export function RefundForm({ order, onDone }: Props) {
         ))}
       </ul>
       <fieldset disabled={parts.length === 0}>
-        <Form fields={[reasonField(true)]} send={say("refundIt", { amt: money(amt) })} onSend={refund}>
+        <Form fields={[reasonField()]} send={say("refundIt", { amt: money(amt) })} onSend={refund}>
           <small>{say("afterwards", { instruction: settlement(order, amt) })}</small>
         </Form>
       </fieldset>

@@ -55,8 +55,8 @@ export const say = texts({
   receipts: ["Receipts", "영수증"],
   keepLink: ["Keep this order", "주문 링크 보관"],
   keepLinkHint: [
-    "Anybody who has this link can see and cancel this order.",
-    "이 링크가 있으면 누구나 이 주문을 보고 취소할 수 있어요.",
+    "Anybody who has this link can see this order, and cancel it until it is paid.",
+    "이 링크가 있으면 누구나 이 주문을 보고, 결제 전에는 취소할 수도 있어요.",
   ],
   toMenu: ["Back to the menu", "메뉴로 돌아가기"],
   recent: ["Recent orders", "최근 주문"],
@@ -73,10 +73,6 @@ export const say = texts({
   takeIt: ["Come and take it!", "음료를 찾아가세요!"],
   taken: ["You have it. Enjoy!", "음료를 받으셨어요. 맛있게 드세요!"],
   canceled: ["Canceled. You pay nothing.", "취소되었어요. 결제 금액은 청구되지 않습니다."],
-  tooLate: [
-    "Too late to cancel: your drink was already started. It stays ordered.",
-    "이미 음료를 만들기 시작해서 취소할 수 없어요. 주문은 그대로 유지됩니다.",
-  ],
 
   stepChosen: ["Chosen", "선택 완료"],
   stepPayment: ["Payment", "결제"],
@@ -96,9 +92,10 @@ export const say = texts({
     "This order was not paid in time. If a payment still arrives, we give it back.",
     "시간 안에 결제되지 않아 주문이 만료되었어요. 뒤늦게 결제되면 환불해 드려요.",
   ],
+  payOtherwise: ["Try another card, or pay at the counter.", "다른 카드로 다시 시도하거나 카운터에서 결제해 주세요."],
   paymentFailed: [
-    "The payment did not work, and nothing was charged. Please order again.",
-    "결제되지 않았고 청구된 금액은 없어요. 다시 주문해 주세요.",
+    "The payment could not be completed. Please ask at the counter.",
+    "결제를 완료하지 못했어요. 카운터에 문의해 주세요.",
   ],
   paidLate: ["Your payment came after the order had ended.", "주문이 종료된 뒤에 결제되었어요."],
   refundPending: ["We are giving you {amt} back.", "{amt} 환불을 진행하고 있어요."],

@@ -4,6 +4,7 @@ import { signal } from "@preact/signals";
 import { money as inCurrency } from "crema-web/core/format";
 import { newKey } from "crema-web/core/intents";
 import { anyEventOf, LOADING, type Loaded, useLoaded } from "crema-web/core/live";
+import { type Money, toMajor } from "crema-web/core/money";
 import { partialAnswersOf, read } from "crema-web/core/node";
 import { type Numbered, rowsOf } from "crema-web/core/rows";
 import { hasRole, signInNeeded } from "crema-web/core/session";
@@ -12,7 +13,7 @@ import type { PageProps, Storefront } from "crema-web/pages";
 import { Shown } from "crema-web/parts/shown";
 import type { ComponentType } from "preact";
 import { asGuest } from "./as_guest";
-import { type Money, toMajor } from "./money";
+import { businessDay } from "./counting";
 import type { components } from "./schema";
 import { say } from "./texts";
 
@@ -23,6 +24,9 @@ export const setUp = signal<SetUp | undefined>(undefined);
 
 export const currency = () => setUp.value?.currency ?? "";
 export const timeZone = () => setUp.value?.timeZone ?? nodeTimeZone;
+
+/** The business day by this device's clock. */
+export const today = () => businessDay(new Date(), timeZone(), setUp.value?.dayEndsAt);
 
 /** For a new café: the node's time zone if one was configured, or else the browser's. */
 export const likelyTimeZone = () =>

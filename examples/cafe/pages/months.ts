@@ -23,6 +23,8 @@ export const isDay = (text: string) => !Number.isNaN(Date.parse(text)) && dayOf(
 
 export const rangeOf = (yyyymm: string): DayRange => ({ from: dayOf(dateIn(yyyymm)), to: dayOf(dateIn(yyyymm, 1, 0)) });
 
+export const isIn = ({ from, to }: DayRange, day: string | null) => day !== null && from <= day && day <= to;
+
 export const dayCount = ({ from, to }: DayRange) => (Date.parse(to) - Date.parse(from)) / DAY_MS + 1;
 
 export const daysIn = (range: DayRange): readonly string[] =>

@@ -1,12 +1,12 @@
 // A product's options in its form. The value is the JSON of the rows as they are typed.
 
 import type { Value } from "crema-web/core/edits";
+import { fromMajor, toMajor } from "crema-web/core/money";
 import { Problem } from "crema-web/core/node";
 import { numberIn } from "crema-web/parts/form";
 import { amountLimits, useControl } from "./forms";
 import { currency } from "./in_shop";
 import type { Product } from "./menu";
-import { fromMajor, toMajor } from "./money";
 import { say } from "./owner_texts";
 
 const OPTIONS_MAX = 20;
@@ -16,14 +16,23 @@ const columns = [
   ["group", "optionGroup"],
 ] as const;
 
-type Row = Readonly<Record<"name" | "price" | "group", string>>;
+type Row = Readonly<Record<"name" | "price" | "group", string> & { isRequired: boolean }>;
 
 const rowsIn = (value: Value | undefined): readonly Row[] => JSON.parse(String(value || "[]"));
+
+const groupsOf = (rows: readonly Row[]) => [...new Set(rows.flatMap(({ group }) => group.trim() || []))];
+
+export const requiredGroupsIn = (value: Value | undefined) => groupsOf(rowsIn(value).filter(row => row.isRequired));
 
 export const optionsAsValue = (product?: Product) =>
   JSON.stringify(
     (product?.options ?? []).map(
-      ({ name, price, group }): Row => ({ name, price: String(toMajor(price)), group: group ?? "" }),
+      ({ name, price, group }): Row => ({
+        name,
+        price: String(toMajor(price)),
+        group: group ?? "",
+        isRequired: product?.requiredGroups?.includes(group ?? "") ?? false,
+      }),
     ),
   );
 
@@ -80,11 +89,23 @@ export function OptionsInput({ menu }: { menu: readonly Product[] }) {
           </button>
         </div>
       ))}
+      {groupsOf(rows).map(group => (
+        <label key={group} class="row">
+          <input
+            type="checkbox"
+            checked={requiredGroupsIn(value).includes(group)}
+            onInput={({ currentTarget: { checked } }) =>
+              change(rows.map(row => (row.group.trim() === group ? { ...row, isRequired: checked } : row)))
+            }
+          />
+          {say("isRequired", { group })}
+        </label>
+      ))}
       <span class="row">
         <button
           type="button"
           disabled={rows.length >= OPTIONS_MAX}
-          onClick={() => change([...rows, { name: "", price: "", group: "" }])}
+          onClick={() => change([...rows, { name: "", price: "", group: "", isRequired: false }])}
         >
           {say("addOption")}
         </button>

@@ -7,8 +7,9 @@ import { explained } from "crema-web/parts/notices";
 import { Empty, Shown } from "crema-web/parts/shown";
 import { Copied } from "crema-web/parts/values";
 import { Way } from "crema-web/parts/way";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect } from "preact/hooks";
 import { LineSummary } from "./basket_parts";
+import { say as sayBasket } from "./basket_texts";
 import {
   cancelOrder,
   isUnderWay,
@@ -22,14 +23,15 @@ import {
 import { say } from "./guest_texts";
 import { inShop } from "./in_shop";
 import { OrderLinks } from "./order_links";
-import { canCancel, News, PayLink, stepsOf } from "./order_status";
+import { News, PayLink, stepsOf } from "./order_status";
+import { PaymentFailure, TestMode } from "./payment_notes";
 import { PrintReceipt, Receipt } from "./receipt";
 import "./order.css";
 
 /** The number that is called out, or that the counter asks for. */
 function CalledNumber({ order }: { order: Order }) {
-  const { id, status, pickupNumber, paymentMethod } = order;
-  const isToPay = status === "AwaitingPayment" && paymentMethod === "Counter";
+  const { id, status, pickupNumber, paymentMethod, paymentFailure } = order;
+  const isToPay = status === "AwaitingPayment" && (paymentMethod === "Counter" || paymentFailure);
   if (!isToPay && !(pickupNumber && isUnderWay(order))) return null;
   return (
     <p class="called-number">
@@ -38,10 +40,12 @@ function CalledNumber({ order }: { order: Order }) {
   );
 }
 
-function Lines({ order: { id, lines, note, amt, refunded } }: { order: Order }) {
+function Lines({ order: { id, lines, dining, note, amt, refunded } }: { order: Order }) {
   return (
     <section class="card ordered-lines">
-      <h2>{say("orderOf", { id })}</h2>
+      <h2>
+        {say("orderOf", { id })} · {sayBasket(dining)}
+      </h2>
       {lines.map((line, index) => (
         <LineSummary
           key={index}
@@ -61,7 +65,6 @@ function Lines({ order: { id, lines, note, amt, refunded } }: { order: Order }) 
 
 function Details({ link, order, onChanged }: { link: OrderLink; order: Order; onChanged: () => void }) {
   const { status, receipts } = order;
-  const [hasCanceled, setCanceled] = useState(false);
   useEffect(() => {
     if (!link.key) return;
     remember(link); // only now: a mistyped key must not replace the right one
@@ -69,7 +72,6 @@ function Details({ link, order, onChanged }: { link: OrderLink; order: Order; on
   }, []);
   const cancel = async () => {
     await explained(cancelOrder(link), { conflict: say("cannotCancel"), forbidden: say("cannotCancel") });
-    setCanceled(true);
     onChanged();
   };
   return (
@@ -77,8 +79,10 @@ function Details({ link, order, onChanged }: { link: OrderLink; order: Order; on
       <section class={status === "Made" ? "card order-status is-ready" : "card order-status"}>
         <div aria-live="polite">
           <h1>{say(status)}</h1>
+          <TestMode of={order} />
+          <PaymentFailure of={order} />
           <CalledNumber order={order} />
-          <News order={order} refused={hasCanceled && status === "Receipted"} />
+          <News order={order} />
         </div>
         <Way steps={stepsOf(status)} />
         <PayLink order={order} />
@@ -102,7 +106,7 @@ function Details({ link, order, onChanged }: { link: OrderLink; order: Order; on
           <Copied text={location.origin + href(pageOf(link))} />
         </details>
       )}
-      {canCancel(order) && (
+      {status === "AwaitingPayment" && (
         <Sure kind="plain" question={say("cancelIt")} keep={say("keepIt")} onAct={cancel}>
           {say("cancel")}
         </Sure>

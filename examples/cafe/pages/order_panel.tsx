@@ -9,10 +9,13 @@ import { Shown } from "crema-web/parts/shown";
 import { Badge } from "crema-web/parts/values";
 import { useState } from "preact/hooks";
 import { LineSummary } from "./basket_parts";
+import { say as sayBasket } from "./basket_texts";
 import type { Drink } from "./drinks";
 import { RefundForm, VoidForm } from "./give_back";
 import { money } from "./in_shop";
-import { PrintReceipt, printReceipt, Receipt } from "./receipt";
+import { OrderReceipts } from "./order_receipts";
+import { PaymentFailure, TestMode } from "./payment_notes";
+import { printReceipt } from "./receipt";
 import { type Order, send } from "./staff_orders";
 import { say } from "./staff_texts";
 import { type Payment, Tender, Total } from "./tender";
@@ -21,7 +24,7 @@ export const changeFor = ({ cashReceived }: Payment, amt: number) =>
   cashReceived === undefined ? "" : say("changeIs", { amt: money(cashReceived.amount - amt) });
 
 function Head({
-  order: { id, status, pickupNumber, paymentMethod },
+  order: { id, status, dining, pickupNumber, paymentMethod },
   drink,
 }: {
   order: Order;
@@ -36,6 +39,7 @@ function Head({
         <Badge tone={isPaid ? "good" : status === "AwaitingPayment" ? "busy" : "bad"}>
           {say(status, { method: say(paymentMethod) })}
         </Badge>
+        <Badge>{sayBasket(dining)}</Badge>
         {isPaid && drink && <Badge>{say(drink.status)}</Badge>}
       </span>
     </div>
@@ -72,6 +76,11 @@ const Lines = ({ order: { lines, note, amt, refunded, refund } }: { order: Order
   </>
 );
 
+function waysToGiveBack({ _links: links = {} }: Order, drink: Drink | undefined) {
+  const wasMade = drink?.status === "Made" || drink?.status === "HandedOver" || drink?.wasReopened;
+  return { void: links.void && !wasMade, refund: links.refund && wasMade && hasRole("manager") };
+}
+
 interface Props {
   readonly id: number;
   /** The payment instruction from the previous step. */
@@ -95,10 +104,9 @@ export function OrderPanel({ id, onAmend, showsReceipts = false, ...props }: Pro
     instruct("");
     show(next);
   };
-  const isMade = drink?.status === "Made" || drink?.status === "HandedOver";
   const draw = (order: Order, version: string | undefined) => {
     const { amt, receipts, status, paymentMethod, _links: links = {} } = order;
-    const may = { void: links.void && !isMade, refund: links.refund && isMade && hasRole("manager") };
+    const may = waysToGiveBack(order, drink);
     const receipt = showsReceipts ? undefined : receipts.at(-1);
     const pay = (payment: Payment) =>
       send(`/orders/${id}/pay`, { ...payment, amt }).then(() => done(changeFor(payment, amt.amount)));
@@ -118,6 +126,12 @@ export function OrderPanel({ id, onAmend, showsReceipts = false, ...props }: Pro
       );
     return (
       <>
+        {(order.paymentMode === "Test" || order.paymentFailure) && (
+          <div class="order-head">
+            <TestMode of={order} />
+            <PaymentFailure of={order} />
+          </div>
+        )}
         {status === "AwaitingPayment" && paymentMethod === "Provider" && <AtProvider url={order.paymentUrl} />}
         <Lines order={order} />
         <div class="order-actions">
@@ -141,13 +155,7 @@ export function OrderPanel({ id, onAmend, showsReceipts = false, ...props }: Pro
           )}
         </div>
         {links.pay && <Tender key={amt.amount} due={amt.amount} onPay={pay} />}
-        {showsReceipts &&
-          receipts.toReversed().map(one => (
-            <div key={one.receiptNumber} class="stack">
-              <Receipt receipt={one} />
-              <PrintReceipt receipt={one} />
-            </div>
-          ))}
+        {showsReceipts && <OrderReceipts orderId={id} />}
       </>
     );
   };

@@ -27,12 +27,12 @@ function Refund({ order: { status, refund, refundAmt, id } }: { order: Order }) 
 }
 
 // The return from the provider's page proves nothing, so this says only what the order says.
-export function News({ order, refused }: { order: Order; refused: boolean }) {
+export function News({ order }: { order: Order }) {
   const { status, paymentUrl, refund } = order;
-  if (refused) return <p class="busy">{say("tooLate")}</p>;
   if (refund) return <Refund order={order} />;
   if (status === "AwaitingPayment" && order.paymentMethod === "Counter")
     return <p>{say("payAtCounter", { amt: money(order.amt) })}</p>;
+  if (status === "AwaitingPayment" && order.paymentFailure) return <p>{say("payOtherwise")}</p>;
   if (status === "AwaitingPayment") return <p class="muted">{say(paymentUrl ? "notPaidYet" : "preparingPayment")}</p>;
   if (status === "Expired") return <p class="muted">{say("expired")}</p>;
   if (status === "PaymentFailed") return <p class="bad">{say("paymentFailed")}</p>;
@@ -40,10 +40,6 @@ export function News({ order, refused }: { order: Order; refused: boolean }) {
   if (status === "HandedOver") return <p class="muted">{say("taken")}</p>;
   return status === "Made" ? <p class="good">{say("takeIt")}</p> : null;
 }
-
-/** Counter payments are refunded at the counter. */
-export const canCancel = ({ status, paymentMethod }: Order) =>
-  status === "AwaitingPayment" || (status === "Ordered" && paymentMethod !== "Cash" && paymentMethod !== "Terminal");
 
 export function PayLink({ order: { status, paymentUrl, amt } }: { order: Order }) {
   if (status !== "AwaitingPayment" || !paymentUrl) return null;

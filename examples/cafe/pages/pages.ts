@@ -29,6 +29,12 @@ export const pages: readonly Page[] = [
   },
   { path: "set-up", title: () => say("setUp"), load: () => import("./set_up"), roles: ["manager"] },
   {
+    path: "personal-data",
+    title: () => say("personalData"),
+    load: () => import("./personal_data"),
+    roles: ["manager"],
+  },
+  {
     path: "order",
     title: () => say("recentOrders"),
     load: () => import("./order"),

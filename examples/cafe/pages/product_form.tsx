@@ -1,6 +1,7 @@
 // Adds a product to the menu, or changes or removes one.
 
 import type { Edit, Value } from "crema-web/core/edits";
+import { fromMajor } from "crema-web/core/money";
 import { asProblem, Problem, read, request, versionOf } from "crema-web/core/node";
 import { create } from "crema-web/core/rows";
 import { Sure } from "crema-web/parts/act";
@@ -10,13 +11,15 @@ import { useRef } from "preact/hooks";
 import { amountField, percent, withEdits } from "./forms";
 import { currency, money, setUp } from "./in_shop";
 import type { Product } from "./menu";
-import { fromMajor } from "./money";
-import { OptionsInput, optionsAsValue, optionsIn, optionsInWords } from "./options_input";
+import { OptionsInput, optionsAsValue, optionsIn, optionsInWords, requiredGroupsIn } from "./options_input";
 import { say } from "./owner_texts";
 import { Detail } from "./panes";
 import { isNewPicture, PictureInput } from "./picture_input";
 
 const shopRate = () => setUp.value?.taxRate ?? 0;
+
+/** The take-away rate of a product that has none of its own. */
+const takeAwayRate = (rate: number) => (rate === shopRate() ? (setUp.value?.takeAwayTaxRate ?? rate) : rate);
 
 function fieldsOf(product: Product | undefined, menu: readonly Product[]): readonly Field[] {
   const suggestions = [...new Set(menu.flatMap(({ category }) => category || []))];
@@ -39,6 +42,14 @@ function fieldsOf(product: Product | undefined, menu: readonly Product[]): reado
       hint: say("ownRateHint", { rate: shopRate() }),
     },
     {
+      name: "takeAwayTaxRate",
+      label: say("takeAwayTaxRate"),
+      ...percent,
+      value: product?.takeAwayTaxRate,
+      hint: say("ownTakeAwayRateHint"),
+    },
+    { name: "readyMade", label: say("readyMade"), kind: "yesNo", value: product?.readyMade ?? false },
+    {
       name: "options",
       label: say("options"),
       hint: say("optionsHint"),
@@ -58,16 +69,19 @@ function fieldsOf(product: Product | undefined, menu: readonly Product[]): reado
   ];
 }
 
-function forNode(name: string, value: Value): unknown {
+function forNode(name: string, value: Value, values: Values): unknown {
   if (name === "price") return fromMajor(value, currency());
   if (name === "options") return optionsIn(value);
   if (name === "taxRate") return value ?? shopRate();
+  if (name === "takeAwayTaxRate") return value ?? takeAwayRate(Number(values.taxRate ?? shopRate()));
+  if (name === "readyMade") return value;
   return name === "pictureId" ? (value ?? 0) : String(value ?? "").trim();
 }
 
 /** The edited fields. After a change of the shop's currency, also all prices. */
 function bodyOf(product: Product | undefined, values: Values, edits: readonly Edit[]): Record<string, unknown> {
-  const edited = Object.fromEntries(edits.map(({ name, mine }) => [name, forNode(name, mine)]));
+  const edited = Object.fromEntries(edits.map(({ name, mine }) => [name, forNode(name, mine, values)]));
+  if ("options" in edited) edited.requiredGroups = requiredGroupsIn(values.options);
   if (!product || product.price.currency === currency()) return edited;
   return { ...edited, price: fromMajor(values.price, currency()), options: optionsIn(values.options) };
 }

@@ -4,6 +4,7 @@ import { exactTime, number, parseTime } from "crema-web/core/format";
 import { type Fact, Facts } from "crema-web/parts/values";
 import { render } from "preact";
 import { money, timeZone } from "./in_shop";
+import { say as sayPayment } from "./payment_texts";
 import { say } from "./receipt_texts";
 import type { components } from "./schema";
 import "./receipt.css";
@@ -34,11 +35,12 @@ export function Receipt({ receipt }: { receipt: ReceiptData }) {
         <span>{seller.address}</span>
         {seller.taxId && <span>{say("taxId", { taxId: seller.taxId })}</span>}
         <b>{title}</b>
+        {receipt.paymentMode === "Test" && <b>{sayPayment("Test")}</b>}
       </p>
       <Facts
         of={[
           [say("issuedAt"), exactTime(parseTime(issuedAt), timeZone())],
-          [say("order"), `#${orderId}`],
+          [say("order"), orderId > 0 && `#${orderId}`],
         ]}
       />
       <ul>
@@ -48,7 +50,7 @@ export function Receipt({ receipt }: { receipt: ReceiptData }) {
             {line.options.length > 0 && <span>{line.options.map(({ name }) => name).join(" · ")}</span>}
             <div>
               <span>
-                {line.qty} × {money(line.unitPrice)}
+                {receipt.isAdjustment ? say("adjustment") : `${line.qty} × ${money(line.unitPrice)}`}
                 {taxes.length > 1 && ` (${number(line.taxRate, 4)}%)`}
               </span>
               <span class="amount">{money(line.amt)}</span>

@@ -7,6 +7,7 @@ export const say = texts({
   pickupNumber: ["Pickup number", "픽업 번호"],
   order: ["Order", "주문 번호"],
   issuedAt: ["Date", "일시"],
+  adjustment: ["Adjustment", "조정"],
   total: ["Total", "합계"],
   net: ["Net at {rate}%", "공급가액 ({rate}%)"],
   tax: ["Included tax {rate}%", "부가세 ({rate}%)"],

@@ -8,12 +8,15 @@ import { hasRole } from "crema-web/core/session";
 import { List, useRows } from "crema-web/parts/lists";
 import { Empty, Shown } from "crema-web/parts/shown";
 import { AmountInput, amountIn } from "./amount_input";
-import { businessDay, clockTime } from "./counting";
-import { FailedRefunds } from "./failed_refunds";
-import { inShop, money, setUp, timeZone } from "./in_shop";
+import { clockTime } from "./counting";
+import { GuestLimits } from "./guest_limits";
+import { inShop, money, timeZone, today } from "./in_shop";
 import { rangeName } from "./months";
 import { OrderPanel } from "./order_panel";
+import { OrderReceipts } from "./order_receipts";
 import { Detail, Panes } from "./panes";
+import { TestMode } from "./payment_notes";
+import { ProviderBook } from "./provider_book";
 import type { components } from "./schema";
 import { say } from "./staff_texts";
 
@@ -22,7 +25,7 @@ type Row = components["schemas"]["receipt"] & Numbered;
 const asked = (name: string) => place.value.query.get(name) ?? "";
 
 const Entry = ({
-  row: { orderId, pickupNumber, lines, issuedAt, paymentMethod, receiptNumber, kind, amt, day },
+  row: { orderId, pickupNumber, lines, issuedAt, paymentMethod, paymentMode, receiptNumber, kind, amt, day },
   showsDay,
 }: {
   row: Row;
@@ -34,15 +37,16 @@ const Entry = ({
     aria-current={String(orderId) === asked("order")}
     onClick={() => setQuery({ order: String(orderId) })}
   >
-    <b class="entry-number">{pickupNumber}</b>
+    <b class="entry-number">{pickupNumber || "–"}</b>
     <span class="grows">
       <span class="one-line">{lines.map(({ productName }) => productName).join(", ")}</span>
       <small class="one-line">
         {showsDay && day && `${rangeName({ from: day, to: day })} `}
         {clockTime(parseTime(issuedAt), timeZone())} · {say(paymentMethod)} · {say(kind, { number: receiptNumber })}
       </small>
+      {paymentMode && <TestMode of={{ paymentMode }} />}
     </span>
-    <b class={kind === "Refund" ? "bad" : ""}>{money(amt)}</b>
+    <b class={amt.amount < 0 ? "bad" : ""}>{money(amt)}</b>
   </button>
 );
 
@@ -109,19 +113,22 @@ function OfDay({ day }: { day: string }) {
 }
 
 export default inShop(() => {
-  // After the day was closed, receipts have a future date.
   const [newest, again] = useLoaded("/receipts?sort=created,desc&size=1", { after: anyEventOf("order") });
-  const dayOf = (answer: unknown) =>
-    rowsOf<Row>(answer)[0]?.day ?? businessDay(new Date(), timeZone(), setUp.value?.dayEndsAt);
+  const dayOf = (answer: unknown) => rowsOf<Row>(answer)[0]?.day ?? today();
   const id = Number(asked("order"));
-  const detail = id > 0 && (
-    <Detail key={id} title={say("orderNumber", { id })} onClose={() => setQuery({ order: undefined })}>
-      <OrderPanel id={id} showsReceipts />
+  const detail = (id > 0 || asked("order") === "0") && (
+    <Detail
+      key={id}
+      title={say(id > 0 ? "orderNumber" : "withoutOrder", { id })}
+      onClose={() => setQuery({ order: undefined })}
+    >
+      {id > 0 ? <OrderPanel id={id} showsReceipts /> : <OrderReceipts orderId={0} />}
     </Detail>
   );
   return (
     <div class="office stack">
-      {hasRole("manager") && <FailedRefunds />}
+      {hasRole("manager") && <GuestLimits />}
+      {hasRole("manager") && <ProviderBook onlyIfOpen />}
       <Panes hint={say("chooseReceipt")} detail={detail}>
         <h1>{say("receipts")}</h1>
         <Shown of={newest} onRetry={again}>

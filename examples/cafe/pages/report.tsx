@@ -1,4 +1,4 @@
-// Live sales of a month or date range: a bar for each day or month, and the totals and best products of all or of one bar.
+// Live sales of a month or date range: a bar for each day or month, and the totals, best products and tax of all or of one bar.
 
 import { number } from "crema-web/core/format";
 import { anyEventOf, useLoaded } from "crema-web/core/live";
@@ -11,14 +11,14 @@ import { Shown } from "crema-web/parts/shown";
 import { type Column, Table } from "crema-web/parts/table";
 import { Facts } from "crema-web/parts/values";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { businessDay } from "./counting";
-import { currency, inShop, money, setUp, timeZone } from "./in_shop";
+import { currency, inShop, money, timeZone, today } from "./in_shop";
 import {
   type DayRange,
   dayCount,
   dayName,
   daysIn,
   isDay,
+  isIn,
   monthAfter,
   monthName,
   monthOf,
@@ -28,6 +28,8 @@ import {
 } from "./months";
 import { say } from "./owner_texts";
 import type { components } from "./schema";
+import { say as sayStaff } from "./staff_texts";
+import { MisdatedSales } from "./wrong_day";
 import "./staff.css";
 import "./manager.css";
 
@@ -39,19 +41,15 @@ const DAY_BARS_MAX = 62;
 const NARROW_FIGURE_CHARS_MAX = 11;
 const SUMS_AT_ONCE = 200;
 
-const today = () => businessDay(new Date(), timeZone(), setUp.value?.dayEndsAt);
-
 const after = anyEventOf("till");
 
 const filterOf = ({ from, to }: DayRange) => new URLSearchParams({ "day[gte]": from, "day[lte]": to });
-
-const isIn = ({ from, to }: DayRange, day: string | null) => day !== null && from <= day && day <= to;
 
 async function readSums(path: string, signal: AbortSignal): Promise<readonly Sum[]> {
   const sums: Sum[] = [];
   for (let page = 0; sums.length === page * SUMS_AT_ONCE; ++page)
     sums.push(...(await read<Sum[]>(`${path}&size=${SUMS_AT_ONCE}&page=${page}`, signal)));
-  return sums;
+  return sums.filter(({ sumAmt }) => sumAmt.currency === currency());
 }
 
 interface Bar extends DayRange {
@@ -153,7 +151,62 @@ function BestProducts({ range }: { range: DayRange }) {
   );
 }
 
+/** A row for each rate and payment method, then the totals of each. Undefined stands for all. */
+function taxRows(sums: readonly Sum[]) {
+  const rates = [...new Set(sums.map(sum => sum.taxRate))];
+  const methods = [...new Set(sums.map(sum => sum.paymentMethod))];
+  const withAll = <T,>(values: readonly T[]) => (values.length > 1 ? [...values, undefined] : values);
+  return withAll(rates)
+    .flatMap(rate =>
+      withAll(methods).map(method => ({
+        rate,
+        method,
+        parts: sums.filter(
+          sum => (rate ?? sum.taxRate) === sum.taxRate && (method ?? sum.paymentMethod) === sum.paymentMethod,
+        ),
+      })),
+    )
+    .filter(({ parts }) => parts.length > 0);
+}
+
+type TaxRow = ReturnType<typeof taxRows>[number];
+
+function Taxes({ range }: { range: DayRange }) {
+  const path = `${SUMS}/sumByTaxRateAndPaymentMethod?${filterOf(range)}&sort=taxRate&sort=paymentMethod`;
+  const [sums, again] = useLoaded(path, { after, read: readSums });
+  const total = (title: string, name: "net" | "tax" | "sumAmt"): Column<TaxRow> => ({
+    title,
+    class: "number",
+    cell: ({ parts }) => money(parts.reduce((all, part) => all + part[name].amount, 0)),
+  });
+  const columns: readonly Column<TaxRow>[] = [
+    {
+      title: say("rate"),
+      cell: ({ rate }) => (typeof rate === "number" ? `${number(rate, 3)}%` : <b>{say("all")}</b>),
+    },
+    { title: say("method"), cell: ({ method }) => (method ? sayStaff(method) : <b>{say("all")}</b>) },
+    total(say("beforeTax"), "net"),
+    total(say("tax"), "tax"),
+    total(say("withTax"), "sumAmt"),
+  ];
+  return (
+    <Shown of={sums} onRetry={again}>
+      {all => (
+        <div class="card">
+          <Table
+            label={say("taxSums")}
+            rows={taxRows(all)}
+            keyOf={row => `${row.rate} ${row.method}`}
+            columns={columns}
+          />
+        </div>
+      )}
+    </Shown>
+  );
+}
+
 const FILES = [
+  { name: "tax", label: "taxSums", path: `${SUMS}/sumByTaxRateAndPaymentMethod` },
   { name: "report", label: "salesFile", path: `${SUMS}/sumByDayAndProduct` },
   { name: "receipts", label: "receiptsFile", path: "/receipts" },
   { name: "lines", label: "linesFile", path: "/receipts", items: "lines" },
@@ -174,6 +227,8 @@ function Period({ range, name }: { range: DayRange; name: string }) {
           <h2>{!bar ? say("wholePeriod") : bar.from === bar.to ? dayName(bar.from) : rangeName(bar)}</h2>
           <Totals days={all.filter(({ day }) => isIn(bar ?? range, day))} />
           <BestProducts range={bar ?? range} />
+          <h2>{say("taxSums")}</h2>
+          <Taxes range={bar ?? range} />
           <h2>{say("files")}</h2>
           <p class="row">
             {FILES.map(file => (
@@ -231,6 +286,7 @@ export default inShop(({ rest }: PageProps) => {
         </a>
       </div>
       <RangeForm {...range} />
+      <MisdatedSales range={range} />
       <Period key={name} range={range} name={name} />
     </div>
   );

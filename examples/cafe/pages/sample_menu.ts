@@ -13,18 +13,30 @@ interface Priced {
   readonly cents: number;
 }
 
-interface Sample extends Priced {
-  readonly category: Name;
-  readonly options?: readonly Priced[];
+interface Option extends Priced {
+  readonly group?: Name;
 }
 
-const iced: Priced = { name: ["Iced", "아이스"], cents: 50 };
-const large: Priced = { name: ["Large", "라지"], cents: 100 };
-const shot: Priced = { name: ["Extra shot", "샷 추가"], cents: 50 };
+interface Sample extends Priced {
+  readonly category: Name;
+  readonly options?: readonly Option[];
+  readonly requiredGroups?: readonly Name[];
+  readonly readyMade?: boolean;
+}
 
-const coffee = { category: ["Coffee", "커피"], options: [iced, large, shot] } as const;
-const tea = { category: ["Tea", "차"], options: [iced, large] } as const;
-const bakery = { category: ["Bakery", "베이커리"] } as const;
+const temperature: Name = ["Temperature", "온도"];
+const hot: Option = { name: ["Hot", "핫"], cents: 0, group: temperature };
+const iced: Option = { name: ["Iced", "아이스"], cents: 50, group: temperature };
+const large: Option = { name: ["Large", "라지"], cents: 100 };
+const shot: Option = { name: ["Extra shot", "샷 추가"], cents: 50 };
+
+const coffee = {
+  category: ["Coffee", "커피"],
+  options: [hot, iced, large, shot],
+  requiredGroups: [temperature],
+} as const;
+const tea = { category: ["Tea", "차"], options: [hot, iced, large], requiredGroups: [temperature] } as const;
+const bakery = { category: ["Bakery", "베이커리"], readyMade: true } as const;
 
 const samples: readonly Sample[] = [
   { name: ["Latte", "카페라테"], cents: 450, ...coffee },
@@ -67,7 +79,13 @@ async function add(sample: Sample): Promise<void> {
     price: priceOf(sample),
     category: localized(sample.category),
     position: positionOf(sample),
-    options: sample.options?.map(option => ({ name: localized(option.name), price: priceOf(option) })),
+    options: sample.options?.map(option => ({
+      name: localized(option.name),
+      price: priceOf(option),
+      group: option.group && localized(option.group),
+    })),
+    requiredGroups: sample.requiredGroups?.map(localized),
+    readyMade: sample.readyMade,
   };
   await request("POST", "/products", { body }).catch(why => {
     if (asProblem(why).field !== "productName") throw why; // otherwise, another tab has just added it

@@ -3,6 +3,103 @@ export type paths = Record<string, never>;
 export type webhooks = Record<string, never>;
 export type components = {
     schemas: {
+        /** accountMovement */
+        accountMovement: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @description Of a payout: what goes to the bank. Otherwise: the change of the balance. */
+            amount: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @description Of a payout whose parts the provider has listed. */
+            readonly breakdown: {
+                /** Format: int64 */
+                disputes: number;
+                /** Format: int64 */
+                fees: number;
+                /**
+                 * Format: int64
+                 * @description Movements of the kind Other.
+                 */
+                other: number;
+                /** Format: int64 */
+                payments: number;
+                /** Format: int64 */
+                refunds: number;
+            } | null;
+            /**
+             * @description With the provider's records.
+             * @enum {string}
+             */
+            readonly comparison: "None" | "Due" | "Equal" | "Different";
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly createdAt: string;
+            /** @description The provider's name for this type of movement. */
+            readonly description: string;
+            /** Format: int64 */
+            readonly id?: number;
+            /** @enum {string} */
+            kind: "Payout" | "Fee" | "Other";
+            /**
+             * @description Test: no real money moves.
+             * @enum {string}
+             */
+            readonly mode: "Test" | "Live";
+            readonly openItems: {
+                /** @description The provider's amount less ours. */
+                amount: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /** @enum {string} */
+                kind: "UnmatchedPayment" | "MissingPayment" | "ProviderRefund" | "ExcessRefund" | "Dispute" | "RefundDue" | "RefundHeld" | "PayoutDifference" | "OtherMovement";
+                /** @description The usual one is first. */
+                resolutions: ("Accept" | "Refund" | "Offset" | "Waive" | "Exclude")[];
+            }[];
+            /** @description stripe or toss. */
+            readonly provider: string;
+            readonly providerId: string;
+            readonly reason: string;
+        };
+        /** cashFloat */
+        cashFloat: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @description The cash in the drawer at the start of a day. Default: unchanged. */
+            readonly cashFloat?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
+            /** Format: int64 */
+            readonly id?: number;
+        };
         /** checkout */
         checkout: {
             readonly _links?: {
@@ -11,6 +108,18 @@ export type components = {
                     templated?: boolean;
                 };
             };
+            readonly balance: {
+                /**
+                 * Format: int64
+                 * @description Charged, less refunds and disputes, before fees.
+                 */
+                providerNet: number;
+                /**
+                 * Format: int64
+                 * @description What the system counts as received through the provider.
+                 */
+                takings: number;
+            };
             /**
              * @description With the provider's records.
              * @enum {string}
@@ -18,12 +127,62 @@ export type components = {
             readonly comparison: "None" | "Due" | "Equal" | "Different";
             /** @description The text shown on the provider's page. */
             readonly description: string;
+            /**
+             * @description Of the most urgent dispute.
+             * @enum {string}
+             */
+            readonly disputeStatus: "None" | "Won" | "Lost" | "UnderReview" | "NeedsResponse";
+            readonly disputes: {
+                /** Format: int64 */
+                amount: number;
+                providerId: string;
+                reason: string;
+                /**
+                 * @description The deadline for evidence, which is submitted in the provider's dashboard.
+                 * @example 2021-02-25T04:28:24.716+0000
+                 */
+                respondBy: string | null;
+                /** @enum {string} */
+                status: "None" | "Won" | "Lost" | "UnderReview" | "NeedsResponse";
+                /**
+                 * Format: int64
+                 * @description What the bank has taken, and has not returned. 0 in an inquiry.
+                 */
+                withdrawn: number;
+            }[];
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly expiresAt: string;
             /** Format: int64 */
             readonly id?: number;
+            /**
+             * @description Test: no real money moves.
+             * @enum {string}
+             */
+            readonly mode: "Test" | "Live";
+            readonly openItems: {
+                /** @description The provider's amount less ours. */
+                amount: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /** @enum {string} */
+                kind: "UnmatchedPayment" | "MissingPayment" | "ProviderRefund" | "ExcessRefund" | "Dispute" | "RefundDue" | "RefundHeld" | "PayoutDifference" | "OtherMovement";
+                /** @description The usual one is first. */
+                resolutions: ("Accept" | "Refund" | "Offset" | "Waive" | "Exclude")[];
+            }[];
             /** @description The provider's payment page. */
             readonly pageUrl: string;
+            /**
+             * @description Why the customer could not pay online.
+             * @enum {string|null}
+             */
+            readonly paymentFailure?: "Declined" | "AmountTooSmall" | "Unavailable" | null;
             /** @description Stripe's PaymentIntent, Toss's paymentKey. */
             readonly paymentId: string;
             readonly price: {
@@ -43,14 +202,14 @@ export type components = {
             readonly reference: string;
             /**
              * Format: int64
-             * @description The total of all refunds, due or completed.
+             * @description The total that the merchant has decided to refund.
              */
             readonly refundDue: number;
             /**
-             * @description Failed: a manager has to retry or waive what is due.
+             * @description Failed, Held: a manager has to resolve an open item.
              * @enum {string}
              */
-            readonly refundStatus: "None" | "Pending" | "Unknown" | "Failed" | "Succeeded";
+            readonly refundStatus: "None" | "Pending" | "Unknown" | "Failed" | "Succeeded" | "Held";
             /**
              * Format: int64
              * @description The sum of the refunds that have succeeded.
@@ -67,14 +226,26 @@ export type components = {
                 requestedAt: string;
                 /** @enum {string} */
                 status: "Requested" | "Unknown" | "Pending" | "Succeeded" | "Failed";
+                /** Format: int64 */
+                taxFree: number;
             }[];
             /** @description Stripe's Checkout Session, Toss's paymentKey. */
             readonly sessionId: string;
             /** @enum {string} */
-            readonly status: "Opening" | "Open" | "Expiring" | "Paid" | "Expired" | "Canceled" | "Failed";
+            readonly status: "Opening" | "Open" | "Expiring" | "Paid" | "Expired" | "Canceled" | "Failed" | "Unmatched";
             /**
              * Format: int64
-             * @description The amount of failed refunds that the shop has returned in another way.
+             * @description The part of the price that is exempt from tax.
+             */
+            readonly taxFree: number;
+            /**
+             * Format: int64
+             * @description The part of refundDue that is exempt from tax.
+             */
+            readonly taxFreeDue: number;
+            /**
+             * Format: int64
+             * @description What the merchant has repaid in another way.
              */
             readonly waived: number;
         };
@@ -165,6 +336,11 @@ export type components = {
             };
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly closedAt: string;
+            /**
+             * Format: date
+             * @description Set if this day was opened in error: the day that the till returned to.
+             */
+            readonly correctedTo: string | null;
             /** Format: date */
             readonly day: string | null;
             /**
@@ -233,6 +409,17 @@ export type components = {
                 /** Format: double */
                 taxRate: number;
             }[];
+            /** @description Less their refunds. They are in no other total. */
+            readonly testPayments?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
             /**
              * Format: int64
              * @description Older open orders that did not fit in the lists.
@@ -329,11 +516,24 @@ export type components = {
             readonly day: string | null;
             /** Format: int64 */
             readonly id?: number;
+            /** @description sumAmt less tax. */
+            readonly net: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
             /**
              * Format: int64
              * @description Paid orders, less cancellations. An order counts under the first product of its receipt.
              */
             readonly orders: number;
+            /** @enum {string|null} */
+            readonly paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter" | null;
             readonly productName: string | null;
             /**
              * Format: int64
@@ -373,6 +573,11 @@ export type components = {
                 /** @example EUR */
                 currency: string;
             };
+            /**
+             * Format: double
+             * @description In percent.
+             */
+            readonly taxRate: number | null;
         };
         /** device */
         device: {
@@ -384,6 +589,11 @@ export type components = {
             };
             /** Format: int64 */
             readonly id?: number;
+            /**
+             * @description It may be behind by a hundredth of devices.idleExpiryMs.
+             * @example 2021-02-25T04:28:24.716+0000
+             */
+            readonly lastSeenAt: string | null;
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly linkExpiresAt: string;
             /** @example Tablet */
@@ -397,6 +607,43 @@ export type components = {
             readonly signedInAt: string | null;
             /** @enum {string} */
             readonly status: "Invited" | "Active" | "Revoked";
+        };
+        /** drawerCount */
+        drawerCount: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            readonly cashCounted: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @description Negative: cash is missing. */
+            readonly cashDifference: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly countedAt: string;
+            /** Format: date */
+            readonly day: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            readonly note: string;
         };
         /** drink */
         drink: {
@@ -416,6 +663,11 @@ export type components = {
              * @description The business day of the sale.
              */
             readonly day?: string | null;
+            /**
+             * @description It selects the tax rates. Default: EatIn.
+             * @enum {string}
+             */
+            readonly dining: "EatIn" | "TakeAway";
             /** Format: int64 */
             readonly id?: number;
             readonly lines: {
@@ -451,6 +703,8 @@ export type components = {
                 productName: string;
                 /** Format: int64 */
                 qty: number;
+                /** @description It needs no making. */
+                readyMade: boolean;
                 /** Format: int64 */
                 refundedQty: number;
                 /** @description Included in amt. */
@@ -490,6 +744,11 @@ export type components = {
              */
             readonly orderId: number;
             /**
+             * @description Of an online payment. Test money does not count as a sale.
+             * @enum {string|null}
+             */
+            readonly paymentMode?: "Test" | "Live" | null;
+            /**
              * @description The customer's phone number, also used for notifications. Any common format is accepted.
              * @example 01012345678
              */
@@ -511,6 +770,8 @@ export type components = {
             readonly qty: number;
             /** @enum {string} */
             status: "PaymentApproved" | "Receipted" | "Made" | "DrinkCanceled" | "HandedOver";
+            /** @description It was Made once, so it cannot be voided. */
+            readonly wasReopened: boolean;
         };
         /** guestQuota */
         guestQuota: {
@@ -529,6 +790,7 @@ export type components = {
                  * @example 1
                  */
                 orderId: number;
+                reachedLimit: boolean;
             }[];
         };
         /** mypage */
@@ -566,6 +828,11 @@ export type components = {
              * @description The business day of the sale.
              */
             readonly day?: string | null;
+            /**
+             * @description It selects the tax rates. Default: EatIn.
+             * @enum {string}
+             */
+            readonly dining: "EatIn" | "TakeAway";
             /** Format: int64 */
             readonly id?: number;
             readonly lines: {
@@ -601,6 +868,8 @@ export type components = {
                 productName: string;
                 /** Format: int64 */
                 qty: number;
+                /** @description It needs no making. */
+                readyMade: boolean;
                 /** Format: int64 */
                 refundedQty: number;
                 /** @description Included in amt. */
@@ -639,8 +908,18 @@ export type components = {
              * @example 1
              */
             readonly orderId: number;
+            /**
+             * @description Why the customer could not pay online.
+             * @enum {string|null}
+             */
+            readonly paymentFailure?: "Declined" | "AmountTooSmall" | "Unavailable" | null;
             /** @enum {string|null} */
             readonly paymentMethod?: "Cash" | "Terminal" | "Provider" | "Counter" | null;
+            /**
+             * @description Of an online payment. Test money does not count as a sale.
+             * @enum {string|null}
+             */
+            readonly paymentMode?: "Test" | "Live" | null;
             /** @description The provider's page, while the order waits for its payment. */
             readonly paymentUrl?: string | null;
             /**
@@ -690,6 +969,8 @@ export type components = {
                  * @description The business day on which it counts.
                  */
                 day: string | null;
+                /** @description Money has moved at the provider, but no items. If such a refund is positive, it reverses an earlier one. */
+                isAdjustment: boolean;
                 /** @example 2021-02-25T04:28:24.716+0000 */
                 issuedAt: string;
                 /** @enum {string} */
@@ -727,6 +1008,8 @@ export type components = {
                     productName: string;
                     /** Format: int64 */
                     qty: number;
+                    /** @description It needs no making. */
+                    readyMade: boolean;
                     /** Format: int64 */
                     refundedQty: number;
                     /** @description Included in amt. */
@@ -761,6 +1044,11 @@ export type components = {
                 orderId: number;
                 /** @enum {string} */
                 paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter";
+                /**
+                 * @description Of an online payment. Test money does not count as a sale.
+                 * @enum {string|null}
+                 */
+                paymentMode?: "Test" | "Live" | null;
                 /** Format: int64 */
                 pickupNumber: number;
                 /** @description The reason for a refund. */
@@ -829,7 +1117,7 @@ export type components = {
                 /** @example EUR */
                 currency: string;
             } | null;
-            /** @description The part of amt returned by refunds or a cancellation. */
+            /** @description The part of amt returned by refunds or a void. */
             readonly refunded?: {
                 /**
                  * Format: int64
@@ -842,6 +1130,45 @@ export type components = {
             } | null;
             /** @enum {string} */
             readonly status: "Ordered" | "Receipted" | "Made" | "OrderCanceled" | "HandedOver" | "AwaitingPayment" | "Expired" | "PaymentFailed";
+        };
+        /** openItem */
+        openItem: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @description The provider's amount less ours. */
+            readonly amount: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /** @description POST /{collection}/{number}/resolve resolves the item. */
+            readonly collection: string;
+            /** Format: int64 */
+            readonly id?: number;
+            /** @enum {string} */
+            readonly kind: "UnmatchedPayment" | "MissingPayment" | "ProviderRefund" | "ExcessRefund" | "Dispute" | "RefundDue" | "RefundHeld" | "PayoutDifference" | "OtherMovement";
+            /**
+             * @description Test: no real money moves.
+             * @enum {string}
+             */
+            readonly mode: "Test" | "Live";
+            /** Format: int64 */
+            readonly number: number;
+            /** @description The provider's id of the payment or movement. */
+            readonly providerId: string;
+            /** @description The usual one is first. */
+            readonly resolutions: ("Accept" | "Refund" | "Offset" | "Waive" | "Exclude")[];
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly since: string;
         };
         /** order */
         order: {
@@ -883,6 +1210,11 @@ export type components = {
              * @description The business day of the sale.
              */
             readonly day?: string | null;
+            /**
+             * @description It selects the tax rates. Default: EatIn.
+             * @enum {string}
+             */
+            dining: "EatIn" | "TakeAway";
             /** Format: int64 */
             readonly id?: number;
             lines: {
@@ -918,6 +1250,8 @@ export type components = {
                 productName: string;
                 /** Format: int64 */
                 qty: number;
+                /** @description It needs no making. */
+                readyMade: boolean;
                 /** Format: int64 */
                 refundedQty: number;
                 /** @description Included in amt. */
@@ -950,8 +1284,18 @@ export type components = {
             }[];
             /** @description For the barista. */
             note?: string | null;
+            /**
+             * @description Why the customer could not pay online.
+             * @enum {string|null}
+             */
+            readonly paymentFailure?: "Declined" | "AmountTooSmall" | "Unavailable" | null;
             /** @enum {string|null} */
             paymentMethod?: "Cash" | "Terminal" | "Provider" | "Counter" | null;
+            /**
+             * @description Of an online payment. Test money does not count as a sale.
+             * @enum {string|null}
+             */
+            readonly paymentMode?: "Test" | "Live" | null;
             /** @description The provider's page, while the order waits for its payment. */
             readonly paymentUrl?: string | null;
             /**
@@ -1001,6 +1345,8 @@ export type components = {
                  * @description The business day on which it counts.
                  */
                 day: string | null;
+                /** @description Money has moved at the provider, but no items. If such a refund is positive, it reverses an earlier one. */
+                isAdjustment: boolean;
                 /** @example 2021-02-25T04:28:24.716+0000 */
                 issuedAt: string;
                 /** @enum {string} */
@@ -1038,6 +1384,8 @@ export type components = {
                     productName: string;
                     /** Format: int64 */
                     qty: number;
+                    /** @description It needs no making. */
+                    readyMade: boolean;
                     /** Format: int64 */
                     refundedQty: number;
                     /** @description Included in amt. */
@@ -1072,6 +1420,11 @@ export type components = {
                 orderId: number;
                 /** @enum {string} */
                 paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter";
+                /**
+                 * @description Of an online payment. Test money does not count as a sale.
+                 * @enum {string|null}
+                 */
+                paymentMode?: "Test" | "Live" | null;
                 /** Format: int64 */
                 pickupNumber: number;
                 /** @description The reason for a refund. */
@@ -1140,7 +1493,7 @@ export type components = {
                 /** @example EUR */
                 currency: string;
             } | null;
-            /** @description The part of amt returned by refunds or a cancellation. */
+            /** @description The part of amt returned by refunds or a void. */
             readonly refunded?: {
                 /**
                  * Format: int64
@@ -1153,6 +1506,69 @@ export type components = {
             } | null;
             /** @enum {string} */
             status: "Ordered" | "OrderCanceled" | "AwaitingPayment" | "Expired" | "PaymentFailed";
+        };
+        /** paymentAccount */
+        paymentAccount: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /**
+             * @description Passed: no part of the last check has failed.
+             * @enum {string}
+             */
+            readonly check: "Unverified" | "Pending" | "Passed" | "Failed";
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly checkedAt: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            readonly keyMode: {
+                detail: string;
+                /** @enum {string} */
+                result: "Unverified" | "Pending" | "Passed" | "Failed";
+            };
+            /**
+             * @description Test: no real money moves.
+             * @enum {string}
+             */
+            readonly mode: "Test" | "Live";
+            /** @description Open it to verify the public address. */
+            readonly probeUrl: string;
+            /** @description stripe or toss. */
+            readonly provider: string;
+            readonly publicAddress: {
+                detail: string;
+                /** @enum {string} */
+                result: "Unverified" | "Pending" | "Passed" | "Failed";
+            };
+            /** @description The checkout's name at the provider: its number and a random token. */
+            readonly reference: string;
+            readonly refusedCheckouts: {
+                /** Format: int64 */
+                count: number;
+                /** @example 2021-02-25T04:28:24.716+0000 */
+                lastAt: string | null;
+                lastReason: string;
+            };
+            readonly session: {
+                detail: string;
+                /** @enum {string} */
+                result: "Unverified" | "Pending" | "Passed" | "Failed";
+            };
+            readonly unreadableWebhooks: {
+                /** Format: int64 */
+                count: number;
+                /** @example 2021-02-25T04:28:24.716+0000 */
+                lastAt: string | null;
+                lastReason: string;
+            };
+            readonly webhook: {
+                detail: string;
+                /** @enum {string} */
+                result: "Unverified" | "Pending" | "Passed" | "Failed";
+            };
         };
         /** pickup */
         pickup: {
@@ -1250,8 +1666,18 @@ export type components = {
              * @example coffee
              */
             productName: string;
+            /** @description It needs no making, so the barista's board skips it. */
+            readyMade?: boolean | null;
+            /** @description The groups of options of which a customer must choose one. */
+            requiredGroups?: string[] | null;
             /** @description A sold-out product is shown, but cannot be ordered. */
             soldOut: boolean;
+            /**
+             * Format: double
+             * @description It replaces taxRate in orders to take away.
+             * @example 10
+             */
+            takeAwayTaxRate?: number | null;
             /**
              * Format: double
              * @description In percent, included in the price. The default is the shop's.
@@ -1295,6 +1721,8 @@ export type components = {
             readonly day: string | null;
             /** Format: int64 */
             readonly id?: number;
+            /** @description Money has moved at the provider, but no items. If such a refund is positive, it reverses an earlier one. */
+            readonly isAdjustment: boolean;
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly issuedAt: string;
             /** @enum {string} */
@@ -1332,6 +1760,8 @@ export type components = {
                 productName: string;
                 /** Format: int64 */
                 qty: number;
+                /** @description It needs no making. */
+                readyMade: boolean;
                 /** Format: int64 */
                 refundedQty: number;
                 /** @description Included in amt. */
@@ -1366,6 +1796,11 @@ export type components = {
             readonly orderId: number;
             /** @enum {string} */
             readonly paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter";
+            /**
+             * @description Of an online payment. Test money does not count as a sale.
+             * @enum {string|null}
+             */
+            readonly paymentMode?: "Test" | "Live" | null;
             /** Format: int64 */
             readonly pickupNumber: number;
             /** @description The reason for a refund. */
@@ -1432,11 +1867,16 @@ export type components = {
             readonly id?: number;
             /**
              * Format: int64
-             * @description Payments and refunds of this run that have a reference of Crema's form.
+             * @description The entries that this run has read.
              */
             readonly listed: number;
+            /**
+             * @description Test: no real money moves.
+             * @enum {string}
+             */
+            readonly mode: "Test" | "Live";
             /** @description stripe or toss. */
-            readonly provider: string;
+            provider: string;
             readonly reason: string;
             /**
              * Format: int64
@@ -1444,12 +1884,56 @@ export type components = {
              */
             readonly run: number;
             /**
-             * @description Payments from this time on are listed.
+             * @description Movements from this time on are listed.
              * @example 2021-02-25T04:28:24.716+0000
              */
             since: string;
             /** @enum {string} */
             readonly status: "Running" | "Completed" | "Failed";
+        };
+        /** reversal */
+        reversal: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @description What was given back, or the total of an unpaid order. Negative in a correction. */
+            readonly amt: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /**
+             * Format: date
+             * @description The business day.
+             */
+            readonly day: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            /** @description The order was taken back before it was made. */
+            readonly isVoid: boolean;
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly madeAt: string;
+            /**
+             * @description The principal.
+             * @example device 3 (Front till)
+             */
+            readonly madeBy: string;
+            /** Format: int64 */
+            readonly orderId: number;
+            /**
+             * @description Null if the order was unpaid.
+             * @enum {string|null}
+             */
+            readonly paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter" | null;
+            readonly reason: string;
         };
         /** shop */
         shop: {
@@ -1462,17 +1946,6 @@ export type components = {
             address?: string | null;
             /** @description Whether the shop's page has a field for an e-mail address. */
             asksForEmail: boolean;
-            /** @description The cash in the drawer at the start of a day. */
-            cashFloat?: {
-                /**
-                 * Format: int64
-                 * @description In minor units of the currency: 1250 is 12.50 EUR.
-                 * @example 1250
-                 */
-                amount: number;
-                /** @example EUR */
-                currency: string;
-            } | null;
             /**
              * @description The currency of all prices and amounts (ISO 4217). It cannot be changed after the first order.
              * @example EUR
@@ -1499,6 +1972,12 @@ export type components = {
                 /** @enum {string} */
                 weekday: "Monday" | "Tuesday" | "Wednesday" | "Thursday" | "Friday" | "Saturday" | "Sunday";
             }[] | null;
+            /**
+             * Format: double
+             * @description It replaces taxRate in orders to take away.
+             * @example 10
+             */
+            takeAwayTaxRate?: number | null;
             /** @description The business registration number, for receipts. */
             taxId?: string | null;
             /**
@@ -1643,6 +2122,17 @@ export type components = {
                 /** Format: double */
                 taxRate: number;
             }[];
+            /** @description Less their refunds. They are in no other total. */
+            readonly testPayments?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
             /**
              * Format: int64
              * @description Older open orders that did not fit in the lists.
@@ -1718,50 +2208,6 @@ export type components = {
             }[];
             /** @example 202102 */
             readonly yyyymm: string;
-        };
-        /** unmatchedPayment */
-        unmatchedPayment: {
-            readonly _links?: {
-                [key: string]: {
-                    href: string;
-                    templated?: boolean;
-                };
-            };
-            /** Format: int64 */
-            readonly id?: number;
-            /** @description Stripe's PaymentIntent, Toss's paymentKey. */
-            readonly paymentId: string;
-            readonly price: {
-                /**
-                 * Format: int64
-                 * @description In minor units of the currency: 1250 is 12.50 EUR.
-                 * @example 1250
-                 */
-                amount: number;
-                /** @example EUR */
-                currency: string;
-            };
-            /** @description stripe or toss. */
-            readonly provider: string;
-            readonly reason: string;
-            /** @description The checkout's name at the provider: its number and a random token. */
-            readonly reference: string;
-            readonly refunds: {
-                /** Format: int64 */
-                amount: number;
-                /** @enum {string} */
-                cause: "Cancel" | "Request" | "Provider";
-                key: string;
-                providerId: string;
-                /** @example 2021-02-25T04:28:24.716+0000 */
-                requestedAt: string;
-                /** @enum {string} */
-                status: "Requested" | "Unknown" | "Pending" | "Succeeded" | "Failed";
-            }[];
-            /** @description Stripe's Checkout Session, Toss's paymentKey. */
-            readonly sessionId: string;
-            /** @enum {string} */
-            readonly status: "Unmatched" | "Refunding" | "Refunded" | "Accepted";
         };
     };
     responses: never;

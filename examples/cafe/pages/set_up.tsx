@@ -1,6 +1,8 @@
 // The shop's settings.
 
 import type { Edit } from "crema-web/core/edits";
+import { anyEventOf, useLoaded } from "crema-web/core/live";
+import { fromMajor, type Money } from "crema-web/core/money";
 import { Problem, read, request } from "crema-web/core/node";
 import { language } from "crema-web/core/preferences";
 import { href } from "crema-web/core/router";
@@ -9,27 +11,36 @@ import { session } from "crema-web/core/session";
 import { currencyCodes, nodeTimeZone } from "crema-web/core/site";
 import { type Field, Form, type Values } from "crema-web/parts/form";
 import { explained, notify } from "crema-web/parts/notices";
+import { Shown } from "crema-web/parts/shown";
 import { useState } from "preact/hooks";
 import { amountField, percent, withEdits } from "./forms";
 import { HoursInput, hoursAsValue, hoursIn, hoursInWords } from "./hours_input";
 import { currency, inShop, likelyTimeZone, type SetUp, setUp } from "./in_shop";
-import { fromMajor } from "./money";
 import { say } from "./owner_texts";
+import { PaymentCheck } from "./payment_account";
 import { useProvider } from "./provider";
 import "./staff.css";
 import "./manager.css";
 
+type Drawer = { readonly cashFloat?: Money };
+
+// Guests read the shop, so the float is in a collection of its own.
+const readDrawer = async (path: string, end?: AbortSignal): Promise<Drawer> =>
+  rowsOf<Drawer & Numbered>(await read(path, end))[0] ?? {};
+
 /** `code`: the currency that is chosen in the form. */
-function fieldsOf(shop: SetUp | undefined, code: string): readonly Field[] {
+function fieldsOf(shop: SetUp | undefined, drawer: Drawer, code: string): readonly Field[] {
   const names = new Intl.DisplayNames(language.value, { type: "currency" });
   const choices = currencyCodes.map(value => ({ value, label: `${value} · ${names.of(value)}` }));
-  const field = (name: "name" | "address" | "taxId" | "currency" | "timeZone" | "taxRate" | "dayEndsAt") =>
-    ({ name, label: say(name), hint: say(`${name}Hint`), kind: "text", value: shop?.[name] }) as const;
+  const field = (
+    name: "name" | "address" | "taxId" | "currency" | "timeZone" | "taxRate" | "takeAwayTaxRate" | "dayEndsAt",
+  ) => ({ name, label: say(name), hint: say(`${name}Hint`), kind: "text", value: shop?.[name] }) as const;
   return [
     { ...field("name"), maxLength: 100, required: true },
     { ...field("address"), maxLength: 200 },
     { ...field("taxId"), maxLength: 40 },
     { ...field("taxRate"), ...percent },
+    { ...field("takeAwayTaxRate"), ...percent },
     { ...field("currency"), kind: "choice", choices },
     {
       ...field("timeZone"),
@@ -38,7 +49,7 @@ function fieldsOf(shop: SetUp | undefined, code: string): readonly Field[] {
       suggestions: Intl.supportedValuesOf("timeZone"),
     },
     { ...field("dayEndsAt"), kind: "time", required: true, value: shop?.dayEndsAt ?? "00:00" },
-    { ...amountField("cashFloat", say("cashFloat"), shop?.cashFloat ?? undefined, code), hint: say("cashFloatHint") },
+    { ...amountField("cashFloat", say("cashFloat"), drawer.cashFloat, code), hint: say("cashFloatHint") },
     {
       name: "openingHours",
       label: say("openingHours"),
@@ -57,11 +68,11 @@ async function save(typed: Values, edits: readonly Edit[]): Promise<void> {
   const code = String(typed.currency ?? "");
   if (!code) throw new Problem(422, say("needsCurrency"), "currency");
   const [now] = rowsOf<SetUp & Numbered>(await read("/shops"));
-  const values = withEdits(fieldsOf(now, code), edits);
+  const values = withEdits(fieldsOf(now, await readDrawer("/cashFloats"), code), edits);
   const all = {
     ...values,
     openingHours: hoursIn(values.openingHours),
-    cashFloat: values.cashFloat === null ? null : fromMajor(values.cashFloat, code),
+    cashFloat: fromMajor(values.cashFloat ?? 0, code),
   };
   const body = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null));
   const reasons = code === currency() ? {} : { conflict: say("currencyIsFixed") };
@@ -73,6 +84,7 @@ const steps = ["products", "poster", "devices", "counter"] as const;
 
 export default inShop(() => {
   const [chosen, choose] = useState<string>();
+  const [drawer, again] = useLoaded("/cashFloats", { read: readDrawer, after: anyEventOf("shop") });
   const provider = useProvider();
   const noteCurrency = ({ target }: Event) => {
     if (target instanceof HTMLSelectElement) choose(target.value);
@@ -82,7 +94,11 @@ export default inShop(() => {
       <h1>{say(setUp.value ? "settings" : "openYourCafe")}</h1>
       <div class="split set-up">
         <div class="card" onInput={noteCurrency}>
-          <Form fields={fieldsOf(setUp.value, chosen ?? currency())} send={say("save")} onSend={save} />
+          <Shown of={drawer} onRetry={again}>
+            {cash => (
+              <Form fields={fieldsOf(setUp.value, cash, chosen ?? currency())} send={say("save")} onSend={save} />
+            )}
+          </Shown>
         </div>
         <div class="stack">
           <section class="card">
@@ -101,6 +117,7 @@ export default inShop(() => {
             <section class="card">
               <h2>{say("onlinePayments")}</h2>
               <p class="muted">{provider ? say("paysAt", { provider }) : say("noProvider")}</p>
+              {provider && <PaymentCheck />}
             </section>
           )}
         </div>

@@ -5,6 +5,7 @@ import { Act } from "crema-web/parts/act";
 import type { Product } from "./basket";
 import { Picture } from "./basket_parts";
 import { money } from "./in_shop";
+import { ProductName } from "./product_name";
 import { say } from "./staff_texts";
 
 export const SoldOutButton = ({ product: { id, soldOut }, onChanged }: { product: Product; onChanged: () => void }) => (
@@ -17,7 +18,7 @@ export const ProductEntry = ({ product }: { product: Product }) => (
   <>
     <Picture product={product} />
     <span class="grows">
-      <b>{product.productName}</b> {product.soldOut && <span class="badge bad">{say("soldOut")}</span>}
+      <ProductName name={product.productName} /> {product.soldOut && <span class="badge bad">{say("soldOut")}</span>}
       <small class="one-line">
         {[money(product.price), ...(product.options ?? []).map(({ name }) => name)].join(" · ")}
       </small>

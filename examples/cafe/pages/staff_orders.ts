@@ -31,7 +31,8 @@ export async function send(path: string, body: object, ifMatch?: string): Promis
 }
 
 /** The instruction for refunding `back` by the order's payment method. */
-export function settlement({ status, paymentMethod }: Order, back: number): string {
+export function settlement({ status, paymentMethod, paymentMode }: Order, back: number): string {
   if (status === "AwaitingPayment" || paymentMethod === "Counter" || back === 0) return say("nothingPaid");
+  if (paymentMode === "Test") return say("returnTest");
   return say(`return${paymentMethod}`, { amt: money(back) });
 }

@@ -1,11 +1,11 @@
 // Takes a payment at the counter.
 
+import type { Money } from "crema-web/core/money";
 import { Act } from "crema-web/parts/act";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { AmountInput, amountIn } from "./amount_input";
 import { likelyCash } from "./counting";
 import { asMoney, money } from "./in_shop";
-import type { Money } from "./money";
 import { OutsideHours } from "./staff_orders";
 import { say } from "./staff_texts";
 

@@ -13,6 +13,7 @@ export const say = texts({
   products: ["Menu and prices", "메뉴와 가격"],
   setUp: ["Café settings", "매장 설정"],
   poster: ["QR poster", "QR 포스터"],
+  personalData: ["Personal data", "개인정보"],
   wall: ["Pickup screen", "픽업 화면"],
 
   noOrders: ["You have not ordered yet.", "아직 주문한 내역이 없어요."],
@@ -37,11 +38,10 @@ export const say = texts({
 
 export const booksInKorean = {
   "Each valid order has a drink.": "유효한 주문마다 음료가 있습니다.",
-  "Every amount that the provider collected belongs to a valid order, or is due for a refund.":
-    "결제사가 받은 금액은 유효한 주문의 것이거나 환불 대상입니다.",
+  "The online receipts of an order equal the takings of its payment.":
+    "주문의 온라인 결제 영수증은 그 결제의 수입과 일치합니다.",
   "The payment and the refunds of an order match its receipts.": "주문의 결제와 환불은 영수증과 일치합니다.",
   drinks: "음료",
-  kept: "보유",
   orders: "주문",
   paid: "결제",
   receipts: "영수증",

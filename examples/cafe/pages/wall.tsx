@@ -6,9 +6,9 @@ import { rowsOf } from "crema-web/core/rows";
 import { Shown } from "crema-web/parts/shown";
 import { now } from "crema-web/parts/values";
 import { useRef } from "preact/hooks";
-import { businessDay, isCalled, latestDay } from "./counting";
+import { isCalled, latestDay } from "./counting";
 import type { Drink } from "./drinks";
-import { inShop, setUp, timeZone } from "./in_shop";
+import { inShop, today } from "./in_shop";
 import { say } from "./staff_texts";
 import "./wall.css";
 
@@ -40,10 +40,9 @@ export default inShop(() => {
   const [drinks, again] = useLoaded(NEWEST, { read: readPickups, everyMs: 1000 });
   const all = drinks.value.data ?? [];
   const latest = useRef("");
-  latest.current = latestDay(all, latest.current);
-  const today = businessDay(now.value, timeZone(), setUp.value?.dayEndsAt);
+  latest.current = latestDay(all, today(), latest.current);
   const called = all
-    .filter(drink => isCalled(drink, latest.current, today, now.value))
+    .filter(drink => isCalled(drink, latest.current, today(), now.value))
     .sort((a, b) => Number(a.pickupNumber) - Number(b.pickupNumber));
   return (
     <div class="wall">

@@ -21,15 +21,48 @@ std::int64_t units_of(const basket_item& choice, const line_list& all) {
   return units;
 }
 
-// One unit.
-result<line> line_from_menu(const basket_item& item, const std::string& currency, const std::string& path, const wording& say,
-                            const given& g) {
+const product* find_product(std::int64_t id, const given& g) {
   const auto menu = g.all<product>();
-  const auto found = std::ranges::find(menu, static_cast<std::uint64_t>(item.product_id), &reference_row::id);
-  if (found == menu.end())
+  const auto found = std::ranges::find(menu, static_cast<std::uint64_t>(id), &reference_row::id);
+  return found == menu.end() ? nullptr : found->state.as<product>();
+}
+
+// The shop's take-away rate replaces only the shop's own rate, so a tax-free product stays tax-free.
+decimal tax_rate_of(const product& p, dining_option where, const shop_facts& setup) {
+  const auto standard = setup.tax_rate.value_or(decimal()), rate = p.tax_rate.value_or(standard);
+  if (where == dining_option::eat_in) return rate;
+  return p.take_away_tax_rate.value_or(rate == standard ? setup.take_away_tax_rate.value_or(rate) : rate);
+}
+
+result<std::vector<option>> choose_options(const product& p, const basket_item& item, const std::string& path, const wording& say) {
+  const auto& name = p.product_name;
+  const auto offered = p.options.value_or(std::vector<option>());
+  std::vector<option> chosen;
+  for (const auto& wanted : item.options) {
+    const auto o = std::ranges::find(offered, wanted, &option::name);
+    if (o == offered.end())
+      return say.invalid(path + "options", name + " has no option " + in_quotes(wanted) + ". Please choose again.",
+                         name + "에는 " + in_quotes(wanted) + " 옵션이 없습니다. 다시 골라 주세요.");
+    for (const auto& other : chosen)
+      if (other.name == o->name || (other.group && other.group == o->group))
+        return say.invalid(path + "options", "Please choose only one of " + other.name + " and " + o->name + " for " + name + ".",
+                           name + ": " + other.name + ", " + o->name + " 중 하나만 골라 주세요.");
+    chosen.push_back(*o);
+  }
+  for (const auto& group : p.required_groups.value_or(std::vector<std::string>()))
+    if (std::ranges::count(chosen, group, &option::group) == 0)
+      return say.invalid(path + "options", "Please choose an option of " + in_quotes(group) + " for " + name + ".",
+                         name + ": " + in_quotes(group) + " 옵션을 골라 주세요.");
+  return chosen;
+}
+
+// Without quantity, amount and tax.
+result<line> line_from_menu(const product* on_menu, const basket_item& item, const std::string& currency, const std::string& path,
+                            const wording& say) {
+  if (on_menu == nullptr)
     return say.invalid(path + "productId", "An item in your basket is not on the menu. Please remove it.",
                        "장바구니에 메뉴에 없는 상품이 있습니다. 빼고 주문해 주세요.");
-  const auto& p = *found->state.as<product>();
+  const auto& p = *on_menu;
   const auto& name = p.product_name;
   if (p.sold_out)
     return say.conflict(path + "productId", name + " is sold out. Please choose something else.",
@@ -38,20 +71,14 @@ result<line> line_from_menu(const basket_item& item, const std::string& currency
     return say.conflict(path + "productId", name + " has no price in " + currency + " yet. Please choose something else.",
                         name + ": 아직 " + currency + " 가격이 없습니다. 다른 메뉴를 골라 주세요.");
 
-  line l{item.product_id, name, {}, 1, p.price, p.price, p.tax_rate.value_or(shop_of(g).tax_rate.value_or(decimal()))};
-  const auto offered = p.options.value_or(std::vector<option>());
-  for (const auto& wanted : item.options) {
-    const auto o = std::ranges::find(offered, wanted, &option::name);
-    if (o == offered.end())
-      return say.invalid(path + "options", name + " has no option " + in_quotes(wanted) + ". Please choose again.",
-                         name + "에는 " + in_quotes(wanted) + " 옵션이 없습니다. 다시 골라 주세요.");
-    for (const auto& other : l.options)
-      if (other.name == o->name || (other.group && other.group == o->group))
-        return say.invalid(path + "options", "Please choose only one of " + other.name + " and " + o->name + " for " + name + ".",
-                           name + ": " + other.name + ", " + o->name + " 중 하나만 골라 주세요.");
-    l.options.push_back(*o);
-    l.unit_price += o->price;
-  }
+  auto chosen = choose_options(p, item, path, say);
+  if (!chosen) return chosen.why();
+  line l{.product_id = item.product_id,
+         .product_name = name,
+         .options = std::move(*chosen),
+         .unit_price = p.price,
+         .is_ready_made = p.is_ready_made.value_or(false)};
+  for (const auto& o : l.options) l.unit_price += o.price;
   return l;
 }
 
@@ -62,13 +89,15 @@ result<line_list> price_basket(const basket& b, const std::string& currency, con
   for (const auto& item : b.items) {
     const auto path = "lines[" + std::to_string(priced.size()) + "].";
     const auto kept = std::ranges::find_if(sold, [&](const line& l) { return is_same_choice(l, item); });
-    auto l = line_from_menu(item, currency, path, say, g);
+    const auto* on_menu = find_product(item.product_id, g);
+    auto l = line_from_menu(on_menu, item, currency, path, say);
     if (kept != sold.end() && (l || units_of(item, priced) + item.qty <= units_of(item, sold))) l = *kept;
     if (!l) return l.why();
     if (const auto seen = item.unit_price.value_or(l->unit_price); seen != l->unit_price)
       return say.conflict(path + "unitPrice",
                           "The price of " + l->product_name + " has changed from " + say(seen) + " to " + say(l->unit_price) + ".",
                           l->product_name + " 가격이 바뀌었습니다: " + say(seen) + " → " + say(l->unit_price));
+    if (on_menu != nullptr) l->tax_rate = tax_rate_of(*on_menu, b.dining, shop_of(g));
     l->qty = item.qty;
     l->amt = l->unit_price * item.qty;
     priced.push_back(std::move(*l));

@@ -24,11 +24,11 @@ struct basket_items {
   static field_list fields() { return {field<&basket_items::items>("lines").mandatory().items(1, lines_max)}; }
 };
 
-using basket = facts<basket_items, amt, note>;
+using basket = facts<basket_items, amt, dining, note>;
 
 /// The basket at the menu's prices, with tax. An item with the product and options of a line in `sold` keeps that line's name and price.
-/// Invalid: an unknown product or option. Conflict: a product is sold out or priced in another currency, or a price is not the one that the
-/// customer has seen.
+/// Invalid: an unknown product or option, or a missing choice. Conflict: a product is sold out or priced in another currency, or a price is
+/// not the one that the customer has seen.
 result<line_list> price_basket(const basket&, const std::string& currency, const line_list& sold, const wording&, const given&);
 
 }  // namespace cafe

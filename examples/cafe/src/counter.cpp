@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "drink.hpp"
+#include "shop.hpp"
 
 namespace cafe {
 
@@ -24,9 +25,15 @@ result<line_list> take_back_items(line_list& sold, const std::vector<refund_item
   return returned;
 }
 
+std::optional<rejection> check_reason(const required_reason& c, const wording& say) {
+  if (c.reason.find_first_not_of(" \t\r\n") != std::string::npos) return std::nullopt;
+  return say.invalid("reason", "Please enter a reason.", "사유를 입력해 주세요.");
+}
+
 }  // namespace
 
 bool waits_at_counter(const order& s) { return s.status == order_status::awaiting_payment && s.method == payment_method::counter; }
+bool can_be_paid(const order& s) { return s.status == order_status::awaiting_payment; }
 bool can_be_voided(const order& s) {
   return s.status == order_status::awaiting_payment || (s.status == order_status::ordered && !s.refunded);
 }
@@ -35,12 +42,12 @@ bool can_be_refunded(const order& s) { return s.status == order_status::ordered 
 result<outcome> decide(const order& s, const pay_order& c, const given& g) {
   if (!g.exists) return rejection::no_such("order");
   const wording say{c.language};
-  if (!waits_at_counter(s))
-    return say.conflict({}, "This order is not waiting to be paid at the counter.", "카운터 결제를 기다리는 주문이 아닙니다.");
+  if (!can_be_paid(s)) return say.conflict({}, "This order is not waiting to be paid.", "결제를 기다리는 주문이 아닙니다.");
   if (!c.is_taken_by_staff()) return rejection::invalid("paymentMethod", "Field 'paymentMethod' must be Cash or Terminal.");
   if (c.amt != s.amt) return say.conflict("amt", "The total is now " + say(s.amt) + ".", "현재 합계는 " + say(s.amt) + "입니다.");
   if (auto why = check_cash(c, s.amt, say)) return std::move(*why);
-  return record_event<ordered>(s, tender(c), status{order_status::ordered}, was_unpaid{true}).cancelling_timer(unpaid_timer);
+  return record_event<ordered>(s, tender(c), paid_in_mode{}, payments::failure{}, status{order_status::ordered}, was_unpaid{true})
+      .cancelling_timer(unpaid_timer);
 }
 
 result<outcome> decide(const order& s, const amend_order& c, const given& g) {
@@ -58,9 +65,10 @@ result<outcome> decide(const order& s, const void_order& c, const given& g) {
   if (!g.exists) return rejection::no_such("order");
   if (!can_be_voided(s))
     return wording{c.language}.conflict({}, "This order can no longer be voided.", "더 이상 취소할 수 없는 주문입니다.");
-  if (s.status == order_status::awaiting_payment) return decide(s, cancel_order{}, g);
+  if (auto why = check_reason(c, wording{c.language})) return std::move(*why);
+  if (s.status == order_status::awaiting_payment) return cancel_unpaid(s, {c.reason}, {business_day(shop_of(g), g)});
   if (!g.reply<drink_ordered>()) return ask<confirm_unmade>(c);
-  return record_event<order_voided>(return_of_rest(s, c), status{order_status::order_canceled});
+  return record_event<order_voided>(return_of_rest(s, {c.reason}), status{order_status::order_canceled});
 }
 
 result<outcome> decide(const order& s, const refund_order& c, const given& g) {
@@ -71,6 +79,7 @@ result<outcome> decide(const order& s, const refund_order& c, const given& g) {
   if (const auto so_far = s.refunded.value_or(zero_like(s.amt)); c.already_refunded.value_or(zero_like(s.amt)) != so_far)
     return say.conflict("alreadyRefunded", say(so_far) + " of this order has been refunded so far. Please check it again.",
                         "이 주문에서 지금까지 환불한 금액은 " + say(so_far) + "입니다. 다시 확인해 주세요.");
+  if (auto why = check_reason(c, say)) return std::move(*why);
   auto next = s;
   const auto taken = c.items ? take_back_items(next.lines, *c.items, say) : take_back_rest(next.lines);
   if (!taken) return taken.why();

@@ -20,17 +20,22 @@ struct refund_item {
   }
 };
 
-struct refund_request {
+struct required_reason {
   std::string reason{};
-  std::optional<std::vector<refund_item>> items{};
-  std::optional<money> already_refunded{};
   static field_list fields() {
-    return {field<&refund_request::reason>("reason")
+    return {field<&required_reason::reason>("reason")
                 .mandatory()
                 .length(1, 200)
                 .described_as("It is printed on the receipt.")
-                .with_example("\"Spilled\""),
-            field<&refund_request::items>("lines").items(1, lines_max).described_as("Default: everything not yet refunded."),
+                .with_example("\"Spilled\"")};
+  }
+};
+
+struct refund_request {
+  std::optional<std::vector<refund_item>> items{};
+  std::optional<money> already_refunded{};
+  static field_list fields() {
+    return {field<&refund_request::items>("lines").items(1, lines_max).described_as("Default: everything not yet refunded."),
             money_field<&refund_request::already_refunded>("alreadyRefunded")
                 .described_as("The order's 'refunded' as last read by the client. Of two concurrent refunds, only one succeeds.")};
   }
@@ -38,11 +43,13 @@ struct refund_request {
 
 struct pay_order : command<"pay_order", tender, amt, language> {};
 struct amend_order : command<"amend_order", basket, language> {};
-struct void_order : command<"void_order", reason, language> {};
-struct refund_order : command<"refund_order", refund_request, language> {};
+struct void_order : command<"void_order", required_reason, language> {};
+struct refund_order : command<"refund_order", required_reason, refund_request, language> {};
 
 // Whether the order's own state allows it. The drink may still refuse.
 bool waits_at_counter(const order&);
+/// Also while it waits for an online payment. If that still arrives, it is refunded.
+bool can_be_paid(const order&);
 bool can_be_voided(const order&);
 bool can_be_refunded(const order&);
 

@@ -4,35 +4,33 @@ namespace cafe {
 
 namespace {
 
-// A canceled order continues in the background until the cancel has succeeded or failed, so its progress is kept but not shown.
-void move_on(rows<mypage>& all, const drink_facts& e, mypage_status progress) {
-  all.update(e.order_id, [&](mypage& row) {
-    row.progress = progress;
-    if (row.status != mypage_status::order_canceled) row.status = progress;
-  });
+mypage_status shown_as(drink_status s) {
+  switch (s) {
+    case drink_status::payment_approved: return mypage_status::ordered;
+    case drink_status::receipted: return mypage_status::receipted;
+    case drink_status::made: return mypage_status::made;
+    case drink_status::handed_over: return mypage_status::handed_over;
+    case drink_status::drink_canceled: break;
+  }
+  return mypage_status::order_canceled;
 }
 
 void begin_row(rows<mypage>& all, const auto& e, const event_meta& m, mypage_status first) {
-  all.put(m.id,
-          compose<mypage>(e, order_id{m.number()}, status{first}, progress{mypage_status::ordered}, payment_url{}, refund{}, receipts{}));
+  all.put(m.id, compose<mypage>(e, order_id{m.number()}, status{first}, payment_url{}, refund{}, receipts{}));
 }
 
 }  // namespace
 
 void apply(rows<mypage>& all, const ordered& e, const event_meta& m) { begin_row(all, e, m, mypage_status::ordered); }
 
-void apply(rows<mypage>& all, const order_canceled&, const event_meta& m) {
-  all.update(m.id, [](mypage& row) { row.status = mypage_status::order_canceled; });
-}
-
-void apply(rows<mypage>& all, const order_cancel_reverted&, const event_meta& m) {
-  all.update(m.id, [](mypage& row) { row.status = row.progress; });
-}
-
 void apply(rows<mypage>& all, const payment_requested& e, const event_meta& m) { begin_row(all, e, m, mypage_status::awaiting_payment); }
 
 void apply(rows<mypage>& all, const payment_page_ready& e, const event_meta& m) {
   all.update(m.id, [&](mypage& row) { row.payment_url = e.payment_url; });
+}
+
+void apply(rows<mypage>& all, const online_payment_failed& e, const event_meta& m) {
+  all.update(m.id, [&](mypage& row) { row = compose<mypage>(row, e); });
 }
 
 void apply(rows<mypage>& all, const order_closed& e, const event_meta& m) {
@@ -64,13 +62,16 @@ void apply(rows<mypage>& all, const receipt_attached& e, const event_meta& m) {
   });
 }
 
-void apply(rows<mypage>& all, const receipted& e, const event_meta&) { move_on(all, e, mypage_status::receipted); }
+void apply(rows<mypage>& all, const drink_ordered& e, const event_meta& m) {
+  if (!needs_making(e.lines)) apply(all, static_cast<const drink_facts&>(e), m);
+}
 
-void apply(rows<mypage>& all, const made& e, const event_meta&) { move_on(all, e, mypage_status::made); }
-
-void apply(rows<mypage>& all, const put_back& e, const event_meta&) { move_on(all, e, mypage_status::ordered); }
-
-void apply(rows<mypage>& all, const handed_over& e, const event_meta&) { move_on(all, e, mypage_status::handed_over); }
+// A barista's step may come between the void of an order and that of its drink.
+void apply(rows<mypage>& all, const drink_facts& e, const event_meta&) {
+  all.update(e.order_id, [&](mypage& row) {
+    if (row.status != mypage_status::order_canceled) row.status = shown_as(e.status);
+  });
+}
 
 void apply(rows<pickup_row>& all, const drink_facts& e, const event_meta&) {
   if (e.status == drink_status::handed_over || e.status == drink_status::drink_canceled) return all.erase(e.order_id);

@@ -24,29 +24,20 @@ constexpr auto texts(mypage_status) {
   return one_of("Ordered", "Receipted", "Made", "OrderCanceled", "HandedOver", "AwaitingPayment", "Expired", "PaymentFailed");
 }
 
-/// The status without the cancellation. It is shown again if the cancel fails.
-struct progress {
-  mypage_status progress{};
-  static field_list fields() { return {field<&progress::progress>("progress").hide()}; }
-};
-
-struct mypage : row<"mypage", order_id, phone_number, product_name, qty, amt, status<mypage_status>, progress, payment_url, refund,
-                    order_details, receipts> {};
+struct mypage
+    : row<"mypage", order_id, phone_number, product_name, qty, amt, status<mypage_status>, payment_url, refund, order_details, receipts> {};
 
 void apply(rows<mypage>&, const ordered&, const event_meta&);
-void apply(rows<mypage>&, const order_canceled&, const event_meta&);
-void apply(rows<mypage>&, const order_cancel_reverted&, const event_meta&);
 void apply(rows<mypage>&, const payment_requested&, const event_meta&);
 void apply(rows<mypage>&, const payment_page_ready&, const event_meta&);
+void apply(rows<mypage>&, const online_payment_failed&, const event_meta&);
 void apply(rows<mypage>&, const order_closed&, const event_meta&);
 void apply(rows<mypage>&, const refund_changed&, const event_meta&);
 void apply(rows<mypage>&, const unpaid_order_amended&, const event_meta&);
 void apply(rows<mypage>&, const return_facts&, const event_meta&);
 void apply(rows<mypage>&, const receipt_attached&, const event_meta&);
-void apply(rows<mypage>&, const receipted&, const event_meta&);
-void apply(rows<mypage>&, const made&, const event_meta&);
-void apply(rows<mypage>&, const put_back&, const event_meta&);
-void apply(rows<mypage>&, const handed_over&, const event_meta&);
+void apply(rows<mypage>&, const drink_ordered&, const event_meta&);
+void apply(rows<mypage>&, const drink_facts&, const event_meta&);
 
 /// The public data of a drink that awaits pickup, for the wall screen.
 struct pickup_row : row<"pickup", pickup, create_time, status<drink_status>> {};

@@ -1,4 +1,4 @@
-// The report of a business day: the totals of its receipts, and the orders that are still open.
+// The report of a business day: the totals of its receipts since the last closing, and the orders that are still open.
 #pragma once
 
 #include "line.hpp"
@@ -22,6 +22,7 @@ struct day_totals {
   std::int64_t first_receipt = 0, last_receipt = 0;
   std::vector<method_total> by_method{};
   std::vector<tax_total> taxes{};
+  std::optional<money> test_payments{};
   static field_list fields() {
     return {field<&day_totals::day>("day"),
             field<&day_totals::yyyymm>("yyyymm").length(6, 6).with_example("\"202102\""),
@@ -33,7 +34,10 @@ struct day_totals {
             field<&day_totals::first_receipt>("firstReceipt").described_as("0: the day has none."),
             field<&day_totals::last_receipt>("lastReceipt"),
             field<&day_totals::by_method>("byMethod").items(0, texts(payment_method{}).size()),
-            field<&day_totals::taxes>("taxes").items(0, tax_rates_max)};
+            field<&day_totals::taxes>("taxes").items(0, tax_rates_max),
+            field<&day_totals::test_payments>("testPayments")
+                .omitted_if_null()
+                .described_as("Less their refunds. They are in no other total.")};
   }
 };
 
@@ -58,10 +62,27 @@ struct closing {
   timestamp closed_at{};
   std::optional<money> cash_counted{}, cash_difference{};
   std::string note{};
+  std::optional<calendar_date> corrected_to{};
   static field_list fields() {
     return {field<&closing::closed_at>("closedAt"),
             field<&closing::cash_counted>("cashCounted").described_as("Null if the cash was not counted."),
-            field<&closing::cash_difference>("cashDifference").described_as("Negative: cash is missing."), field<&closing::note>("note")};
+            field<&closing::cash_difference>("cashDifference").described_as("Negative: cash is missing."), field<&closing::note>("note"),
+            field<&closing::corrected_to>("correctedTo")
+                .described_as("Set if this day was opened in error: the day that the till returned to.")};
+  }
+};
+
+/// A count that leaves the day open.
+struct interim_count {
+  calendar_date day{};
+  timestamp counted_at{};
+  money cash_counted{}, cash_difference{};
+  std::string note{};
+  static field_list fields() {
+    return {field<&interim_count::day>("day"), field<&interim_count::counted_at>("countedAt"),
+            field<&interim_count::cash_counted>("cashCounted"),
+            field<&interim_count::cash_difference>("cashDifference").described_as("Negative: cash is missing."),
+            field<&interim_count::note>("note")};
   }
 };
 

@@ -12,11 +12,22 @@ rejection not_allowed(const drink& s, const std::string& wanted, const std::stri
 
 bool is_made(const drink& s) { return s.status == drink_status::made || s.status == drink_status::handed_over; }
 
+// Reopening must not let a barista void what only a manager may refund.
+bool was_ever_made(const drink& s) { return is_made(s) || s.was_reopened; }
+
+// Staff hand over ready-made products as they take the payment. A customer who paid online has yet to collect them.
+drink_status first_status(const make_drink& c) {
+  if (needs_making(c.lines)) return drink_status::payment_approved;
+  return c.is_taken_by_staff() ? drink_status::handed_over : drink_status::made;
+}
+
 }  // namespace
+
+bool can_be_reopened(const drink& s) { return s.status == drink_status::made && needs_making(s.lines); }
 
 result<outcome> decide(const drink&, const make_drink& c, const given& g) {
   if (g.exists) return nothing();
-  return record_event<drink_ordered>(c, create_time{g.now}, status{drink_status::payment_approved});
+  return record_event<drink_ordered>(c, create_time{g.now}, status{first_status(c)});
 }
 
 result<outcome> decide(const drink& s, const receipt_drink&, const given& g) {
@@ -55,6 +66,12 @@ result<outcome> decide(const drink& s, const put_back_drink&, const given& g) {
   return not_allowed(s, "PaymentApproved", "Do not make it.");
 }
 
+result<outcome> decide(const drink& s, const reopen_drink&, const given& g) {
+  if (!g.exists) return rejection::no_such("drink");
+  if (!can_be_reopened(s)) return rejection::conflict("Only a drink that a barista has made, and not handed over, can be reopened.");
+  return record_event<reopened>(s, status{drink_status::receipted}, was_reopened{true});
+}
+
 result<outcome> decide(const drink& s, const hand_over_drink&, const given& g) {
   if (!g.exists) return rejection::no_such("drink");
   switch (s.status) {
@@ -67,22 +84,6 @@ result<outcome> decide(const drink& s, const hand_over_drink&, const given& g) {
   return not_allowed(s, "HandedOver", "Do not make it.");
 }
 
-result<outcome> decide(const drink& s, const cancel_drink& c, const given& g) {
-  // make_drink waits for the order's receipt, so a cancel can come first. It is final, and the later make_drink finds the drink canceled.
-  const status canceled{drink_status::drink_canceled};
-  if (!g.exists) return record_event<drink_canceled>(c, create_time{g.now}, canceled, was_known{false});
-  // A cancel that was rejected as too late stays rejected, even if the drink was put back since: the order has already reverted it.
-  if (c.cancel_attempt <= s.cancel_attempt) return nothing();
-  switch (s.status) {
-    case drink_status::payment_approved: return record_event<drink_canceled>(s, canceled, was_known{true});
-    case drink_status::receipted:
-    case drink_status::made:
-    case drink_status::handed_over: return record_event<cancel_failed>(s, cancel_attempt{c.cancel_attempt});
-    case drink_status::drink_canceled: break;
-  }
-  return nothing();
-}
-
 result<outcome> decide(const drink& s, const void_drink&, const given& g) {
   return record_once<drink_voided>(s, g, status{drink_status::drink_canceled}, was_made{is_made(s)});
 }
@@ -92,13 +93,13 @@ result<outcome> decide(const drink& s, const confirm_unmade& c, const given& g) 
   if (!g.exists)
     return say.conflict({}, "This order has not reached the board yet. Please try again.",
                         "주문이 아직 제조 화면에 도착하지 않았습니다. 다시 시도해 주세요.");
-  if (is_made(s))
+  if (was_ever_made(s))
     return say.conflict({}, "This order is made already. A manager can refund it.", "이미 만든 주문입니다. 관리자가 환불할 수 있습니다.");
   return nothing().answering<drink_ordered>(s);
 }
 
 result<outcome> decide(const drink& s, const confirm_made& c, const given&) {
-  if (is_made(s)) return nothing().answering<made>(s);
+  if (was_ever_made(s)) return nothing().answering<made>(s);
   return wording{c.language}.conflict({}, "This order is not made yet. Void it instead.",
                                       "아직 만들지 않은 주문입니다. 주문을 취소해 주세요.");
 }

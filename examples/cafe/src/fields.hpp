@@ -6,6 +6,7 @@
 #include <string>
 
 #include <crema/money.hpp>
+#include <crema/payments/fields.hpp>
 #include <crema/phone_numbers.hpp>
 #include <crema/record.hpp>
 #include <crema/text.hpp>
@@ -30,8 +31,8 @@ inline rejection wrong_currency(const std::string& field, const std::string& exp
 }
 
 template <auto Member>
-field_spec tax_rate_field() {
-  return field<Member>("taxRate").at_least(0).at_most(100).omitted_if_null().with_example("10");
+field_spec tax_rate_field(std::string_view name) {
+  return field<Member>(name).at_least(0).at_most(100).omitted_if_null().with_example("10");
 }
 
 template <auto Member>
@@ -109,10 +110,12 @@ struct create_time {
   static field_list fields() { return {field<&create_time::create_time>("createTime").described_as("The creation time.")}; }
 };
 
-/// Counts an order's cancel attempts, to distinguish a late reply to an earlier attempt from the current one.
-struct cancel_attempt {
-  std::int64_t cancel_attempt = 0;
-  static field_list fields() { return {field<&cancel_attempt::cancel_attempt>("cancelAttempt").hide()}; }
+enum class dining_option : std::uint8_t { eat_in, take_away };
+constexpr auto texts(dining_option) { return one_of("EatIn", "TakeAway"); }
+
+struct dining {
+  dining_option dining{};
+  static field_list fields() { return {field<&dining::dining>("dining").described_as("It selects the tax rates. Default: EatIn.")}; }
 };
 
 struct note {
@@ -141,6 +144,16 @@ struct tender {
   }
 
   bool is_taken_by_staff() const { return method == payment_method::cash || method == payment_method::terminal; }
+};
+
+template <auto Member>
+field_spec payment_mode_field() {
+  return field<Member>("paymentMode").omitted_if_null().described_as("Of an online payment. Test money does not count as a sale.");
+}
+
+struct paid_in_mode {
+  std::optional<payments::payment_mode> payment_mode{};
+  static field_list fields() { return {payment_mode_field<&paid_in_mode::payment_mode>()}; }
 };
 
 /// Assigned to a paid order by the till.

@@ -9,7 +9,13 @@ namespace cafe {
 
 inline constexpr std::int64_t quota_places_max = 2000;
 
-using quota_place = facts<order_id, guest_network>;
+/// This order took the last place that its address could get. The owner's pages warn while it is unpaid.
+struct reached_limit {
+  bool reached_limit = false;
+  static field_list fields() { return {field<&reached_limit::reached_limit>("reachedLimit")}; }
+};
+
+using quota_place = facts<order_id, guest_network, reached_limit>;
 
 struct quota_places {
   std::vector<quota_place> places{};
@@ -25,7 +31,7 @@ void evolve(guest_quota&, const quota_taken&);
 void evolve(guest_quota&, const quota_released&);
 inline bool archived(const guest_quota& s) { return s.places.empty(); }
 
-struct take_quota : command<"take_quota", quota_place, language> {};
+struct take_quota : command<"take_quota", order_id, guest_network, language> {};
 struct release_quota : command<"release_quota", order_id> {};
 /// Releases the slot after a minute. Otherwise a guest could bypass the limit by ordering and canceling repeatedly.
 struct release_quota_later : command<"release_quota_later", order_id> {};

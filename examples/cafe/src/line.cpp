@@ -25,6 +25,12 @@ std::string first_characters(const std::string& text, std::size_t count) {
 
 }  // namespace
 
+std::int64_t tax_free_part(const line_list& all, std::int64_t line::*units) {
+  std::int64_t sum = 0;
+  for (const auto& l : all) sum += l.tax_rate == decimal() ? l.unit_price.amount * (l.*units) : 0;
+  return sum;
+}
+
 facts<product_name, qty, amt> summary_of(const line_list& all) {
   const auto more = all.size() > 1 ? " +" + std::to_string(all.size() - 1) : "";
   return {{first_characters(all.front().product_name, name_length_max - more.size()) + more}, {total_of(all, &line::qty)}, {total_of(all)}};
@@ -53,6 +59,26 @@ void add_taxes(std::vector<tax_total>& totals, const line_list& all) {
     at->amt += l.amt;
     at->tax += l.tax;
   }
+}
+
+line_list spread_over(const line_list& sold, const money& amount) {
+  const std::int64_t sign = amount.amount < 0 ? -1 : 1, whole = total_of(sold).amount;
+  line_list shares;
+  std::int64_t so_far = 0;
+  for (const auto& l : sold) {
+    so_far += l.amt.amount;
+    shares.push_back({.product_id = l.product_id,
+                      .product_name = l.product_name,
+                      .unit_price = zero_like(amount),
+                      .amt = share_of(amount * sign, so_far, whole) - total_of(shares),
+                      .tax_rate = l.tax_rate});
+  }
+  shares = with_tax(std::move(shares));
+  for (auto& l : shares) {
+    l.amt = l.amt * sign;
+    l.tax = l.tax * sign;
+  }
+  return shares;
 }
 
 line take_back(line& sold, std::int64_t units) {

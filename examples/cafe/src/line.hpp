@@ -4,6 +4,7 @@
 // refunds to their line, in whatever portions they are made. Pure.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <vector>
 
@@ -35,6 +36,7 @@ struct line {
   decimal tax_rate{};
   money tax{};
   std::int64_t refunded_qty = 0;
+  bool is_ready_made = false;
   static field_list fields() {
     return {field<&line::product_id>("productId"),
             field<&line::product_name>("productName"),
@@ -44,7 +46,8 @@ struct line {
             field<&line::amt>("amt"),
             field<&line::tax_rate>("taxRate").described_as("In percent."),
             field<&line::tax>("tax").described_as("Included in amt."),
-            field<&line::refunded_qty>("refundedQty")};
+            field<&line::refunded_qty>("refundedQty"),
+            field<&line::is_ready_made>("readyMade").described_as("It needs no making.")};
   }
 };
 using line_list = std::vector<line>;
@@ -64,7 +67,7 @@ struct lines {
 };
 
 /// What the barista and the customer see of an order.
-using ticket = facts<lines, note, pickup, shop_name>;
+using ticket = facts<lines, dining, note, pickup, shop_name>;
 
 template <class T>
 T total_of(const line_list& all, T line::*member) {
@@ -75,6 +78,10 @@ T total_of(const line_list& all, T line::*member) {
 inline money total_of(const line_list& all) { return total_of(all, &line::amt); }
 /// Whether a line is not wholly refunded.
 inline bool has_units_left(const line_list& all) { return total_of(all, &line::refunded_qty) < total_of(all, &line::qty); }
+inline bool needs_making(const line_list& all) { return !std::ranges::all_of(all, &line::is_ready_made); }
+
+/// In minor units: the price of these `units` of the lines that have no tax.
+std::int64_t tax_free_part(const line_list&, std::int64_t line::*units);
 
 /// For lists of orders: "Latte +2" stands for three lines.
 facts<product_name, qty, amt> summary_of(const line_list&);
@@ -85,6 +92,9 @@ std::string to_text(const line&);
 line_list with_tax(line_list);
 /// Keeps `totals` in the order of their rates.
 void add_taxes(std::vector<tax_total>& totals, const line_list&);
+
+/// Shares an amount of either sign among lines whose total is positive, with the tax in it. The resulting lines have no units.
+line_list spread_over(const line_list& sold, const money& amount);
 
 /// Marks `units` more units of the line as refunded, and returns them as a negative line. That many must be left.
 line take_back(line& sold, std::int64_t units);

@@ -21,21 +21,27 @@ std::optional<rejection> check_name(const std::string& name, const given& g) {
 
 std::optional<rejection> check_product(const product& before, const product& p, const given& g) {
   if (p.price != before.price && p.price.currency != shop_of(g).currency) return wrong_currency("price", shop_of(g).currency);
-  for (const auto& o : p.options.value_or(std::vector<option>())) {
+  const auto options = p.options.value_or(std::vector<option>());
+  for (const auto& o : options) {
     if (o.price.currency != p.price.currency) return wrong_currency("options", p.price.currency);
-    if (std::ranges::count(*p.options, o.name, &option::name) > 1)
+    if (std::ranges::count(options, o.name, &option::name) > 1)
       return rejection::invalid("options", "Two options are called " + in_quotes(o.name) + "; rename one.");
   }
+  for (const auto& group : p.required_groups.value_or(std::vector<std::string>()))
+    if (std::ranges::count(options, group, &option::group) == 0)
+      return rejection::invalid("requiredGroups", "No option is in the group " + in_quotes(group) + "; add one, or do not require it.");
   return p.product_name != before.product_name ? check_name(p.product_name, g) : std::nullopt;
 }
 
 product_details merged(product_details d, const product_details& changes) {
   const auto take = [&](auto... member) { ((d.*member = changes.*member ? changes.*member : d.*member), ...); };
   take(&product_details::category, &product_details::position, &product_details::picture_id, &product_details::tax_rate,
-       &product_details::options);
+       &product_details::take_away_tax_rate, &product_details::options, &product_details::required_groups, &product_details::is_ready_made);
   if (d.category == "") d.category.reset();
   if (d.picture_id == 0) d.picture_id.reset();
   if (d.options && d.options->empty()) d.options.reset();
+  if (d.required_groups && d.required_groups->empty()) d.required_groups.reset();
+  if (d.is_ready_made == false) d.is_ready_made.reset();
   return d;
 }
 

@@ -30,8 +30,10 @@ struct off_menu {
 struct product_details {
   std::optional<std::string> category{};
   std::optional<std::int64_t> position{}, picture_id{};
-  std::optional<decimal> tax_rate{};
+  std::optional<decimal> tax_rate{}, take_away_tax_rate{};
   std::optional<std::vector<option>> options{};
+  std::optional<std::vector<std::string>> required_groups{};
+  std::optional<bool> is_ready_made{};
   static field_list fields() {
     using d = product_details;
     return {field<&d::category>("category").length(0, 50).omitted_if_null().described_as("Empty: none."),
@@ -41,8 +43,15 @@ struct product_details {
                 .omitted_if_null()
                 .described_as("The sort position in the menu, lowest first."),
             field<&d::picture_id>("pictureId").at_least(0).omitted_if_null().described_as("In /pictures. 0: none."),
-            tax_rate_field<&d::tax_rate>().described_as("In percent, included in the price. The default is the shop's."),
-            field<&d::options>("options").items(0, options_max).omitted_if_null()};
+            tax_rate_field<&d::tax_rate>("taxRate").described_as("In percent, included in the price. The default is the shop's."),
+            tax_rate_field<&d::take_away_tax_rate>("takeAwayTaxRate").described_as("It replaces taxRate in orders to take away."),
+            field<&d::options>("options").items(0, options_max).omitted_if_null(),
+            field<&d::required_groups>("requiredGroups")
+                .items(0, options_max)
+                .length(1, 30)
+                .omitted_if_null()
+                .described_as("The groups of options of which a customer must choose one."),
+            field<&d::is_ready_made>("readyMade").omitted_if_null().described_as("It needs no making, so the barista's board skips it.")};
   }
   friend bool operator==(const product_details&, const product_details&) = default;
 };

@@ -37,6 +37,7 @@ std::string receipt_text(const receipt& r, const wording& words) {
   if (r.method == payment_method::cash) text += words("\nCash", "\n현금");
   if (r.method == payment_method::terminal) text += words("\nCard", "\n카드");
   if (r.method == payment_method::provider) text += words("\nOnline payment", "\n온라인 결제");
+  if (r.is_test()) text += words("\nTest mode: no real money was moved.", "\n테스트 모드: 실제로 결제되지 않았습니다.");
   return text;
 }
 

@@ -4,10 +4,6 @@ namespace cafe {
 
 namespace {
 
-order_refunded refund_by_provider(const order& s) {
-  return compose<order_refunded>(return_of_rest(s, {wording{s.language}("Refunded at the payment provider", "결제사에서 환불")}));
-}
-
 // The part that needs the most attention.
 refund refund_of(const payments::refund_balance& b) {
   if (b.failed.amount > 0) return {refund_state::failed, b.failed};
@@ -24,31 +20,18 @@ void expect_receipts(order& s, const Event& e, std::uint32_t count) {
 
 }  // namespace
 
+outcome cancel_unpaid(const order& s, const reason& why, const voided_on& day) {
+  auto closed = record_event<order_closed>(s, why, day, status{order_status::order_canceled});
+  return s.method == payment_method::counter ? std::move(closed).cancelling_timer(unpaid_timer) : closed;
+}
+
 result<outcome> decide(const order& s, const cancel_order&, const given& g) {
   if (!g.exists) return rejection::no_such("order");
-  if (s.status == order_status::awaiting_payment) {
-    auto closed = record_event<order_closed>(s, status{order_status::order_canceled});
-    return s.method == payment_method::counter ? std::move(closed).cancelling_timer(unpaid_timer) : closed;
-  }
-  if (s.status == order_status::expired || s.status == order_status::payment_failed)
-    return rejection::conflict("This order has ended unpaid; there is nothing to cancel.");
-  if (s.status == order_status::ordered && (s.is_taken_by_staff() || s.refunded))
-    return wording{s.language}.conflict({}, "Only our staff can void or refund this order. Please ask at the counter.",
-                                        "직원만 취소하거나 환불할 수 있는 주문입니다. 카운터에 문의해 주세요.");
-  return record_once<order_canceled>(s, g, status{order_status::order_canceled}, cancel_attempt{s.cancel_attempt + 1});
-}
-
-result<outcome> decide(const order& s, const revert_cancel& c, const given& g) {
-  // Only the failed attempt is reverted: a duplicate rejection of an earlier attempt must not revert a newer cancel, or a void.
-  if (s.cancel_attempt != c.cancel_attempt || !has_units_left(s.lines)) return nothing();
-  const status stands{order_status::ordered};
-  auto o = record_once<order_cancel_reverted>(s, g, stands);
-  return s.is_repaid_by_provider ? std::move(o).also(refund_by_provider(compose<order>(s, stands))) : o;
-}
-
-result<outcome> decide(const order& s, const complete_cancel&, const given&) {
-  return has_units_left(s.lines) ? record_event<cancel_completed>(return_of_rest(s, {wording{s.language}("Canceled", "주문 취소")}))
-                                 : nothing();
+  if (s.status == order_status::awaiting_payment) return cancel_unpaid(s);
+  if (s.status == order_status::order_canceled) return nothing();
+  if (s.status != order_status::ordered) return rejection::conflict("This order has ended unpaid; there is nothing to cancel.");
+  return wording{s.language}.conflict({}, "This order is paid, so only our staff can cancel it. Please ask at the counter.",
+                                      "결제한 주문은 직원만 취소할 수 있습니다. 카운터에 문의해 주세요.");
 }
 
 result<outcome> decide(const order& s, const attach_receipt& c, const given&) {
@@ -61,24 +44,29 @@ result<outcome> decide(const order& s, const show_payment_page& c, const given&)
   return record_event<payment_page_ready>(s, payment_url{c.page_url});
 }
 
-// An order that was canceled meanwhile has sent cancel_checkout, which refunds this payment.
+// An order that was canceled or paid at the counter meanwhile has sent cancel_checkout, which refunds this payment.
 result<outcome> decide(const order& s, const confirm_order&, const given&) {
   if (s.status != order_status::awaiting_payment) return nothing();
-  return record_event<ordered>(s, status{order_status::ordered}, was_unpaid{true});
+  return record_event<ordered>(s, payments::failure{}, status{order_status::ordered}, was_unpaid{true});
 }
 
-result<outcome> decide(const order& s, const close_order& c, const given&) {
+result<outcome> decide(const order& s, const note_decline& c, const given&) {
+  return s.status == order_status::awaiting_payment && s.failure != c.failure ? record_event<online_payment_failed>(s, c) : nothing();
+}
+
+result<outcome> decide(const order& s, const close_order& c, const given& g) {
   if (s.status != order_status::awaiting_payment) return nothing();
   if (c.status == payments::checkout_status::expired) return record_event<order_closed>(s, status{order_status::expired});
-  return record_event<order_closed>(s, status{order_status::payment_failed});
+  if (!c.failure) return record_event<order_closed>(s, status{order_status::payment_failed});  // the provider may have taken money
+  return with_unpaid_timer(
+      record_event<online_payment_failed>(s, payments::failure{c.failure}, tender{payment_method::counter}, paid_in_mode{}, payment_url{}),
+      g);
 }
 
-// The money is already refunded, so the till must record it whether the cancel succeeds or fails.
-result<outcome> decide(const order& s, const cancel_refunded_order&, const given& g) {
-  if (s.receipts_due == 0 || s.refunded == s.amt) return nothing();
-  if (s.refunded) return record_event(refund_by_provider(s));
-  auto o = s.status == order_status::ordered ? *decide(s, cancel_order{}, g) : nothing();
-  return std::move(o).also(repaid_by_provider{});
+result<outcome> decide(const order& s, const cancel_refunded_order&, const given&) {
+  if (s.receipts_due == 0 || s.method != payment_method::provider || s.refunded == s.amt) return nothing();
+  const auto rest = return_of_rest(s, {wording{s.language}("Refunded at the payment provider", "결제사에서 환불")});
+  return s.refunded ? record_event<order_refunded>(rest) : record_event<order_voided>(rest, status{order_status::order_canceled});
 }
 
 result<outcome> decide(const order& s, const note_refund& c, const given& g) {
@@ -91,8 +79,6 @@ void evolve(order& s, const ordered& e) { expect_receipts(s, e, 1); }
 void evolve(order& s, const order_closed& e) { expect_receipts(s, e, 0); }
 void evolve(order& s, const order_voided& e) { expect_receipts(s, e, 1); }
 void evolve(order& s, const order_refunded& e) { expect_receipts(s, e, 1); }
-void evolve(order& s, const cancel_completed& e) { expect_receipts(s, e, 1); }
-void evolve(order& s, const repaid_by_provider&) { s.is_repaid_by_provider = true; }
 
 void evolve(order& s, const receipt_attached& e) {
   s = compose<order>(s, e);
@@ -102,6 +88,11 @@ void evolve(order& s, const receipt_attached& e) {
 bool is_pending(const order& s) {
   if (s.status == order_status::awaiting_payment) return !s.payment_url && s.method != payment_method::counter;
   return s.receipts.size() < s.receipts_due;
+}
+
+outcome with_unpaid_timer(outcome decided, const given& g) {
+  return std::move(decided).then_after(unpaid_timer, std::chrono::milliseconds(g.setting<std::int64_t>("payment.expiryMs")),
+                                       compose<close_order>(status{payments::checkout_status::expired}));
 }
 
 return_facts return_of(const order& after, const line_list& taken_back, const reason& why) {

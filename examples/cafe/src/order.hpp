@@ -1,4 +1,5 @@
-// A customer's order. It is Ordered only once it is paid; its cancel is a saga that may fail later.
+// A customer's order. It is Ordered only once it is paid. Until then the customer may cancel it. Afterwards only staff return money,
+// because the shop may have served the order, whatever the barista's board shows.
 //
 // Staff take cash or a card as they place it. Otherwise it is AwaitingPayment, at the counter or at the provider.
 // placing.hpp has the rules for a new order, and counter.hpp the staff's commands.
@@ -42,8 +43,7 @@ struct refund {
 struct refunded {
   std::optional<money> refunded{};
   static field_list fields() {
-    return {
-        field<&refunded::refunded>("refunded").omitted_if_null().described_as("The part of amt returned by refunds or a cancellation.")};
+    return {field<&refunded::refunded>("refunded").omitted_if_null().described_as("The part of amt returned by refunds or a void.")};
   }
 };
 
@@ -57,83 +57,89 @@ struct was_unpaid {
   static field_list fields() { return {field<&was_unpaid::was_unpaid>("wasUnpaid").hide()}; }
 };
 
+/// For each line, its share of all adjustments so far (adjustment.hpp). Empty before the first.
+struct adjusted {
+  std::vector<std::int64_t> adjusted{};
+  static field_list fields() { return {field<&adjusted::adjusted>("adjusted").items(0, lines_max).hide()}; }
+};
+
 struct till_progress {
-  std::uint32_t receipts_due = 0;      ///< receipts requested from the till
-  bool is_repaid_by_provider = false;  ///< wholly, and not at the order's request
-  static field_list fields() {
-    return {field<&till_progress::receipts_due>("receiptsDue").hide(),
-            field<&till_progress::is_repaid_by_provider>("isRepaidByProvider").hide()};
-  }
+  std::uint32_t receipts_due = 0;  ///< receipts requested from the till
+  static field_list fields() { return {field<&till_progress::receipts_due>("receiptsDue").hide()}; }
 };
 
 // events
 
 using order_summary = facts<phone_number, product_name, qty, amt, create_time, status<order_status>>;
-using order_details = facts<ticket, tender, refunded, guest_digest>;
+using order_details = facts<ticket, tender, or_default<paid_in_mode>, or_default<payments::failure>, refunded, guest_digest>;
 using order_facts = facts<order_summary, order_details>;
+
+/// Set if staff voided an unpaid order, which has no receipt to name its day.
+struct voided_on {
+  std::optional<calendar_date> voided_on{};
+  static field_list fields() { return {field<&voided_on::voided_on>("voidedOn").hide()}; }
+};
+
 /// Money goes back to the customer.
 using return_facts = facts<order_facts, returned, reason>;
 
 struct payment_requested : event<"PaymentRequested", order_facts, hidden<contact>> {};
 struct payment_page_ready : event<"PaymentPageReady", order_summary, hidden<payment_url>> {};
+/// The order still waits: for another attempt, or at the counter if its checkout has failed.
+struct online_payment_failed : event<"OnlinePaymentFailed", order_facts, hidden<payment_url>> {};
 struct unpaid_order_amended : event<"UnpaidOrderAmended", order_facts> {};
 /// It ended while it waited for its payment, so it has no receipt and no drink.
-struct order_closed : event<"OrderClosed", order_facts> {};
+struct order_closed : event<"OrderClosed", order_facts, or_default<reason>, or_default<voided_on>> {};
 struct ordered : event<"Ordered", order_facts, hidden<contact>, was_unpaid> {};
-struct receipt_attached : event<"ReceiptAttached", order_summary, note, pickup, shop_name, guest_digest, hidden<contact>, issued_receipt> {
-};
-struct order_canceled : event<"OrderCanceled", order_facts, cancel_attempt> {};
-struct order_cancel_reverted : event<"OrderCancelReverted", order_summary> {};
-/// The drink is canceled, so the cancel can no longer fail.
-struct cancel_completed : event<"CancelCompleted", return_facts> {};
+struct receipt_attached
+    : event<"ReceiptAttached", order_summary, dining, note, pickup, shop_name, guest_digest, hidden<contact>, issued_receipt> {};
 struct order_voided : event<"OrderVoided", return_facts> {};
 struct order_refunded : event<"OrderRefunded", return_facts> {};
 struct refund_changed : event<"RefundChanged", order_summary, refund> {};
-struct repaid_by_provider : event<"RepaidByProvider"> {};
 
-struct order : state<"order", order_facts, cancel_attempt, hidden<contact>, payment_url, refund, receipts, till_progress> {};
+struct order : state<"order", order_facts, hidden<contact>, payment_url, refund, receipts, adjusted, till_progress> {};
 
 void evolve(order&, const ordered&);
 void evolve(order&, const order_closed&);
 void evolve(order&, const receipt_attached&);
 void evolve(order&, const order_voided&);
 void evolve(order&, const order_refunded&);
-void evolve(order&, const cancel_completed&);
-void evolve(order&, const repaid_by_provider&);
 
 /// Whether it lacks its payment page or a receipt.
 bool is_pending(const order&);
 
 struct cancel_order : command<"cancel_order"> {};
-struct revert_cancel : command<"revert_cancel", order_id, cancel_attempt> {};
 // Commands from the checkout.
 struct show_payment_page : command<"show_payment_page", payments::page_url> {};
 struct confirm_order : command<"confirm_order"> {};
-struct close_order : command<"close_order", status<payments::checkout_status>> {};
+struct close_order : command<"close_order", status<payments::checkout_status>, or_default<payments::failure>> {};
+struct note_decline : command<"note_decline", payments::failure> {};
 /// The order was fully refunded, by a manager or at the provider.
 struct cancel_refunded_order : command<"cancel_refunded_order"> {};
 struct note_refund : command<"note_refund", payments::refund_balance> {};
-// Commands from the till and the drink.
+// From the till.
 struct attach_receipt : command<"attach_receipt", issued_receipt> {};
-struct complete_cancel : command<"complete_cancel"> {};
 
-result<outcome> decide(const order&, const cancel_order&, const given&);   // Ordered → order_canceled; AwaitingPayment → order_closed
-result<outcome> decide(const order&, const revert_cancel&, const given&);  // OrderCanceled by that attempt → order_cancel_reverted
+result<outcome> decide(const order&, const cancel_order&, const given&);           // AwaitingPayment → order_closed
 result<outcome> decide(const order&, const show_payment_page&, const given&);      // AwaitingPayment → payment_page_ready
 result<outcome> decide(const order&, const confirm_order&, const given&);          // AwaitingPayment → ordered
 result<outcome> decide(const order&, const close_order&, const given&);            // AwaitingPayment → order_closed
+result<outcome> decide(const order&, const note_decline&, const given&);           // AwaitingPayment → online_payment_failed
 result<outcome> decide(const order&, const note_refund&, const given&);            // → refund_changed
-result<outcome> decide(const order&, const cancel_refunded_order&, const given&);  // Ordered → order_canceled
+result<outcome> decide(const order&, const cancel_refunded_order&, const given&);  // Ordered → order_voided, order_refunded
 result<outcome> decide(const order&, const attach_receipt&, const given&);         // → receipt_attached
-result<outcome> decide(const order&, const complete_cancel&, const given&);        // has units left → cancel_completed
 
 // Helpers for the order's rules.
 
 inline constexpr char unpaid_timer[] = "unpaid";
+/// The order expires unless it is paid at the counter in time.
+outcome with_unpaid_timer(outcome, const given&);
 
 /// `after` has these lines marked as refunded.
 return_facts return_of(const order& after, const line_list& taken_back, const reason&);
 return_facts return_of_rest(order, const reason&);
+
+outcome cancel_unpaid(const order&, const reason& = {}, const voided_on& = {});
 std::optional<rejection> check_cash(const tender&, const money& due, const wording&);
 
 }  // namespace cafe

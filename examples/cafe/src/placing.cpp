@@ -1,26 +1,39 @@
 #include "placing.hpp"
 
+#include <algorithm>
+
 #include <crema/payments.hpp>
 #include "guest_quota.hpp"
+#include "menu.hpp"
 #include "shop.hpp"
 
 namespace cafe {
 
 namespace {
 
+// A shop that has entered no tax rate anywhere has not said that it is exempt.
+bool has_tax_rates(const given& g) {
+  const auto has_rate = [](const auto& s) { return s.tax_rate || s.take_away_tax_rate; };
+  return has_rate(shop_of(g)) ||
+         std::ranges::any_of(g.all<product>(), [&](const reference_row& r) { return has_rate(*r.state.as<product>()); });
+}
+
 result<outcome> pay_at_provider(const order& wanted, const wording& say, const given& g) {
-  if (g.reply<payments::checkout_requested>()) return record_event<payment_requested>(wanted, status{order_status::awaiting_payment});
+  if (const auto* const checkout = g.reply<payments::checkout_requested>())
+    return record_event<payment_requested>(wanted, paid_in_mode{checkout->mode}, status{order_status::awaiting_payment});
   const auto count = wanted.lines.size() > 1 ? "" : " × " + std::to_string(wanted.qty);
-  auto asked = payments::ask_for_payment(g, wanted.amt, wanted.product_name + count, "amt");
+  const payments::tax_free exempt{has_tax_rates(g) ? tax_free_part(wanted.lines, &line::qty) : 0};
+  auto asked = payments::ask_for_payment(g, wanted.amt, wanted.product_name + count, "amt", exempt);
   if (asked || asked.why().kind != rejection_kind::invalid) return asked;
+  if (payments::is_below_minimum(g, wanted.amt))
+    return say.invalid("amt", say(wanted.amt) + " is too small to be paid online. Please add something, or pay at the counter.",
+                       "온라인으로 결제하기에는 너무 적은 금액입니다. 메뉴를 추가하거나 카운터에서 결제해 주세요.");
   return say.invalid("amt", say(wanted.amt) + " cannot be paid online. Please pay at the counter.",
                      "온라인으로 결제할 수 없는 금액입니다. 카운터에서 결제해 주세요.");
 }
 
 outcome pay_at_counter(const order& wanted, const given& g) {
-  return record_event<payment_requested>(wanted, status{order_status::awaiting_payment})
-      .then_after(unpaid_timer, std::chrono::milliseconds(g.setting<std::int64_t>("payment.expiryMs")),
-                  compose<close_order>(status{payments::checkout_status::expired}));
+  return with_unpaid_timer(record_event<payment_requested>(wanted, status{order_status::awaiting_payment}), g);
 }
 
 std::optional<rejection> check_who_and_when(const place_order& c, const wording& say, const given& g) {
@@ -52,10 +65,11 @@ result<outcome> decide(const order& s, const place_order& c, const given& g) {
                                create_time{g.now});
   if (c.is_taken_by_staff()) return record_event<ordered>(wanted, status{order_status::ordered}, was_unpaid{false});
 
-  const order_id number{g.number()};
-  if (c.guest_digest && !g.reply<quota_taken>()) return ask<take_quota>(number, c, language{c.language}).undone_by<release_quota>(number);
   wanted.method = c.method.value_or(payments::has_provider(g) ? payment_method::provider : payment_method::counter);
-  return wanted.method == payment_method::counter ? pay_at_counter(wanted, g) : pay_at_provider(wanted, say, g);
+  auto paying = wanted.method == payment_method::counter ? pay_at_counter(wanted, g) : pay_at_provider(wanted, say, g);
+  if (!paying || !c.guest_digest || g.reply<quota_taken>()) return paying;
+  const order_id number{g.number()};  // the quota records a step, so it is asked only after every check has passed
+  return ask<take_quota>(number, c, language{c.language}).undone_by<release_quota>(number);
 }
 
 }  // namespace cafe

@@ -23,11 +23,15 @@ struct receipt {
   timestamp issued_at{}, local_time{};
   seller sold_by{};
   payment_method method{};
+  std::optional<payments::payment_mode> payment_mode{};
   money amt{}, tax{};
   std::optional<money> cash_received{};
   std::string reason{};
   line_list lines{};
   std::vector<tax_total> taxes{};
+  bool is_adjustment = false;
+
+  bool is_test() const { return payment_mode == payments::payment_mode::test; }
 
   static field_list fields() {
     return {field<&receipt::number>("receiptNumber").described_as("1, 2, 3 and so on, without gaps."),
@@ -40,12 +44,15 @@ struct receipt {
             field<&receipt::local_time>("localTime").hide(),
             field<&receipt::sold_by>("seller"),
             field<&receipt::method>("paymentMethod"),
+            payment_mode_field<&receipt::payment_mode>(),
             field<&receipt::amt>("amt").described_as("Negative in a refund."),
             field<&receipt::tax>("tax").described_as("Included in amt."),
             field<&receipt::cash_received>("cashReceived").omitted_if_null(),
             field<&receipt::reason>("reason").described_as("The reason for a refund."),
             field<&receipt::lines>("lines").items(0, lines_max),
-            field<&receipt::taxes>("taxes").items(0, lines_max)};
+            field<&receipt::taxes>("taxes").items(0, lines_max),
+            field<&receipt::is_adjustment>("isAdjustment")
+                .described_as("Money has moved at the provider, but no items. If such a refund is positive, it reverses an earlier one.")};
   }
 };
 
@@ -59,6 +66,16 @@ struct issued_receipt {
 struct order_count {
   std::int64_t order_count = 0;
   static field_list fields() { return {field<&order_count::order_count>("orderCount").hide()}; }
+};
+
+struct is_adjustment {
+  bool is_adjustment = false;
+  static field_list fields() { return {field<&is_adjustment::is_adjustment>("isAdjustment")}; }
+};
+
+struct is_void {
+  bool is_void = false;
+  static field_list fields() { return {field<&is_void::is_void>("isVoid").described_as("The order was taken back before it was made.")}; }
 };
 
 inline constexpr std::size_t receipts_max = 40;  ///< of one order

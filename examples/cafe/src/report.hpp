@@ -1,4 +1,4 @@
-// Views of the till: receipts, closed days, and sales by day and product. Sales count by their receipts, so a closed day never changes.
+// Views of the till: receipts, counts, closings, and sales by day, product, tax rate and payment method. Sales count by their receipts.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -6,26 +6,31 @@
 
 namespace cafe {
 
-inline constexpr std::string_view daily_sale_finder = "findByDayAndProductName";
+inline constexpr std::string_view daily_sale_finder = "findByKey";
 
 struct takings {
   // Null in a sum that is not grouped by them.
   std::optional<calendar_date> day{};
   std::optional<std::string> product_name{};
+  std::optional<decimal> tax_rate{};
+  std::optional<payment_method> method{};
 
   std::int64_t orders = 0, qty = 0, cancels = 0;
-  money sum_amt{}, refunds{}, tax{};
+  money sum_amt{}, refunds{}, tax{}, net{};
 
   static field_list fields() {
     return {field<&takings::day>("day").described_as("The business day."),
             field<&takings::product_name>("productName").length(1, 100),
+            field<&takings::tax_rate>("taxRate").described_as("In percent."),
+            field<&takings::method>("paymentMethod"),
             field<&takings::orders>("orders").described_as(
                 "Paid orders, less cancellations. An order counts under the first product of its receipt."),
             field<&takings::qty>("qty").described_as("Drinks of these orders."),
             field<&takings::sum_amt>("sumAmt").described_as("Sales less refunds."),
             field<&takings::cancels>("cancels").described_as("Refunded orders."),
             field<&takings::refunds>("refunds").described_as("The refunded amount."),
-            field<&takings::tax>("tax").described_as("Included in sumAmt.")};
+            field<&takings::tax>("tax").described_as("Included in sumAmt."),
+            field<&takings::net>("net").described_as("sumAmt less tax.")};
   }
 };
 
@@ -40,9 +45,11 @@ struct daily_sale : row<"dailySale", takings, row_number> {};
 void apply(rows<daily_sale>&, const receipt_issued&, const event_meta&);
 
 struct receipt_row : row<"receipt", receipt> {};
+struct drawer_count : row<"drawerCount", interim_count> {};
 struct closed_day : row<"closedDay", day_totals, closing, open_orders> {};
 
 inline void apply(rows<receipt_row>& all, const receipt_issued& e, const event_meta&) { all.append(compose<receipt_row>(e.issued)); }
+inline void apply(rows<drawer_count>& all, const drawer_counted& e, const event_meta&) { all.append(compose<drawer_count>(e.count)); }
 inline void apply(rows<closed_day>& all, const day_closed& e, const event_meta&) { all.append(compose<closed_day>(e)); }
 
 }  // namespace cafe

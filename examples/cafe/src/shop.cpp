@@ -28,12 +28,12 @@ result<outcome> decide(const shop& s, const set_up_shop& c, const given& g) {
                      "The shop has sold in " + s.currency + ", so its currency cannot be changed; send \"" + s.currency + "\".",
                      "currency"};
   if (c.cash_float && c.cash_float->currency != c.currency) return wrong_currency("cashFloat", c.currency);
-  if (c.day_ends_at > "12:00")
-    return rejection::invalid("dayEndsAt", "Field 'dayEndsAt' must be from 00:00 to 12:00. To end a day earlier, close it.");
-  return record_event<shop_set_up>(c);
+  if (c.day_ends_at > "12:00") return rejection::invalid("dayEndsAt", "Field 'dayEndsAt' must be from 00:00 to 12:00.");
+  // A client that writes back what it has read does not send the float.
+  return record_event<shop_set_up>(c, starting_cash{c.cash_float || c.currency != s.currency ? c.cash_float : s.cash_float});
 }
 
-const shop_facts& shop_of(const given& g) {
+const shop_setup& shop_of(const given& g) {
   static const shop not_set_up{};
   const auto all = g.all<shop>();
   return all.empty() ? not_set_up : *all.front().state.as<shop>();

@@ -3,7 +3,7 @@
 // Pure; called by the shop's entity, one message at a time.
 #pragma once
 
-#include <crema/decider.hpp>
+#include <crema/declaration.hpp>
 #include "fields.hpp"
 
 namespace cafe {
@@ -35,8 +35,7 @@ struct shop_facts {
   std::string name{}, currency{};
   bool asks_for_email = false;
   std::optional<std::string> time_zone{}, address{}, tax_id{}, day_ends_at{};
-  std::optional<decimal> tax_rate{};
-  std::optional<money> cash_float{};
+  std::optional<decimal> tax_rate{}, take_away_tax_rate{};
   std::optional<std::vector<opening_period>> opening_hours{};
   static field_list fields() {
     return {
@@ -58,28 +57,44 @@ struct shop_facts {
         time_of_day_field<&shop_facts::day_ends_at>("dayEndsAt")
             .omitted_if_null()
             .described_as("Sales before this time count toward the previous day."),
-        tax_rate_field<&shop_facts::tax_rate>().described_as("In percent, included in prices. The default is 0."),
-        money_field<&shop_facts::cash_float>("cashFloat").omitted_if_null().described_as("The cash in the drawer at the start of a day."),
+        tax_rate_field<&shop_facts::tax_rate>("taxRate").described_as("In percent, included in prices. The default is 0."),
+        tax_rate_field<&shop_facts::take_away_tax_rate>("takeAwayTaxRate").described_as("It replaces taxRate in orders to take away."),
         field<&shop_facts::opening_hours>("openingHours").items(0, 28).omitted_if_null().described_as("Default: always open.")};
   }
 };
 
-struct shop_set_up : event<"ShopSetUp", shop_facts> {};
-struct shop : state<"shop", shop_facts> {};
+struct starting_cash {
+  std::optional<money> cash_float{};
+  static field_list fields() {
+    return {money_field<&starting_cash::cash_float>("cashFloat")
+                .omitted_if_null()
+                .described_as("The cash in the drawer at the start of a day. Default: unchanged.")};
+  }
+};
+
+/// Guests read the shop, so it hides the float. Managers read it in `cash_float_row`.
+using shop_setup = facts<shop_facts, hidden<or_default<starting_cash>>>;
+
+struct shop_set_up : event<"ShopSetUp", shop_setup> {};
+struct shop : state<"shop", shop_setup> {};
 /// Also replaces an earlier configuration.
-struct set_up_shop : command<"set_up_shop", shop_facts> {};
+struct set_up_shop : command<"set_up_shop", shop_facts, or_default<starting_cash>> {};
+
+struct cash_float_row : row<"cashFloat", starting_cash> {};
+
+inline void apply(rows<cash_float_row>& all, const shop_set_up& e, const event_meta& m) { all.put(m.id, compose<cash_float_row>(e)); }
 
 result<outcome> decide(const shop&, const set_up_shop&, const given&);  // → shop_set_up
 
 inline bool is_set_up(const given& g) { return !g.all<shop>().empty(); }
 
 /// Returns the defaults if the shop is not set up.
-const shop_facts& shop_of(const given&);
+const shop_setup& shop_of(const given&);
 
 /// By its opening hours.
 bool is_open(const given&);
 
-/// The day on which a sale counts now, unless that day is closed.
+/// The business day by the clock.
 calendar_date business_day(const shop_facts&, const given&);
 
 /// The shop's local time.

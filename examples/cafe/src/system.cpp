@@ -7,6 +7,7 @@
 #include <crema/devices.hpp>
 #include <crema/payments.hpp>
 #include <crema/system_builder.hpp>
+#include "adjustment.hpp"
 #include "counter.hpp"
 #include "customercenter.hpp"
 #include "guest_quota.hpp"
@@ -15,12 +16,14 @@
 #include "picture.hpp"
 #include "placing.hpp"
 #include "report.hpp"
+#include "reversal.hpp"
 
 namespace cafe {
 
 namespace {
 
 constexpr auto of_order = number_as<order_id>;
+constexpr auto its_order = [](const issued_receipt& e) { return e.issued.order_id; };
 constexpr auto the_till = [](const auto&) { return till_number; };
 
 // Customers without a phone number live with the till, so that their orders need one shard only.
@@ -71,16 +74,16 @@ void declare_menu(system_builder& s) {
 void declare_orders(system_builder& s) {
   s.context<order>("order", "order", "orders")
       .handles<place_order, cancel_order, pay_order, amend_order, void_order, refund_order>()
-      .handles<attach_receipt, complete_cancel, revert_cancel>()
-      .handles<show_payment_page, confirm_order, close_order, note_refund, cancel_refunded_order>()
-      .records<payment_requested, payment_page_ready, unpaid_order_amended, order_closed, ordered, receipt_attached>()
-      .records<order_canceled, order_cancel_reverted, cancel_completed, order_voided, order_refunded, refund_changed, repaid_by_provider>()
+      .handles<show_payment_page, confirm_order, note_decline, close_order, note_refund, cancel_refunded_order, adjust_order>()
+      .handles<attach_receipt, confirm_adjustment>()
+      .records<payment_requested, payment_page_ready, online_payment_failed, unpaid_order_amended, order_closed>()
+      .records<ordered, receipt_attached, order_voided, order_refunded, refund_changed, order_adjusted, adjustment_confirmed>()
       .asks<payments::open_checkout, take_quota, confirm_unmade, confirm_made>()
       .lives_with<place_order>(home_of_customer{})
       .pending_while(is_pending)
       .on_create<place_order>()
       .on_status<cancel_order>("OrderCanceled")
-      .on_action<pay_order>("pay", waits_at_counter)
+      .on_action<pay_order>("pay", can_be_paid)
       .on_action<amend_order>("amend", waits_at_counter)
       .on_action<void_order>("void", can_be_voided)
       .on_action<refund_order>("refund", can_be_refunded)
@@ -94,39 +97,46 @@ void declare_orders(system_builder& s) {
       .permits("barista", {"read", "create", "pay", "amend", "void"});
 }
 
-// A drink goes on the board once the sale's receipt has assigned its pickup number. It decides whether a customer's cancel is in time.
+// A drink goes on the board once the sale's receipt has assigned its pickup number.
 void declare_drinks(system_builder& s) {
   s.context<drink>("drink", "drink", "drinks")
-      .handles<make_drink, receipt_drink, finish_drink, put_back_drink, hand_over_drink>()
-      .handles<cancel_drink, void_drink, confirm_unmade, confirm_made>()
-      .records<drink_ordered, receipted, made, put_back, handed_over, drink_canceled, cancel_failed, drink_voided>()
+      .handles<make_drink, receipt_drink, finish_drink, put_back_drink, reopen_drink, hand_over_drink>()
+      .handles<void_drink, confirm_unmade, confirm_made>()
+      .records<drink_ordered, receipted, made, put_back, reopened, handed_over, drink_voided>()
       .on_status<receipt_drink>("Receipted")
       .on_status<finish_drink>("Made")
       .on_status<put_back_drink>("PaymentApproved")
       .on_status<hand_over_drink>("HandedOver")
+      .on_action<reopen_drink>("reopen", can_be_reopened)
       .finder("findByOrderId", &drink::order_id)
       .finder_among("findByStatus", &drink::status, {"PaymentApproved", "Receipted", "Made"})
       .permits_own("customer", &drink::phone_number, {"read"})
-      .permits("barista", {"read", "Receipted", "Made", "PaymentApproved", "HandedOver"});
+      .permits("barista", {"read", "Receipted", "Made", "PaymentApproved", "HandedOver", "reopen"});
 
-  const auto of_receipt = [](const auto& e) { return compose<make_drink>(e, order_id{e.issued.order_id}, lines{e.issued.lines}); };
-  s.whenever<receipt_attached>().when([](const auto& e) { return e.issued.kind == receipt_kind::sale; }).tell<make_drink>(of_receipt);
-  s.whenever<order_canceled>().tell<cancel_drink>(of_order);
-  s.whenever<drink_canceled>().tell<complete_cancel>();
-  s.whenever<cancel_failed>().tell<revert_cancel>();
+  const auto of_receipt = [](const auto& e) {
+    return compose<make_drink>(e, order_id{e.issued.order_id}, lines{e.issued.lines}, tender{e.issued.method},
+                               paid_in_mode{e.issued.payment_mode});
+  };
+  const auto is_sale = [](const receipt_attached& e) { return e.issued.kind == receipt_kind::sale; };
+  const auto was_voided_first = [is_sale](const receipt_attached& e) { return is_sale(e) && e.status == order_status::order_canceled; };
+  s.whenever<receipt_attached>().when(is_sale).tell<make_drink>(of_receipt);
+  s.whenever<receipt_attached>().when(was_voided_first).tell<void_drink>();
   s.whenever<order_voided>().tell<void_drink>();
 
   s.book("drinks", "Each valid order has a drink.")
-      .left("orders", adds<ordered, order_cancel_reverted>, subtracts<order_canceled, order_voided>)
-      .right("drinks", adds<drink_ordered>, subtracts<drink_canceled>(&was_known::was_known), subtracts<drink_voided>);
+      .left("orders", adds<ordered>, subtracts<order_voided>)
+      .right("drinks", adds<drink_ordered>, subtracts<drink_voided>);
 }
 
 // The till lists an order while it is unpaid, and from its sale's receipt until it is made.
 void declare_till(system_builder& s) {
   s.context<till>("till", "till", "tills")
-      .handles<prepare_till, issue_receipt, list_unpaid_order, unlist_open_order, close_day>()
-      .records<day_opened, receipt_issued, unpaid_order_listed, open_order_unlisted, day_closed>()
-      .on_action<close_day>("close");
+      .handles<prepare_till, issue_receipt, issue_adjustment, list_unpaid_order, list_unmade_order, unlist_open_order, count_drawer,
+               close_day, correct_day>()
+      .records<day_opened, receipt_issued, unpaid_order_listed, unmade_order_listed, open_order_unlisted, drawer_counted, day_closed>()
+      .on_action<count_drawer>("count")
+      .on_action<close_day>("close")
+      .on_action<correct_day>("correct-day");
 
   s.whenever<shop_set_up>().tell<prepare_till>().at(the_till);
   s.whenever<payment_requested>().tell<list_unpaid_order>(of_order).at(the_till);
@@ -134,6 +144,7 @@ void declare_till(system_builder& s) {
   s.whenever<ordered>().when(&was_unpaid::was_unpaid).tell<unlist_open_order>(of_order).at(the_till);
   s.whenever<order_closed>().tell<unlist_open_order>(of_order).at(the_till);
   s.whenever<made>().tell<unlist_open_order>().at(the_till);
+  s.whenever<reopened>().tell<list_unmade_order>().at(the_till);
   s.whenever<drink_voided>().unless(&was_made::was_made).tell<unlist_open_order>().at(the_till);
 }
 
@@ -145,52 +156,69 @@ void declare_receipts(system_builder& s) {
   const auto of_return = [](const return_facts& e, const event_meta& m) {
     return compose<issue_receipt>(e, order_id{m.number()}, lines{e.returned}, order_count{has_units_left(e.lines) ? 0 : -1});
   };
+  const auto of_void = [of_return](const order_voided& e, const event_meta& m) {
+    return compose<issue_receipt>(of_return(e, m), is_void{true});
+  };
   s.whenever<ordered>().tell<issue_receipt>(of_sale).at(the_till);
-  s.whenever<cancel_completed>().tell<issue_receipt>(of_return).at(the_till).tell<unlist_open_order>(of_order).at(the_till);
-  s.whenever<order_voided>().tell<issue_receipt>(of_return).at(the_till);
+  s.whenever<order_voided>().tell<issue_receipt>(of_void).at(the_till);
   s.whenever<order_refunded>().tell<issue_receipt>(of_return).at(the_till);
-  s.whenever<receipt_issued>().tell<attach_receipt>().at([](const auto& e) { return e.issued.order_id; });
+  s.whenever<receipt_issued>().unless([](const auto& e) { return e.issued.is_adjustment; }).tell<attach_receipt>().at(its_order);
 
   s.book("receipts", "The payment and the refunds of an order match its receipts.")
       .left("paid", adds<ordered>([](const auto& e) { return e.amt.amount; }),
-            adds<cancel_completed, order_voided, order_refunded>([](const returned& e) { return total_of(e.returned).amount; }))
+            adds<order_voided, order_refunded>([](const returned& e) { return total_of(e.returned).amount; }))
       .right("receipts", adds<receipt_attached>([](const auto& e) { return e.issued.amt.amount; }));
 }
 
-// The refund of a cancel comes last in its saga, so a cancel that fails refunds nothing.
 void declare_online_payments(system_builder& s) {
   payments::declare(s, "/ui/order?number={number}");
 
   s.whenever<payments::checkout_opened>().tell<show_payment_page>();
   s.whenever<payments::checkout_paid>().tell<confirm_order>();
+  s.whenever<payments::payment_declined>().tell<note_decline>();
   s.whenever<payments::checkout_closed>().tell<close_order>();
 
   const auto is_online = [](const tender& e) { return e.method == payment_method::provider; };
   s.whenever<order_closed>().when([](const auto& e) { return e.status == order_status::order_canceled; }).tell<payments::cancel_checkout>();
-  s.whenever<cancel_completed>().when(is_online).tell<payments::cancel_checkout>();
+  s.whenever<ordered>().when([](const auto& e) { return e.was_unpaid && e.is_taken_by_staff(); }).tell<payments::cancel_checkout>();
   s.whenever<order_voided>().when(is_online).tell<payments::cancel_checkout>();
-  s.whenever<order_refunded>().when(is_online).tell<payments::refund_checkout_up_to>(
-      [](const auto& e) { return compose<payments::refund_checkout_up_to>(payments::refund_due{e.refunded->amount}); });
+  s.whenever<order_refunded>().when(is_online).tell<payments::refund_checkout_up_to>([](const auto& e) {
+    return compose<payments::refund_checkout_up_to>(payments::refund_due{e.refunded->amount},
+                                                    payments::tax_free_due{tax_free_part(e.lines, &line::refunded_qty)});
+  });
 
   s.whenever<payments::checkout_refunded>().tell<cancel_refunded_order>();
-  s.whenever<payments::refund_requested>().tell<note_refund>();
-  s.whenever<payments::refund_unsettled>().tell<note_refund>();
-  s.whenever<payments::refund_succeeded>().tell<note_refund>();
-  s.whenever<payments::refund_waived>().tell<note_refund>();  // paid at the counter
-  s.whenever<payments::refund_failed>().tell<note_refund>();
+  s.whenever<payments::refund_balance_changed>().tell<note_refund>();
+}
 
-  const auto paid_online = [is_online](const order_facts& e) { return is_online(e) ? e.amt.amount : 0; };
-  const auto charged = [](const payments::price& e) { return e.price.amount; };
-  s.book("money", "Every amount that the provider collected belongs to a valid order, or is due for a refund.")
-      .left("paid", adds<ordered>(paid_online), subtracts<cancel_completed, order_voided>(paid_online))
-      .right("kept", adds<payments::checkout_paid>(charged), subtracts<payments::payment_revoked>(charged));
+// The payments module compares its takings with the provider. This compares them with the till.
+void declare_adjustments(system_builder& s) {
+  s.whenever<payments::takings_adjusted>().when(payments::has_order).tell<adjust_order>();
+  s.whenever<payments::takings_adjusted>()
+      .unless(payments::has_order)
+      .tell_each<issue_adjustment>([](const auto& e) { return receipts_for(adjustment_facts::of(e), {}, {}); })
+      .at(the_till);
+  s.whenever<order_adjusted>()
+      .tell_each<issue_adjustment>([](const order_adjusted& e, const event_meta& m) { return receipts_for(e, {m.number()}, {e.weights}); })
+      .at(the_till);
+  s.whenever<receipt_issued>()
+      .when([](const auto& e) { return e.issued.is_adjustment && e.issued.order_id != 0; })
+      .tell<confirm_adjustment>()
+      .at(its_order);
+
+  const auto online = [](const issued_receipt& e) { return e.issued.method == payment_method::provider ? e.issued.amt.amount : 0; };
+  s.book("money", "The online receipts of an order equal the takings of its payment.")
+      .left("receipts", adds<receipt_attached, adjustment_confirmed>(online))
+      .right("takings", adds<payments::checkout_paid>([](const auto& e) { return e.price.amount; }),
+             adds<payments::balance_changed>([](const auto& e) { return payments::has_order(e) ? e.takings : 0; }));
 }
 
 void declare_guest_quota(system_builder& s) {
-  s.setting({"guests.unpaidMax", std::int64_t{200}, "Maximum number of unpaid orders of all guests. 0 disables guest orders.", 0,
+  s.setting({"guests.unpaidMax", std::int64_t{400}, "Maximum number of unpaid orders of all guests. 0 disables guest orders.", 0,
              quota_places_max});
-  s.setting(
-      {"guests.unpaidPerAddressMax", std::int64_t{20}, "Maximum number of unpaid guest orders per network address.", 1, quota_places_max});
+  s.setting({"guests.unpaidPerAddressMax", std::int64_t{40},
+             "Maximum number of unpaid guest orders per network address. A tenth of it applies while half of guests.unpaidMax is in use.",
+             1, quota_places_max});
 
   s.context<guest_quota>("guestQuota", "guestQuota", "guestQuotas")
       .handles<take_quota, release_quota, release_quota_later>()
@@ -208,16 +236,17 @@ void declare_customer_center(system_builder& s) {
 
   s.view<mypage>("customercenter", "mypage", "mypages")
       .per_aggregate()
-      .projects<payment_requested, payment_page_ready, unpaid_order_amended, order_closed, ordered, receipt_attached>()
-      .projects<order_canceled, order_cancel_reverted, cancel_completed, order_voided, order_refunded, refund_changed>()
-      .projects<receipted, made, put_back, handed_over>()
+      .projects<payment_requested, payment_page_ready, online_payment_failed, unpaid_order_amended, order_closed, ordered,
+                receipt_attached>()
+      .projects<order_voided, order_refunded, refund_changed>()
+      .projects<drink_ordered, receipted, made, put_back, reopened, handed_over>()
       .plain_finder("findByPhoneNumber", &mypage::phone_number)
       .permits_own("customer", &mypage::phone_number, {"read"})
       .permits_own(anonymous_role, &mypage::guest_digest, {"read"});
 
   s.view<pickup_row>("customercenter", "pickup", "pickups")
       .per_aggregate()
-      .projects<drink_ordered, receipted, made, put_back, handed_over, drink_canceled, drink_voided>()
+      .projects<drink_ordered, receipted, made, put_back, reopened, handed_over, drink_voided>()
       .permits("barista", {"read"})
       .permits("display", {"read"});
 
@@ -239,6 +268,15 @@ void declare_reports(system_builder& s) {
       .index(&receipt::day)
       .permits("barista", {"read"});
 
+  s.view<drawer_count>("report", "drawerCount", "drawerCounts").append_only().projects<drawer_counted>().index(&drawer_count::day);
+
+  s.view<reversal>("report", "reversal", "reversals")
+      .append_only()
+      .projects<receipt_issued, order_closed>()
+      .finder("findByDay", &reversal::day);
+
+  s.view<cash_float_row>("report", "cashFloat", "cashFloats").selects_from("shop").projects<shop_set_up>();
+
   s.view<closed_day>("report", "closedDay", "closedDays")
       .append_only()
       .projects<day_closed>()
@@ -248,11 +286,12 @@ void declare_reports(system_builder& s) {
   s.view<daily_sale>("report", "dailySale", "dailySales")
       .of_one_aggregate(till_number)
       .projects<receipt_issued>()
-      .finder(std::string(daily_sale_finder), &daily_sale::day, &daily_sale::product_name)
+      .finder(std::string(daily_sale_finder), &daily_sale::day, &daily_sale::product_name, &daily_sale::tax_rate, &daily_sale::method)
       .index(&daily_sale::day)
       .sum_all("sum")
       .sum_all("sumByDay", &daily_sale::day)
       .sum_all("sumByProduct", &daily_sale::product_name)
+      .sum_all("sumByTaxRateAndPaymentMethod", &daily_sale::tax_rate, &daily_sale::method)
       .sum_all("sumByDayAndProduct", &daily_sale::day, &daily_sale::product_name);
 }
 
@@ -267,6 +306,7 @@ system_declaration declare() {
   declare_till(s);
   declare_receipts(s);
   declare_online_payments(s);
+  declare_adjustments(s);
   declare_guest_quota(s);
   declare_customer_center(s);
   declare_reports(s);

@@ -1,6 +1,8 @@
 // The till allocates receipt and pickup numbers, and holds the open business day. It is a singleton. Orders send it durable messages and
 // never asks, so its steps are never undone and its numbers have no gaps (ADR 106).
 //
+// A receipt counts on the clock's business day. A closing ends a report and not the date, so one day may have several.
+//
 // Pure; called by the till's entity, one message at a time.
 #pragma once
 
@@ -12,51 +14,109 @@ namespace cafe {
 
 inline constexpr std::uint64_t till_number = 1;
 
-struct till_counters {
-  std::int64_t receipts_issued = 0, pickups_today = 0;
-  calendar_date last_closed{};
+struct receipt_counter {
+  std::int64_t receipts_issued = 0;
+  static field_list fields() { return {field<&receipt_counter::receipts_issued>("receiptsIssued")}; }
+};
+
+/// What the till needs to return to a day that it left in error.
+struct day_left {
+  calendar_date day{};
+  std::int64_t pickups = 0;
+  money cash_taken{};  ///< since its last closing
   static field_list fields() {
-    return {field<&till_counters::receipts_issued>("receiptsIssued").hide(), field<&till_counters::pickups_today>("pickupsToday").hide(),
-            field<&till_counters::last_closed>("lastClosedDay").hide()};
+    return {field<&day_left::day>("day"), field<&day_left::pickups>("pickups"), field<&day_left::cash_taken>("cashTaken")};
+  }
+};
+
+inline constexpr std::size_t days_left_max = 8;
+
+struct day_progress {
+  std::int64_t pickups_today = 0;
+  bool was_closed = false;            ///< a manager has closed the open day before
+  calendar_date confirmed_day{};      ///< only a manager takes the till back before it
+  std::vector<day_left> days_left{};  ///< the latest last
+  static field_list fields() {
+    return {field<&day_progress::pickups_today>("pickupsToday"), field<&day_progress::was_closed>("wasClosed"),
+            field<&day_progress::confirmed_day>("confirmedDay"), field<&day_progress::days_left>("daysLeft").items(0, days_left_max)};
   }
 };
 
 struct cash_count {
-  calendar_date day{};
   money cash_counted{};
   std::string note{};
   static field_list fields() {
-    return {field<&cash_count::day>("day").mandatory().described_as("The business day to close.").with_example("\"2021-02-25\""),
-            money_field<&cash_count::cash_counted>("cashCounted").mandatory(), field<&cash_count::note>("note").length(0, 200)};
+    return {money_field<&cash_count::cash_counted>("cashCounted").mandatory(), field<&cash_count::note>("note").length(0, 200)};
   }
 };
 
+struct day_to_close {
+  calendar_date day{};
+  static field_list fields() {
+    return {field<&day_to_close::day>("day").mandatory().described_as("The business day to close.").with_example("\"2021-02-25\"")};
+  }
+};
+
+struct day_correction {
+  calendar_date day{};
+  std::string reason{};
+  static field_list fields() {
+    return {field<&day_correction::day>("day")
+                .mandatory()
+                .described_as("Today's business day. The node's clock must agree.")
+                .with_example("\"2021-02-25\""),
+            field<&day_correction::reason>("reason").mandatory().length(1, 200).with_example("\"The clock was wrong\"")};
+  }
+};
+
+// These are nested, because their `day` is not the till's.
+struct listed_order {
+  open_order listed{};
+  static field_list fields() { return {field<&listed_order::listed>("order")}; }
+};
+
+struct recorded_count {
+  interim_count count{};
+  static field_list fields() { return {field<&recorded_count::count>("count")}; }
+};
+
 // The first order of a day causes day_closed and day_opened, and its customer may read its trace. So they hide the totals.
-struct day_opened : event<"DayOpened", hidden<day_totals>> {};
-struct receipt_issued : event<"ReceiptIssued", issued_receipt, order_count> {};
+struct day_opened : event<"DayOpened", hidden<day_totals>, hidden<day_progress>> {};
+struct receipt_issued : event<"ReceiptIssued", issued_receipt, order_count, or_default<is_void>> {};
 struct unpaid_order_listed : event<"UnpaidOrderListed", order_id, product_name, amt> {};
+struct unmade_order_listed : event<"UnmadeOrderListed", listed_order> {};
 struct open_order_unlisted : event<"OpenOrderUnlisted", order_id> {};
+struct drawer_counted : event<"DrawerCounted", recorded_count> {};
+/// day_opened always follows.
 struct day_closed : event<"DayClosed", hidden<day_report>, closing> {};
 
-struct till : state<"till", day_report, till_counters> {};
+struct till : state<"till", day_report, hidden<receipt_counter>, hidden<day_progress>> {};
 
 void evolve(till&, const receipt_issued&);
 void evolve(till&, const unpaid_order_listed&);
+void evolve(till&, const unmade_order_listed&);
 void evolve(till&, const open_order_unlisted&);
-void evolve(till&, const day_closed&);
+inline void evolve(till&, const drawer_counted&) {}
 
 /// Carries the shop's configuration, since the till's shard may not have the change yet.
-struct prepare_till : command<"prepare_till", shop_facts> {};
+struct prepare_till : command<"prepare_till", shop_setup> {};
 /// The lines of a refund are negative.
-struct issue_receipt : command<"issue_receipt", order_id, lines, tender, pickup, reason, order_count> {};
+struct issue_receipt : command<"issue_receipt", order_id, lines, tender, or_default<paid_in_mode>, pickup, reason, order_count,
+                               or_default<is_void>, or_default<is_adjustment>> {};
 struct list_unpaid_order : command<"list_unpaid_order", order_id, product_name, amt> {};
+struct list_unmade_order : command<"list_unmade_order", order_id, lines, pickup> {};
 struct unlist_open_order : command<"unlist_open_order", order_id> {};
-struct close_day : command<"close_day", cash_count, language> {};
+struct count_drawer : command<"count_drawer", cash_count> {};
+struct close_day : command<"close_day", day_to_close, cash_count, language> {};
+struct correct_day : command<"correct_day", day_correction, language> {};
 
-result<outcome> decide(const till&, const prepare_till&, const given&);       // no receipt yet today → day_opened
+result<outcome> decide(const till&, const prepare_till&, const given&);       // no receipt since the last closing → day_opened
 result<outcome> decide(const till&, const issue_receipt&, const given&);      // → receipt_issued, after closing a day that is over
 result<outcome> decide(const till&, const list_unpaid_order&, const given&);  // → unpaid_order_listed
+result<outcome> decide(const till&, const list_unmade_order&, const given&);  // → unmade_order_listed
 result<outcome> decide(const till&, const unlist_open_order&, const given&);  // → open_order_unlisted
+result<outcome> decide(const till&, const count_drawer&, const given&);       // → drawer_counted
 result<outcome> decide(const till&, const close_day&, const given&);          // → day_closed, day_opened
+result<outcome> decide(const till&, const correct_day&, const given&);        // ahead of the clock → day_closed, day_opened
 
 }  // namespace cafe

@@ -104,6 +104,30 @@ place_order milk_for_guest(std::int32_t network) {
 
 }  // namespace
 
+TEST_CASE("a void needs a reason, and is listed with the day's refunds") {
+  test_cafe c;
+  for (int i = 0; i < 2; ++i) c.sell();
+  CHECK(c.refusal("/orders/1/void", json::object()).ends_with(" reason"));
+  CHECK(c.refusal("/orders/1/void", {{"reason", " "}}) == "422 reason");
+  c.post("/orders/1/void", {{"reason", "Wrong order"}});
+  c.make(2);
+  c.post("/orders/2/refund", {{"reason", "Spilled"}});
+  c.post("/orders/" + std::to_string(c.node.create(milk_for_guest(1))) + "/void", {{"reason", "Gone"}});
+  const auto listed = c.get("/reversals")["_embedded"]["reversals"];
+  REQUIRE(listed.size() == 3);
+  CHECK((listed[2]["reason"] == "Gone" && listed[2]["day"] == listed[0]["day"] && listed[2]["paymentMethod"].is_null()));
+  CHECK((listed[0]["reason"] == "Wrong order" && listed[0]["isVoid"] == true));
+  CHECK((listed[1]["reason"] == "Spilled" && listed[1]["isVoid"] == false));
+}
+
+TEST_CASE("the shop hides its cash float, and keeps it unless it is sent or the currency changes") {
+  test_cafe c;
+  CHECK_FALSE(c.post("/shops", {{"name", "Byeol"}, {"currency", "KRW"}}).contains("cashFloat"));
+  CHECK(c.get("/cashFloats/1")["cashFloat"] == 50000);
+  c.post("/shops", {{"name", "Mond"}, {"currency", "EUR"}});
+  CHECK_FALSE(c.get("/cashFloats/1").contains("cashFloat"));
+}
+
 TEST_CASE("a sold basket has a receipt, a pickup number and a ticket, and keeps its lines when the menu changes") {
   test_cafe c;
   c.sell({{"note", "No straw"}, {"cashReceived", 20000}});
@@ -111,7 +135,7 @@ TEST_CASE("a sold basket has a receipt, a pickup number and a ticket, and keeps 
   const auto o = c.get("/orders/1");
   CHECK(o["productName"] == "Latte +1");
   CHECK(o["lines"][0] == R"({"productId": 1, "productName": "Latte", "options": [{"name": "iced", "price": 500, "group": "heat"}], "qty": 3,
-                             "unitPrice": 5000, "amt": 15000, "taxRate": 10, "tax": 1364, "refundedQty": 0})"_json);
+                             "unitPrice": 5000, "amt": 15000, "taxRate": 10, "tax": 1364, "refundedQty": 0, "readyMade": false})"_json);
   CHECK(o["receipts"][0]["taxes"] == R"([{"taxRate": 0, "amt": 2000, "tax": 0}, {"taxRate": 10, "amt": 15000, "tax": 1364}])"_json);
   CHECK(o["receipts"][0]["cashReceived"] == 20000);
   for (const auto* member : {"lines", "note", "pickupNumber", "day"}) CHECK(c.get("/drinks/1")[member] == o.at(member));
@@ -136,6 +160,83 @@ TEST_CASE("an invalid basket is rejected with a message for the customer") {
   c.post("/products/2/availability", {{"soldOut", true}});
   CHECK(ordering(R"({"language": "ko"})") == "409 lines[1].productId");
   CHECK(c.detail == "Milk: 품절입니다. 다른 메뉴를 골라 주세요.");
+}
+
+TEST_CASE("a product is not sold without its required choice") {
+  test_cafe c;
+  c.send("PATCH", "/products/1", R"({"requiredGroups": ["heat"]})"_json);
+  CHECK(c.refusal("/products/1", R"({"options": []})"_json, "PATCH") == "422 requiredGroups");
+  const auto plain_latte = R"({"lines": [{"productId": 1, "qty": 1}], "amt": 4500})"_json;
+  c.sell({{"paymentMethod", "Counter"}});
+  for (const auto* path : {"/orders", "/orders/1/amend"}) CHECK(c.refusal(path, plain_latte) == "422 lines[0].options");
+  CHECK_THAT(c.detail, Catch::Contains("heat"));
+  c.send("PATCH", "/products/1", R"({"requiredGroups": []})"_json);
+  c.sell(plain_latte);
+}
+
+TEST_CASE("an order to take away has its own tax rates, also after an amendment") {
+  test_cafe c(R"({"takeAwayTaxRate": 8})"_json);
+  const auto rates = [&](const std::string& path) {
+    const auto sold = c.get(path)["lines"];
+    return numbers{sold[0]["taxRate"], sold[1]["taxRate"]};
+  };
+  CHECK(rates(c.sell({{"dining", "TakeAway"}})) == numbers{8, 0});
+  CHECK(c.get("/drinks/1")["dining"] == "TakeAway");
+  c.send("PATCH", "/products/1", {{"takeAwayTaxRate", 7}});
+  CHECK(rates(c.sell({{"paymentMethod", "Counter"}})) == numbers{10, 0});
+  c.post("/orders/2/amend", {{"lines", usual["lines"]}, {"amt", 17000}, {"dining", "TakeAway"}});
+  CHECK(rates("/orders/2") == numbers{7, 0});
+}
+
+TEST_CASE("the tax of a month is summed by rate and payment method, less refunds") {
+  test_cafe c(R"({"taxRate": 5.5})"_json);
+  c.sell();
+  c.make(1);
+  c.post("/orders/1/refund", one_latte_back);
+  c.node.advance(72h);
+  c.sell();
+  c.sell({{"paymentMethod", "Terminal"}});
+  c.node.advance(24h);
+  c.sell();
+  auto table = json::array();
+  for (const auto& sum : c.get("/dailySales/search/sumByTaxRateAndPaymentMethod?day[lte]=2021-02-28&sort=taxRate&sort=paymentMethod"))
+    table.push_back({sum["taxRate"], sum["paymentMethod"], sum["net"], sum["tax"], sum["sumAmt"]});
+  CHECK(table == R"([[0, "Cash", 4000, 0, 4000], [0, "Terminal", 2000, 0, 2000],
+                     [5.5, "Cash", 23697, 1303, 25000], [5.5, "Terminal", 14218, 782, 15000]])"_json);
+  c.node.verify();
+}
+
+TEST_CASE("the report keeps apart the currencies of one day") {
+  test_cafe c;
+  c.sell(one_milk);
+  const lines in_euros{with_tax({{.product_name = "Milk", .qty = 1, .amt = {150, "EUR"}}})};
+  c.node.send(till_number, compose<issue_receipt>(issue_receipt{}, order_id{1}, in_euros, tender{payment_method::cash}, order_count{1}));
+  CHECK(c.get("/dailySales/search/sumByDay?day=2021-02-25").size() == 2);
+}
+
+TEST_CASE("a count of the drawer is recorded, and changes nothing") {
+  test_cafe c;
+  c.sell();
+  const auto before = c.get("/tills/1");
+  CHECK(c.refusal("/tills/1/count", {{"cashCounted", euros(0)}}) == "422 cashCounted");
+  c.post("/tills/1/count", {{"cashCounted", 66000}});
+  CHECK(c.get("/drawerCounts/1")["cashDifference"] == -1000);
+  CHECK(c.get("/tills/1") == before);
+}
+
+TEST_CASE("a reopened drink is open again everywhere, and a ready-made one never is") {
+  test_cafe c;
+  c.send("PATCH", "/products/2", {{"readyMade", true}});
+  c.sell();
+  const auto unmade = c.get("/tills/1")["unmade"];
+  c.make(1);
+  c.post("/drinks/1/reopen", json::object());
+  c.sell(one_milk);
+  for (const auto* path : {"/mypages/1", "/pickups/1"}) CHECK(c.get(path)["status"] == "Receipted");
+  CHECK(c.get("/mypages/2")["status"] == "HandedOver");
+  CHECK(c.get("/pickups")["page"]["totalElements"] == 1);
+  CHECK((unmade.size() == 1 && c.get("/tills/1")["unmade"] == unmade));
+  c.node.verify();
 }
 
 TEST_CASE("a bad menu or shop is rejected") {
@@ -171,7 +272,7 @@ TEST_CASE("guests have a limited number of unpaid orders, and none reaches the b
   CHECK(c.get("/drinks")["page"]["totalElements"] == 0);
   CHECK(c.refusal("/orders/1/pay", {{"paymentMethod", "Cash"}, {"amt", 1}}) == "409 amt");
   c.post("/orders/1/pay", {{"paymentMethod", "Terminal"}, {"amt", 2000}});
-  CHECK((orders(1) && !orders(3)));
+  CHECK((orders(4) && !orders(3)));
   c.node.send(c.node.rows<order>().rbegin()->first, cancel_order{});
   CHECK_FALSE(orders(3));
   c.node.advance(16min);
@@ -180,6 +281,14 @@ TEST_CASE("guests have a limited number of unpaid orders, and none reaches the b
   CHECK(c.node.notifications().size() == 1);  // for the paid order
   c.node.verify();
   CHECK((orders(1) && orders(1)));
+}
+
+TEST_CASE("a few addresses cannot take all places for unpaid orders") {
+  test_cafe c(json::object(), {{"guests.unpaidMax", std::int64_t{20}}, {"guests.unpaidPerAddressMax", std::int64_t{5}}});
+  std::vector<int> placed(5);
+  for (std::size_t network = 0; network < placed.size(); ++network)
+    while (c.node.try_create(milk_for_guest(static_cast<std::int32_t>(network)))) ++placed[network];
+  CHECK(placed == std::vector{5, 5, 1, 1, 1});
 }
 
 TEST_CASE("only staff can say that an order is paid") {
@@ -212,13 +321,13 @@ TEST_CASE("until it is made, an order can be voided") {
   c.send("PATCH", "/drinks/1", {{"status", "Receipted"}});
   CHECK(c.refusal("/orders/1/refund", {{"reason", "Early"}}) == "409");
   CHECK(c.refusal("/orders/1", {{"status", "OrderCanceled"}}, "PATCH") == "409");
-  c.post("/orders/1/void", json::object());
+  c.post("/orders/1/void", {{"reason", "Wrong order"}});
   CHECK(c.get("/drinks/1")["status"] == "DrinkCanceled");
   CHECK(c.get("/mypages/1")["status"] == "OrderCanceled");
   c.make(2);
   CHECK(c.get("/pickups")["page"]["totalElements"] == 1);
   CHECK(c.get("/pickups/2")["status"] == "Made");
-  for (const auto* path : {"/orders/1/void", "/orders/2/void"}) CHECK(c.refusal(path, json::object()) == "409");
+  for (const auto* path : {"/orders/1/void", "/orders/2/void"}) CHECK(c.refusal(path, {{"reason", "Wrong order"}}) == "409");
   CHECK(c.receipts("amt") == numbers{17000, 17000, -17000});
   CHECK(c.receipts("pickupNumber") == numbers{1, 2, 1});
   CHECK(c.get("/tills/1")["unmade"].empty());
@@ -288,7 +397,7 @@ TEST_CASE("refunds by line add up to the sale, and two that are sent at once cou
   c.node.verify();
 }
 
-TEST_CASE("a day ends after midnight, names its open orders, and never changes once it is closed") {
+TEST_CASE("a day ends after midnight, names its open orders, and its closing never changes") {
   test_cafe c;
   c.sell({{"phoneNumber", "01012345678"}});
   c.make(1);
@@ -298,7 +407,7 @@ TEST_CASE("a day ends after midnight, names its open orders, and never changes o
   CHECK(c.refusal("/tills/1/close", {{"day", "2021-02-26"}, {"cashCounted", 0}}) == "409 day");
   c.post("/tills/1/close", {{"day", "2021-02-25"}, {"cashCounted", 66900}});
   CHECK(c.refusal("/tills/1/close", {{"day", "2021-02-25"}, {"cashCounted", 67000}}) == "409 day");
-  const auto closed = c.get("/closedDays/1"), report = c.get("/dailySales/search/sumByProduct?day=2021-02-25");
+  const auto closed = c.get("/closedDays/1");
   CHECK(closed["byMethod"] == R"([{"paymentMethod": "Cash", "sales": 17000, "refunds": 0, "tax": 1364},
                                   {"paymentMethod": "Terminal", "sales": 17000, "refunds": 0, "tax": 1364}])"_json);
   CHECK(closed["cashDifference"] == -100);
@@ -306,7 +415,8 @@ TEST_CASE("a day ends after midnight, names its open orders, and never changes o
   CHECK(closed["unpaid"] == R"([{"orderId": 3, "productName": "Latte +1", "amt": 17000}])"_json);
 
   const auto late = c.get(c.sell());
-  CHECK((late["day"] == "2021-02-26" && late["pickupNumber"] == 1));
+  CHECK((late["day"] == "2021-02-25" && late["pickupNumber"] == 3));
+  const auto report = c.get("/dailySales/search/sumByProduct?day=2021-02-25");
   c.node.advance(96h);
   c.post("/orders/1/refund", one_latte_back);
   CHECK(c.get("/closedDays/1") == closed);

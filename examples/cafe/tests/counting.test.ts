@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { businessDay, isCalled, likelyCash } from "../pages/counting";
+import { businessDay, isCalled, latestDay, likelyCash } from "../pages/counting";
 
 test("the counter offers round amounts above what is due", () => {
   assert.deepEqual(likelyCash(4500), [5000, 10_000, 50_000]);
@@ -20,4 +20,10 @@ test("the wall calls yesterday's number only shortly after its order, and never 
   assert.equal(isCalled(late, "2027-03-01", "2027-03-02", new Date("2027-03-02T00:03Z")), true);
   assert.equal(isCalled(late, "2027-03-02", "2027-03-02", new Date("2027-03-02T00:03Z")), false);
   assert.equal(isCalled(late, "2027-03-01", "2027-03-02", new Date("2027-03-02T08:00Z")), false);
+});
+
+test("a sale with a date in the future does not take today's numbers off the wall", () => {
+  const all = ["2027-03-01", "2027-03-31"].map(day => ({ day, createTime: `${day}T08:00:00.000+0000` }));
+  const latest = latestDay(all, "2027-03-01");
+  assert.ok(all.every(one => isCalled(one, latest, "2027-03-01", new Date("2027-03-01T12:00Z"))));
 });

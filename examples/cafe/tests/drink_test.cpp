@@ -12,14 +12,12 @@ using namespace crema::testing;
 namespace {
 
 const std::string phone = "01033132570";
-const auto brew = compose<make_drink>(make_drink{}, order_id{11}, phone_number{phone}, product_name{"coffee"});
-const auto stop_it = compose<cancel_drink>(brew, cancel_attempt{1});
+const auto brew = compose<make_drink>(make_drink{}, order_id{11}, phone_number{phone}, product_name{"coffee"}, lines{line_list(1)});
 const auto was_queued = compose<drink_ordered>(brew, create_time{default_time}, status{drink_status::payment_approved});
 const auto was_receipted = compose<receipted>(was_queued, status{drink_status::receipted});
 const auto was_finished = compose<made>(was_queued, status{drink_status::made});
 const auto was_put_back = compose<put_back>(was_queued);
-const auto was_stopped = compose<drink_canceled>(was_queued, status{drink_status::drink_canceled}, was_known{true});
-const auto was_too_late = compose<cancel_failed>(was_receipted, cancel_attempt{1});
+const auto was_stopped = compose<drink_voided>(was_queued, status{drink_status::drink_canceled}, was_made{false});
 
 using drinks = aggregate_fixture<drink>;
 
@@ -57,19 +55,30 @@ TEST_CASE("drink: given it was started by mistake, when put back, then it waits 
   CHECK(after.state.status == drink_status::payment_approved);
   after.when(put_back_drink{}).then_nothing();
   CHECK(only<receipted>(after.when(receipt_drink{})).order_id == 11);
-  CHECK(only<drink_canceled>(after.when(stop_it)).was_known);
 }
 
-TEST_CASE("drink: given a cancel came too late, when the drink is put back, then that cancel stays refused, and a new one is in time") {
-  const auto past = drinks::of(was_queued, was_receipted, was_too_late, was_put_back);
-  REQUIRE(past.state.status == drink_status::payment_approved);
-  past.when(stop_it).then_nothing();
-  auto again = stop_it;
-  again.cancel_attempt = 2;
-  CHECK(only<drink_canceled>(past.when(again)).was_known);
+TEST_CASE("drink: given it was finished by mistake, when reopened, then it is being made, and still needs a manager's refund") {
+  const auto past = drinks::of(was_queued, was_receipted, was_finished);
+  const auto after = past.followed_by(only<reopened>(past.when(reopen_drink{})));
+  after.when(finish_drink{}).then(was_finished);
+  after.when(reopen_drink{}).then_rejected(rejection_kind::conflict);
+  after.followed_by(was_put_back).when(confirm_unmade{}).then_rejected(rejection_kind::conflict);
+  CHECK(after.when(confirm_made{}).ok());
 }
 
-TEST_CASE("drink: given a made drink, when handed over, then nothing is left to do with it, and its order cannot be canceled") {
+TEST_CASE("drink: given only ready-made lines, then it is handed over at the counter, and ready if it was paid online") {
+  const line cookie{.is_ready_made = true};
+  const auto sold = [](const line_list& all, payment_method by) {
+    return only<drink_ordered>(drinks{}.when(compose<make_drink>(brew, lines{all}, tender{by})));
+  };
+  CHECK(sold({cookie}, payment_method::cash).status == drink_status::handed_over);
+  CHECK(sold({cookie, line{}}, payment_method::cash).status == drink_status::payment_approved);
+  const auto online = sold({cookie}, payment_method::provider);
+  CHECK(online.status == drink_status::made);
+  drinks::of(online).when(reopen_drink{}).then_rejected(rejection_kind::conflict);
+}
+
+TEST_CASE("drink: given a made drink, when handed over, then nothing is left to do with it") {
   const auto past = drinks::of(was_queued, was_receipted, was_finished);
   const auto e = only<handed_over>(past.when(hand_over_drink{}));
   auto after = past;
@@ -79,7 +88,6 @@ TEST_CASE("drink: given a made drink, when handed over, then nothing is left to 
   after.when(receipt_drink{}).then_rejected(rejection_kind::conflict);
   after.when(finish_drink{}).then_rejected(rejection_kind::conflict);
   after.when(put_back_drink{}).then_rejected(rejection_kind::conflict);
-  CHECK(only<cancel_failed>(after.when(stop_it)).status == drink_status::handed_over);
 }
 
 TEST_CASE("drink: every other step of the barista is refused with a sentence") {
@@ -95,39 +103,6 @@ TEST_CASE("drink: every other step of the barista is refused with a sentence") {
   drinks::of(was_queued, was_stopped).when(finish_drink{}).then_rejected(rejection_kind::conflict);
   drinks{}.when(receipt_drink{}).then_rejected(rejection_kind::not_found);
   drinks{}.when(finish_drink{}).then_rejected(rejection_kind::not_found);
-}
-
-TEST_CASE("drink: given a drink nobody has started, when its order is canceled, then it is DrinkCanceled") {
-  const auto e = only<drink_canceled>(drinks::of(was_queued).when(stop_it));
-  CHECK(e.was_known);
-  CHECK(drinks::of(was_queued, e).state.status == drink_status::drink_canceled);
-  drinks::of(was_queued, e).when(stop_it).then_nothing();
-}
-
-TEST_CASE("drink: given a receipted or made drink, when its order is canceled, then the cancel fails and the drink stays") {
-  for (const auto& past : {drinks::of(was_queued, was_receipted), drinks::of(was_queued, was_receipted, was_finished)}) {
-    const auto e = only<cancel_failed>(past.when(stop_it));
-    CHECK(e.status == past.state.status);
-    CHECK(e.phone_number == phone);
-    auto after = past;
-    after.take(e);
-    CHECK(after.state.status == past.state.status);
-    after.when(stop_it).then_nothing();
-    auto again = stop_it;
-    again.cancel_attempt = 2;
-    CHECK(only<cancel_failed>(after.when(again)).cancel_attempt == 2);
-  }
-}
-
-TEST_CASE("drink: given the cancel comes before the drink is known, then the drink is canceled for good") {
-  const auto e = only<drink_canceled>(drinks{}.when(stop_it));
-  CHECK_FALSE(e.was_known);
-  CHECK(e.order_id == 11);
-  CHECK(e.product_name == "coffee");
-  const auto after = drinks::of(e);
-  CHECK(after.exists());
-  after.when(brew).then_nothing();
-  CHECK(after.state.phone_number == phone);
 }
 
 TEST_CASE("drink: given it is finished while its order is voided, then it is canceled, and the till unlists it only once") {

@@ -35,6 +35,15 @@ TEST_CASE("line: the summary of the longest name is cut between characters") {
   CHECK(summary_of({{.product_name = name}, {}}).product_name == name.substr(9) + " +1");
 }
 
+TEST_CASE("line: an adjustment is shared by amount, and its reversal is exact") {
+  const auto sold = with_tax({{.amt = {2200, "KRW"}, .tax_rate = decimal{10}}, {.amt = {0, "KRW"}}, {.amt = {1100, "KRW"}}});
+  const std::int64_t sign = GENERATE(1, -1);
+  const auto shares = spread_over(sold, {sign * 1000, "KRW"});
+  CHECK(shares.front().amt.amount == sign * 667);
+  CHECK(total_of(shares).amount == sign * 1000);
+  CHECK(total_of(shares, &line::tax).amount == sign * 61);
+}
+
 TEST_CASE("wording: amounts are written as people write them") {
   CHECK(wording{spoken::en}(money{-123'456'789, "EUR"}) == "-1,234,567.89 EUR");
   CHECK(wording{spoken::ko}(money{-450'000, "KRW"}) == "-450,000원");

@@ -15,13 +15,11 @@ using namespace crema::testing;
 namespace {
 
 const lines sold{{{1, "coffee", {}, 2, krw(500), krw(1000), {}, krw(0)}}};
-const auto was_requested =
-    compose<payment_requested>(order{}, phone_number{*two_coffees.phone}, summary_of(sold.lines), sold, shop_name{"Dal"},
-                               tender{payment_method::provider}, create_time{default_time}, status{order_status::awaiting_payment});
+const auto was_requested = compose<payment_requested>(
+    order{}, phone_number{*two_coffees.phone}, summary_of(sold.lines), sold, shop_name{"Dal"}, tender{payment_method::provider},
+    paid_in_mode{payments::payment_mode::test}, create_time{default_time}, status{order_status::awaiting_payment});
 const auto was_ready = compose<payment_page_ready>(was_requested, payment_url{"https://pay.example/1"});
 const auto was_ordered = compose<ordered>(was_requested, status{order_status::ordered}, was_unpaid{true});
-const auto was_canceled = compose<order_canceled>(was_ordered, status{order_status::order_canceled}, cancel_attempt{1});
-const auto was_reverted = compose<order_cancel_reverted>(was_ordered);
 
 using orders = aggregate_fixture<order>;
 
@@ -39,6 +37,20 @@ TEST_CASE("order: given a provider, when an order is placed, then it asks for a 
   CHECK(as<payments::open_checkout>(asked(open.when(two_coffees)).command).price == krw(1000));
   open.with(payments::checkout_requested{}).when(two_coffees).then(was_requested);
   open.followed_by(was_requested).when(two_coffees).then_rejected(rejection_kind::conflict);
+}
+
+TEST_CASE("order: lines without tax are declared tax-free once any tax rate is entered") {
+  const auto exempt = [](const orders& o) { return as<payments::open_checkout>(asked(o.when(two_coffees)).command).tax_free; };
+  const auto open = with_provider().with_reference(dal).with_reference(coffee);
+  CHECK(exempt(open) == 0);
+  CHECK(exempt(open.with_reference(compose<product>(coffee, product_details{.tax_rate = 10_dec}))) == 1000);
+}
+
+TEST_CASE("order: an amount below the provider's minimum is called too small") {
+  auto sweet = coffee;
+  sweet.price = krw(40);
+  const auto refused = with_provider().with_reference(dal).with_reference(sweet).when(compose<place_order>(two_coffees, amt{krw(80)}));
+  CHECK_THAT(refused.why().detail, Catch::Contains("too small"));
 }
 
 TEST_CASE("order: an order is pending until it has its page, and shows the page only while it waits") {
@@ -83,7 +95,7 @@ TEST_CASE("order: a refund's status comes with its own sum, and each change of e
 
 TEST_CASE("order: given a valid order, when it is fully refunded, then it is canceled") {
   CHECK(policy_command_names(declare(), payments::checkout_refunded{}) == std::vector<std::string>{"cancel_refunded_order"});
-  waiting().followed_by(was_ordered).when(cancel_refunded_order{}).then({was_canceled, repaid_by_provider{}});
+  CHECK(only<order_voided>(waiting().followed_by(was_ordered).when(cancel_refunded_order{})).refunded == krw(1000));
   waiting().followed_by(closed_as(order_status::expired)).when(cancel_refunded_order{}).then_nothing();
 }
 
@@ -91,43 +103,9 @@ TEST_CASE("order: given nothing, when canceled, then there is no such order") {
   orders{}.when(cancel_order{}).then_rejected(rejection_kind::not_found);
 }
 
-TEST_CASE("order: given an order, when canceled, then it is OrderCanceled by its first attempt") {
-  const auto e = only<order_canceled>(orders::of(was_ordered).when(cancel_order{}));
-  CHECK(e.cancel_attempt == 1);
-  CHECK(e.create_time == was_ordered.create_time);
-  CHECK(orders::of(was_ordered, e).state.status == order_status::order_canceled);
-}
-
-TEST_CASE("order: given a canceled order, when canceled again, then nothing changes and that is a success") {
-  orders::of(was_ordered, was_canceled).when(cancel_order{}).then_nothing();
-}
-
-TEST_CASE("order: given a canceled order, when its cancel failed, then the order is Ordered again") {
-  const auto e = only<order_cancel_reverted>(orders::of(was_ordered, was_canceled).when(revert_cancel{11, 1}));
-  CHECK(orders::of(was_ordered, was_canceled, e).state.status == order_status::ordered);
-}
-
-TEST_CASE("order: given a failed cancel, when canceled again, then it is a new attempt") {
-  const auto e = only<order_canceled>(orders::of(was_ordered, was_canceled, was_reverted).when(cancel_order{}));
-  CHECK(e.cancel_attempt == 2);
-}
-
-TEST_CASE("order: given a second cancel, when the first one's failure comes late, then the second stands") {
-  auto second = was_canceled;
-  second.cancel_attempt = 2;
-  orders::of(was_ordered, was_canceled, was_reverted, second).when(revert_cancel{11, 1}).then_nothing();
-}
-
-TEST_CASE("order: given a void after a failed cancel, when that failure comes again, then the void stands") {
-  const auto past = orders::of(was_ordered, was_canceled, was_reverted);
-  const auto was_voided = compose<order_voided>(return_of_rest(past.state, {}), status{order_status::order_canceled});
-  past.followed_by(was_voided).when(revert_cancel{11, 1}).then_nothing();
-}
-
-TEST_CASE("order: given an uncanceled or missing order, when a cancel is reverted, then nothing changes") {
-  orders::of(was_ordered).when(revert_cancel{11, 0}).then_nothing();
-  orders::of(was_ordered, was_canceled, was_reverted).when(revert_cancel{11, 1}).then_nothing();
-  orders{}.when(revert_cancel{11, 1}).then_nothing();
+TEST_CASE("order: given it is paid in any way, then its customer cannot cancel it") {
+  for (const auto by : {payment_method::provider, payment_method::cash, payment_method::terminal})
+    orders::of(compose<ordered>(was_ordered, tender{by})).when(cancel_order{}).then_rejected(rejection_kind::conflict);
 }
 
 }  // namespace cafe::order_test

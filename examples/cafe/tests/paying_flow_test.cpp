@@ -9,8 +9,11 @@
 
 #include <crema/payments.hpp>
 #include <crema/testing/test_node.hpp>
+#include "examples/cafe/src/adjustment.hpp"
 #include "examples/cafe/src/counter.hpp"
 #include "examples/cafe/src/customercenter.hpp"
+#include "examples/cafe/src/report.hpp"
+#include "examples/cafe/src/reversal.hpp"
 #include "examples/cafe/src/system.hpp"
 #include "examples/cafe/tests/samples.hpp"
 #include "modules/payments/checkout.hpp"
@@ -53,6 +56,7 @@ class provider {
     if (r.target == sessions) return session(node_.rows<payments::checkout>().rbegin()->first, false);
     if (r.target.starts_with(sessions + "/"))
       return session(std::stoull(r.target.substr(sessions.size() + 1)), r.target.ends_with("/expire"));
+    if (r.target.starts_with("/v1/disputes")) return {{"data", json::array()}};
     if (r.method == "GET") return {{"data", refunds_.value(r.query("payment_intent").value_or(""), json::array())}, {"has_more", false}};
     const auto id = form.query("payment_intent").value(), key = form.query("metadata[crema_refund]").value();
     const auto amount = std::stoll(form.query("amount").value());
@@ -93,7 +97,7 @@ void act_at_random(test_node& node, provider& stripe, std::uint64_t id, rng& ran
     for (int step = 0; step < 2; ++step) {
       if (random.one_in(4)) stripe.take_money(id);
       if (random.one_in(4)) (void)node.try_send(id, cancel_order{});
-      if (random.one_in(3)) (void)node.try_send(id, receipt_drink{});
+      if (random.one_in(3)) (void)node.try_send(id, compose<void_order>(required_reason{"Wrong order"}, language{}));
       if (random.one_in(10)) node.advance(20min);
     }
     node.start_context(context);
@@ -113,7 +117,7 @@ std::string check_order(const test_node& node, provider& stripe, std::uint64_t i
   const auto page = node.row<mypage>(id);
   CHECK((page.refund == o.refund && !page.payment_url && !o.payment_url));
   CHECK((is_valid || literal_of(page.status) == literal_of(o.status)));
-  return std::string(literal_of(o.status)) + (o.cancel_attempt > 0 ? " after a cancel" : "") + (o.refund ? ", refunded" : "");
+  return std::string(literal_of(o.status)) + (o.refunded ? " by a void" : "") + (o.refund ? ", refunded" : "");
 }
 
 }  // namespace
@@ -124,10 +128,10 @@ TEST_CASE("paying: provider and receipts agree on what is refunded, wherever tha
   open_cafe(node);
   const auto id = node.create(two_coffees);
   stripe.take_money(id);
-  const auto one_back = compose<refund_order>(refund_request{"Spilled", {{{0, 1}}}}, language{});
+  const auto one_back = compose<refund_order>(required_reason{"Spilled"}, refund_request{std::vector<refund_item>{{0, 1}}}, language{});
   std::int64_t due = 1000;
 
-  SECTION("voided") { node.send(id, void_order{}); }
+  SECTION("voided") { node.send(id, compose<void_order>(required_reason{"Wrong order"}, language{})); }
   SECTION("at the provider, before it is made") { node.send(id, payments::refund_checkout{}); }
   SECTION("after it is made") {
     node.send(id, receipt_drink{});
@@ -139,20 +143,137 @@ TEST_CASE("paying: provider and receipts agree on what is refunded, wherever tha
       CHECK_THAT(node.notifications().back().text, Catch::Contains("Your refund receipt") && Catch::Contains("Total: -500 KRW"));
       node.send(id, payments::refund_checkout{});
     }
-    SECTION("a part at the provider, which the line's refund includes") {
+    SECTION("a part at the provider, and a line in addition") {
       node.send(id, payments::refund_checkout{200});
       CHECK(node.row<mypage>(id).refund_amt.value().amount == 200);
       node.send(id, one_back);
-      due = 500;
+      due = 700;
     }
   }
   const auto o = node.row<order>(id);
   std::int64_t kept = 0;
-  for (const auto& r : o.receipts) kept += r.amt.amount;
+  for (const auto& [number, r] : node.rows<receipt_row>()) kept += r.amt.amount;
   CHECK(stripe.refunded[id] == due);
   CHECK(kept == 1000 - due);
   CHECK(o.refund == refund_state::refunded);
   CHECK(o.refund_amt.value().amount == due);
+}
+
+TEST_CASE("paying: the resolution of an open item reaches the till") {
+  auto options = with_stripe;
+  options.settings["payment.mode"] = std::string("live");
+  test_node node(declare(), options);
+  provider stripe(node);
+  open_cafe(node);
+  const auto id = node.create(two_coffees);
+  stripe.take_money(id);
+  const auto c = node.row<payments::checkout>(id);
+  payments::provider_statement told{payments::statement_source::list, c.provider, c.reference, "", c.payment_id,
+                                    payments::session_state::paid,    c.price};
+  // Returns the till's sales, refunds and cash.
+  const auto resolve = [&](payments::item_resolution chosen) {
+    node.send(id, payments::note_statement{told});
+    const auto items = node.rows<payments::open_item_row>();
+    REQUIRE(items.size() == 1);
+    const auto& item = items.begin()->second;
+    node.send(static_cast<std::uint64_t>(item.number),
+              compose<payments::resolve_item>(payments::resolution_request{item.kind, item.amount, chosen}));
+    const auto t = node.row<till>(till_number);
+    CHECK(t.pickups_today == 1);
+    std::int64_t listed = 0;
+    for (const auto& [number, r] : node.rows<reversal>()) listed += r.amt.amount;
+    CHECK(listed == t.refunds.amount);
+    return std::vector{t.sales.amount, t.refunds.amount, (t.cash_expected - t.cash_float).amount};
+  };
+  using amounts = std::vector<std::int64_t>;
+  SECTION("a dispute, which is then won") {
+    told.disputes = {{"du_1", 1000, 1000, payments::dispute_status::needs_response, 1}};
+    CHECK(resolve(payments::item_resolution::accept) == amounts{1000, 1000, 0});
+    told.disputes = {{"du_1", 1000, 0, payments::dispute_status::won, 2}};
+    CHECK(resolve(payments::item_resolution::accept) == amounts{1000, 0, 0});
+  }
+  SECTION("a dispute, which is then offset against a void") {
+    told.disputes = {{"du_1", 1000, 1000, payments::dispute_status::lost, 1}};
+    resolve(payments::item_resolution::accept);
+    node.send(id, compose<void_order>(required_reason{"Wrong order"}, language{}));
+    CHECK(resolve(payments::item_resolution::offset) == amounts{1000, 1000, 0});
+  }
+  SECTION("a payment without an order") {
+    told.payment_id = "pi_lost";
+    CHECK(resolve(payments::item_resolution::accept) == amounts{2000, 0, 0});
+  }
+  SECTION("a failed refund that is paid at the counter") {
+    node.send(id, payments::refund_checkout{300});
+    told.refunds = node.row<payments::checkout>(id).refunds;
+    told.refunds.at(0).status = payments::refund_status::failed;
+    CHECK(resolve(payments::item_resolution::waive) == amounts{1000, 300, -300});
+  }
+  CHECK(node.rows<payments::open_item_row>().empty());
+  CHECK(node.create(two_coffees) == id + 1);
+  node.verify();
+}
+
+TEST_CASE("paying: an adjustment has the tax of what is left of the order, and its reversal the same tax") {
+  order o{};
+  o.lines = with_tax({{.qty = 1, .amt = {4400, "KRW"}, .tax_rate = decimal{10}}, {.qty = 1, .amt = {4400, "KRW"}}});
+  o.amt = total_of(o.lines);
+  const auto tax_of = [&](std::int64_t amount) {
+    adjust_order c{};
+    c.adjustment = {amount, "KRW"};
+    const auto e = *decide(o, c, given{})->events.at(0).as<order_adjusted>();
+    evolve(o, e);
+    return total_of(spread_over(e.weights, e.adjustment), &line::tax).amount;
+  };
+  CHECK(tax_of(-2200) == -100);
+  take_back(o.lines[0], 1);
+  CHECK(tax_of(2200) == 100);
+  CHECK(tax_of(-4400) == 0);
+}
+
+TEST_CASE("paying: only live money is a sale") {
+  const bool is_live = GENERATE(false, true);
+  auto options = with_stripe;
+  options.settings["payment.mode"] = std::string(is_live ? "live" : "test");
+  test_node node(declare(), options);
+  provider stripe(node);
+  open_cafe(node);
+  const auto id = node.create(two_coffees);
+  stripe.take_money(id);
+  CHECK(node.row<drink>(id).payment_mode == (is_live ? payments::payment_mode::live : payments::payment_mode::test));
+  const auto today = node.row<till>(till_number);
+  CHECK(today.sales.amount == (is_live ? 1000 : 0));
+  CHECK(today.test_payments.value_or(money{}).amount == (is_live ? 0 : 1000));
+  CHECK(node.rows<daily_sale>().size() == (is_live ? 1U : 0U));
+  CHECK((node.notifications().back().text.find("Test mode") == std::string::npos) == is_live);
+}
+
+TEST_CASE("paying: an online payment that races with cash is refunded, and the sale stands") {
+  test_node node(declare(), with_stripe);
+  provider stripe(node);
+  open_cafe(node);
+  const auto id = node.create(two_coffees);
+  node.send(id, compose<pay_order>(pay_order{}, tender{payment_method::cash}, amt{two_coffees.amt}));
+  stripe.take_money(id);
+  CHECK(stripe.refunded[id] == 1000);
+  CHECK(node.row<order>(id).status == order_status::ordered);
+  const auto today = node.row<till>(till_number);
+  CHECK((today.sales.amount == 1000 && today.refunds.amount == 0 && !today.test_payments));
+  node.verify();
+}
+
+TEST_CASE("paying: an order that is refunded at the provider before it has its receipt does not stay on the board") {
+  test_node node(declare(), with_stripe);
+  provider stripe(node);
+  open_cafe(node);
+  const auto id = node.create(two_coffees);
+  node.stop_context("till");
+  stripe.take_money(id);
+  node.send(id, payments::refund_checkout{});
+  REQUIRE(node.row<order>(id).status == order_status::order_canceled);
+  node.start_context("till");
+  CHECK(node.row<drink>(id).status == drink_status::drink_canceled);
+  CHECK(node.row<till>(till_number).unmade.empty());
+  node.verify();
 }
 
 TEST_CASE("paying: for any timing of payments and cancels, the provider keeps only the money of valid orders") {
@@ -167,6 +288,7 @@ TEST_CASE("paying: for any timing of payments and cancels, the provider keeps on
     for (int i = 0; i < 8; ++i) {
       const auto calls_before = node.calls_to("stripe").size();
       if (const auto id = node.try_create(two_coffees)) {
+        node.advance(1s);  // the rate limit may delay the page
         act_at_random(node, stripe, *id, random);
       } else {
         CHECK(node.calls_to("stripe").size() == calls_before);
@@ -178,8 +300,8 @@ TEST_CASE("paying: for any timing of payments and cancels, the provider keeps on
     for (const auto& [id, o] : node.rows<order>()) ends.insert(check_order(node, stripe, id, o));
   }
   if (first != last)
-    CHECK(ends == std::set<std::string>{"rejected", "Ordered", "Ordered after a cancel", "Expired", "Expired, refunded", "OrderCanceled",
-                                        "OrderCanceled, refunded", "OrderCanceled after a cancel, refunded"});
+    CHECK(ends == std::set<std::string>{"rejected", "Ordered", "Expired", "Expired, refunded", "OrderCanceled", "OrderCanceled, refunded",
+                                        "OrderCanceled by a void, refunded"});
 }
 
 }  // namespace cafe::paying_flow_test

@@ -31,11 +31,29 @@ std::map<std::string, std::uint64_t> cases_of_sound_runs(const campaign& c, std:
 
 }  // namespace
 
-TEST_CASE("payments: given faulty providers and node failures, then each valid order is paid once, and other payments are refunded") {
+TEST_CASE("payments: given faulty providers and node failures, then the till and the open items add up to the provider's net") {
   const auto cases = cases_of_sound_runs(with_payments(), 24);
-  for (const auto* met : {"paid", "paid later", "declined", "customer walked away", "customer closed the tab", "refunded at once",
-                          "refund failed later", "refunded in the dashboard", "manager's refund", "manager's retry-refund", "response lost",
-                          "repeated while running", "error stored, completed later", "webhook lost", "webhook sent twice"}) {
+  for (const auto* met : {"paid",
+                          "paid later",
+                          "declined",
+                          "customer walked away",
+                          "customer closed the tab",
+                          "refunded at once",
+                          "refund failed later",
+                          "refunded in the dashboard",
+                          "manager's refund",
+                          "RefundDue: Refund",
+                          "RefundHeld: Offset",
+                          "ProviderRefund: Accept",
+                          "Dispute: Accept",
+                          "UnmatchedPayment: Accept",
+                          "paid out",
+                          "restored",
+                          "response lost",
+                          "repeated while running",
+                          "error stored, completed later",
+                          "webhook lost",
+                          "webhook sent twice"}) {
     CAPTURE(met);
     CHECK(cases.contains(met));
   }
@@ -53,16 +71,27 @@ TEST_CASE("payments: given faulty providers and three shards, then the amounts a
   CHECK(cases_of_sound_runs(c, 6).contains("paid"));
 }
 
-TEST_CASE("payments: given a rule of calls is broken on purpose, when few seeds run, then its check finds it") {
-  const auto [broken, violation] = GENERATE(table<canary, std::string>({{canary::call_before_commit, "no record has released a call"},
-                                                                        {canary::change_key, "no record has released a call"},
-                                                                        {canary::change_request, "has other bytes than the first"},
-                                                                        {canary::outlive_key, "had forgotten the key"},
-                                                                        {canary::drop_late_success, "belongs to no order that stands"}}));
+TEST_CASE("payments: given a rule is broken on purpose, when few seeds run, then its check finds it") {
+  const auto [broken, violation] =
+      GENERATE(table<canary, std::string>({{canary::call_before_commit, "no record has released a call"},
+                                           {canary::change_key, "no record has released a call"},
+                                           {canary::change_request, "has other bytes than the first"},
+                                           {canary::outlive_key, "had forgotten the key"},
+                                           {canary::drop_late_success, "is in no checkout"},
+                                           {canary::ignore_dispute, "has a dispute that is not shown"},
+                                           {canary::absorb_dashboard_refund, "has no item for refunds at the provider"},
+                                           {canary::send_held_refund, "in the dashboard, and again without the manager"},
+                                           {canary::absorb_excess_refund, "no item names the excess"},
+                                           {canary::ignore_lost_payment, "is in no checkout"},
+                                           {canary::refund_lost_order, "in a restore, and was refunded without the manager"},
+                                           {canary::ignore_fees, "has other parts"}}));
   auto c = with_payments();
   c.broken = broken;
+  // Without other faults more orders are paid, so fewer seeds are needed.
+  const bool needs_restore = broken == canary::ignore_lost_payment || broken == canary::refund_lost_order;
+  if (broken >= canary::ignore_dispute) c.faults = parse_faults(needs_restore ? "restore@1400:10" : "none");
   bool is_found = false;
-  for (std::uint64_t seed = 1; seed <= 20 && !is_found; ++seed)
+  for (std::uint64_t seed = 1; seed <= 60 && !is_found; ++seed)
     for (const auto r = run_seed(c, seed); const auto& text : r.found.all())
       is_found = is_found || text.find(violation) != std::string::npos;
   CAPTURE(name_of(broken));

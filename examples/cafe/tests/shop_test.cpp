@@ -1,8 +1,7 @@
-// Rules of the menu and the till.
+// Rules of the menu.
 #include <catch2/catch.hpp>
 
 #include <crema/testing/given_when_then.hpp>
-#include "examples/cafe/src/till.hpp"
 #include "examples/cafe/tests/samples.hpp"
 
 namespace cafe::shop_test {
@@ -24,25 +23,6 @@ TEST_CASE("menu: a change leaves what it does not name, and a removed product is
   changing({.sold_out = true}).then(compose<product_changed>(coffee, sold_out{true}));
   changing({krw(500), false}).then_nothing();
   CHECK_FALSE(added.followed_by(only<product_removed>(added.when(remove_product{}))).exists());
-}
-
-TEST_CASE("till: given a sale that raced with a change of the currency, then each currency gets its own day") {
-  const auto sale = [](const money& m) {
-    return compose<issue_receipt>(issue_receipt{}, lines{with_tax({{.qty = 1, .amt = m}})}, tender{payment_method::cash}, order_count{1});
-  };
-  auto past = aggregate_fixture<till>{}.with_reference(dal);
-  past.take(only<day_opened>(past.when(compose<prepare_till>(dal))));
-
-  const auto first = past.when(sale({350, "EUR"}))->events;
-  past.take(as<day_opened>(first.at(0)));
-  past.take(as<receipt_issued>(first.at(1)));
-  CHECK((past.state.day == calendar_date{20210225} && past.state.cash_expected == money{350, "EUR"}));
-
-  const auto second = past.when(sale(krw(500)))->events;
-  past.take(as<day_closed>(second.at(0)));
-  past.take(as<day_opened>(second.at(1)));
-  past.take(as<receipt_issued>(second.at(2)));
-  CHECK((past.state.day == calendar_date{20210226} && past.state.cash_expected == krw(500) && past.state.last_receipt == 2));
 }
 
 }  // namespace cafe::shop_test

@@ -36,12 +36,12 @@ std::set<std::string_view> simulate(const campaign& c, std::uint64_t seeds) {
 
 TEST_CASE("simulated: orders, receipts, drawer and report agree on one node") {
   const auto seen = simulate({}, 20);
-  for (const auto* name : {"OrderVoided", "UnpaidOrderAmended", "OrderRefunded", "DayClosed"}) CHECK(seen.contains(name));
+  for (const auto* name : {"OrderVoided", "UnpaidOrderAmended", "OrderRefunded", "DayClosed", "Reopened"}) CHECK(seen.contains(name));
 }
 
 TEST_CASE("simulated: they agree with a payment provider, in three shards") {
   const auto seen = simulate({.payments = true, .shards = 3}, 8);
-  for (const auto* name : {"RefundSucceeded", "CancelCompleted"}) CHECK(seen.contains(name));
+  for (const auto* name : {"RefundSucceeded", "OrderVoided"}) CHECK(seen.contains(name));
 }
 
 TEST_CASE("simulated: they agree in a cluster") { CHECK(simulate({.nodes = 3}, 3).contains("ReceiptIssued")); }

@@ -10,7 +10,7 @@ from playwright.sync_api import expect
 
 TABLET = {"size": {"width": 1180, "height": 820}, "has_touch": True}  # options of `visit`
 SHOP_LABELS = {"name": "Name of the café", "address": "Street address", "tax_id": "Tax ID", "tax_rate": "Tax rate", "zone": "Time zone",
-               "day_ends_at": "The business day ends at", "cash_float": "Starting cash"}
+               "day_ends_at": "The business day ends at", "cash_float": "Starting cash", "take_away_rate": "Take-away tax"}
 
 
 def go(page, path):
@@ -44,8 +44,8 @@ def product(page, name):
     return page.get_by_role("listitem").filter(has=page.get_by_text(name, exact=True))
 
 
-def add_product(page, name, price, category="", options=(), tax_rate="", picture=None):
-    """`options`: (name, price) or (name, price, group). `picture`: a file."""
+def add_product(page, name, price, category="", options=(), tax_rate="", picture=None, ticks=()):
+    """`options`: (name, price) or (name, price, group). `picture`: a file. `ticks`: the labels of checkboxes."""
     go(page, "products")
     button(page, "New product").click()
     for label, value in {"Product name": name, "Price": price, "Category": category, "Tax rate": tax_rate}.items():
@@ -54,6 +54,8 @@ def add_product(page, name, price, category="", options=(), tax_rate="", picture
         button(page, "Add an option").click()
         for label, value in zip(("Option", "Surcharge", "Group"), option):
             page.get_by_label(f"{label} {number}", exact=True).fill(str(value))
+    for label in ticks:
+        page.get_by_label(label).check()
     if picture:
         page.get_by_label("Choose a photo").set_input_files(picture)
         expect(page.get_by_alt_text("Picture")).to_be_visible()
@@ -158,4 +160,4 @@ def close_day(page, counted, note=""):
     page.get_by_label("Note").fill(note)
     button(page, "Close the day").click()
     page.get_by_role("button", name=re.compile(r"^Close .*\?")).click()
-    expect(figure(page, "Closed at")).to_be_visible()
+    expect(figure(page, "Closed at").first).to_be_visible()

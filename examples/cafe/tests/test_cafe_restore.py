@@ -1,8 +1,9 @@
-"""A café's data after a restore: in more shards, and without one guest."""
+"""A café's data after a restore into more shards."""
 
 from cafe import GUEST, open_cafe, sell, sell_to_a_guest, won
 from cluster import Cluster
 from crema import CAFE, all_rows, books_balance, nothing_under_way, run, wait_until
+from paying_shop import PayingShop, quick
 
 SYSTEM = "cafe"
 
@@ -25,7 +26,7 @@ def test_receipts_and_open_orders_go_on_in_three_shards(make_node, tmp_path):
         assert node.post("/orders/6/pay", json={"paymentMethod": "Cash", "amt": won(1000)}).ok
         sell_to_a_guest(node, coffees)
         for number in paid:
-            assert node.post(f"/orders/{number}/void", json={}).ok
+            assert node.post(f"/orders/{number}/void", json={"reason": "Wrong order"}).ok
         wait_until(lambda: len(all_rows(node, "receipts")) == 12 and not all_rows(node, "guestQuotas"), what="all receipts, and a free quota")
         assert sorted(receipt["receiptNumber"] for _, receipt in all_rows(node, "receipts")) == list(range(1, 13))
         wait_until(lambda: len(node.get("/tills/1").json()["unmade"]) == 2, what="two open orders")
@@ -34,19 +35,34 @@ def test_receipts_and_open_orders_go_on_in_three_shards(make_node, tmp_path):
         cluster.end()
 
 
-def test_a_guest_is_forgotten_by_her_address(make_node, tmp_path):
-    before = make_node()
-    coffees = open_cafe(before)
-    for name in ("kimberly", "leonora"):
-        sell_to_a_guest(before, coffees, email=f"{name}@example.com", note=f"for {name}")
-    nothing_under_way(before)
-    before.stop()
-    restored = run("restore", before.data, "--data", tmp_path / "restored" / "data", "--forget", "email=kimberly@example.com", binary=CAFE)
+def test_open_items_are_no_damage_and_are_resolved_in_three_shards(paying_node, sandbox, tmp_path):
+    shop = PayingShop(paying_node("stripe", quick("stripe")), sandbox)
+    for n in range(3):
+        shop.refund_in_dashboard(shop.paid_order(), 100)
+        sandbox.post("/sandbox/payments", json={"provider": "stripe", "reference": f"{50 + n}-{32 * 'a'}", "amount": 7000})
+    sandbox.post("/sandbox/payouts", json={"provider": "stripe", "missing": 7})
+    shop.reconcile()
+    wait_until(lambda: len(shop.open_items()) == 7, what="all items")
+    nothing_under_way(shop.node)
+    shop.node.stop()
+    verified = run("verify", "--data", shop.node.data, binary=CAFE)
+    assert verified.returncode == 0, verified.stdout + verified.stderr
+    cluster = Cluster(tmp_path / "shards", SYSTEM, settings={**sandbox.settings("stripe"), "cluster.shards": 3}, names=["n1"])
+    before, shop.node = shop.node, cluster.nodes["n1"]
+    del shop.node.settings["cluster.join"]
+    restored = run("restore", before.data, "--data", shop.node.data, "--shards", 3, binary=CAFE)
     assert restored.returncode == 0, restored.stderr
 
-    node = make_node(name="restored")
-    for path in ("/orders", "/drinks", "/mypages", "/events"):
-        shown = node.get(path).text
-        assert "kimberly" not in shown and "leonora" in shown, path
-    assert [receipt["amt"] for _, receipt in all_rows(node, "receipts")] == [won(1000)] * 2
-    books_balance(node)
+    try:
+        cluster.start()
+        shop.wait_for("/reconciliations/1", run=2)
+        shop.reconcile()
+        items = shop.open_items()
+        assert len(items) == 7
+        for item in items:
+            resolution = {"kind": item["kind"], "amount": item["amount"], "resolution": "Accept"}
+            assert shop.node.post(f"/{item['collection']}/{item['number']}/resolve", json=resolution).ok
+        wait_until(lambda: len(all_rows(shop.node, "receipts")) == 9 and not shop.open_items(), what="a receipt for each payment's item")
+        books_balance(shop.node)
+    finally:
+        cluster.end()

@@ -92,7 +92,7 @@ def test_any_node_lists_retries_and_resolves_the_calls_of_all_shards(tmp_path, s
         resolved = list({n % 3: n for n in numbers}.values())[:2]
         for number, node in zip(resolved, (second, third)):
             operate(node, "calls", "resolve", calls[number]["id"], "--status", 400, "--body-file", refused)
-            wait_until(lambda: first.get(f"/orders/{number}").json()["status"] == "PaymentFailed", what="the result")
+            wait_until(lambda: first.get(f"/orders/{number}").json().get("paymentFailure"), what="the result")
 
         sandbox.faults()
         operate(third, "calls", "retry")

@@ -6,7 +6,7 @@ import secrets
 import pytest
 
 from browser import Browser
-from cafe import SHOP, basket, won
+from cafe import GUEST, SHOP, basket, open_cafe, sell, won
 from cluster import Cluster, answered
 from crema import CAFE, embedded, id_of, run, wait_until
 from devices import DEVICES, owner_link, printed_links
@@ -149,3 +149,32 @@ def test_every_node_knows_a_device_and_its_revocation(tmp_path, copies):
             assert next(lines, None) is None
     finally:
         cluster.end()
+
+
+def test_a_void_names_its_device_and_only_a_manager_sees_that_and_the_float(make_node):
+    node = make_node(DEVICES)
+    owner = joined(node, owner_link(node))
+    tablet = joined(node, link_for(owner))
+    coffee = open_cafe(owner, cashFloat=won(50000))
+    number = sell(tablet, coffee)
+    wait_until(lambda: tablet.get(f"/drinks/{number}").ok, what="the drink")
+    assert tablet.post(f"/orders/{number}/void", json={"reason": "Wrong order"}).ok
+    [listed] = wait_until(lambda: embedded(owner.get("/reversals"), "reversals"), what="the void")
+    assert (listed["madeBy"], listed["reason"]) == ("device 2 (Tablet)", "Wrong order")
+    assert owner.get("/products/1/events").json()["principal"] == {"kind": "device", "id": "1", "name": "Owner"}
+    hers = node.post("/orders", json=coffee, headers=GUEST).headers["Location"]
+    assert owner.get(hers + "/events").json()["principal"] == {"kind": "guest"}
+    for client, headers in ((node, GUEST), (tablet, {})):
+        for path in ("/shops", "/shops/1", "/shops/1/events", "/events?context=shop", "/events?context=menu"):
+            answer = client.get(path, headers=headers)
+            assert answer.ok and "principal" not in answer.text and "cashFloat" not in answer.text
+        assert [client.get(path, headers=headers).status_code for path in ("/reversals", "/cashFloats", "/shops?cashFloat.amount=50000")] == [403, 403, 400]
+
+
+def test_an_unused_device_expires_and_an_older_one_in_use_does_not(make_node):
+    node = make_node({**DEVICES, "devices.idleExpiryMs": 5000})
+    owner = joined(node, owner_link(node))
+    tablet = joined(node, link_for(owner))
+    wait_until(lambda: statuses(owner) == ["Active"], 60, "the tablet's expiry")
+    assert tablet.get("/drinks").status_code == 401
+    assert json.loads(owner.get("/devices/2/events").text.splitlines()[-1])["principal"] == {"kind": "timer", "id": "expiry"}

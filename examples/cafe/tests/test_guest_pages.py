@@ -85,34 +85,30 @@ def test_she_orders_two_drinks_in_eight_taps_and_follows_them(make_cafe, visit, 
     assert re.fullmatch(r"Café Haneul.*Receipt 1.*Pickup number\s+1", page.inner_text("body").strip(), re.DOTALL)
 
 
-def test_she_leaves_the_provider_and_pays_later_then_cancels(make_cafe, sandbox, visit):
+def test_she_leaves_the_provider_and_cancels(make_cafe, sandbox, visit):
     page = visit(make_cafe("stripe"), "shop", **TOUCH)
     order(page, ("Scone",))
     page.wait_for_url(f"{sandbox.base}/**")
     page.go_back()
     expect(basket_button(page)).to_contain_text("₩0")
     page.get_by_role("link", name="Waiting for payment").tap()
-    pay(page)
-    expect(heading(page)).to_have_text("We have your order")
     page.get_by_role("button", name="Cancel order").tap()
     page.get_by_role("button", name="Yes, cancel it").tap()
-    expect(page.get_by_text("We have given you ₩3,300 back")).to_be_visible()
-    assert (sandbox.ledger()["charges"], sandbox.ledger()["net"]) == (1, 0)
+    expect(page.get_by_text("You pay nothing")).to_be_visible()
     go_to(page, "Recent orders")
     expect(page.get_by_role("link", name="Order canceled")).to_contain_text("Scone")
 
 
 def test_she_is_told_when_her_cancel_came_too_late(make_cafe, visit):
-    cafe = make_cafe("stripe")
+    cafe = make_cafe()
     page = visit(cafe, "shop", **TOUCH)
     order(page, ("Scone",))
-    pay(page)
-    drink = f"/drinks/{drink_of(cafe, order_number(page))}"
+    path, cash = f"/orders/{order_number(page)}/pay", {"paymentMethod": "Cash", "amt": won(3300)}
     page.get_by_role("button", name="Cancel order").tap()
-    page.route("**/orders/*", lambda route: (done(set_status(cafe, drink, "Receipted")), route.continue_()), times=1)
+    page.route("**/orders/*", lambda route: (done(cafe.post(path, json=cash)), route.continue_()), times=1)
     page.get_by_role("button", name="Yes, cancel it").tap()
-    expect(page.get_by_text("Too late to cancel")).to_be_visible()
-    expect(heading(page)).to_have_text("We are making it")
+    expect(page.get_by_text("cannot be canceled here")).to_be_visible()
+    expect(heading(page)).to_have_text("We have your order")
 
 
 def test_a_link_opens_its_own_order_only(make_cafe, visit):

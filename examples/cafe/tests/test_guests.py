@@ -46,18 +46,10 @@ def test_a_guest_follows_the_row_of_a_view_and_her_key_is_not_logged(serve):
     assert '"who":"anonymous"' in logged and hers["Crema-Guest-Key"] not in logged
 
 
-@pytest.mark.parametrize("proxy, expected", [("127.0.0.1", [200, 200, 429, 200, 503, 200]), ("10.0.0.1", [200, 200, 429, 429, 429, 200])])
-def test_streams_count_by_address_and_leave_room_for_staff(serve, proxy, expected):
-    node = serve({"security.guestInFlightMax": 2, "http.eventStreamsMax": 4, "http.trustedProxies": proxy})
-    senders = [guest(), guest(), guest(), guest("192.0.2.2"), guest("192.0.2.3"), {}]
-    streams = [node.get("/mypages/1/events?follow=true", headers=headers, stream=True) for headers in senders]
-    assert [stream.status_code for stream in streams] == expected
-
-
 @pytest.mark.parametrize("has_tokens", [True, False])
 def test_a_guest_orders_and_sees_only_her_order(make_node, tmp_path, has_tokens):
     people = People(tmp_path)
-    node = make_node({**(people.settings if has_tokens else {}), "http.trustedProxies": "127.0.0.1", "guests.unpaidPerAddressMax": 1})
+    node = make_node({**(people.settings if has_tokens else {"security.insecure": "true"}), "http.trustedProxies": "127.0.0.1", "guests.unpaidPerAddressMax": 1})
     node.session.headers["Authorization"] = "Bearer " + people.token("manager")
     hers, his, basket = guest(), guest(), open_cafe(node)
     assert node.get("/products", headers=hers).ok
@@ -83,7 +75,7 @@ def test_a_guest_orders_and_sees_only_her_order(make_node, tmp_path, has_tokens)
 
 
 def test_a_guest_is_known_to_nodes_without_a_copy_of_her_order(tmp_path):
-    cluster = Cluster(tmp_path, SYSTEM, settings={"cluster.shards": 3, "cluster.replicas": 1})
+    cluster = Cluster(tmp_path, SYSTEM, settings={"cluster.shards": 3, "cluster.replicas": 1, "security.insecure": "true"})
     try:
         nodes = list(cluster.start().nodes.values())
         basket = open_cafe(nodes[0])

@@ -10,7 +10,8 @@ from aiosmtpd.smtp import AuthResult
 
 from cafe import basket, open_cafe, sell, sell_to_a_guest
 from certificates import make_certificate
-from crema import free_port, nothing_under_way, run, set_status, wait_until
+from crema import all_rows, books_balance, free_port, nothing_under_way, run, set_status, wait_until
+from erasure import SMALL_FILES, answers_with, files_with, forget
 
 SYSTEM = "cafe"
 
@@ -104,3 +105,28 @@ def test_a_server_without_tls_gets_nothing_where_tls_is_expected(post_office, tm
 def test_the_start_says_what_is_missing(tmp_path):
     refused = run("serve", "--data", tmp_path, "--set", "notify.adapter=smtp", "--set", "notify.smtp.url=smtp://localhost")
     assert refused.returncode == 2 and "notify.smtp.from" in refused.stderr
+
+
+def test_forgotten_guests_are_in_no_file_and_no_answer_and_get_no_mail(post_office):
+    box, node = post_office(SMALL_FILES)
+    theirs = ("leonora", "nut allergy", "kimberly", "98765432")
+    sell_to_a_guest(node, basket(), email="leonora@example.com", note="nut allergy")
+    sell_to_a_guest(node, basket(), email="Nobody.Kimberly@example.com", note="no sugar")
+    sell(node, basket(), email="nobody.kimberly@example.com", phoneNumber="01098765432", note="for Kimberly")
+    sell_to_a_guest(node, basket(), email="waldemar@example.com", note="no sugar")
+    wait_until(lambda: len(box.mails) == 3 and node.get("/actuator/deadletters").json(), what="three e-mails and a dead letter")
+    receipts = all_rows(node.restart(), "receipts")
+    assert all("data.mdb, unpacked" in files_with(node.data, text) for text in theirs)
+    assert answers_with(node, *theirs) >= {"/orders/1", "/drinks/1", "/mypages/3", "/events"}
+
+    forget(node, "drink/1", "email=nobody.kimberly@example.com")
+    box.mails.clear()
+    assert all(set_status(node, f"/drinks/{number}", status).ok for number in range(1, 5) for status in ("Receipted", "Made"))
+    nothing_under_way(node)
+    assert [mail["To"] for mail in box.mails] == ["waldemar@example.com"]
+    assert not files_with(node.data, *theirs) and not answers_with(node, *theirs)
+    assert [drink.get("note") for _, drink in all_rows(node, "drinks")] == [None, None, None, "no sugar"]
+    assert all_rows(node, "receipts") == receipts
+    books_balance(node)
+    node.stop()
+    assert run("verify", "--data", node.data, binary=node.binary).returncode == 0

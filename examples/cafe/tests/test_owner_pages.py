@@ -6,7 +6,7 @@ import zoneinfo
 
 import guests
 import staff
-from cafe import basket, open_shop, sell
+from cafe import GUEST, basket, open_cafe, open_shop, sell
 from chromium import TOUCH, expect
 from crema import SETTABLE_CLOCK, all_rows, drink_of, set_clock, total
 from people import People
@@ -29,7 +29,15 @@ def test_an_empty_cafe_sells_after_one_click(make_node, visit, check_accessibili
     check_accessibility(page)
     staff.button(page, "Add the sample menu").tap()
     expect(page.locator(".product-tile")).to_have_count(SAMPLES)
-    guests.order(page, ("Latte", "Iced"))
+    guests.choose(page, "Latte")
+    guests.basket_button(page).tap()
+    expect(page.get_by_text("Latte: please choose Temperature.")).to_be_in_viewport()
+    check_accessibility(page)
+    expect(guests.order_button(page)).to_be_disabled()
+    page.get_by_role("group", name="Temperature").get_by_role("button", name="Iced").tap()
+    staff.button(page, "Take away").tap()
+    guests.order_button(page).tap()
+    expect(page.get_by_role("heading", name="Take away")).to_be_visible()
     expect(page.get_by_text("Show this number at the counter and pay ₩5,000")).to_be_visible()
 
 
@@ -70,7 +78,7 @@ def test_a_month_in_seoul(make_node, visit, check_accessibility):
         sell(node, basket(1, day, 4500))
     _, tea = (sell(node, basket(2, 1, 5000)) for _ in range(2))
     drink_of(node, tea)
-    assert node.post(f"/orders/{tea}/void", json={}).ok
+    assert node.post(f"/orders/{tea}/void", json={"reason": "Wrong order"}).ok
     expect(report.get_by_role("definition")).to_have_text(["₩1,832,000", "₩5,000", "₩0", "29", "407", "1"])
     expect(report.get_by_role("row").nth(1)).to_contain_text("라테406₩0₩1,827,000")
     check_accessibility(report)
@@ -127,3 +135,26 @@ def test_a_phone_shows_what_a_tap_has_done(make_node, visit):
         owner.get_by_label("Price (EUR)").fill(typed)
         staff.button(owner, "Add to the menu").tap()
         expect(owner.get_by_text(told)).to_be_in_viewport()
+
+
+def test_the_owner_is_told_when_guests_are_limited(make_node, visit, check_accessibility):
+    node = make_node({"http.budget.writesPerMinute": 2, "guests.unpaidPerAddressMax": 1})
+    order = open_cafe(node)
+    assert [node.post("/orders", json=order, headers=GUEST).status_code for _ in range(2)] == [201, 429]
+    page = visit(node, "day")
+    warning = page.get_by_role("region", name="Some guests may be unable to order online")
+    expect(warning.get_by_role("paragraph")).to_contain_text(["too much traffic", "limit of unpaid orders"])
+    check_accessibility(page)
+
+
+def test_the_owner_has_a_guest_forgotten(make_node, visit, check_accessibility):
+    node = make_node()
+    sell(node, open_cafe(node), email="kim@example.com", note="for Kim")
+    page = visit(node, "personal-data", **TOUCH)
+    page.get_by_label("E-mail address").fill("Kim@example.com")
+    staff.button(page, "Continue").tap()
+    expect(page.get_by_text("This cannot be undone.")).to_be_visible()
+    staff.button(page, "Forget this person").tap()
+    expect(page.get_by_role("cell", name="Forgotten")).to_be_visible(timeout=30_000)
+    check_accessibility(page)
+    assert "note" not in node.get("/drinks/1").json()

@@ -11,7 +11,7 @@ SYSTEM = "cafe"
 
 
 @pytest.mark.parametrize("provider", PROVIDERS)
-def test_an_order_is_paid_then_canceled_and_refunded(paying_node, sandbox, provider, phone):
+def test_an_order_is_paid_then_voided_and_refunded(paying_node, sandbox, provider, phone):
     node = paying_node(provider)
     answer = node.post("/orders", json=open_cafe(node) | {"phoneNumber": phone}, headers=WAIT)
     assert (answer.status_code, answer.json()["status"]) == (201, "AwaitingPayment")
@@ -23,7 +23,8 @@ def test_an_order_is_paid_then_canceled_and_refunded(paying_node, sandbox, provi
     assert paid["status"] == "Ordered" and "paymentUrl" not in paid and "refund" not in paid
     assert books_balance(node)["money"]["right"]["sum"] == 1000
 
-    assert set_status(node, f"/orders/{number}", "OrderCanceled").ok
+    assert set_status(node, f"/orders/{number}", "OrderCanceled").status_code == 409
+    assert node.post(f"/orders/{number}/void", json={"reason": "Wrong order"}).ok
     wait_until(lambda: mypages(node, phone)[0].get("refund") == "Refunded", what="the refund")
     assert (sandbox.ledger()["charges"], sandbox.ledger()["net"]) == (1, 0)
     assert books_balance(node)["money"]["right"]["sum"] == 0

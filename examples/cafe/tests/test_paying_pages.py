@@ -1,11 +1,15 @@
 """A guest pays on her phone: the shop's page goes to the provider and back. The provider is the sandbox."""
 
+import datetime
+
 import guests
 import pytest
 import requests
+import staff
 from cafe import open_cafe
 from chromium import TOUCH
-from crema import total, wait_until
+from crema import drink_of, total, wait_until
+from paying_shop import PayingShop
 from playwright.sync_api import expect
 
 
@@ -36,7 +40,7 @@ def fits_a_phone(page):
 
 
 @pytest.mark.parametrize("provider", ["stripe", "toss"])
-def test_she_is_declined_then_pays_then_cancels(paying_cafe, sandbox, visit, provider):
+def test_she_is_declined_then_pays_and_is_refunded(paying_cafe, sandbox, visit, provider):
     node = paying_cafe(provider)
     page = visit(node, "shop", **TOUCH)
     order(page)
@@ -49,10 +53,40 @@ def test_she_is_declined_then_pays_then_cancels(paying_cafe, sandbox, visit, pro
     assert total(node, "drinks") == 0
     press(page, "Pay")
     expect(card(page).locator("[aria-current=step]")).to_contain_text("Ordered")
-    press(page, "Cancel order")
-    press(page, "Yes, cancel it")
+    expect(page.get_by_role("button", name="Cancel order")).to_have_count(0)
+    assert node.post(f"/orders/{drink_of(node, 1)}/void", json={"reason": "Wrong order"}).ok
     expect(card(page)).to_contain_text("We have given you ₩500 back")
     assert (sandbox.ledger()["charges"], sandbox.ledger()["net"]) == (1, 0)
+
+
+def test_staff_take_cash_after_a_decline(paying_cafe, sandbox, visit):
+    node = paying_cafe("stripe")
+    page = visit(node, "shop", **TOUCH)
+    order(page)
+    press(page, "Decline")
+    page.get_by_text("Go back").tap()
+    for text in ("The card was declined", "Test mode", "#1"):
+        expect(card(page)).to_contain_text(text)
+    staff.take_payment(visit(node, "counter"), 1)
+    expect(card(page).locator("[aria-current=step]")).to_contain_text("Ordered")
+    expect(card(page)).not_to_contain_text("Test mode")
+    wait_until(lambda: sandbox.payments()[0]["status"] == "expired", what="a closed payment page")
+
+
+def test_the_owner_reads_a_refusal_and_checks_the_account(paying_cafe, sandbox, visit, check_accessibility):
+    node = paying_cafe("stripe")
+    sandbox.faults(refuseSessions="no_contract")
+    guest = visit(node, "shop", **TOUCH)
+    order(guest)
+    expect(card(guest)).to_contain_text("Online payment is not available")
+    page = visit(node, "day")
+    expect(page.get_by_text("no_contract")).to_be_visible()
+    page.get_by_role("link", name="Check online payments").click()
+    sandbox.faults()
+    staff.button(page, "Check online payments").click()
+    expect(page.get_by_text("Works", exact=True)).to_have_count(4)
+    expect(page.get_by_text("no_contract")).to_have_count(0)
+    check_accessibility(page)
 
 
 def test_she_closes_the_tab_and_pays_later(paying_cafe, sandbox, visit, check_accessibility):
@@ -82,7 +116,7 @@ def test_she_closes_the_tab_and_pays_later(paying_cafe, sandbox, visit, check_ac
     [second] = [refund for refund in sandbox.payments()[0]["refunds"] if refund["amount"] == 50]
     sandbox.post(f"/sandbox/refunds/{second['id']}/fail")
     expect(card(page)).to_contain_text("The refund of ₩50 failed")
-    assert node.post("/checkouts/1/waive-refund", json={}).ok
+    PayingShop(node, sandbox).resolve("RefundDue", "Waive")
     expect(card(page)).to_contain_text("We have given you ₩150 back")
 
 
@@ -116,3 +150,41 @@ def test_she_is_told_to_try_later_and_the_manager_sees_the_provider(paying_cafe,
     order(page)
     expect(page.get_by_text("Nothing was charged. Please try again")).to_be_visible()
     assert total(node, "orders") == 0
+
+
+def test_the_owner_goes_through_a_dispute_and_a_dashboard_refund_to_a_green_book(paying_node, sandbox, visit, check_accessibility):
+    shop = PayingShop(paying_node("stripe"), sandbox)
+    disputed, refunded = shop.paid_order(9000), shop.paid_order(8000)
+    page = visit(shop.node, "day", **TOUCH)
+    books = visit(shop.node, "console/books")
+    green = books.locator(".book.balanced", has_text="equal the provider's net")
+    items, disputes = (page.get_by_role("list", name=name).get_by_role("listitem") for name in ("Open items", "Disputes"))
+    expect(green).to_be_visible()
+
+    due_by = datetime.datetime.fromtimestamp(shop.dispute(disputed)["evidence_details"]["due_by"], datetime.UTC)
+    expect(disputes).to_contain_text(f"A customer disputes ₩9,000 (fraudulent). Respond in the provider's dashboard by {due_by.day} {due_by:%b}")
+    sandbox.faults(dropWebhooks=1)
+    shop.refund_in_dashboard(refunded, 1000)
+    sandbox.post("/sandbox/payouts", json={"provider": "stripe"})
+    press(page, "Compare with the provider now")
+    expect(items).to_contain_text(["The bank has taken back ₩9,000", "₩1,000 was refunded at the provider"])
+    expect(green).to_have_count(0)
+    page.get_by_text("Latest payouts").tap()
+    expect(page.get_by_role("row", name="₩17,000 -₩1,000 -₩9,000 -₩2,010 ₩0 ₩4,990")).to_be_visible()
+    assert fits_a_phone(page)
+    check_accessibility(page)
+
+    sandbox.faults()
+    shop.dispute(disputed, "lost")
+    expect(disputes).to_have_count(0)
+    for left in (1, 0):
+        items.first.get_by_role("button", name="Adjust the takings").tap()
+        press(page, "Confirm")
+        expect(items).to_have_count(left)
+    expect(page.get_by_text("No open items")).to_be_visible()
+    expect(green.locator("strong")).to_have_text(["7,000", "7,000"])
+    expect(books.locator(".book:not(.balanced)")).to_have_count(0)
+    assert sandbox.ledger()["net"] == 7000
+
+    page.goto(f"{shop.node.base}/ui/receipts?order={refunded}")
+    expect(page.get_by_role("article", name="Refund receipt")).to_contain_text("-₩1,000")

@@ -33,7 +33,7 @@ FAULTS = {
     "keyLifetimeMs": REPEATABLE_MS + CALL_TIMEOUT_MS,  # the shortest lifetime that covers a request sent at the last moment
 }
 # Customer behaviors, used in rotation. All but the last one pay.
-PLANS = ["pay"] * 9 + ["close the tab"] * 3 + ["cancel"] * 3 + ["cancel while paying", "refund a part", "decline first", "pay late", "walk away"]
+PLANS = ["pay"] * 9 + ["close the tab"] * 3 + ["void"] * 3 + ["cancel while paying", "refund a part", "decline first", "pay late", "walk away"]
 PART = 300
 DEADLINE_S = 120
 
@@ -50,6 +50,7 @@ class Shop:
         sandbox.send_webhooks_to(provider, *self.nodes)
         self.vouchers = vouchers
         self.amounts = {}  # of each acknowledged order
+        self.resolutions = {"RefundDue": "Refund"}  # an item of another kind is a failure
 
     def __enter__(self):
         return self
@@ -61,6 +62,7 @@ class Shop:
         done = run("restore", backup, "--data", self.nodes[0].data, "--to", moment, binary=CAFE, timeout=300)
         assert done.returncode == 0, done.stderr
         del self.nodes[0].settings["cluster.join"]
+        self.resolutions |= {"UnmatchedPayment": "Refund", "ProviderRefund": "Accept", "RefundHeld": "Offset"}
 
     def start(self):
         for node in self.nodes:
@@ -89,6 +91,11 @@ class Shop:
 
     def cancel(self, number):
         answer = self.ask("PATCH", f"/orders/{number}", json={"status": "OrderCanceled"})
+        assert answer.status_code in (200, 409), answer.text
+
+    def void(self, number):
+        wait_until(lambda: self.ask("GET", f"/drinks/{number}").ok, DEADLINE_S, f"drink {number}")
+        answer = self.ask("POST", f"/orders/{number}/void", json={"reason": "Wrong order"})
         assert answer.status_code in (200, 409), answer.text
 
     def choose(self, page, outcome, returns=True):
@@ -124,8 +131,8 @@ class Shop:
             return True
         if self.order_when(number, lambda order: False)["status"] != "Ordered":
             return False
-        if plan == "cancel":
-            self.cancel(number)
+        if plan == "void":
+            self.void(number)
         elif plan == "refund a part":
             refunded = self.ask("POST", f"/checkouts/{number}/refund", json={"amount": PART}, headers={"Idempotency-Key": f"{key}-part"})
             assert refunded.ok, refunded.text
@@ -144,25 +151,20 @@ class Shop:
         return wait_until(read, DEADLINE_S, f"the list of {collection}")[0]
 
     def come_to_rest(self):
-        """Waits until nothing is in flight. Retries failed refunds as a manager."""
+        """Waits until nothing is in flight. As a manager, refunds what is due or has no order, and accepts lost refunds."""
         def is_at_rest():
             if self.sandbox.health()["pending"]:
                 return False
-            failed = self.ask("GET", "/checkouts/search/findByRefundStatus?refundStatus=Failed").json()["_embedded"]["checkouts"]
-            for checkout in failed:
-                self.ask("POST", f"/checkouts/{id_of(checkout['_links']['self']['href'])}/retry-refund", json={})
-            if failed or any(service["waiting"] for service in self.ask("GET", "/actuator/calls").json()["services"]):
+            items = self.rows("openItems").values()
+            for item in items:
+                resolution = {"kind": item["kind"], "amount": item["amount"], "resolution": self.resolutions[item["kind"]]}
+                self.ask("POST", f"/checkouts/{item['number']}/resolve", json=resolution)
+            if items or any(service["waiting"] for service in self.ask("GET", "/actuator/calls").json()["services"]):
                 return False
-            return not any(c["status"] in ("Opening", "Open", "Expiring") or c["refundStatus"] in ("Pending", "Failed") for c in self.rows("checkouts").values())
+            return not any(c["status"] in ("Opening", "Open", "Expiring") or c["refundStatus"] in ("Pending", "Failed") or c["openItems"]
+                           for c in self.rows("checkouts").values())
 
         wait_until(is_at_rest, DEADLINE_S, "rest", pause_s=0.25)
-
-    def cancel_refunded_orders(self):
-        """Cancels the refunded orders whose cancellation was lost in a restore."""
-        checkouts = self.rows("checkouts")
-        for number, order in self.rows("orders").items():
-            if order["status"] == "Ordered" and checkouts[number]["refunded"] == order["amt"]["amount"]:
-                self.cancel(number)
 
     def reconcile(self):
         self.ask("POST", "/reconciliations", json={})
@@ -182,7 +184,7 @@ def differences(shop):
     orders, checkouts = shop.rows("orders"), shop.rows("checkouts")
     drinks = {drink["orderId"] for drink in shop.rows("drinks").values() if drink["status"] != "DrinkCanceled"}
     found, kept = [], 0
-    for number, checkout in checkouts.items():
+    for number, checkout in sorted(checkouts.items(), reverse=True):  # an unmatched payment may have the reference of an unpaid checkout
         theirs = unexplained.pop(checkout["reference"], {"charges": 0, "charged": 0, "refunded": 0, "net": 0})
         order = orders.get(number, {})
         stands = order.get("status") == "Ordered"
@@ -191,7 +193,7 @@ def differences(shop):
                 "refunded": checkout["refunded"], "net": order["amt"]["amount"] - part if stands else 0}
         if theirs != ours or stands != (number in drinks):
             found.append(f"order {number}: the provider has {theirs}, not {ours}; {order}; {checkout}")
-        kept += order["amt"]["amount"] if stands else 0
+        kept += ours["net"]
     found += [f"order {number} has no checkout" for number in orders.keys() - checkouts.keys()]
     found += [f"order {number} is lost or changed" for number, amount in shop.amounts.items() if orders.get(number, {}).get("amt") != won(amount)]
     found += [f"{reference} belongs to no order: {theirs}" for reference, theirs in unexplained.items() if theirs["net"]]
@@ -271,13 +273,8 @@ def test_the_ledger_and_the_books_agree_to_the_won(tmp_path, rng, request, provi
             wait_until(lambda: all(s["state"] == "running" for s in shop.ask("GET", "/actuator/calls").json()["services"]), DEADLINE_S, "calls resume")
             shop.serve(0)  # reuses the number of a lost order
             shop.come_to_rest()
-            lost = shop.rows("unmatchedPayments")
+            lost = [checkout for checkout in shop.rows("checkouts").values() if checkout["status"] == "Unmatched"]
             assert lost, "the restore has lost no paid order"
-            for number, payment in lost.items():
-                if payment["status"] == "Unmatched":
-                    assert shop.ask("POST", f"/unmatchedPayments/{number}/refund", json={}).ok
-            wait_until(lambda: all(p["status"] == "Refunded" for p in shop.rows("unmatchedPayments").values()), DEADLINE_S, "their refunds", pause_s=0.2)
-            shop.cancel_refunded_orders()
             assert_agreement(shop, f"after the restore, which lost {len(lost)} payments")
 
         health = sandbox.health()

@@ -2,7 +2,7 @@
 
 import pytest
 
-from crema import all_rows, books_balance, by_order, drink_of, total, wait_until
+from crema import books_balance, by_order, drink_of, total, wait_until
 from paying_shop import PayingShop, quick
 from sandbox import PROVIDERS
 
@@ -83,7 +83,7 @@ def test_an_unpaid_order_expires_and_a_late_payment_is_given_back(open_shop, san
     books_balance(shop.node)
 
 
-def test_a_refund_in_part_and_then_a_cancel_return_the_price_once(open_shop):
+def test_a_refund_in_part_and_then_a_void_return_the_price_once(open_shop):
     shop = open_shop()
     number = shop.paid_order(3000)
     assert shop.refund(number, amount=1000).ok
@@ -91,7 +91,7 @@ def test_a_refund_in_part_and_then_a_cancel_return_the_price_once(open_shop):
     assert shop.money(number) == (3000, 1000)
     assert shop.refund(number, amount=2001).status_code in (409, 422)
 
-    shop.cancel(number)
+    shop.void(number)
     shop.wait_for(f"/orders/{number}", status="OrderCanceled", refund="Refunded")
     assert [refund["amount"] for refund in shop.at_provider(number)["refunds"]] == [1000, 2000]
     books_balance(shop.node)
@@ -101,7 +101,7 @@ def test_a_refund_that_fails_stays_due_until_a_manager_retries_it(open_shop, san
     shop = open_shop()
     number = shop.paid_order()
     sandbox.faults(failRefunds=1)
-    shop.cancel(number)
+    shop.void(number)
     if provider == "stripe":  # Toss refuses at once
         shop.wait_for(f"/orders/{number}", refund="Refunded")
         sandbox.settle()
@@ -109,7 +109,7 @@ def test_a_refund_that_fails_stays_due_until_a_manager_retries_it(open_shop, san
     assert shop.money(number) == (1000, 0)
 
     sandbox.faults()
-    assert shop.node.post(f"/checkouts/{number}/retry-refund", json={}).ok
+    shop.resolve("RefundDue", "Refund")
     shop.wait_for(f"/orders/{number}", refund="Refunded")
     assert shop.money(number) == (1000, 1000)
     books_balance(shop.node)
@@ -123,27 +123,3 @@ def test_an_amount_outside_the_providers_limits_is_refused_before_anything_is_re
     assert total(shop.node, "orders") == total(shop.node, "checkouts") == 0 and sandbox.payments() == []
     for amount in (100, 99_999_999):
         assert shop.money(shop.paid_order(amount)) == (amount, 0)
-
-
-def test_a_reconciliation_names_each_difference(open_shop, sandbox, provider):
-    shop = open_shop()
-    _, altered = shop.paid_order(), shop.paid_order()
-    shop.reconcile()
-    books_balance(shop.node)
-
-    removed = shop.paid_order()
-    sandbox.wait_until_idle()
-    sandbox.patch(f"/sandbox/payments/{shop.at_provider(altered)['id']}", json={"amount": 900})
-    sandbox.delete(f"/sandbox/payments/{shop.at_provider(removed)['id']}")
-    stranger = "999-" + "ab" * 16
-    sandbox.post("/sandbox/payments", json={"provider": provider, "reference": stranger, "amount": 7000, "metadata": {"crema_reference": stranger}})
-    shop.reconcile()
-
-    def differences():
-        books = {book["name"]: book for book in shop.node.get("/actuator/books").json()["books"]}
-        return books["provider-payments"].get("differences", [])
-
-    wait_until(lambda: len(differences()) == 2, what="two differences")
-    assert {difference["of"] for difference in differences()} == {f"checkout/{altered}", f"checkout/{removed}"}
-    [(_, unmatched)] = wait_until(lambda: all_rows(shop.node, "unmatchedPayments"), what="the unmatched payment")
-    assert (unmatched["reference"], unmatched["price"]["amount"]) == (stranger, 7000)

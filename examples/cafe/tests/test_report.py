@@ -21,11 +21,11 @@ def test_the_report_adds_up_the_orders_of_all_shards(tmp_path):
         sell(node, open_cafe(node))
         cakes = basket(add_product(node, "=cake", 1100, taxRate=10), 2, 1100)
         orders = [sell(node, cakes, phoneNumber=f"0103000000{n}") for n in range(6)]
-        assert node.post(f"/orders/{drink_of(node, orders[0])}/void", json={}).ok
+        assert node.post(f"/orders/{drink_of(node, orders[0])}/void", json={"reason": "Wrong order"}).ok
         wait_until(lambda: [row["cancels"] for row in node.get(f"{SUMS}/sum").json()] == [1], what="the void")
         [best] = node.get(f"{SUMS}/sumByProduct?sort=qty,desc&size=1").json()
         assert best == {"id": 1, "day": None, "productName": "=cake", "orders": 5, "qty": 10, "sumAmt": won(11000), "cancels": 1,
-                        "refunds": won(2200), "tax": won(1000)}
+                        "refunds": won(2200), "tax": won(1000), "net": won(10000), "taxRate": None, "paymentMethod": None}
         assert (sums(node, "sumByDay?sumAmt[gt]=11999"), sums(node, "sumByProduct?qty[lt]=10")) == ([12000], [1000])
         rows = csv.DictReader(io.StringIO(node.get(f"{SUMS}/sumByProduct", headers={"Accept": "text/csv"}).text))
         assert {row["productName"]: row["sumAmt.amount"] for row in rows} == {"'=cake": "11000", "coffee": "1000"}

@@ -34,9 +34,10 @@ def test_each_role_lists_only_what_it_needs(roles):
 
 def test_staff_take_money_and_only_managers_give_it_back_or_set_prices(roles):
     node, headers = roles
-    of_staff = [("POST", "/orders/1/pay", {"paymentMethod": "Cash", "amt": won(1000)}), ("POST", "/orders/1/amend", basket()),
-                ("PATCH", "/drinks/1", {"status": "Receipted"}), ("POST", "/orders/1/void", {}), ("POST", "/products/1/availability", {"soldOut": True})]
-    of_managers = [("POST", "/orders/1/refund", {"reason": "cold"}),
+    of_staff = [("POST", "/orders/1/pay", {"paymentMethod": "Cash", "amt": won(1000)}), ("POST", "/orders/1/amend", basket()), ("POST", "/drinks/1/reopen", {}),
+                ("PATCH", "/drinks/1", {"status": "Receipted"}), ("POST", "/orders/1/void", {"reason": "Wrong order"}), ("POST", "/products/1/availability", {"soldOut": True})]
+    of_managers = [("POST", "/orders/1/refund", {"reason": "cold"}), ("POST", "/tills/1/count", {"cashCounted": won(0)}),
+                   ("POST", "/tills/1/correct-day", {"day": "2021-02-25", "reason": "clock"}),
                    ("POST", "/tills/1/close", {"day": node.get("/tills/1").json()["day"], "cashCounted": won(0)}),
                    ("POST", "/shops", SHOP), ("POST", "/products", {"productName": "tea", "price": won(1)}), ("PATCH", "/products/1", {"price": won(0)}),
                    ("DELETE", "/products/1", None), ("POST", "/pictures", PICTURE), ("DELETE", "/pictures/1", None)]

@@ -34,7 +34,7 @@ def test_no_secret_is_stored_logged_or_shown(make_node, sandbox, tmp_path, provi
     shop = PayingShop(node.start(), sandbox)
     number = shop.paid_order()
     node.context(provider).stop()
-    shop.cancel(number)
+    shop.void(number)
     wait_until(lambda: node.get("/actuator/calls").json()["calls"], what="a refund that waits")
 
     paths = [path for path, item in node.get("/openapi.json").json()["paths"].items() if path.startswith("/actuator/") and "get" in item]

@@ -1,12 +1,13 @@
 """The pages of a café's owner and staff: settings, menu, counter, board, wall, receipts and the day."""
 
+import csv
 import datetime
 import struct
 
 import staff
-from cafe import won
+from cafe import sell, won
 from chromium import TOUCH
-from crema import SETTABLE_CLOCK, id_of, set_clock, set_status, total, wait_until
+from crema import SETTABLE_CLOCK, drink_of, id_of, set_clock, set_status, total, wait_until
 from people import People, sign_in
 from playwright.sync_api import expect
 from staff import TABLET, button, figure, instruction
@@ -51,7 +52,7 @@ def test_the_owner_sets_up_shop_and_menu(make_node, visit, check_accessibility, 
     page = visit(node, "set-up", **TABLET)
     staff.set_up(page, "EUR", name="Kranz", tax_rate="5,5", cash_float="150,50", day_ends_at="04:00", hours=("08:00", "01:00"))
     shop = node.get("/shops/1").json()
-    assert (shop["taxRate"], shop["cashFloat"], shop["dayEndsAt"]) == (5.5, euros(15050), "04:00")
+    assert (shop["taxRate"], node.get("/cashFloats/1").json()["cashFloat"], shop["dayEndsAt"]) == (5.5, euros(15050), "04:00")
     assert [period["closes"] for period in shop["openingHours"]] == ["01:00"] * 7
     check_accessibility(page)
 
@@ -113,8 +114,12 @@ def test_a_barista_sells_in_six_taps_then_voids(make_node, visit, check_accessib
     expect(wall.get_by_role("listitem")).to_have_text(["1"])
 
     button(page, "Void").click()
+    page.get_by_label("Reason").fill("Wrong order")
     button(page, "Void this order").click()
     expect(instruction(page)).to_have_text("Give back ₩11,000 in cash.")
+    day = sign_in(visit(node, "day"), people.token("manager"))
+    expect(day.get_by_role("region", name="Voids and refunds by device").get_by_role("listitem")).to_contain_text("Void · Cash · Wrong order")
+    check_accessibility(day)
     expect(board.locator(".notice")).to_contain_text("anceled")
     expect(wall.get_by_role("listitem")).to_have_count(0)
     staff.choose(page, "Mocha")
@@ -162,23 +167,102 @@ def test_a_double_tap_starts_one_drink_which_is_put_back_and_later_handed_over(m
     expect(staff.ticket(page, 3)).to_be_visible()
     box = staff.ticket(page, 2).bounding_box()
     page.evaluate("""async ({ x, y, width, height }) => {
-        const tap = () => document.elementFromPoint(x + width - 40, y + height - 35).closest("button").click();
+        const tap = () => document.elementFromPoint(x + width - 40, y + height - 35).closest("button")?.click();
         tap();
-        while (!document.querySelector(".gone button")) await new Promise(requestAnimationFrame);
+        while (!document.querySelector(".gone")) await new Promise(requestAnimationFrame);
         tap();
     }""", box)
-    put_back = page.get_by_role("button", name="Put back")
-    expect(put_back).to_be_enabled()
-    assert statuses() == ["PaymentApproved", "Receipted", "PaymentApproved"]
-    put_back.tap()
-    expect(put_back).to_have_count(0)
-    assert staff.ticket(page, 2).bounding_box() == box and statuses() == ["PaymentApproved"] * 3
+    expect(staff.ticket(page, 2, "Being made")).to_be_visible()
+    assert page.locator(".ticket:visible").count() == 3 and statuses() == ["PaymentApproved", "Receipted", "PaymentApproved"]
+    button(page, "Put back").tap()
+    expect(staff.ticket(page, 2)).to_be_visible()
+
+    staff.make(page, 3, hands_over=False)
+    assert page.locator(".ticket:visible").count() == 3
+    button(page, "Not done yet").tap()
+    expect(staff.ticket(page, 3, "Being made")).to_be_visible()
+    assert statuses() == ["PaymentApproved", "PaymentApproved", "Receipted"]
 
     staff.make(page, 1)
     check_accessibility(page)
     page.mouse.move(0, 0)
     expect(page.get_by_text("Nothing is waiting to be taken.")).to_be_visible()
     assert statuses()[0] == "HandedOver"
+
+
+def test_a_small_tablet_shows_eight_tickets_and_breaks_no_word(make_node, visit):
+    node = open_cafe(make_node(SETTABLE_CLOCK))
+    for number, name in enumerate(("Pistaziencappuccino", "아이스카라멜마키아토"), 1):
+        assert node.patch(f"/products/{number}", json={"productName": name}).ok
+    lines = [{"productId": number, "qty": 1, "options": ["Iced", "Large"]} for number in (1, 2)]
+    for _ in range(8):
+        sell(node, {"lines": lines, "amt": won(12500), "dining": "TakeAway"})
+    page = visit(node, "barista", size={"width": 1024, "height": 768})
+    expect(staff.ticket(page, 8)).to_be_in_viewport(ratio=1)
+    for path, count in (("barista", 16), ("counter", 2)):
+        staff.go(page, path)
+        names = page.locator(".product-name b")
+        expect(names).to_have_count(count)
+        assert names.evaluate_all("all => all.map(name => name.getClientRects().length)") == [1] * count
+
+
+def test_the_owners_choices_and_tax_rates_reach_counter_board_and_report(make_node, visit, check_accessibility):
+    node = make_node(SETTABLE_CLOCK)
+    set_clock(node, NOON)
+    page = visit(node, "set-up", **TABLET)
+    staff.set_up(page, name="Kranz", zone="Asia/Seoul", tax_rate=10, take_away_rate=8)
+    staff.add_product(page, "Latte", 5400, options=[("Hot", 0, "Heat"), ("Iced", 0, "Heat")], ticks=["Heat must be chosen"])
+    staff.add_product(page, "Scone", 2970, ticks=["Needs no making"])
+    staff.choose(page, "Latte", "Scone")
+    expect(page.get_by_text("Latte: please choose Heat.")).to_be_visible()
+    expect(button(page, "Cash")).to_be_disabled()
+    for name in ("Hot", "Take away"):
+        button(page, name).click()
+    staff.pay(page, "Cash")
+    assert staff.pickup_number(page) == 1
+    drink_of(node, staff.sell(page, ["Scone"], "Terminal"))
+
+    staff.go(page, "barista")
+    expect(page.locator(".ticket-line")).to_have_text(["1 Latte Hot"])
+    expect(staff.ticket(page, 1)).to_contain_text("Take away")
+    staff.make(page, 1, hands_over=False)
+    expect(staff.ticket(page, 1, "Ready")).to_contain_text("Scone")
+
+    staff.go(page, f"report/{NOON:%Y%m}")
+    expect(page.get_by_role("row").last).to_have_text("AllAll₩10,450₩890₩11,340")
+    check_accessibility(page)
+    with page.expect_download() as saved:
+        button(page, "Tax by rate and payment method").click()
+    rows = list(csv.DictReader(saved.value.path().read_text(encoding="utf-8-sig").splitlines()))
+    assert [(float(row["taxRate"]), row["paymentMethod"], row["tax.amount"]) for row in rows] == [(8, "Cash", "620"), (10, "Terminal", "270")]
+    assert "productName" not in rows[0]
+
+
+def test_the_owner_corrects_the_day_counts_the_drawer_and_closes_twice(make_node, visit, check_accessibility):
+    node = open_cafe(make_node(SETTABLE_CLOCK))
+    for days in (0, 1):
+        set_clock(node, NOON + datetime.timedelta(days=days))
+        place(node)
+    node.restart()  # ends the wrong clock
+    set_clock(node, NOON)
+    page = visit(node, "icon.svg", **TABLET)
+    page.clock.set_system_time(NOON)
+    staff.go(page, "day")
+    page.get_by_label("Reason").fill("Wrong clock")
+    check_accessibility(page)
+    button(page, "Correct the business day").click()
+    expect(page.get_by_role("region", name="Closed days")).to_contain_text("Corrected to")
+    expect(figure(page, "Cash expected")).to_have_text("₩78,000")
+
+    page.get_by_label("Cash counted").fill("77,000")
+    button(page, "Record the count only").click()
+    expect(page.get_by_role("region", name="Counts during the day")).to_contain_text("₩1,000 short")
+    for counted in ("91,000", "64,000"):
+        place(node)
+        staff.close_day(page, counted)
+    expect(figure(page, "Difference")).to_have_text(["No difference", "₩1,000 short", "Not counted"])
+    staff.go(page, f"report?from={NOON:%F}&to={NOON:%F}")
+    expect(page.get_by_role("link", name="The business day was corrected")).to_be_visible()
 
 
 def test_a_refund_by_line_counts_in_the_day_that_is_closed(make_node, visit, check_accessibility):
@@ -212,8 +296,7 @@ def test_a_refund_by_line_counts_in_the_day_that_is_closed(make_node, visit, che
     expect(page.get_by_role("listitem")).to_have_text(["2", "1"])
     check_accessibility(page)
     place(node)
-    expect(page.get_by_role("region", name="Being made").get_by_role("listitem")).to_have_text(["1"])
-    expect(page.get_by_role("listitem")).to_have_count(1)
+    expect(page.get_by_role("region", name="Being made").get_by_role("listitem")).to_have_text(["2", "3"])
 
 
 def test_a_payment_by_qr_code_and_its_refund_that_fails(paying_node, sandbox, visit):
@@ -224,11 +307,13 @@ def test_a_payment_by_qr_code_and_its_refund_that_fails(paying_node, sandbox, vi
     expect(page.get_by_role("img", name="QR code of the payment page")).to_be_visible()
     sandbox.pay(node.get(f"/orders/{order}").json()["paymentUrl"])
     staff.make(page, staff.pickup_number(page), hands_over=False)
+    expect(page.locator(".ticket mark")).to_have_text("Test payment")
     sandbox.faults(failRefunds=1)
-    assert "Give no cash" in staff.refund(page, 1, "Cold")
+    assert "no real money is returned. Give no cash" in staff.refund(page, 1, "Cold")
     expect(page.get_by_text("You still owe ₩4,500.")).to_be_visible()
     sandbox.faults()
-    button(page, "Send it again").click()
+    button(page, "Send the refund").click()
+    button(page, "Confirm").click()
     expect(page.get_by_text("The refund is complete.")).to_be_visible()
     expect(page.get_by_text("You still owe")).to_have_count(0)
 

@@ -50,7 +50,8 @@ def test_a_webhook_is_checked_on_its_bytes_and_is_durable_before_its_answer(make
 
     refused = send(node, json.dumps(json.loads(event)).encode(), signed=event)
     assert (refused.status_code, refused.json()["type"].rsplit("/")[-1]) == (400, "webhook-refused")
-    assert node.post("/webhooks/stripe", data=event).status_code == 400
+    tunnel = {"Host": "tunnel.example", "X-Forwarded-For": "192.0.2.1"}  # reaches only the webhooks of a node without sign-in
+    assert [node.post(path, data=event, headers=tunnel).status_code for path in ("/webhooks/stripe", "/orders")] == [400, 403]
     assert send(node, b'{"type": "invoice.paid", "data": {"object": {}}}').status_code == 200
     assert {m["message"] for m in node.get("/actuator/outbox?context=checkout").json()["messages"]} == {"poll_checkout", "expire_checkout"}
     assert [send(node, event).status_code for _ in range(2)] == [200, 200]
@@ -59,6 +60,8 @@ def test_a_webhook_is_checked_on_its_bytes_and_is_durable_before_its_answer(make
     node.kill9()
     node.start().context("checkout").start()
     shop.wait_for(f"/orders/{number}", status="Ordered")
+    [ordered] = node.get("/events?type=Ordered").text.splitlines()
+    assert json.loads(ordered)["principal"] == {"kind": "webhook", "id": "stripe"}
     assert node.get(f"/orders/{number}/trace").status_code == node.get(f"/checkouts/{number}/trace").status_code == 200
     assert node.get("/actuator/deadletters").json() == []
     assert "post" in node.get("/openapi.json").json()["paths"]["/webhooks/stripe"]
@@ -133,7 +136,7 @@ def test_a_stop_answers_those_who_wait(make_node, sandbox):
     sandbox.faults(delayMs=60_000)
     number = id_of(node.post("/orders", json=open_cafe(node)).headers["Location"])
     with node.connect() as waiting:
-        waiting.sendall(f"GET /orders/{number} HTTP/1.1\r\nHost: h\r\nPrefer: wait=30\r\n\r\n".encode())
+        waiting.sendall(f"GET /orders/{number} HTTP/1.1\r\nHost: localhost\r\nPrefer: wait=30\r\n\r\n".encode())
         wait_until(lambda: "\ncrema_http_requests_in_flight 1\n" in node.get("/actuator/prometheus").text, what="the request to wait")
         node.terminate()
         assert waiting.recv(4096).startswith(b"HTTP/1.1 200")

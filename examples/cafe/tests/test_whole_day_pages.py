@@ -1,4 +1,5 @@
-"""A whole day of a café in Seoul, on three nodes behind one address. Every change is made on a page.
+"""A whole day of a café in Seoul, on three nodes behind one address. Every change is made on a page. From opening to closing,
+a hostile client works on the load balancer and on each node.
 
 The test keeps its own totals from its own price list. Its cash drawer holds the customers' payments, minus the amounts that the pages said
 to return.
@@ -13,11 +14,14 @@ import zoneinfo
 import guests
 import pytest
 import staff
+from cafe import basket
 from chromium import TOUCH, expect
 from cluster import BalancedCluster, answered
 from crema import all_rows, books_balance, nothing_under_way, wait_until
 from devices import DEVICES, invite, join, owner_link
+from hostile import NOTE, Hostile
 from paying_shop import quick
+from public_cafe import exceeded_budgets
 from shifted_clock import ShiftedClock
 
 SEOUL = zoneinfo.ZoneInfo("Asia/Seoul")
@@ -74,7 +78,8 @@ class Cafe:
         self.cluster = self.site.cluster
         for node in self.cluster.nodes.values():
             node.environment = self.clock.environment
-            node.settings.update({**DEVICES, **sandbox.settings("toss"), **quick("toss"), "payment.publicUrl": self.site.base, "runtime.clockSettleMs": 0})
+            node.settings.update({**DEVICES, **sandbox.settings("toss"), **quick("toss"), "payment.publicUrl": self.site.base, "runtime.clockSettleMs": 0,
+                                  "http.trustedProxies": "127.0.0.1"})
         sandbox.send_webhooks_to("toss", self.site)
 
     def set_time(self, hour):
@@ -110,6 +115,11 @@ class Cafe:
 
     def read(self, path):
         return answered(lambda: self.site.get(path)).json()
+
+    def hostile_client(self):
+        milk = next(number for number, row in all_rows(self.site, "products") if row["productName"] == TAX_FREE)
+        ports = [node.port for node in (self.site, *self.cluster.nodes.values())]
+        return Hostile(ports, basket(milk, price=PRICES[TAX_FREE]), basket(milk, qty=0))
 
     def any_basket(self):
         drinks = [(name, *self.rng.sample(list(OPTIONS), self.rng.randrange(3))) for name in self.rng.choices(list(DRINKS), k=self.rng.randint(1, 2))]
@@ -213,7 +223,7 @@ def sums_of(sales):
 
 
 def check_receipts(cafe):
-    """Returns the tax on the receipts."""
+    """Returns the tax on the receipts of real money."""
     expected = [(sale.number, sale.pickup, sale.method, amount) for sale in cafe.sales for amount in (price_of(sale.lines), -price_of(sale.refunded)) if amount]
     receipts = [row for _, row in all_rows(cafe.site, "receipts")]
     assert sorted(r["receiptNumber"] for r in receipts) == list(range(1, len(expected) + 1))
@@ -228,7 +238,7 @@ def check_receipts(cafe):
     for sale in cafe.sales:
         taxed = price_of(line for line in sale.lines[len(sale.refunded):] if line != (TAX_FREE,))
         assert abs(tax[sale.number] - taxed / 11) <= (0 if not taxed else 1.5 if sale.refunded else 0.5), sale
-    return tax.total()
+    return sum(tax[sale.number] for sale in cafe.sales if sale.method != "Provider")
 
 
 def expect_figures(page, figures):
@@ -245,11 +255,13 @@ def test_a_whole_day_in_seoul(cafe, sandbox, orders):
     expect(early.get_by_role("alert")).to_contain_text("closed")
     early.get_by_role("button", name="One less").tap()
 
-    for hour, first_wave in [(8.5, lambda: cafe.serve_wave(counts_taps=True)), (12, cafe.serve_wave_while_a_node_dies), (19, cafe.serve_wave), (24.25, cafe.serve_wave)]:
-        cafe.set_time(hour)
-        first_wave()
-        for _ in range(orders // WAVE // 4 - 1):
-            cafe.serve_wave()
+    with cafe.hostile_client():
+        for hour, first_wave in [(8.5, lambda: cafe.serve_wave(counts_taps=True)), (12, cafe.serve_wave_while_a_node_dies), (19, cafe.serve_wave), (24.25, cafe.serve_wave)]:
+            cafe.set_time(hour)
+            first_wave()
+            for _ in range(orders // WAVE // 4 - 1):
+                cafe.serve_wave()
+        wait_until(lambda: all("127.0.1.1" in exceeded_budgets(node).values() for node in cafe.cluster.nodes.values()), 120, "exceeded budgets")
     assert sorted(sale.pickup for sale in cafe.sales) == list(range(1, orders + 1))
     methods = ("Cash", "Terminal", "Provider")
     for method in methods:
@@ -257,20 +269,24 @@ def test_a_whole_day_in_seoul(cafe, sandbox, orders):
         cafe.refund(cafe.paid_by(method)[-1], is_whole=True)
     online = cafe.paid_by("Provider")
     wait_until(lambda: all(cafe.read(f"/orders/{sale.number}").get("refund") == "Refunded" for sale in online if sale.refunded), 60, "the provider's refunds")
-    nothing_under_way(cafe.site)
 
+    cafe.set_time(26)
+    wait_until(lambda: not cafe.read("/tills/1")["unpaid"], 60, "the expiry of the hostile client's orders")
     cafe.set_time(26.25)
+    nothing_under_way(cafe.site)
     staff.close_day(cafe.owner, cafe.drawer)
     expect(staff.figure(cafe.owner, "Difference")).to_have_text("No difference")
     books_balance(cafe.site)
-    assert len(all_rows(cafe.site, "orders")) == orders
+    hostile = collections.Counter(row.get("note") == NOTE for _, row in all_rows(cafe.site, "orders"))
+    assert hostile[False] == orders and hostile[True] > 0
     ledger = sandbox.ledger()
     assert (ledger["charges"], ledger["charged"], ledger["refunded"]) == (len(online), *sums_of(online))
     [(_, closed)] = all_rows(cafe.site, "closedDays")
     assert (closed["day"], closed["unpaid"], closed["unmade"]) == (str(cafe.day), [], [])
-    assert {row["paymentMethod"]: (row["sales"]["amount"], row["refunds"]["amount"]) for row in closed["byMethod"]} == {method: sums_of(cafe.paid_by(method)) for method in methods}
+    assert {row["paymentMethod"]: (row["sales"]["amount"], row["refunds"]["amount"]) for row in closed["byMethod"]} == {method: sums_of(cafe.paid_by(method)) for method in ("Cash", "Terminal")}
+    assert closed["testPayments"]["amount"] == ledger["net"]
 
-    sold, refunded = sums_of(cafe.sales)
+    sold, refunded = sums_of(cafe.paid_by("Cash") + cafe.paid_by("Terminal"))
     figures = {"Net sales": sold - refunded, "Refunds": refunded, "Tax": check_receipts(cafe)}
     expect_figures(cafe.owner, {**figures, "Cash expected": cafe.drawer})
     staff.go(cafe.owner, f"report/{cafe.day:%Y%m}")

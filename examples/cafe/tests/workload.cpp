@@ -7,7 +7,6 @@
 #include "examples/cafe/src/customercenter.hpp"
 #include "examples/cafe/src/report.hpp"
 #include "examples/cafe/src/system.hpp"
-#include "modules/payments/checkout.hpp"
 #include "testkit/payments/fake_provider.hpp"
 
 namespace cafe {
@@ -31,6 +30,8 @@ std::vector<client_operation> opening() {
                    {{"productName", std::to_string(rate)},
                     {"price", in_won(cup)},
                     {"taxRate", rate},
+                    {"takeAwayTaxRate", rate / 2},
+                    {"readyMade", rate == 0},
                     {"options", {{{"name", "shot"}, {"price", in_won(shot)}}}}}});
   return all;
 }
@@ -41,6 +42,7 @@ json some_basket(rng& random, const client_knowledge& known) {
   return {{"lines",
            {{{"productId", known.some("products", random)}, {"qty", count}},
             {{"productId", known.some("products", random)}, {"qty", 1}, {"options", {"shot"}}}}},
+          {"dining", random.one_in(2) ? "EatIn" : "TakeAway"},
           {"amt", in_won((count + 1) * cup + shot)}};
 }
 
@@ -54,11 +56,11 @@ client_operation new_order(rng& random, const client_knowledge& known) {
 
 client_operation next(rng& random, const client_knowledge& known) {
   const auto number = std::to_string(known.some("orders", random)), path = "/orders/" + number;
-  const auto kind = random.below(21);
+  const auto kind = random.below(22);
   if (kind < 7) return {method::patch, "/drinks/" + number, {{"status", kind < 3 ? "Receipted" : "Made"}}};
   switch (kind) {
     case 7: return {method::patch, path, {{"status", "OrderCanceled"}}};
-    case 8: return {method::post, path + "/void", json::object()};
+    case 8: return {method::post, path + "/void", {{"reason", "Wrong order"}}};
     case 9: return {method::post, path + "/amend", some_basket(random, known)};
     case 10: return {method::post, path + "/pay", {{"paymentMethod", "Cash"}, {"amt", in_won(3 * cup + shot)}}};
     case 11:
@@ -66,6 +68,7 @@ client_operation next(rng& random, const client_knowledge& known) {
     case 13: return {method::post, path + "/refund", {{"reason", "Cold"}, {"alreadyRefunded", in_won(random.below(2) * cup)}}};
     case 14: return {method::post, "/tills/1/close", {{"day", "2021-02-25"}, {"cashCounted", in_won(0)}}};
     case 15: return {method::patch, "/drinks/" + number, {{"status", random.one_in(2) ? "PaymentApproved" : "HandedOver"}}};
+    case 16: return {method::post, "/drinks/" + number + "/reopen", json::object()};
     default: break;
   }
   auto placing = new_order(random, known);
@@ -73,9 +76,11 @@ client_operation next(rng& random, const client_knowledge& known) {
   return placing;
 }
 
-// More cancels, since each races with a payment or leads to a refund.
+// More cancels and voids, since each races with a payment or leads to a refund.
 client_operation next_with_provider(rng& random, const client_knowledge& known) {
-  if (random.one_in(8)) return {method::patch, "/orders/" + std::to_string(known.some("orders", random)), {{"status", "OrderCanceled"}}};
+  const auto path = "/orders/" + std::to_string(known.some("orders", random));
+  if (random.one_in(16)) return {method::patch, path, {{"status", "OrderCanceled"}}};
+  if (random.one_in(10)) return {method::post, path + "/void", {{"reason", "Wrong order"}}};
   return random.one_in(3) ? new_order(random, known) : next(random, known);
 }
 
@@ -88,18 +93,20 @@ struct sums {
 void check_days(const final_state& end, violations& found) {
   std::map<calendar_date, sums> by_receipts, by_till, by_report;
   std::map<calendar_date, std::int64_t> pickups;
-  std::map<calendar_date, money> cash;
+  std::map<std::int64_t, money> cash_up_to;  // by receipt number
   std::set<std::int64_t> sold;
   std::int64_t number = 0;
   for (const auto& [id, r] : end.view<receipt_row>("receipt")) {
     found.expect(r.number == ++number, "receipt ", number, " is missing");
-    found.expect(!sold.insert(r.order_id).second || r.pickup_number == ++pickups[r.day], "receipt ", number, " has a wrong pickup number");
+    found.expect(r.is_adjustment || !sold.insert(r.order_id).second || r.pickup_number == ++pickups[r.day], "receipt ", number,
+                 " has a wrong pickup number");
     by_receipts[r.day].add(r.amt, r.tax);
-    if (r.method == payment_method::cash) cash[r.day] += r.amt;
+    cash_up_to[r.number] = cash_up_to[r.number - 1] + (r.method == payment_method::cash ? r.amt : money{});
   }
   const auto count = [&](const day_totals& d) {
     if (d.first_receipt != 0) by_till[d.day].add(d.sales - d.refunds, d.tax);
-    found.expect(d.cash_expected == d.cash_float + cash[d.day], "the drawer of ", d.day.yyyymmdd, " is wrong");
+    found.expect(d.cash_expected == d.cash_float + cash_up_to[d.last_receipt] - cash_up_to[d.first_receipt - 1], "the drawer of ",
+                 d.day.yyyymmdd, " is wrong");
   };
   for (const auto& [id, d] : end.view<closed_day>("closedDay")) count(d);
   for (const auto& [id, t] : end.rows<till>("till")) count(t);
@@ -110,7 +117,6 @@ void check_days(const final_state& end, violations& found) {
 
 void check_orders(const final_state& end, violations& found) {
   const auto drinks = end.rows<drink>("drink");
-  const auto checkouts = end.rows<payments::checkout>("checkout");
   std::set<std::int64_t> open, listed;
   for (const auto& [id, o] : end.rows<order>("order")) {
     const bool stands = o.status == order_status::ordered;
@@ -126,11 +132,6 @@ void check_orders(const final_state& end, violations& found) {
     const auto& d = drinks.at(id);
     found.expect(total_of(d.lines) == o.amt && d.pickup_number == o.pickup_number, "drink ", id, " is not what was ordered");
     if (d.status != drink_status::made && d.status != drink_status::handed_over) open.insert(d.order_id);
-    if (o.method != payment_method::provider) continue;
-    // The simulated manager also makes partial refunds, which the till does not record.
-    const auto kept = checkouts.at(id).price.amount - checkouts.at(id).refund_due;
-    found.expect(kept <= -total_of(rest).amount && (checkouts.at(id).refunded < checkouts.at(id).price.amount || rest.empty()),
-                 "the provider keeps ", kept, " of order ", id);
   }
   for (const auto& [id, t] : end.rows<till>("till")) {
     for (const auto& o : t.unmade) listed.insert(o.order_id);
@@ -156,6 +157,13 @@ std::map<std::uint64_t, std::int64_t> paid_online(const testing::system_data& en
   for (const auto& [id, o] : end.rows<order>())
     if (o.status == order_status::ordered && o.method == payment_method::provider) prices[id] = o.amt.amount;
   return prices;
+}
+
+std::map<std::uint64_t, std::int64_t> online_receipts(const testing::system_data& end) {
+  std::map<std::uint64_t, std::int64_t> by_order;
+  for (const auto& [id, r] : end.rows<receipt_row>())
+    if (r.method == payment_method::provider) by_order[static_cast<std::uint64_t>(r.order_id)] += r.amt.amount;
+  return by_order;
 }
 
 void check_requests(const final_state& end, violations& found) {
@@ -185,9 +193,10 @@ workload paying_workload() {
   auto s = counter_workload();
   s.configure_system = [](system_settings& settings, rng& random) {
     for (const auto& [name, one_of] : payment_settings()) settings[name] = one_of[random.below(one_of.size())];
+    settings["payment.mode"] = std::string("live");  // test money is not in the till's totals
   };
   s.next = next_with_provider;
-  s.services = fake_providers(paid_online);
+  s.services = fake_providers({paid_online, online_receipts});
   return s;
 }
 

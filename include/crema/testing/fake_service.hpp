@@ -40,6 +40,8 @@ class fake_service {
   virtual http_response handle(const http_request& request) = 0;
   /// Called at the start of each quiet day. Use it for daily manual tasks.
   virtual void begin_quiet_day() {}
+  /// Called at the end of each quiet day, when the system is idle. It may throw, as check() does.
+  virtual void end_quiet_day(const system_data& /*now*/) const {}
   /// Compares the service's state with the system's at the end of a run, and throws if they disagree, for example by expect().
   virtual void check(const system_data& /*end*/) const {}
 

@@ -80,6 +80,7 @@ struct decision_inputs {
   timestamp now = default_time;
   std::uint64_t id = default_number;
   bool exists = false;
+  crema::principal principal;
   system_settings settings;
   std::vector<value> replies, references;
   std::vector<std::pair<std::string, std::chrono::milliseconds>> zones;
@@ -156,6 +157,10 @@ class aggregate_fixture {
   aggregate_fixture numbered(std::uint64_t id) const {
     return changed([&](aggregate_fixture& h) { h.given_.id = id; });
   }
+  /// `given::principal`, which is unknown by default.
+  aggregate_fixture as(const principal& sender) const {
+    return changed([&](aggregate_fixture& h) { h.given_.principal = sender; });
+  }
   /// How far `given::local_in(zone)` is ahead of UTC. Without a zone: `given::local`, which is UTC by default.
   aggregate_fixture ahead_of_utc(std::chrono::milliseconds by, const std::string& zone = {}) const {
     return changed([&](aggregate_fixture& h) { h.given_.zones.emplace_back(zone, by); });
@@ -201,7 +206,7 @@ class any_projection {
   any_projection(const system_declaration& system, std::string_view view, const record_type& row, call_site where);
   ~any_projection();
 
-  void take(const value& event, std::uint64_t id, call_site where);
+  void take(const value& event, std::uint64_t id, const principal& by, call_site where);
   value row(std::uint64_t id, call_site where) const;
   std::size_t size() const;
 
@@ -220,8 +225,8 @@ class projection {
       : rows_(system, view, type_of<Row>(), where) {}
 
   /// `id`: the number of the aggregate that recorded the event. Throws a failure if the view does not take such events.
-  projection& take(const any_record& event, std::uint64_t id = default_number, call_site where = call_site()) {
-    rows_.take(event, id, where);
+  projection& take(const any_record& event, std::uint64_t id = default_number, const principal& by = {}, call_site where = call_site()) {
+    rows_.take(event, id, by, where);
     return *this;
   }
   /// Throws a failure if there is no such row.

@@ -83,7 +83,8 @@ class simulation {
   }
 
   /// For a system with payments::declare(): simulates Stripe and Toss, their customers and the merchant. `standing` returns the price
-  /// of each order still in effect, in minor units, by its number. The check is that each is paid once, and all other money is returned.
+  /// of each order still in effect, in minor units, by its number. The check is that each is paid once, and that the takings and the open
+  /// items add up to the provider's net.
   /// Unless setting() or currency() say otherwise, the seeds cover both providers, and the currency is KRW.
   simulation& payments(std::function<std::map<std::uint64_t, std::int64_t>(const system_data&)> standing);
 

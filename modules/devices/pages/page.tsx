@@ -25,6 +25,7 @@ interface Device {
   readonly role: string;
   readonly linkExpiresAt: string;
   readonly signedInAt: string | null;
+  readonly lastSeenAt: string | null;
 }
 
 const describeRole = (role: string) => (role === "manager" ? say("manager") : (roleNames[role]?.() ?? role));
@@ -54,7 +55,8 @@ function Link({ device, url }: { device: Device; url: string }) {
   );
 }
 
-function Row({ device: { id, name, role, signedInAt }, onRevoked }: { device: Device; onRevoked: () => void }) {
+function Row({ device, onRevoked }: { device: Device; onRevoked: () => void }) {
+  const { id, name, role, signedInAt, lastSeenAt } = device;
   const isThis = id === deviceOf(session.value);
   const revoke = () => (isThis ? signOut() : request("DELETE", `/devices/${id}`).then(onRevoked));
   return (
@@ -64,6 +66,7 @@ function Row({ device: { id, name, role, signedInAt }, onRevoked }: { device: De
         {!signedInAt && <Badge tone="busy">{say("waits")}</Badge>}
         <small>{describeRole(role)}</small>
         {signedInAt && <small>{say("since", { day: day(parseTime(signedInAt)) })}</small>}
+        {lastSeenAt && <small>{say("lastSeen", { day: day(parseTime(lastSeenAt)) })}</small>}
       </div>
       <Sure question={say("revokeIt", { name })} costs={isThis ? say("needsNewLink") : ""} onAct={revoke}>
         {say("revoke")}

@@ -3,8 +3,8 @@ import { texts } from "crema-web/core/texts";
 export const say = texts({
   devices: ["Devices", "기기"],
   about: [
-    "Each phone, tablet or screen signs in once, by a link. It stays signed in until you revoke it.",
-    "휴대폰, 태블릿, 화면마다 링크로 한 번만 로그인합니다. 해제하기 전까지 로그인이 유지됩니다.",
+    "Each phone, tablet or screen signs in once, by a link. It stays signed in until you revoke it, or it goes unused for a long time.",
+    "휴대폰, 태블릿, 화면마다 링크로 한 번만 로그인합니다. 해제하거나 오랫동안 사용하지 않으면 로그아웃됩니다.",
   ],
   off: [
     "Devices are off. Start the server with --set security.devices=true.",
@@ -32,6 +32,7 @@ export const say = texts({
   yourDevices: ["Your devices", "등록된 기기"],
   thisDevice: ["This device", "이 기기"],
   waits: ["Link not used yet", "링크 사용 전"],
+  lastSeen: ["Last used around {day}", "{day}경 마지막 사용"],
   since: ["Signed in on {day}", "{day} 로그인"],
   revoke: ["Revoke", "해제"],
   revokeIt: ["Revoke {name}?", "{name} 기기를 해제할까요?"],

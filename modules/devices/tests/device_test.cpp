@@ -70,4 +70,16 @@ TEST_CASE("device: only unused links and restored devices are removed without a 
   active().when(compose<revoke_restored_device>(data_history{"first"})).then_nothing();
 }
 
+TEST_CASE("device: it expires 90 days after its last recorded use") {
+  constexpr std::chrono::milliseconds limit = std::chrono::days(90), one_ms(1);
+  const auto later = [](std::chrono::milliseconds by) { return timestamp{default_time.ms + by.count()}; };
+  invited().when(use_of("link")).and_after("expiry", limit, check_idle_device{});
+  active().at(later(limit * 4)).when(check_idle_device{}).then({}).and_after("expiry", limit / 100, expire_idle_device{});
+  CHECK_FALSE(after<device_revoked>(active().at(later(limit)), expire_idle_device{}).exists());
+  active().at(later(limit)).when(note_device_use{}).then_nothing();
+  active().at(later(limit / 100 - one_ms)).when(note_device_use{}).then_nothing();
+  const auto used = after<device_seen>(active().at(later(limit - one_ms)), note_device_use{});
+  used.at(later(limit)).when(expire_idle_device{}).then({}).and_after("expiry", limit - one_ms, check_idle_device{});
+}
+
 }  // namespace crema::devices::device_test

@@ -34,7 +34,6 @@ system_declaration visits() {
 
 struct setup {
   fake::facade facade;
-  guests::guest_limits limits;
   server_settings settings;
   authenticator auth{settings};
   std::optional<site> served;
@@ -50,7 +49,7 @@ struct setup {
   }
   action send(const std::string& key, const std::string& target, const std::string& body = {}) {
     if (!served) {
-      const auto access = std::make_shared<guests::guest_access>(limits);
+      const auto access = std::make_shared<guests::guest_access>();
       settings.anonymous = access;
       settings.extensions = {access};
       served.emplace(settings, mounted{"", &facade}, auth);
@@ -130,15 +129,6 @@ TEST_CASE("guests: an idempotency key belongs to one guest on any network") {
   const auto again = s.create(her_key).idempotency.value();
   CHECK((first.key == again.key && first.fingerprint == again.fingerprint));
   CHECK(s.create(other_key).idempotency.value().key != first.key);
-}
-
-TEST_CASE("guests: the rate limit counts by address") {
-  setup s;
-  s.limits.requests_per_s = 1;
-  for (int i = 0; i < 10; ++i) REQUIRE(s.status(her_key, "/visits/1") == 200);
-  CHECK(s.status(other_key, "/visits/1") == 429);
-  ++s.r.network;
-  CHECK(s.status(her_key, "/visits/1") == 200);
 }
 
 }  // namespace crema::http::guests_test

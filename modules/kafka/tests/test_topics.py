@@ -224,6 +224,17 @@ def test_roles_decide_on_topics_and_groups_as_on_events(make_node, tmp_path):
     wait_until(lambda: wires["manager"].ask(16, 0) is None, what="the end of the key on an open connection")
 
 
+def test_only_a_manager_reads_who_made_a_change(make_node, tmp_path):
+    machines = tmp_path / "machines.json"
+    keys = {role: run("key", machines, role, "--role", role).stdout.strip() for role in ("manager", "barista")}
+    node = make_node({**listening(), "security.machinesFile": machines})
+    assert node.post("/orders", json=order_body(), headers={"Authorization": f"Bearer {keys['manager']}"}).ok
+    for role, key in keys.items():
+        wire = Wire(node).sign_in(key)
+        batch = wait_until(lambda: wire.fetch("cafeteria.order", partition=1)[-1], what="the event")
+        assert (b'"principal":{"kind":"key","id":"manager"}' in batch) == (role == "manager")
+
+
 def test_after_a_handshake_of_version_0_the_key_comes_bare_and_a_refusal_is_logged(make_node, tmp_path):
     key = run("key", tmp_path / "machines.json", "billing", "--role", "manager").stdout.strip()
     node = make_node({**listening(), "security.machinesFile": tmp_path / "machines.json"})

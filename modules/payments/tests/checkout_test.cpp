@@ -3,55 +3,12 @@
 #include <functional>
 
 #include "modules/payments/limits.hpp"
-#include "modules/payments/reconciliation.hpp"
-#include "modules/payments/tests/harness.hpp"
-#include "modules/payments/unmatched_payment.hpp"
+#include "modules/payments/tests/a_checkout.hpp"
 
 namespace crema::payments::test {
 namespace {
 
 using namespace std::chrono_literals;
-using from = statement_source;
-using is = session_state;
-
-struct a_checkout : running<checkout> {
-  explicit a_checkout(const std::string& provider_name = "stripe") : running(provider_name) {
-    tell(compose<open_checkout>(price{won_4500}, description{"Tea"}));
-  }
-  provider_statement about(from source, is state, const std::string& session = "cs_1") const {
-    return {source, s.provider, own_reference,           session, state == is::paid ? "pi_" + session : "",
-            state,  won_4500,   "https://pay/" + session};
-  }
-  provider_statement about_refund(from source, refund_entry entry, refund_status status, const std::string& id) const {
-    entry.status = status;
-    entry.provider_id = id;
-    return {.source = source, .provider = s.provider, .reference = own_reference, .payment_id = "pi_cs_1", .refunds = {entry}};
-  }
-  std::string hear(const provider_statement& told) { return tell(compose<note_statement>(statement{told})); }
-  std::string hear(from source, is state, const std::string& session = "cs_1") { return hear(about(source, state, session)); }
-  std::string hear(from source, refund_status status, const std::string& id = "re_1") {
-    return hear(about_refund(source, s.refunds.back(), status, id));
-  }
-  std::string hear_all_refunds(from source, std::vector<refund_entry> all) {
-    return hear({.source = source, .provider = s.provider, .reference = own_reference, .refunds = all, .coverage = refund_coverage::all});
-  }
-  std::string refund(std::optional<std::int64_t> amount) { return tell(compose<refund_checkout>(refund_amount{amount})); }
-  std::string hint(const std::string& named = own_reference, bool of_refund = false) {
-    return tell(compose<follow_hint>(reference{named}, is_about_refund{of_refund}));
-  }
-};
-
-a_checkout open_one(const std::string& provider_name = "stripe") {
-  a_checkout c(provider_name);
-  c.hear(from::create, is::open);
-  return c;
-}
-
-a_checkout paid_one() {
-  auto c = open_one();
-  c.hear(from::webhook, is::paid);
-  return c;
-}
 
 TEST_CASE("checkout: when opened, then it calls the chosen provider under a random reference, and sets its expiry") {
   a_checkout c("toss");
@@ -127,7 +84,8 @@ TEST_CASE("checkout: at its expiry it asks the provider first, so a lost webhook
   SECTION("the money is still on its way, and is refunded when it comes") {
     CHECK(c.hear(from::close, is::processing) == "CheckoutClosed");
     c.last.and_after("poll", 60s, poll_checkout{});
-    CHECK(c.hear(from::fetch, is::paid) == "CheckoutPaidLate RefundRequested create_refund");
+    CHECK(c.hear(from::fetch, is::paid) == "CheckoutPaidLate RefundRequested fetch_refunds");
+    CHECK(c.answer_check() == "RefundSent create_refund");
     CHECK(c.called<create_refund>().refund.amount == 4500);
     CHECK(c.s.status == checkout_status::expired);
   }
@@ -152,11 +110,80 @@ TEST_CASE("checkout: a decline leaves it open with a new session, up to the limi
   auto c = open_one("toss");
   for (std::int64_t n = 1; n < sessions_max; ++n) {
     const auto session = "cs_" + std::to_string(n);
-    CHECK(c.hear(from::fetch, is::declined, session) == "PaymentSessionEnded create_payment_session");
+    CHECK(c.hear(from::fetch, is::declined, session) ==
+          std::string(n == 1 ? "PaymentDeclined " : "") + "PaymentSessionEnded PaymentSessionRequested create_payment_session");
     CHECK(c.hear(from::fetch, is::declined, session).empty());
     CHECK(c.hear(from::create, is::open, "cs_" + std::to_string(n + 1)) == "CheckoutOpened");
   }
   CHECK(c.hear(from::fetch, is::declined, "cs_10") == "PaymentSessionEnded CheckoutClosed");
+  CHECK(c.s.failure == payment_failure::declined);
+}
+
+TEST_CASE("checkout: after an unknown creation it requests another session, with growing pauses, up to the limit") {
+  a_checkout c;
+  auto told = c.about(from::create, is::unstated, "");
+  told.is_unknown = true;
+  for (std::int64_t n = 1; n < sessions_max; ++n) {
+    CHECK(c.hear(told) == "PaymentResultUnknown");
+    CHECK(c.last->timers.at(0).after == 125ms * (1 << n));
+    CHECK(c.tell(renew_session{}) == "PaymentSessionRequested create_payment_session");
+  }
+  CHECK(c.hear(told) == "PaymentResultUnknown CheckoutClosed");
+  CHECK(c.s.failure == payment_failure::unavailable);
+  CHECK(c.tell(renew_session{}).empty());
+}
+
+TEST_CASE("checkout: the customer's return confirms only the open session, for its price") {
+  auto c = open_one("toss");
+  const auto come_back = [&](const char* session, const money& amount) {
+    return c.tell(compose<note_authorized>(reference{own_reference}, session_id{session}, price{amount}));
+  };
+  const std::string confirms = "PaymentHintFollowed PaymentConfirmRequested confirm_payment_session";
+  CHECK(come_back("cs_other", won_4500).empty());
+  CHECK(come_back("cs_1", {100, "KRW"}) == "PaymentHintFollowed");
+  CHECK(come_back("cs_1", won_4500) == confirms);
+  CHECK(come_back("cs_1", won_4500).empty());
+  CHECK(c.tell(compose<note_declined>(reference{own_reference}, attempt{1}, reason{})).empty());  // money may be moving
+  CHECK(c.hear(from::confirm, is::open) == "PaymentConfirmRefused");
+  CHECK(come_back("cs_1", won_4500) == confirms);
+  c = open_one("stripe");
+  CHECK(come_back("cs_1", won_4500) == "refused");
+}
+
+TEST_CASE("checkout: a return with a decline ends only the session that it comes from") {
+  auto c = open_one("toss");
+  const auto declined = compose<note_declined>(reference{own_reference}, attempt{1}, reason{"REJECT_CARD_COMPANY"});
+  CHECK(c.tell(declined) == "PaymentHintFollowed PaymentDeclined PaymentSessionEnded PaymentSessionRequested create_payment_session");
+  c.hear(from::create, is::open, "cs_2");
+  CHECK(c.tell(declined).empty());
+}
+
+TEST_CASE("checkout: a payment from a session that it did not open does not pay it") {
+  auto c = open_one();
+  CHECK_THAT(c.hear(from::webhook, is::paid, "cs_other"), Catch::Contains("PaymentUnmatched"));
+  CHECK(c.s.status == checkout_status::open);
+}
+
+TEST_CASE("checkout: test money is neither compared nor refunded with a live key") {
+  auto c = paid_one();
+  c.settings["payment.mode"] = "live";
+  CHECK(c.s.mode == payment_mode::test);
+  CHECK(c.refund(1) == "refused");
+  c.tell(c.audit());
+  CHECK(c.last->calls.empty());
+  c.tell(cancel_checkout{});
+  CHECK(c.last->calls.empty());
+  CHECK(c.s.refunds.empty());
+}
+
+TEST_CASE("checkout: a refund's tax-free part is as requested, within what is left of each part") {
+  auto c = paid_one();
+  c.s.tax_free = 2000;
+  const std::tuple<int, int, int> rows[] = {{500, 500, 500}, {1500, 500, 0}, {3500, 500, 500}, {4500, 4500, 1000}};
+  for (const auto& [due, exempt, expected] : rows) {
+    c.tell(compose<refund_checkout_up_to>(refund_due{due}, tax_free_due{exempt}));
+    CHECK(c.s.refunds.back().tax_free == expected);
+  }
 }
 
 TEST_CASE("checkout: only an open checkout confirms, once, and only for its own price") {
@@ -172,6 +199,13 @@ TEST_CASE("checkout: only an open checkout confirms, once, and only for its own 
   CHECK(c.hear(told).empty());
 }
 
+TEST_CASE("checkout: a window at Toss whose closing had no result is closed again, so that polling ends") {
+  auto c = open_one("toss");
+  c.tell(cancel_checkout{});
+  c.hear(from::close, is::unstated);
+  CHECK(c.tell(poll_checkout{}) == "close_payment_session");
+}
+
 TEST_CASE("checkout: hints need the reference, and are bounded") {
   auto c = open_one("toss");
   CHECK(c.hint("11-" + testing::random_token(9)) == "refused");
@@ -184,9 +218,9 @@ TEST_CASE("checkout: hints need the reference, and are bounded") {
 TEST_CASE("checkout: an unrelated payment is never accepted as its own") {
   auto c = open_one();
   auto told = c.about(from::webhook, is::paid);
-  SECTION("a webhook for a lost checkout is a dead letter, unless it is harmless") {
+  SECTION("a webhook for a lost checkout is passed on, unless it is harmless") {
     told.reference = "11-" + testing::random_token(9);
-    CHECK(c.hear(told) == "refused");
+    CHECK(c.hear(told) == "PaymentUnmatched");
     told.state = is::expired;
     CHECK(c.hear(told).empty());
   }
@@ -206,18 +240,20 @@ TEST_CASE("checkout: an unrelated payment is never accepted as its own") {
     CHECK(c.hear(told) == "PaymentUnmatched PaymentSessionEnded CheckoutClosed");
   }
   SECTION("a second payment") {
-    CHECK(c.hear(from::webhook, is::paid, "cs_0") == "CheckoutPaid close_payment_session");
-    CHECK(c.hear(told) == "PaymentUnmatched");
+    c.hear(told);
+    CHECK(c.hear(from::webhook, is::paid, "cs_0") == "PaymentUnmatched");
   }
 }
 
 TEST_CASE("checkout: refunds never exceed the payment") {
   CHECK(open_one().refund({}) == "refused");
   auto c = paid_one();
-  CHECK(c.refund(1500) == "RefundRequested create_refund");
+  CHECK(c.refund(1500) == "RefundRequested TakingsAdjusted fetch_refunds");
+  c.answer_check();
   c.refund(3001);
   c.last.then_rejected(rejection_kind::invalid, "amount");
-  CHECK(c.tell(cancel_checkout{}) == "PaymentRevoked RefundRequested create_refund");
+  CHECK(c.tell(cancel_checkout{}) == "PaymentRevoked RefundRequested TakingsAdjusted fetch_refunds");
+  CHECK(c.answer_check() == "RefundSent create_refund");
   CHECK(c.called<create_refund>().refund.amount == 3000);
   CHECK(c.tell(cancel_checkout{}).empty());
   CHECK(c.refund(1) == "refused");
@@ -227,7 +263,7 @@ TEST_CASE("checkout: partial refunds leave room for the last one") {
   auto c = paid_one();
   for (std::size_t n = 0; n < requested_refunds_max; ++n) REQUIRE(c.refund(1) != "refused");
   CHECK(c.refund(1) == "refused");
-  CHECK(c.refund({}) == "RefundRequested create_refund");
+  CHECK(c.refund({}) == "RefundRequested CheckoutRefunded TakingsAdjusted fetch_refunds");
 }
 
 TEST_CASE("checkout: a refund that fails after it succeeded stays due until a manager acts") {
@@ -235,39 +271,41 @@ TEST_CASE("checkout: a refund that fails after it succeeded stays due until a ma
   c.tell(cancel_checkout{});
   CHECK(c.hear(from::refund, refund_status::pending) == "RefundUnsettled");
   CHECK(c.tell(poll_checkout{}) == "fetch_refunds");
-  CHECK(c.hear(from::webhook, refund_status::succeeded) == "RefundSucceeded CheckoutRefunded");
-  CHECK(c.tell(retry_refund{}) == "refused");
-  CHECK(c.hear(from::webhook, refund_status::failed) == "RefundFailed");
+  CHECK(c.hear(from::webhook, refund_status::succeeded) == "RefundSucceeded");
+  CHECK(c.items().empty());
+  CHECK(c.hear(from::webhook, refund_status::failed) == "RefundFailed fetch_disputes");
   CHECK(c.hear(from::webhook, refund_status::succeeded).empty());
   CHECK(c.tell(cancel_checkout{}).empty());
   CHECK(c.s.refund_state == refund_summary::failed);
   CHECK(c.s.refunded == 0);
 
-  c.hear_all_refunds(from::audit, c.s.refunds);
-  CHECK(c.difference("provider-refunds") == 4500);
-  SECTION("retried") {
-    CHECK(c.tell(retry_refund{}) == "RefundRequested create_refund");
+  CHECK(c.items() == "RefundDue 4500");
+  SECTION("sent again") {
+    c.resolve(item_kind::refund_due, item_resolution::refund);
+    CHECK(c.answer_check() == "RefundSent create_refund");
     CHECK(c.s.refunds.at(1).key != c.s.refunds.at(0).key);
-    CHECK(c.hear(from::refund, refund_status::succeeded, "re_2") == "RefundSucceeded CheckoutRefunded fetch_refunds");
-    CHECK(c.called<fetch_refunds>().source == from::audit);
+    c.hear(from::refund, refund_status::succeeded, "re_2");
   }
-  SECTION("waived") { CHECK(c.tell(waive_refund{}) == "RefundWaived fetch_payment_session fetch_refunds"); }
-  c.hear_all_refunds(from::audit, c.s.refunds);
-  CHECK(c.difference("provider-refunds") == 0);
+  SECTION("waived") { CHECK(c.resolve(item_kind::refund_due, item_resolution::waive) == "OpenItemResolved RefundWaived TakingsAdjusted"); }
+  CHECK(c.is_green());
   CHECK(c.s.refund_state == refund_summary::succeeded);
 }
 
-TEST_CASE("checkout: given a restore that lost a refund's failure and its retry, then the amount is not due again") {
+TEST_CASE("checkout: given a restore that lost the retry of a failed refund, then a second retry is held") {
   auto c = paid_one();
   c.refund(300);
-  c.hear(from::refund, refund_status::succeeded);
-  auto first = c.s.refunds.at(0);
-  const refund_entry second{"lost", "re_2", 300, refund_status::succeeded};
-  CHECK(c.hear(c.about_refund(from::list, second, second.status, "re_2")) == "fetch_refunds");
-  first.status = GENERATE(refund_status::failed, refund_status::succeeded);
-  c.hear_all_refunds(from::audit, {second, first});
-  CHECK(c.s.refund_due == (first.status == refund_status::failed ? 300 : 600));
-  CHECK(c.tell(retry_refund{}) == "refused");
+  c.answer_check();
+  c.hear(from::refund, refund_status::failed);
+  c.resolve(item_kind::refund_due, item_resolution::refund);
+  CHECK(c.hear_all_refunds(from::check, {{"lost", "re_2", 300, refund_status::succeeded}}) == "RefundSucceeded RefundHeld");
+  CHECK(c.s.refund_due == 300);
+}
+
+TEST_CASE("checkout: given a restore to before a refund was sent, then the check finds it") {
+  auto c = paid_one();
+  c.refund(300);
+  CHECK(c.hear(from::check, refund_status::succeeded) == "RefundSucceeded");
+  CHECK(c.is_green());
 }
 
 TEST_CASE("checkout: an unknown refund is neither failed nor repeated while the provider may still make it") {
@@ -277,19 +315,20 @@ TEST_CASE("checkout: an unknown refund is neither failed nor repeated while the 
   c.now.ms += 24 * 3'600'000 - 1;
   CHECK(c.hear_all_refunds(from::fetch, {}).empty());
   CHECK(c.s.refund_state == refund_summary::unknown);
-  CHECK(c.tell(retry_refund{}) == "refused");
+  CHECK(c.items().empty());
   ++c.now.ms;
-  CHECK(c.hear_all_refunds(from::fetch, {}) == "RefundFailed");
-  CHECK(c.hear(from::webhook, refund_status::succeeded) == "RefundSucceeded CheckoutRefunded");
+  CHECK(c.hear_all_refunds(from::fetch, {}) == "RefundFailed fetch_disputes");
+  CHECK(c.hear(from::webhook, refund_status::succeeded) == "RefundSucceeded");
   CHECK(outstanding(c.s) == 0);
 }
 
-TEST_CASE("checkout: a refund that is rejected because the provider has made one already leaves nothing due") {
+TEST_CASE("checkout: a refund that is rejected because the provider has made one already is not shown as owed") {
   auto c = paid_one();
   c.tell(cancel_checkout{});
-  CHECK(c.hear(from::refund, refund_status::failed, "") == "RefundFailed fetch_refunds");
-  CHECK(c.hear_all_refunds(from::fetch, {{"", "re_9", 4500, refund_status::succeeded}}) == "RefundSucceeded CheckoutRefunded");
-  CHECK(c.s.refund_state == refund_summary::succeeded);
+  CHECK(c.hear(from::refund, refund_status::failed, "") == "RefundFailed fetch_refunds fetch_disputes");
+  CHECK(c.hear_all_refunds(from::fetch, {{"", "re_9", 4500, refund_status::succeeded}}) == "RefundSucceeded");
+  CHECK(c.s.refund_state == refund_summary::held);
+  CHECK(refund_balance_of(c.s).failed.amount == 0);
 }
 
 TEST_CASE("checkout: a refund that overtakes its payment makes it fetch both") {
@@ -302,7 +341,7 @@ TEST_CASE("checkout: in every order, with every step twice, a payment is either 
       [](auto& c) { c.hear(from::create, is::open); },      [](auto& c) { c.hear(from::webhook, is::paid); },
       [](auto& c) { c.hear(from::fetch, is::processing); }, [](auto& c) { c.hear(from::close, is::expired); },
       [](auto& c) { c.tell(expire_checkout{}); },           [](auto& c) { c.tell(cancel_checkout{}); }};
-  const a_checkout fresh;
+  const auto fresh = open_one();
   for (const bool cancels : {false, true}) {
     std::vector<std::size_t> order{0, 1, 2, 3, 4};
     if (cancels) order.push_back(5);
@@ -317,86 +356,6 @@ TEST_CASE("checkout: in every order, with every step twice, a payment is either 
       REQUIRE(c.s.committed() == (count("CheckoutPaid") == 1 && !cancels ? 0 : 4500));
     } while (std::ranges::next_permutation(order).found);
   }
-}
-
-TEST_CASE("comparison: a listed payment is recorded and accounted once") {
-  auto c = open_one();
-  CHECK(c.hear(from::list, is::paid) == "CheckoutPaid PaymentCompared");
-  CHECK(c.hear(from::list, is::paid).empty());
-  CHECK(c.hear(from::list, is::declined, "cs_0").empty());
-  CHECK(c.s.comparison == comparison_status::equal);
-  c.refund(500);
-  CHECK(c.s.comparison == comparison_status::due);
-}
-
-TEST_CASE("comparison: a payment that the provider lacks, or has with another amount, is a difference until it agrees again") {
-  auto c = paid_one();
-  CHECK(c.tell(audit_checkout{}) == "fetch_payment_session");
-  c.hear(from::audit, is::missing);
-  CHECK(c.difference("provider-payments") == 4500);
-  auto told = c.about(from::list, is::paid);
-  told.price.amount = 4000;
-  c.hear(told);
-  CHECK(c.difference("provider-payments") == 500);
-  CHECK(c.s.comparison == comparison_status::different);
-  c.hear(from::audit, is::paid);
-  CHECK(c.difference("provider-payments") == 0);
-}
-
-TEST_CASE("unmatched payment: it is a difference until it is refunded or accepted") {
-  running<unmatched_payment> p;
-  const auto hear = [&](const provider_statement& told) { return p.tell(compose<note_unmatched>(statement{told})); };
-  const a_checkout lost;
-  auto listed = lost.about(from::list, is::paid);
-  CHECK(hear(listed) == "UnmatchedPaymentFound");
-  CHECK(hear(listed).empty());
-  hear(lost.about_refund(from::list, {.amount = 500}, refund_status::succeeded, "re_0"));
-  CHECK(p.difference("unmatched-payments") == 4000);
-  SECTION("refunded") {
-    CHECK(p.tell(refund_unmatched{}) == "UnmatchedRefundChanged create_unmatched_refund");
-    const auto sent = p.called<create_unmatched_refund>().refund;
-    CHECK(sent.amount == 4000);
-    hear(lost.about_refund(from::refund, sent, refund_status::succeeded, "re_1"));
-    CHECK(p.s.status == unmatched_status::refunded);
-    CHECK(p.difference("unmatched-payments") == 0);
-    hear(lost.about_refund(from::webhook, sent, refund_status::failed, "re_1"));
-    CHECK(p.difference("unmatched-payments") == 4000);
-  }
-  CHECK(p.tell(accept_unmatched{}) == "UnmatchedPaymentAccepted");
-  CHECK(p.tell(refund_unmatched{}) == "refused");
-  CHECK(p.difference("unmatched-payments") == 0);
-  listed.payment_id = "pi_other";
-  CHECK(hear(listed) == "refused");
-}
-
-TEST_CASE("reconciliation: it pages, ignores a run that was replaced, and leaves no gap") {
-  running<reconciliation> r;
-  const auto page = [&](std::int64_t of_run, const std::string& next) {
-    return r.tell(compose<note_page>(run{of_run}, entries{{a_checkout().about(from::list, is::paid)}}, cursor{next}));
-  };
-  CHECK(running<reconciliation>("none").tell(reconcile{}) == "refused");
-  const auto first_since = r.now.ms - first_period_ms;
-  r.tell(reconcile{});
-  r.now.ms += 40 * day_ms;
-  r.tell(reconcile{});
-  CHECK(r.called<list_payments>().since.ms == first_since);
-  CHECK(page(1, "").empty());
-  CHECK(page(2, "next") == "PaymentsPageListed list_payments");
-  CHECK(r.called<list_payments>().cursor == "next");
-  CHECK(testing::policy_commands(declared(), r.events.back(), 1).at(0).to == 11U);
-  CHECK(page(2, "") == "PaymentsPageListed ReconciliationCompleted");
-
-  const auto resumes = [&](const char* service, std::int64_t restored_ms) {
-    return declared().context_named(service).service->resumes(r.events.back().data(), {restored_ms});
-  };
-  CHECK(resumes("stripe", r.now.ms));
-  CHECK(!resumes("stripe", r.now.ms + 1));
-  CHECK(!resumes("toss", r.now.ms));
-
-  const auto completed_ms = r.now.ms;
-  r.now.ms += 9 * day_ms;
-  r.tell(reconcile{});
-  CHECK(r.called<list_payments>().since.ms == completed_ms - overlap_ms);
 }
 
 }  // namespace

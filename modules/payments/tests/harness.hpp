@@ -34,15 +34,16 @@ template <class State>
 struct running : lookups {
   explicit running(const std::string& provider_name = "stripe") : settings(settings_for(provider_name)) {}
 
-  /// The names of the events and then of the calls, or "refused".
+  /// The names of the events and then of the calls, or "refused". Events that only carry totals are left out.
   template <class Command>
   std::string tell(const Command& c) {
-    last = decide(s, c, given{now, now, 11, exists, &settings, {}, this});
+    last = decide(s, c, given{now, now, id, exists, &settings, {}, this});
     if (!last) return "refused";
     std::string names;
     for (const auto& e : last->events) {
       declared().recorder_of(e.type())->evolver_of(e.type())->evolve(&s, e.data());
-      names.append(names.empty() ? "" : " ").append(e.type().name);
+      if (const auto name = e.type().name; !name.ends_with("BalanceChanged") && !name.ends_with("ItemChanged") && name != "RefundDueRaised")
+        names.append(names.empty() ? "" : " ").append(name);
       events.push_back(e);
       exists = true;
       if constexpr (std::same_as<State, checkout>) exists = !archived(s);
@@ -73,6 +74,7 @@ struct running : lookups {
   std::string random_token() override { return testing::random_token(++tokens); }
 
   system_settings settings;
+  std::uint64_t id = 11;
   State s{};
   bool exists = false;
   timestamp now = testing::default_time;

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include <crema/external/signature.hpp>
+#include "modules/payments/account.hpp"
 #include "modules/payments/tests/harness.hpp"
 
 namespace crema::payments::test {
@@ -21,9 +22,10 @@ struct exchange {
     const bool is_toss = provider_name == "toss";
     c = compose<Call>(source{}, provider{provider_name}, reference{own_reference}, session_id{is_toss ? "pk_1" : "cs_1"},
                       payment_id{is_toss ? "pk_1" : "pi_1"}, price{amount}, description{"Tea & cake"}, expires_at{{now.ms + 60'000}},
-                      is_confirmed{}, refund{{refund_token, "", 1500}}, run{1}, period{now, now}, cursor{});
+                      is_confirmed{}, refund{{refund_token, "", 1500}}, run{1}, period{now, now}, cursor{}, statement{},
+                      movement{.provider_id = "po_1"}, breakdown{});
   }
-  call_context context() const { return {"KEY", testing::default_time, now, &settings, is_repeatable}; }
+  call_context context() const { return {"KEY", testing::default_time, now, &settings, is_repeatable, may_have_executed}; }
   http_request request() const { return declaration.make_request(&c, context()); }
   call_verdict read(unsigned status, const json& body, std::vector<http_header> headers = {}) const {
     return by(declaration.read_response, {status, std::move(headers), body.is_string() ? body.get<std::string>() : body.dump()});
@@ -38,7 +40,7 @@ struct exchange {
   system_settings settings;
   const call_declaration& declaration;
   timestamp now = testing::default_time;
-  bool is_repeatable = true;
+  bool is_repeatable = true, may_have_executed = true;
   Call c{};
 };
 
@@ -73,8 +75,8 @@ webhook_verdict received(const std::string& provider_name, const http_request& r
   throw testing::failure("there is no such webhook");
 }
 
-webhook_verdict stripe_event(const std::string& type, const json& object) {
-  const auto body = json{{"type", type}, {"data", {{"object", object}}}}.dump();
+webhook_verdict stripe_event(const std::string& type, const json& object, bool is_live = false) {
+  const auto body = json{{"type", type}, {"livemode", is_live}, {"data", {{"object", object}}}}.dump();
   return received("stripe",
                   {"POST", "/webhooks/stripe", {{"stripe-signature", "t=1000,v1=" + hmac_sha256_hex("whsec_1", "1000." + body)}}, body});
 }
@@ -94,8 +96,52 @@ TEST_CASE("stripe: a session has the key, the version, the reference, and Stripe
   CHECK(r.header("Stripe-Version") == "2026-08-26.dahlia");
   CHECK(form_field(r, "payment_intent_data[metadata][crema_reference]") == own_reference);
   CHECK(form_field(r, "line_items[0][price_data][product_data][name]") == "Tea & cake");
+  CHECK(form_field(r, "managed_payments[enabled]") == "false");
+  CHECK(form_field(r, "payment_method_types[0]") == "card");
   CHECK(form_field(r, "success_url") == "https://shop.example/webhooks/stripe/return?reference=" + own_reference);
   CHECK(std::stoll(form_field(r, "expires_at")) >= testing::default_time.ms / 1000 + 60 + 1800);
+}
+
+TEST_CASE("stripe: a refused session has Stripe's words, and alerts operators unless the amount is the cause") {
+  const exchange<create_session> x("stripe");
+  const auto refusal = [&](const char* code, const std::string& message) {
+    return x.read(400, {{"error", {{"code", code}, {"message", message}}}}, {{"request-id", "req_1"}});
+  };
+  const auto v = refusal("tax_code", "No tax\ncode for rk_live_12.");
+  CHECK(v.is_refusal);
+  CHECK(told_in(v).reason == "HTTP 400 tax_code: No tax code for [key] (request req_1)");
+  const auto small = refusal("amount_too_small", std::string(1000, 'a'));
+  CHECK(!small.is_refusal);
+  CHECK(told_in(small).failure == payment_failure::amount_too_small);
+  CHECK((small.reason.size() <= reason_length_max && small.reason.ends_with("(request req_1)")));
+  CHECK(x.read(500, stripe_error("api_error")).is == verdict::unknown);
+  CHECK(x.read(502, "<html>a proxy</html>").is == verdict::retry);
+}
+
+TEST_CASE("stripe: a signed event that cannot be read is reported") {
+  CHECK_THAT(stripe_event("checkout.session.completed", paid_session, true).reason, Contains("payment.mode"));
+  const auto thin = stripe_event("v1.checkout.session.completed", nullptr);
+  CHECK_THAT(testing::as<note_unreadable_webhook>(thin.command).reason, Contains("thin event"));
+  for (const auto& object : {json(), changed(paid_session, {{"amount_total", "4500"}})})
+    CHECK(stripe_event("checkout.session.completed", object).is == webhook_verdict::kind::unreadable);
+}
+
+TEST_CASE("payments: a live key needs live mode, sign-in and a public address") {
+  const std::string name = GENERATE("stripe", "toss");
+  const auto mistake = [&](const std::string& of_key, const char* chosen, bool has_sign_in, const char* url) {
+    auto settings = settings_for(name);
+    settings["payment.mode"] = chosen;
+    settings["payment.publicUrl"] = url;
+    const service_secrets secrets{{"apiKey", "rk_" + of_key + "_1"}, {"secretKey", of_key + "_sk_1"}};
+    return declared().context_named(name).service->check_secrets({secrets, settings, has_sign_in});
+  };
+  CHECK(mistake("test", "test", false, "http://localhost").empty());
+  CHECK(mistake("live", "live", true, "https://localhost.example").empty());
+  CHECK_THAT(mistake("test", "live", true, "https://a.example"), Contains("payment.mode"));
+  CHECK_THAT(mistake("live", "test", true, "https://a.example"), Contains("payment.mode"));
+  CHECK_THAT(mistake("live", "live", false, "https://a.example"), Contains("sign-in"));
+  for (const auto* url : {"http://localhost:8080", "https://A.LocalHost./x", "http://127.0.0.2/", "http://[::1]:80", "http://0.0.0.0"})
+    CHECK_THAT(mistake("live", "live", true, url), Contains("payment.publicUrl"));
 }
 
 TEST_CASE("stripe: amounts go out and come back in Stripe's units") {
@@ -147,10 +193,6 @@ TEST_CASE("stripe: a lookup pages, and concludes a failure only when the request
   x.is_repeatable = false;
   CHECK(x.look_up(stripe_list({other})).is == verdict::failed);
   CHECK(x.look_up(json::object()).is == verdict::retry);
-
-  const exchange<create_session> again("stripe");
-  CHECK(again.look_up(stripe_list({paid_session}, true)).is == verdict::retry);  // the previous session
-  CHECK(told_in(again.look_up(stripe_list({changed(paid_session, {{"id", "cs_2"}})}))).session_id == "cs_2");
 }
 
 TEST_CASE("stripe: a complete session is not yet a paid one") {
@@ -165,7 +207,7 @@ TEST_CASE("stripe: a complete session is not yet a paid one") {
 }
 
 TEST_CASE("stripe: a webhook needs one matching v1 that is at most 300 seconds old") {
-  const std::string body = R"({"type":"ping"})";
+  const std::string body = R"({"type":"v2.core.event_destination.ping"})";
   const auto signed_at = [&](const std::string& t) { return "t=" + t + ",v1=" + hmac_sha256_hex("whsec_1", t + "." + body); };
   const std::pair<std::string, bool> rows[] = {{signed_at("700"), true},
                                                {signed_at("699"), false},
@@ -199,20 +241,104 @@ TEST_CASE("stripe: an event goes to the checkout that its reference names") {
           webhook_verdict::kind::ignored);
 }
 
-TEST_CASE("stripe: its list has the sessions, and then the refunds") {
-  exchange<list_payments> x("stripe");
+const json stripe_intent{
+    {"id", "pi_1"}, {"amount_received", 4500}, {"currency", "krw"}, {"metadata", {{"crema_reference", own_reference}}}};
+
+// The account settles in euros.
+json transaction(const char* category, int amount, int fee = 0, const json& source = nullptr) {
+  return {{"id", "txn_1"},     {"type", category}, {"reporting_category", category},
+          {"amount", amount},  {"fee", fee},       {"net", amount - fee},
+          {"currency", "eur"}, {"created", 1},     {"source", source}};
+}
+
+json stripe_dispute(const char* status, const std::vector<json>& moved) {
+  return {{"object", "dispute"},
+          {"id", "du_1"},
+          {"amount", 4500},
+          {"currency", "krw"},
+          {"status", status},
+          {"payment_intent", stripe_intent},
+          {"balance_transactions", moved},
+          {"evidence_details", {{"due_by", 99}}}};
+}
+
+TEST_CASE("stripe: each balance transaction belongs to a payment or to the account, and disputes follow") {
+  exchange<list_movements> x("stripe");
   const auto next = [&](const json& list) {
     const auto page = testing::as<note_page>(x.read(200, list).result);
     x.c.cursor = page.cursor;
-    return page.entries.size();
+    return page;
   };
-  CHECK(next(stripe_list({paid_session, {{"id", "cs_foreign"}}}, true)) == 1);
-  CHECK(x.request().query("starting_after") == "cs_foreign");
-  CHECK(next(stripe_list({})) == 0);
-  CHECK(x.request().target.starts_with("/v1/refunds?"));
-  const json intent{{"id", "pi_1"}, {"metadata", {{"crema_reference", own_reference}}}};
-  CHECK(next(stripe_list({changed(stripe_refund, {{"metadata", json::object()}, {"payment_intent", intent}})})) == 1);
+  const auto page =
+      next(stripe_list({transaction("refund", -100, 0, changed(stripe_refund, {{"object", "refund"}, {"payment_intent", stripe_intent}})),
+                        transaction("charge", 300, 30, {{"payment_intent", changed(stripe_intent, {{"metadata", nullptr}})}}),
+                        transaction("payout", -170, 0, {{"id", "po_1"}, {"automatic", true}}), transaction("fee", -5),
+                        transaction("charge", 9, 1, {{"payment_intent", nullptr}})},
+                       true));
+  CHECK((page.entries.at(0).reference == own_reference && page.entries.at(0).refunds.at(0).amount == 1500));
+  CHECK((page.entries.at(1).reference.empty() && page.entries.at(1).price == won_4500));
+  CHECK((page.others.at(0).amount == money{170, "EUR"} && page.others.at(0).is_itemized));
+  CHECK(page.others.at(1).kind == movement_kind::fee);
+  CHECK(page.others.at(2).kind == movement_kind::other);
+  CHECK(x.request().query("starting_after") == "txn_1");
+  CHECK(x.read(403, stripe_error("more_permissions_required")).is == verdict::failed);
+  next(stripe_list({}));
+  CHECK(x.request().target.starts_with("/v1/disputes?"));
+  CHECK(next(stripe_list({stripe_dispute("warning_needs_response", {})})).entries.at(0).disputes.at(0).respond_by == timestamp{99'000});
   CHECK(x.c.cursor.empty());
+}
+
+TEST_CASE("stripe: a dispute's movements tell what is withdrawn, in the payment's currency") {
+  const auto read = [](const char* status, const std::vector<json>& moved) {
+    const auto d = told_in(exchange<fetch_disputes>("stripe").read(200, stripe_list({stripe_dispute(status, moved)}))).disputes.at(0);
+    return std::string(literal_of(d.status)) + " " + std::to_string(d.withdrawn);
+  };
+  CHECK(read("warning_closed", {}) == "Won 0");
+  CHECK(read("appeal_needs_response", {transaction("dispute", -300)}) == "NeedsResponse 4500");
+  CHECK(read("something_new", {transaction("dispute", -300)}) == "UnderReview 4500");
+  CHECK(read("won", {transaction("dispute", -300), transaction("dispute_reversal", 290)}) == "Won 0");
+}
+
+TEST_CASE("stripe: a listed payment gets the checkout's session only if it came from that") {
+  exchange<identify_payment> x("stripe");
+  x.c.statement = {.reference = own_reference, .payment_id = "pi_1"};
+  CHECK(told_in(x.read(200, paid_session)).session_id == "cs_1");
+  CHECK(told_in(x.read(200, changed(paid_session, {{"payment_intent", nullptr}}))).session_id.empty());
+}
+
+TEST_CASE("stripe: a payout is summed over its pages, once it is itemized") {
+  exchange<list_payout> x("stripe");
+  const auto next = [&](const json& body) { x.c = compose<list_payout>(testing::as<note_payout_page>(x.read(200, body).result)); };
+  CHECK(x.read(200, {{"reconciliation_status", "in_progress"}}).result.as<note_payout_unlisted>() != nullptr);
+  next({{"reconciliation_status", "completed"}});
+  next(stripe_list({transaction("payout", -1, 0, "po_1"), transaction("charge", 1000, 30), transaction("refund", -300)}, true));
+  next(stripe_list({transaction("refund_failure", 100), transaction("dispute", -70, 15), transaction("fee", -5), transaction("topup", 8)}));
+  const auto b = x.c.breakdown.value();
+  CHECK(std::vector{b.payments, b.refunds, b.disputes, b.fees, b.other} == std::vector<std::int64_t>{1000, 200, 70, 50, 8});
+  CHECK(x.c.cursor.empty());
+}
+
+TEST_CASE("payments: a refund waits for a refused key only if it may have been made") {
+  exchange<create_refund> x(GENERATE("stripe", "toss"));
+  CHECK(x.read(401, json::object()).is == verdict::unauthorized);
+  x.may_have_executed = false;
+  CHECK(x.read(401, json::object()).is == verdict::failed);
+}
+
+TEST_CASE("toss: the settlements of a day that is over are one payout") {
+  const json sale{{"paidOutDate", "2021-02-24"}, {"amount", 4500}, {"fee", 150}, {"payOutAmount", 4350}};
+  const std::vector<json> all{sale, changed(sale, {{"amount", -1500}, {"fee", -50}, {"payOutAmount", -1450}})};
+  exchange<list_movements> x("toss");
+  const auto days = [&](std::int64_t back) {
+    x.c.since.ms = x.now.ms - back * 86'400'000;
+    const auto last = testing::as<note_page>(x.read(200, json::array()).result);
+    CHECK(last.cursor.empty());  // the run does not depend on the settlements
+    return last.others;
+  };
+  CHECK((days(2).size() == 2 && days(2).front().provider_id == "2021-02-24" && days(101).size() == page_size));
+  CHECK(testing::as<note_payout_page>(exchange<list_payout>("toss").read(200, std::vector<json>(page_size, sale)).result).cursor == "2");
+  const auto page = testing::as<note_payout_page>(exchange<list_payout>("toss").read(200, all).result);
+  CHECK((page.amount.amount == 2900 && page.breakdown.value().total() == 2900 && page.breakdown->refunds == 1500));
 }
 
 TEST_CASE("toss: a confirm has the stored amount, and its code tells the result") {
@@ -222,7 +348,7 @@ TEST_CASE("toss: a confirm has the stored amount, and its code tells the result"
                                                              {400, "ALREADY_PROCESSED_PAYMENT", verdict::look_up},
                                                              {400, "PROVIDER_ERROR", verdict::look_up},
                                                              {403, "FORBIDDEN_CONSECUTIVE_REQUEST", verdict::look_up},
-                                                             {404, "NOT_FOUND_PAYMENT_SESSION", verdict::look_up},
+                                                             {404, "NOT_FOUND_PAYMENT_SESSION", verdict::failed},
                                                              {500, "UNKNOWN_PAYMENT_ERROR", verdict::look_up},
                                                              {400, "", verdict::look_up},
                                                              {409, "IDEMPOTENT_REQUEST_PROCESSING", verdict::retry},
@@ -236,6 +362,19 @@ TEST_CASE("toss: a confirm has the stored amount, and its code tells the result"
   CHECK(x.look_up(changed(toss_payment, {{"status", "IN_PROGRESS"}})).is == verdict::retry);
   CHECK(x.look_up(changed(toss_payment, {{"status", "EXPIRED"}})).is == verdict::failed);
   CHECK(x.read(200, changed(toss_payment, {{"orderId", "another-order"}})).is == verdict::retry);
+}
+
+TEST_CASE("toss: a lookup that finds no approved payment ends nothing while one may still come") {
+  const json not_found{{"code", "NOT_FOUND_PAYMENT"}};
+  exchange<fetch_session> poll("toss");
+  poll.c.payment_id.clear();
+  CHECK(told_in(poll.read(404, not_found)).state == session_state::unstated);
+  exchange<confirm_session> x("toss");
+  const auto look_up = [&] { return x.by(x.declaration.read_lookup, {404, {}, not_found.dump()}).is; };
+  x.now.ms += 15 * 60'000 - 1;
+  CHECK(look_up() == verdict::retry);
+  ++x.now.ms;
+  CHECK(look_up() == verdict::failed);
 }
 
 TEST_CASE("toss: a window's page is a URL, and its title has at most 100 characters") {
@@ -270,13 +409,15 @@ TEST_CASE("toss: a cancel names its amount unless it is whole, and is found by i
 }
 
 TEST_CASE("toss: its list is in Korean time, and a full page has a successor") {
-  const exchange<list_payments> x("toss");
+  exchange<list_movements> x("toss");
   CHECK(x.request().query("startDate") == "2021-02-25T13:28:24");
   std::vector<json> all(page_size - 1, changed(toss_payment, {{"transactionKey", "tx_1"}, {"amount", 4500}}));
   CHECK(testing::as<note_page>(x.read(200, all).result).cursor.empty());
   all.push_back(changed(all.back(), {{"transactionKey", "tx_2"}, {"status", "CANCELED"}}));
   const auto page = testing::as<note_page>(x.read(200, all).result);
-  CHECK(page.cursor == "tx_2");
+  x.c.cursor = page.cursor;
+  CHECK(x.request().query("startingAfter") == "tx_2");
+  CHECK(page.entries.back().refund_id == "tx_2");
   CHECK(page.entries.front().price == won_4500);
   CHECK(page.entries.back().coverage == refund_coverage::unlisted);
 }
@@ -284,11 +425,16 @@ TEST_CASE("toss: its list is in Korean time, and a full page has a successor") {
 TEST_CASE("toss: its webhook and the browser's return are only hints") {
   const auto hint = compose<follow_hint>(reference{own_reference}, is_about_refund{});
   const auto posted = received("toss", {"POST", "/webhooks/toss", {}, json{{"data", toss_payment}}.dump()});
-  const auto returned = received("toss", {"GET", "/webhooks/toss/return?reference=" + own_reference + "&amount=1&paymentKey=x"});
+  const auto returned = received("toss", {"GET", "/webhooks/toss/return?reference=" + own_reference + "&code=PAY_PROCESS_CANCELED"});
   for (const auto& v : {posted, returned}) {
     CHECK(v.is == webhook_verdict::kind::hint);
     testing::expect_equal(v.command, hint);
   }
+  const auto command_of = [](const std::string& query) {
+    return received("toss", {"GET", "/webhooks/toss/return?reference=" + own_reference + query}).command;
+  };
+  testing::expect_equal(command_of("&amount=4500&paymentKey=pk_1"), compose<note_authorized>(hint, session_id{"pk_1"}, price{won_4500}));
+  testing::expect_equal(command_of("&attempt=2&code=REJECT"), compose<note_declined>(hint, attempt{2}, reason{"REJECT"}));
   CHECK(returned.redirect == "https://shop.example/shop?order=11");
   CHECK(received("toss", {"GET", "/webhooks/toss/return?reference=//evil.example"}).is == webhook_verdict::kind::refused);
 }

@@ -11,6 +11,7 @@ import pytest
 
 from cluster import Cluster, answered, leader_of_three_shards, place_with_key
 from crema import all_events, all_rows, is_privileged, nothing_under_way, place, run, set_status, total, wait_until, wait_until_equal
+from erasure import files_with, forget
 from samples import SETTINGS, SYSTEMS, Sample
 
 
@@ -284,3 +285,18 @@ def test_a_name_server_that_says_nothing_delays_no_stop(make_node, tmp_path):
         begun = time.monotonic()
         node.stop()
         assert time.monotonic() - begun < 15
+
+
+def test_a_forgotten_person_leaves_the_files_of_the_tables(make_node, database):
+    def table_files_with(text):
+        database.do("CHECKPOINT")
+        return files_with(database.directory / "data" / "base", text)
+
+    node = make_node({"postgresql.url": database.url})
+    for phone in ("01098765432", "01011112222"):
+        place(node, phone)
+    has_all_once(node, database)
+    assert table_files_with("98765432")
+    forget(node, "phoneNumber=01098765432")
+    assert table_files_with("11112222") and not table_files_with("98765432")
+    has_all_once(node, database)

@@ -129,10 +129,11 @@ void assertion_failed(MDB_env*, const char* text) {
 
 }  // namespace
 
-environment::environment(const fs::path& directory, const lmdb_options& options)
+environment::environment(const fs::path& directory, const lmdb_options& options, std::shared_ptr<directory_lock> lock)
     : directory_(prepared(directory, options)),
       options_(options),
-      lock_(directory_, options.read_only ? directory_use::read : directory_use::write) {
+      lock_(lock ? std::move(lock)
+                 : std::make_shared<directory_lock>(directory_, options.read_only ? directory_use::read : directory_use::write)) {
   const bool is_new = needs_new_file(directory_, options);
   directory_file_.reset(open_private(directory_, O_RDONLY | O_DIRECTORY));
   if (directory_file_.get() < 0) check(errno, "open the data directory");
@@ -399,6 +400,26 @@ void environment::require_disk_space() const {
 void environment::copy_to(const fs::path& directory, const std::stop_token& stop) {
   make_empty_directory(directory);
   copy_data_file(env_.get(), directory, {usage().bytes_used, options_.reserve_bytes + options_.preallocate_bytes, stop});
+}
+
+std::shared_ptr<environment> environment::make_successor(const fs::path& directory) {
+  auto options = options_;
+  options.reserve_bytes += std::exchange(options.preallocate_bytes, 0);
+  options.must_exist = options.to_restore = false;
+  if (const auto needed = usage().bytes_used + options.reserve_bytes; disk_bytes_free(directory_file_.get()) < needed)
+    throw storage_error(storage_errc::full, "Rewriting the data file in " + directory_.string() + " needs " +
+                                                std::to_string(needed >> 20U) + " MiB; free disk space.");
+  make_empty_directory(directory);
+  return std::make_shared<environment>(directory, options);
+}
+
+// LMDB's lock file describes one data file. The readers of the old one keep theirs open.
+std::shared_ptr<environment> environment::replace_by(const fs::path& directory) {
+  abort(begin_write());  // throws unless all commits are known to be on disk
+  broken_ = true;
+  remove_file(directory_ / "lock.mdb");
+  rename_durably(directory / data_file_name, directory_ / data_file_name);
+  return std::make_shared<environment>(directory_, options_, lock_);
 }
 
 store_usage environment::usage() {

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <stop_token>
@@ -26,7 +27,8 @@ namespace crema::storage {
 
 class environment {
  public:
-  environment(const std::filesystem::path& directory, const lmdb_options& options);
+  /// `lock`: of the directory, if this process holds it already.
+  environment(const std::filesystem::path& directory, const lmdb_options& options, std::shared_ptr<directory_lock> lock = nullptr);
   ~environment();
 
   MDB_dbi dbi(table t) const noexcept { return tables_[static_cast<std::size_t>(t)]; }
@@ -57,6 +59,11 @@ class environment {
   std::string integrity_warning() const;
   void accept();
 
+  /// An empty environment in `directory`, with disk space for a copy of this one. Throws storage_error.
+  std::shared_ptr<environment> make_successor(const std::filesystem::path& directory);
+  /// Moves the closed successor's file here, and opens it. This environment can then only be read, even if it throws storage_error.
+  std::shared_ptr<environment> replace_by(const std::filesystem::path& directory);
+
  private:
   void open_env();
   void grow_map();
@@ -74,7 +81,7 @@ class environment {
 
   std::filesystem::path directory_;
   lmdb_options options_;
-  directory_lock lock_;
+  std::shared_ptr<directory_lock> lock_;
   file_descriptor directory_file_;
   owned_env env_;
   mdb_filehandle_t file_ = -1;

@@ -2,13 +2,16 @@
 #include "storage/kv/lmdb/lmdb_store.hpp"
 
 #include <array>
+#include <mutex>
 #include <stdexcept>
+#include <thread>
 #include <utility>
 #include <vector>
 
 #include "storage/kv/lmdb/data_file.hpp"
 #include "storage/kv/lmdb/environment.hpp"
 #include "storage/kv/lmdb/page_check.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::storage {
 
@@ -149,46 +152,52 @@ class writing_cursor final : public lmdb_cursor {
 
 class lmdb_snapshot final : public snapshot {
  public:
-  explicit lmdb_snapshot(environment& env) : env_(env), txn_(env.acquire_reader()) {}
-  ~lmdb_snapshot() override { env_.release_reader(txn_); }
+  explicit lmdb_snapshot(std::shared_ptr<environment> env) : env_(std::move(env)), txn_(env_->acquire_reader()) {}
+  ~lmdb_snapshot() override { env_->release_reader(txn_); }
   lmdb_snapshot(const lmdb_snapshot&) = delete;
   lmdb_snapshot& operator=(const lmdb_snapshot&) = delete;
 
-  std::optional<std::string_view> get(table t, std::string_view key) const override { return get_from(txn_, env_, t, key); }
-  std::unique_ptr<cursor> open(table t) const override { return std::make_unique<lmdb_cursor>(txn_, env_, t); }
-  std::uint64_t count(table t) const override { return count_in(txn_, env_.dbi(t)); }
-  std::optional<std::string_view> tree_of(table t) const { return env_.note_of(txn_, name_of(t)); }
+  std::optional<std::string_view> get(table t, std::string_view key) const override { return get_from(txn_, *env_, t, key); }
+  std::unique_ptr<cursor> open(table t) const override { return std::make_unique<lmdb_cursor>(txn_, *env_, t); }
+  std::uint64_t count(table t) const override { return count_in(txn_, env_->dbi(t)); }
+  std::optional<std::string_view> tree_of(table t) const { return env_->note_of(txn_, name_of(t)); }
 
  private:
-  environment& env_;
+  const std::shared_ptr<environment> env_;
   MDB_txn* txn_;
 };
 
 class lmdb_transaction final : public transaction {
  public:
-  explicit lmdb_transaction(environment& env) : env_(env), txn_(env.begin_write()) {}
+  /// `committed`: gets the changes of the commit, unless it is null. `turn` is held until the transaction ends.
+  explicit lmdb_transaction(std::shared_ptr<environment> env, std::string* committed = nullptr,
+                            std::unique_lock<std::recursive_mutex> turn = {})
+      : turn_(std::move(turn)), env_(std::move(env)), txn_(env_->begin_write()), committed_(committed) {}
   ~lmdb_transaction() override {
     close_cursors();
-    if (txn_ != nullptr) env_.abort(txn_);
+    if (txn_ != nullptr) env_->abort(txn_);
   }
   lmdb_transaction(const lmdb_transaction&) = delete;
   lmdb_transaction& operator=(const lmdb_transaction&) = delete;
 
-  std::optional<std::string_view> get(table t, std::string_view key) const override { return get_from(live(), env_, t, key); }
-  std::unique_ptr<cursor> open(table t) const override { return std::make_unique<writing_cursor>(live(), env_, t, cursors_); }
-  std::uint64_t count(table t) const override { return count_in(live(), env_.dbi(t)); }
+  std::optional<std::string_view> get(table t, std::string_view key) const override { return get_from(live(), *env_, t, key); }
+  std::unique_ptr<cursor> open(table t) const override { return std::make_unique<writing_cursor>(live(), *env_, t, cursors_); }
+  std::uint64_t count(table t) const override { return count_in(live(), env_->dbi(t)); }
 
-  void put(table t, std::string_view key, std::string_view value) override {
+  void put(table t, std::string_view key, std::string_view value) override { put(t, key, value, t == table::journal); }
+  /// Appending fills pages instead of splitting them.
+  void put(table t, std::string_view key, std::string_view value, bool is_probably_last) {
     if (!is_valid_key(key)) throw_invalid_key(key);
+    if (committed_ != nullptr) append_change(changes_, {t, key, value});
     append_check(t, key, value, written_);
     auto k = to_val(key);
     auto v = to_val(written_);
-    // Appended, the journal's pages are filled instead of split.
-    const int appended = t == table::journal ? mdb_cursor_put(writer_of(t), &k, &v, MDB_APPEND) : MDB_KEYEXIST;
+    const int appended = is_probably_last ? mdb_cursor_put(writer_of(t), &k, &v, MDB_APPEND) : MDB_KEYEXIST;
     done(appended == MDB_KEYEXIST ? mdb_cursor_put(writer_of(t), &k, &v, 0) : appended, "write");
   }
   void erase(table t, std::string_view key) override {
     if (!is_valid_key(key)) return;
+    if (committed_ != nullptr) append_change(changes_, {t, key, std::nullopt});
     auto k = to_val(key);
     auto* const at = writer_of(t);
     const int rc = mdb_cursor_get(at, &k, nullptr, MDB_SET);
@@ -201,7 +210,9 @@ class lmdb_transaction final : public transaction {
     if (failed_ != 0) check(failed_, "commit after a failed write");
     close_cursors();
     txn_ = nullptr;
-    env_.commit(txn, cursors_.changes > 0);
+    const auto turn = std::move(turn_);
+    env_->commit(txn, cursors_.changes > 0);
+    if (committed_ != nullptr) committed_->append(changes_.view());
   }
 
  private:
@@ -217,7 +228,7 @@ class lmdb_transaction final : public transaction {
   // One cursor per table. Changes arrive sorted, so the next one is usually near the cursor and needs no search from the root.
   MDB_cursor* writer_of(table t) {
     auto& at = writers_[static_cast<std::size_t>(t)];
-    if (at == nullptr) check(mdb_cursor_open(live(), env_.dbi(t), &at), "open a cursor");
+    if (at == nullptr) check(mdb_cursor_open(live(), env_->dbi(t), &at), "open a cursor");
     return at;
   }
   void close_cursors() noexcept {
@@ -227,34 +238,128 @@ class lmdb_transaction final : public transaction {
     cursors_.all.clear();
   }
 
-  environment& env_;
+  std::unique_lock<std::recursive_mutex> turn_;
+  std::shared_ptr<environment> env_;
   MDB_txn* txn_;
+  std::string* const committed_;
+  wire::writer changes_;  // for committed_
   std::array<MDB_cursor*, table_count> writers_{};
   mutable open_cursors cursors_;  // opening a cursor changes nothing that a caller can see
   std::string written_;           // the value last put, with its check; kept for its memory
   int failed_ = 0;                // LMDB's first error in this transaction: it cannot be committed any more
 };
 
-class lmdb_store final : public store {
+// Copies a store that is being written, entry by entry. LMDB's own copy takes whole pages, whose gaps and branch keys have deleted data.
+class entry_copier {
  public:
-  lmdb_store(const std::filesystem::path& directory, const lmdb_options& options) : env_(directory, options) {}
+  explicit entry_copier(std::shared_ptr<environment> to) : to_(std::move(to)) {}
 
-  std::unique_ptr<snapshot> read() const override { return std::make_unique<lmdb_snapshot>(env_); }
-  std::unique_ptr<transaction> write() override { return std::make_unique<lmdb_transaction>(env_); }
-  void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override { env_.copy_to(directory, stop); }
-  store_usage usage() const override { return env_.usage(); }
-  shortage current_shortage() const noexcept override { return env_.current_shortage(); }
-  void reclaim_space() noexcept override { env_.reclaim_space(); }
-  std::string integrity_warning() const override { return env_.integrity_warning(); }
-  void accept() override { env_.accept(); }
-  scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override {
-    const lmdb_snapshot now(env_);  // its pages stay as they are
-    return scrub_pages({env_.file(), env_.page_bytes(), [&](table t) { return now.tree_of(t); }, env_.name_entry()}, from, bytes);
+  /// Applies the source's `changes` since the last step, then copies further entries from a snapshot that has those changes. Returns true
+  /// once all entries are copied.
+  bool step(std::string_view changes, const snapshot& from) {
+    constexpr std::size_t step_bytes = 4U << 20U;
+    lmdb_transaction tx(to_);
+    visit_changes(changes, [&](const change& c) {
+      if (const auto t = static_cast<std::size_t>(c.where); t < table_ || (t == table_ && c.key < key_)) apply_change(tx, c);
+    });
+    for (std::size_t bytes = 0; table_ < table_count && bytes < step_bytes;) {
+      const auto at = from.open(static_cast<table>(table_));
+      bool there = at->seek(key_);
+      for (; there && bytes < step_bytes; there = at->next()) {
+        const auto stored = at->value();
+        tx.put(static_cast<table>(table_), at->key(), stored, true);
+        bytes += at->key().size() + stored.size();
+      }
+      key_ = there ? at->key() : std::string_view();
+      if (!there) ++table_;
+    }
+    tx.commit();
+    return table_ == table_count;
   }
-  void trim() noexcept override { env_.trim(); }
 
  private:
-  mutable environment env_;  // taking a snapshot moves the pool of readers, which is not what a caller sees as the store
+  const std::shared_ptr<environment> to_;
+  std::size_t table_ = 0;  // with key_, the first entry that is not copied
+  std::string key_;
+};
+
+class lmdb_store final : public store {
+ public:
+  lmdb_store(const std::filesystem::path& directory, const lmdb_options& options)
+      : successor_(directory / "rewriting"), env_(std::make_shared<environment>(directory, options)) {
+    if (!options.read_only) discard_successor();
+  }
+
+  std::unique_ptr<snapshot> read() const override { return std::make_unique<lmdb_snapshot>(env()); }
+  std::unique_ptr<transaction> write() override {
+    std::unique_lock turn(writing_);
+    return std::make_unique<lmdb_transaction>(env(), uncopied_ ? &*uncopied_ : nullptr, std::move(turn));
+  }
+  void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override { env()->copy_to(directory, stop); }
+  store_usage usage() const override { return env()->usage(); }
+  shortage current_shortage() const noexcept override { return env()->current_shortage(); }
+  void reclaim_space() noexcept override { env()->reclaim_space(); }
+  std::string integrity_warning() const override { return env()->integrity_warning(); }
+  void accept() override { env()->accept(); }
+  scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override {
+    const auto of = env();
+    const lmdb_snapshot now(of);  // its pages stay as they are
+    return scrub_pages({of->file(), of->page_bytes(), [&](table t) { return now.tree_of(t); }, of->name_entry()}, from, bytes);
+  }
+  void trim() noexcept override { env()->trim(); }
+
+  void rewrite(const std::stop_token& stop) override try {
+    const auto old = env();
+    switch_to_copy(*old, stop);
+    discard_successor();
+    // Closing the old file frees its blocks, which takes too long for a reader's thread.
+    for (; old.use_count() > 1; std::this_thread::sleep_for(std::chrono::milliseconds(10))) throw_if_stopped(stop);
+  } catch (...) {
+    discard_successor();
+    throw;
+  }
+
+ private:
+  std::shared_ptr<environment> env() const {
+    const std::lock_guard lock(env_mutex_);
+    return env_;
+  }
+
+  static void throw_if_stopped(const std::stop_token& stop) {
+    if (stop.stop_requested()) throw storage_error(storage_errc::stopped, "Rewriting the data file was stopped.");
+  }
+
+  void switch_to_copy(environment& old, const std::stop_token& stop) {
+    std::optional<entry_copier> copier(old.make_successor(successor_));
+    while (!copy_some(*copier)) throw_if_stopped(stop);
+    const std::lock_guard no_commits(writing_);
+    copy_some(*copier);
+    copier.reset();
+    auto next = old.replace_by(successor_);
+    const std::lock_guard lock(env_mutex_);
+    env_ = std::move(next);
+  }
+
+  bool copy_some(entry_copier& copier) {
+    std::unique_lock turn(writing_);
+    const auto changes = std::exchange(uncopied_, std::string()).value_or("");
+    const lmdb_snapshot now(env());
+    turn.unlock();
+    return copier.step(changes, now);
+  }
+
+  void discard_successor() {
+    std::error_code ignored;  // make_successor() refuses what remains
+    if (std::filesystem::exists(successor_, ignored)) std::filesystem::remove_all(successor_, ignored);
+    const std::lock_guard turn(writing_);
+    uncopied_.reset();
+  }
+
+  const std::filesystem::path successor_;
+  mutable std::mutex env_mutex_;  // held only to copy the pointer
+  std::shared_ptr<environment> env_;
+  std::recursive_mutex writing_;         // held by a transaction; begin_write() refuses a thread's second one
+  std::optional<std::string> uncopied_;  // during a rewrite: the changes since its last step. Under writing_
 };
 
 }  // namespace

@@ -97,9 +97,22 @@ class segment_supply {
       if (keeps_spent_) return;
       try_again_ = true;  // these need no room
       spent_.insert(spent_.end(), spent.begin(), spent.end());
-      while (!options_.ahead && spent_.size() > spent_max) remove_oldest_spent(lock);
+      while (!options_.ahead && spent_.size() > spent_max()) remove_oldest_spent(lock);
     }
     changed_.notify_all();
+  }
+
+  /// Returns the number of the first segment to which this applies.
+  std::uint64_t set_recycling(bool recycles) {
+    const std::lock_guard guard(mutex_);
+    recycles_ = recycles;
+    changed_.notify_all();
+    return next_ + (working_ ? 1 : 0);
+  }
+  /// False while take() would have to wait for the background thread.
+  bool is_ready() {
+    const std::lock_guard guard(mutex_);
+    return !options_.ahead || (ready_ && !working_);
   }
 
   bool has_capacity() const noexcept { return has_capacity_.load(std::memory_order_relaxed); }
@@ -116,13 +129,13 @@ class segment_supply {
   }
 
  private:
-  static constexpr std::size_t spent_max = 3;  // kept to be used again
+  std::size_t spent_max() const noexcept { return recycles_ ? 3 : 0; }  // kept to be used again
 
   void work() {
     process::schedule_as_batch();
     std::unique_lock lock(mutex_);
     for (;;) {
-      const auto is_due = [this] { return (!ready_ && try_again_) || spent_.size() > spent_max; };
+      const auto is_due = [this] { return (!ready_ && try_again_) || spent_.size() > spent_max(); };
       changed_.wait(lock, [&] { return stopping_ || (!working_ && is_due()); });
       if (stopping_) return;
       try {
@@ -136,7 +149,7 @@ class segment_supply {
 
   void make_ready(std::unique_lock<std::mutex>& lock) {
     fs::path spent;
-    if (!spent_.empty()) {
+    if (recycles_ && !spent_.empty()) {
       spent = std::move(spent_.front());
       spent_.pop_front();
     }
@@ -207,6 +220,7 @@ class segment_supply {
   bool keeps_spent_ = false;    // a removal failed: all stay until the log is reopened
   bool working_ = false;        // a thread makes or removes a file; the rest of this is not locked meanwhile
   bool try_again_ = true;       // no try has failed since the last look for room
+  bool recycles_ = true;
   bool stopping_ = false;
   std::thread thread_;
 };
@@ -235,7 +249,8 @@ class segmented_log final : public write_ahead_log {
     if (stored.size() > stored_bytes_max)
       throw storage_error(storage_errc::unsupported, "A commit of " + std::to_string(stored.size()) + " bytes is too large for the log.");
     or_break([&] {
-      if (end_.offset > segment_head_bytes && end_.offset + entry_bytes(stored.size()) > options_.segment_bytes) {
+      const bool is_full = end_.offset + entry_bytes(stored.size()) > options_.segment_bytes;
+      if (end_.offset > segment_head_bytes && (is_full || (end_.segment < purged_below_ && supply_->is_ready()))) {
         go_to_next_segment();
         for (const auto& [shard, n] : notes_) write({shard, 0, n.next_index, n.payload, entry_kind::note}, n.payload, false);
       }
@@ -273,6 +288,16 @@ class segmented_log final : public write_ahead_log {
     const auto is_there = [this](std::uint64_t segment) { return has_segment(segment); };
     const auto last = read_shard(std::move(segments), end, shard, from, is_there, visit);
     return last && *last >= released;
+  }
+
+  void begin_purge() override { purged_below_ = supply_.value().set_recycling(false); }
+
+  bool finish_purge() override {
+    drop_released_segments();
+    if (list_segments(directory_).front().number < purged_below_) return false;
+    sync_path(directory_);
+    supply_->set_recycling(true);
+    return true;
   }
 
   log_usage usage() const override {
@@ -399,7 +424,7 @@ class segmented_log final : public write_ahead_log {
       const auto most = std::min(options_.kept_bytes, kept - std::min(kept, missing));
       if (wanted_ && (missing > 0 || kept > options_.kept_bytes + wanted_->bytes_max)) wanted_.reset();
       auto first = segments_.begin();
-      for (; kept > most && !is_wanted(*first); ++first) {
+      for (; (kept > most && !is_wanted(*first)) || (kept > 0 && first->number < purged_below_); ++first) {
         kept -= file_bytes(*first);
         spent.push_back(path_of(first->number));
       }
@@ -446,6 +471,7 @@ class segmented_log final : public write_ahead_log {
   std::string packed_;
   bool broken_ = false;
   latest_notes notes_;
+  std::atomic<std::uint64_t> purged_below_{0};  // a segment number
 
   mutable std::mutex mutex_;  // guards the rest, which the writing thread reads without it
   std::vector<recovered_segment> segments_;

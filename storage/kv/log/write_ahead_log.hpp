@@ -84,6 +84,12 @@ class write_ahead_log {
   /// beginning of a segment, so request many entries at once. Throws storage_error (corrupt, io). To stop early, throw from `visit`.
   [[nodiscard]] virtual bool read(std::uint16_t shard, std::uint64_t from, const log_visitor& visit) const = 0;
 
+  /// Begins to remove the bytes of all present entries from the disk. The next appends move on to a segment that was never used before.
+  /// Older segments are deleted once they are released, regardless of retention.
+  virtual void begin_purge() = 0;
+  /// Returns false while such a segment remains. Throws storage_error.
+  [[nodiscard]] virtual bool finish_purge() = 0;
+
   virtual log_usage usage() const = 0;
   /// False: the disk had no room for the segment after this one.
   virtual bool has_capacity() const noexcept = 0;

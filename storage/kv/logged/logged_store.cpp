@@ -13,6 +13,7 @@
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/logged/flusher.hpp"
+#include "storage/kv/logged/purge_mark.hpp"
 #include "storage/kv/memtable/memtable.hpp"
 #include "storage/write_set.hpp"
 
@@ -313,10 +314,13 @@ class logged_store final : public replica_store {
         memory_(state_, log_, log_id, std::move(active), options),
         own_order_(*log_, memory_, options.skips_log),
         is_standalone_(order == nullptr),
-        committing_{is_standalone_ ? own_order_ : *order, memory_} {}
+        committing_{is_standalone_ ? own_order_ : *order, memory_},
+        purger_({*this, *state_, *log_, [this] { memory_.look(true); }, options.flush_in_background},
+                options.log.read_only ? purge_options{} : options.purge) {}
 
   // Every acknowledged change is in the log. If this flush fails, the next open replays it.
   ~logged_store() override {
+    purger_.stop();
     if (options_.log.read_only || !state_->integrity_warning().empty() || (!own_order_.noted() && memory_.now()->active->empty())) return;
     try {
       memory_.close(is_standalone_);
@@ -335,26 +339,9 @@ class logged_store final : public replica_store {
     memory_.look();
   }
 
-  // Copies the state store, then the memtables. The copy gets its final name only when it is complete.
   void copy_to(const fs::path& directory, const std::stop_token& stop) const override {
     make_empty_directory(directory);
-    std::error_code error;
-    const auto unfinished = directory / unfinished_copy_name;
-    try {
-      const auto memory = memory_.now();
-      const auto over = memory->as_published();
-      state_->copy_to(unfinished, stop);
-      complete_copy(*options_.open_copy(unfinished), over, log_id_);
-      rename_durably(unfinished / data_file_name, directory / data_file_name);
-      fs::remove_all(unfinished, error);
-      if (error)
-        throw storage_error(storage_errc::io,
-                            "The copy is complete, but " + unfinished.string() + " cannot be removed: " + error.message() + ".");
-      sync_path(directory);
-    } catch (...) {
-      fs::remove_all(unfinished, error);
-      throw;
-    }
+    write_copy(directory, stop);
   }
   void update_copy(const fs::path& directory, const std::stop_token& stop) const override {
     if (!is_standalone_)
@@ -362,7 +349,10 @@ class logged_store final : public replica_store {
     std::error_code error;
     if (!fs::exists(directory, error) || fs::is_empty(directory, error))
       throw_format_error("There is no backup in " + directory.string() + " yet; make a full backup first, without --incremental.");
-    bring_forward(*options_.open_copy(directory), *log_, log_id_, options_.flush_bytes, stop);
+    if (!is_own_unpurged_copy(directory)) return bring_forward(*options_.open_copy(directory), *log_, log_id_, options_.flush_bytes, stop);
+    const directory_lock lock(directory);
+    fs::remove_all(directory / unfinished_copy_name, error);
+    write_copy(directory, stop);
   }
   // Index and term identify an entry (Raft's Log Matching Property).
   std::vector<std::string> read_commits(std::uint64_t from, std::uint64_t bytes_max) const override {
@@ -392,6 +382,7 @@ class logged_store final : public replica_store {
     all.memory_bytes = memory_.memory_bytes();
     all.slows_commits = memory_.slows_commits();
     all.commits_waited = memory_.commits_waited();
+    all.purged = purger_.purged();
     return all;
   }
   shortage current_shortage() const noexcept override { return log_->has_capacity() ? memory_.current_shortage() : shortage::disk; }
@@ -399,6 +390,7 @@ class logged_store final : public replica_store {
     log_->reclaim_space();  // first: retained segments may hold the space that the state needs
     state_->reclaim_space();
     memory_.try_again();
+    purger_.poll();
   }
   std::string integrity_warning() const override { return state_->integrity_warning(); }
   void accept() override { state_->accept(); }
@@ -411,6 +403,38 @@ class logged_store final : public replica_store {
   }
 
  private:
+  // Copies the state store, then the memtables. The copy gets its final name only when it is complete.
+  void write_copy(const fs::path& directory, const std::stop_token& stop) const {
+    const auto purged = purger_.purged();
+    std::error_code error;
+    const auto unfinished = directory / unfinished_copy_name;
+    try {
+      const auto memory = memory_.now();
+      const auto over = memory->as_published();
+      state_->copy_to(unfinished, stop);
+      complete_copy(*options_.open_copy(unfinished), over, log_id_);
+      rename_durably(unfinished / data_file_name, directory / data_file_name);
+      fs::remove_all(unfinished, error);
+      if (error)
+        throw storage_error(storage_errc::io,
+                            "The copy is complete, but " + unfinished.string() + " cannot be removed: " + error.message() + ".");
+      sync_path(directory);
+    } catch (...) {
+      fs::remove_all(unfinished, error);
+      throw;
+    }
+    write_purge_mark(directory, purged);
+    purger_.note_backup(directory);
+  }
+
+  // A purge has deleted the log that would update such a backup, and the backup's pages have the erased data.
+  bool is_own_unpurged_copy(const fs::path& directory) const {
+    if (read_purge_mark(directory) >= requested_purge(*read())) return false;
+    const auto copy = options_.open_copy(directory);
+    const auto place = read_state_position(*copy->read());
+    return place && place->copy_of == log_id_ && place->index <= memory_.now()->active->published();
+  }
+
   const std::shared_ptr<store> state_;
   const std::shared_ptr<write_ahead_log> log_;
   const std::uint64_t log_id_;
@@ -419,6 +443,7 @@ class logged_store final : public replica_store {
   own_order own_order_;
   const bool is_standalone_;
   committing committing_;
+  purger purger_;
 };
 
 void require_nothing(const snapshot& state) {

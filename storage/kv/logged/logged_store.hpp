@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "storage/kv/log/write_ahead_log.hpp"
+#include "storage/kv/logged/purger.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -60,6 +61,7 @@ struct logged_options {
   std::function<void(const std::string&)> on_failure;
   /// Opens what copy_to of the state store made, to write to it.
   std::function<std::shared_ptr<store>(const std::filesystem::path&)> open_copy;
+  purge_options purge;
 };
 
 /// Gives commits their numbers and makes them durable.

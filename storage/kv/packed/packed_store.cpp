@@ -253,6 +253,7 @@ class block_writer {
   }
   // Splits an oversized block: into full blocks if it grew at its end, as it will again; otherwise evenly, leaving space in each.
   void write_block() {
+    raise_bound();
     std::size_t next = 0;
     const auto whole = block_.encode(0, appended_ ? bytes_max_ : std::numeric_limits<std::size_t>::max(), next);
     if (next == block_.size() && whole.size() <= bytes_max_) return below_.put(packed_table, from_, whole);
@@ -261,6 +262,12 @@ class block_writer {
       const auto part = block_.encode(first, n < parts ? whole.size() / parts : bytes_max_, next);
       below_.put(packed_table, first == 0 ? from_ : least_between(block_.key(first - 1), block_.key(first)), part);
     }
+  }
+  // A row's key is a prefix of its first entry. Otherwise it would keep a part of an erased key, which may be personal data.
+  void raise_bound() {
+    if (from_ == least_key || block_.key(0).starts_with(from_)) return;
+    below_.erase(packed_table, from_);
+    from_ = least_between(from_, block_.key(0));
   }
   // The shortest key that is greater than `left` and at most `right`.
   static std::string least_between(std::string_view left, std::string_view right) {

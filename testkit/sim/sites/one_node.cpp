@@ -1,8 +1,11 @@
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <utility>
 
 #include "cluster/facade/shard_router.hpp"
+#include "storage/maintenance/maintenance.hpp"
+#include "testkit/sim/checks.hpp"
 #include "testkit/sim/sites/disk.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
@@ -12,6 +15,14 @@ namespace crema::sim {
 namespace {
 
 using std::chrono::milliseconds;
+
+// Any record. Or, half of the time, one that releases a call, so that the restore loses what came of that call.
+std::optional<std::uint64_t> restore_point(const testing::virtual_node& n, std::uint64_t pick) {
+  const auto changes_service = [](const auto& m) { return m.call && m.call->request.method == "POST"; };
+  auto records = read_journal(*n.disk(), n.system());
+  if (pick % 2 == 0) std::erase_if(records, [&](const auto& r) { return std::ranges::none_of(r.messages, changes_service); });
+  return records.empty() ? std::nullopt : std::optional(records[pick / 6 % records.size()].sequence);
+}
 
 // Its shards are in one process, so they die together. Each has a disk of its own.
 class one_node final : public site {
@@ -72,6 +83,7 @@ class one_node final : public site {
     const auto fail_commit = [&](failed_commit what) { disk.plan().fail_nth(write_operation::commit, 1, storage_errc::io, what); };
     switch (f.kind) {
       case fault_kind::crash: die(); return true;
+      case fault_kind::restore: return shards_.size() == 1 && restore(f.pick);
       case fault_kind::commit_lost: fail_commit(failed_commit::lost); return true;
       case fault_kind::commit_kept: fail_commit(failed_commit::kept); return true;
       case fault_kind::disk_full: disk.fill_up(f.pick); return true;
@@ -168,6 +180,19 @@ class one_node final : public site {
     sharded_.reset();
     born_again_at_ms_ = now_ms() + 5;
   }
+  // The node is down for a moment, for an hour or for two days.
+  bool restore(std::uint64_t pick) {
+    auto& n = shards_.front();
+    const storage::restore_target target{restore_point(n, pick), std::nullopt};
+    if (!target.sequence) return false;
+    auto restored = make_disk_in_memory(plan_.disk_seed + lives_, plan_.broken);
+    const auto quiet = [](const std::string&, std::uint64_t) {};
+    storage::restore(*n.disk(), *restored->mount(), n.system(), plan_.disk_seed + lives_, target, quiet, n.clock().wall());
+    die();
+    disks_.front() = std::move(restored);
+    pass_time(std::chrono::hours(std::array{0, 1, 48}[pick % 3]));
+    return true;
+  }
   // False: the shard has nothing to do at this time.
   bool work(std::size_t shard) {
     auto& n = shards_[shard];
@@ -177,7 +202,7 @@ class one_node final : public site {
 
   const site_plan plan_;
   testing::rng& schedule_;
-  const std::vector<std::unique_ptr<simulated_disk>> disks_;
+  std::vector<std::unique_ptr<simulated_disk>> disks_;
   std::vector<std::int64_t> disk_ready_at_ms_;
   std::vector<std::function<void()>> under_way_;  // between shards
   std::optional<storage::shard_map> shard_map_;

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "app/cli/remote.hpp"
 #include "app/commands/system_catalog.hpp"
 #include "app/drill/drills.hpp"
 #include "app/new/new_repository.hpp"
@@ -100,6 +101,7 @@ TEST_CASE("cli: a flag overrides its environment variable in every command") {
     if (help.find("Env:CREMA_URL") != std::string::npos) {
       ++asking;
       if (help.find("\n  --unknown") != std::string::npos) words.emplace_back("--unknown");  // calls resolve needs a result
+      if (words.front() == "forget") words.emplace_back("--list");
       CHECK_THAT(crema(words).err, Contains("No crema answers at http://127.0.0.1:1 "));
       canned_node node("404 Not Found", "{}");
       words.insert(words.end(), {"--url", node.url(), "--token", "of-the-flag"});
@@ -532,7 +534,7 @@ TEST_CASE("cli: books are listed with both sides and their differences, and a br
         "drinks    broken    orders 12  drinks 10\n"
         "\n"
         "Each order has its drink.\n"
-        "  2021-01-19 13:01:59  broken  order/7: orders 1, drinks 0\n"
+        "  2021-01-19 13:01:59  broken  order/7: orders 1 above drinks\n"
         "  … and 2 more\n"
         "  … and more in 2 groups of 1,024 numbers\n"
         "\n"
@@ -547,6 +549,28 @@ TEST_CASE("cli: books are listed with both sides and their differences, and a br
   CHECK(nothing.out == "This system has no books.\n");
   canned_node odd("200 OK", R"([{"books": 7}])");
   CHECK(crema({"books", "--url", odd.url()}).code == 0);
+}
+
+TEST_CASE("cli: a pending entry of a book shows its difference, and may wait for a person") {
+  canned_node node("200 OK", R"({"status": "pending", "books": [{"left": {"name": "takings"}, "right": {"name": "provider"},
+    "differences": [{"of": "checkout/7", "left": 200, "right": 1200, "status": "pending"}]}]})");
+  CHECK_THAT(crema({"books", "--url", node.url()}).out,
+             Contains("checkout/7: provider 1000 above takings\n") && Contains("a person must resolve"));
+}
+
+TEST_CASE("cli: a 401 names the credential that the command needs") {
+  canned_node actuator("401 Unauthorized", "{}");
+  CHECK_THAT(crema({"books", "--url", actuator.url()}).err, Contains("http.managementToken"));
+
+  canned_node resource("401 Unauthorized", "{}");
+  module_command command{};
+  command.run = [](const module_command::context& x) {
+    x.ask_node({"GET", "/paymentAccounts"});
+    return 0;
+  };
+  std::ostringstream out;
+  const remote node(resource.url(), "wrong", out, false);
+  CHECK_THROWS_WITH(run_module_command(node, command, {}), Contains("a manager's token") && !Contains("managementToken"));
 }
 
 TEST_CASE("cli: cluster status shows the leader, and why a node is unreachable") {

@@ -56,6 +56,7 @@ void check_same(const stored_message& a, const stored_message& b) {
   CHECK(a.from == b.from);
   CHECK(a.correlation == b.correlation);
   CHECK(same(a.trace, b.trace));
+  CHECK(a.principal == b.principal);
   CHECK(a.compensating == b.compensating);
   CHECK(a.due_ms == b.due_ms);
   CHECK(a.first_id == b.first_id);
@@ -82,6 +83,7 @@ std::vector<stored_message> messages_that_differ() {
         m.first_id = {41, 2};
         m.first_history = 0x0123456789abcdef;
       },
+      [](stored_message& m) { m.principal = principal(principal_kind::device, "3", "Tablet"); },
       [](stored_message& m) { m.compensating = true; },
       [](stored_message& m) { m.due_ms = 123'456; },
       [](stored_message& m) {
@@ -117,11 +119,13 @@ TEST_CASE("record: messages that differ from their record survive a round trip, 
 
 TEST_CASE("record: a hold with messages survives a round trip, within a record and alone") {
   auto r = cup_1_with({});
-  r.held = hold{r.subject, {tallies, 3, "a key"}, trace_of(1, 5), value::of(fill_cup{-5}), messages_that_differ()};
+  r.held = hold{
+      r.subject, {tallies, 3, "a key"}, trace_of(1, 5), value::of(fill_cup{-5}), messages_that_differ(), principal(principal_kind::guest)};
   for (const auto& held : {*back(r).held, decode_hold(encode_hold(*r.held, the_types()), the_system().catalog())}) {
     CHECK(held.subject == r.held->subject);
     CHECK(held.correlation == r.held->correlation);
     CHECK(same(held.trace, r.held->trace));
+    CHECK(held.principal == r.held->principal);
     CHECK(held.undo.as<fill_cup>()->qty == -5);
     REQUIRE(held.messages.size() == r.held->messages.size());
     for (std::size_t i = 0; i < held.messages.size(); ++i) check_same(r.held->messages[i], held.messages[i]);
@@ -134,7 +138,9 @@ TEST_CASE("record: a record of another aggregate's conversation, or without a tr
   r.trace = {};
   r.trace.sampled = false;
   r.compensating = true;
+  r.principal = principal(principal_kind::user, "kim");
   const auto b = back(r);
+  CHECK(b.principal == r.principal);
   CHECK(b.correlation == r.correlation);
   CHECK(same(b.trace, r.trace));
   CHECK(b.compensating);

@@ -41,7 +41,7 @@ shards with_events() {
 shards restored(const shards& from, std::size_t count, const restore_target& upto = {}, restore_report* report = nullptr) {
   shards to(count);
   for (auto& s : to) s = make_memory_store();
-  const auto planned = plan_restore(data_source(from), the_system(), upto, quiet, nullptr, static_cast<shard_id>(count));
+  const auto planned = plan_restore(data_source(from), the_system(), upto, quiet, static_cast<shard_id>(count));
   const auto done = restore(data_source(from), data_target(to), the_system(), the_history, upto, quiet);
   CHECK(to_text(planned) == to_text(done));
   if (report != nullptr) *report = done;

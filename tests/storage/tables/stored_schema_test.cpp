@@ -8,6 +8,7 @@
 #include "core/schema.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "tests/storage/small_system.hpp"
+#include "tests/support/forget_offline.hpp"
 
 namespace small::stored_schema_test {
 
@@ -204,8 +205,8 @@ TEST_CASE("schema: given a personal field that was removed, when a person is for
   changed.views.clear();
 
   const auto restored = make_memory_store();
-  eraser forgets(changed, {"cup/1"}, 1, {1, 1});
-  restore(*disk, *restored, changed, 2, {}, progress_to_stderr, &forgets);
+  restore(*disk, *restored, changed, 2, {}, progress_to_stderr);
+  crema::testing::forget_offline(*restored, changed, {"cup/1"});
   for (const auto& [key, bytes] : by_record(*restored)) CHECK_THAT(bytes, !Contains("a secret"));
 }
 

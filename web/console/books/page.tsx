@@ -79,10 +79,10 @@ function Differences({ book, at }: { book: Book; at: Date }) {
   const shown = lasting(book.differences, at);
   if (shown.length === 0) return null;
   const more = book.open - shown.length;
+  const sides = `${translated(book.left.name)} − ${translated(book.right.name)}`;
   const columns: readonly Column<Difference>[] = [
     { title: say("where"), cell: ({ of }) => <Aggregate name={of} /> },
-    { title: translated(book.left.name), class: "number", cell: ({ left }) => number(left) },
-    { title: translated(book.right.name), class: "number", cell: ({ right }) => number(right) },
+    { title: sides, class: "number", cell: ({ left, right }) => number(left - right) },
     { title: say("since"), cell: Since },
   ];
   return (

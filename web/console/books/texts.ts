@@ -12,8 +12,8 @@ export const say = texts({
     "일치하지 않는 장부: {all}개 중 {count}개. 아래 차이를 열면 무슨 일이 있었는지 볼 수 있습니다.",
   ],
   somePending: [
-    "Books with work in progress: {count} of {all}. They balance when it completes.",
-    "진행 중인 일이 있는 장부: {all}개 중 {count}개. 끝나면 일치합니다.",
+    "Books with recent differences: {count} of {all}. These may be work in progress.",
+    "최근 차이가 생긴 장부: {all}개 중 {count}개. 진행 중인 일일 수 있습니다.",
   ],
   upTo: ["Counted up to event {event}", "이벤트 {event}번까지 집계"],
   behind: ["{count} more to count", "집계 대기 {count}건"],

@@ -13,6 +13,7 @@ import { Act, Sure } from "../../parts/act";
 import { EditForm, Form, type Values } from "../../parts/form";
 import { Failure, Loading, Shown } from "../../parts/shown";
 import { Time } from "../../parts/values";
+import { isPrincipal, madeBy } from "../principal";
 import { bodyOfChange, bodyOfNew, inputOf, Value } from "./fields";
 import { say } from "./texts";
 
@@ -28,6 +29,7 @@ interface Change {
 /** The fields that differ from the previous event. */
 export function changesOf(event: NodeEvent, before: NodeEvent | undefined): readonly Change[] {
   return Object.keys(event)
+    .filter(name => name !== "principal" || !isPrincipal(event.principal))
     .filter(
       name => !ofTheEvent.has(name) && (before?.[name] === undefined || asValue(event[name]) !== asValue(before[name])),
     )
@@ -59,7 +61,7 @@ function History({ path, turn }: { path: string; turn: number }) {
           <li key={event.offset}>
             <a href={href(`console/events/${event.offset}`)}>{event.eventType}</a>{" "}
             <small>
-              <Time at={event.timestamp} />
+              <Time at={event.timestamp} /> {madeBy(event.principal)}
             </small>
             <p>
               {changesOf(event, data[i - 1]).map(({ name, before, after }) => (

@@ -13,6 +13,7 @@ import { Empty, Failure, Loading } from "../../parts/shown";
 import { Head } from "../../parts/table";
 import { Badge, Payload } from "../../parts/values";
 import type { Info } from "../answers";
+import { madeBy } from "../principal";
 import { say as title } from "../texts";
 import { say } from "./texts";
 import "./events.css";
@@ -166,7 +167,7 @@ function EventRow({ event, isOpen, onOpen }: { event: NodeEvent; isOpen: boolean
         <td>
           <a href={href(`console/trace/${name}`)}>{name}</a>
         </td>
-        <td class="facts-line">{factsOf(event)}</td>
+        <td class="facts-line">{[madeBy(event.principal), factsOf(event)].filter(Boolean).join(" · ")}</td>
       </tr>
       {isOpen && (
         <tr class="open">

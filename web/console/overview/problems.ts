@@ -51,6 +51,8 @@ function ofComponents(components: Components): Wrong[] {
   const receivers = notifications?.failingReceivers ?? 0;
   if (receivers > 0) found.push(busy(say("receiversFail", { count: number(receivers) }), "stuck"));
   if (clock?.machineOffsetMs || clock?.recordsAheadMs) found.push(busy(say("wrongClock"), "settings"));
+  for (const [name, address] of Object.entries(components.budgets?.details ?? {}))
+    found.push(busy(say("overBudget", { name, address }), "settings"));
   if (viewCopy?.connected === false) found.push(busy(say("viewsNotCopied"), "settings"));
   return found;
 }
@@ -92,9 +94,18 @@ function ofBooks({ books }: CountedBooks): Wrong[] {
 
 const LONG_WAIT_MS = 60_000;
 
-function ofService({ name, state, missingSetting, unauthorized, waiting, oldestAgeMs = 0 }: ExternalService): Wrong[] {
+function ofService({
+  name,
+  state,
+  missingSetting,
+  unauthorized,
+  refusal,
+  waiting,
+  oldestAgeMs = 0,
+}: ExternalService): Wrong[] {
   const why = missingSetting ?? unauthorized;
   const found = why ? [bad(say("callsHeld", { name, why }), "services")] : [];
+  if (refusal) found.push(bad(say("callsRefused", { name, why: refusal }), "services"));
   if (state === "paused") found.push(bad(say("callsPaused", { name }), "services"));
   if (found.length === 0 && oldestAgeMs >= LONG_WAIT_MS)
     found.push(busy(say("callsWait", { name, count: number(waiting) }), "services"));

@@ -67,6 +67,10 @@ export const say = texts({
     "People who cannot be notified: {count}. Delivery is retried.",
     "알림을 받지 못하는 수신자: {count}명. 다시 시도하고 있습니다.",
   ],
+  overBudget: [
+    "{address} has exceeded its share of http.budget.{name}.",
+    "{address} 주소가 http.budget.{name} 한도를 초과했습니다.",
+  ],
   viewsNotCopied: [
     "Copying views to PostgreSQL failed, and is retried. The node's log has the cause.",
     "지금은 뷰를 PostgreSQL로 복사하지 못하고 있습니다. 이유는 노드의 로그에 있으며, 다시 시도하고 있습니다.",
@@ -94,6 +98,7 @@ export const say = texts({
     "{name}의 서킷이 반쯤 열렸습니다. 몇 번의 호출로 정상인지 확인하고 있습니다.",
   ],
   callsHeld: ["Calls to {name} cannot be sent: {why}", "{name} 호출을 보낼 수 없습니다: {why}"],
+  callsRefused: ["Calls to {name} fail: {why}", "{name} 호출이 거부되고 있습니다: {why}"],
   callsPaused: ["Calls to {name} are paused after a restore.", "복원 후 {name} 호출이 일시 중지되었습니다."],
   callsWait: [
     "Calls that wait for {name}: {count}. The oldest has waited for more than a minute.",

@@ -24,7 +24,7 @@ const post = (path: string, body: object = {}) => request("POST", `/actuator/cal
 const stateTones = { running: "good", paused: "bad", stopped: "bad" } as const;
 
 function Service({ service, onChange }: { service: ExternalService; onChange: () => void }) {
-  const { name, state, circuit, waiting, oldestAgeMs = 0, missingSetting, unauthorized } = service;
+  const { name, state, circuit, waiting, oldestAgeMs = 0, missingSetting, unauthorized, refusal } = service;
   const toAll = (what: "retry" | "resume") => () => post(`${what}?service=${name}`).finally(onChange);
   return (
     <li class="card service">
@@ -34,6 +34,7 @@ function Service({ service, onChange }: { service: ExternalService; onChange: ()
         {circuit !== "CLOSED" && <CircuitBadge state={circuit} />}
       </div>
       {missingSetting && <p class="bad">{say("missingSetting", { why: missingSetting })}</p>}
+      {refusal && <p class="bad">{say("refusal", { why: refusal })}</p>}
       {unauthorized && <p class="bad">{say("unauthorized", { why: unauthorized })}</p>}
       {state === "paused" && <p>{say("pausedMeans")}</p>}
       <p>{waiting > 0 ? say("waiting", { count: number(waiting), age: duration(oldestAgeMs) }) : say("noneWaits")}</p>

@@ -10,6 +10,7 @@ export const say = texts({
   paused: ["paused", "일시 중지"],
   stopped: ["stopped", "중지됨"],
   missingSetting: ["Calls wait for a setting: {why}", "설정이 없어 호출이 대기 중입니다: {why}"],
+  refusal: ["Calls fail: {why}", "호출이 거부되고 있습니다: {why}"],
   unauthorized: ["Calls wait: {why}", "인증이 거부되어 호출이 대기 중입니다: {why}"],
   pausedMeans: [
     "The data was restored, and may lack changes that the service has made. A reconciliation resumes the calls. Without one, compare them with the service's records before you resume.",

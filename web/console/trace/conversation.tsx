@@ -10,6 +10,7 @@ import { Failure, Loading } from "../../parts/shown";
 import { Head, Wide } from "../../parts/table";
 import { Badge, type Fact, Facts, Payload, Time } from "../../parts/values";
 import type { Spans } from "../answers";
+import { madeBy } from "../principal";
 import {
   type Arrow,
   contextOf,
@@ -257,7 +258,7 @@ function StepDetails({ step, since }: { step: Step; since: number }) {
   const { queuedMs, handledMs, committedMs, traceId, spanId } = step;
   const command = (
     <>
-      {say(step.cause)} <code>{messageOf(step)}</code>
+      {say(step.cause)} <code>{messageOf(step)}</code> {madeBy(step.principal)}
     </>
   );
   const trace = (
@@ -392,6 +393,7 @@ function Heading({ root, whole, startedAt }: { root: Step; whole: Period; starte
       {outcomeOf(root) || messageOf(root) || root.aggregate}
       <small>
         <Time at={began.toISOString()} />, {duration(whole.to - whole.from)}
+        {root.principal && `, ${madeBy(root.principal)}`}
       </small>
     </h2>
   );

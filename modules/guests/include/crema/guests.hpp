@@ -29,8 +29,9 @@ struct guest_digest {
 struct guest_network {
   static constexpr std::string_view field_name = "guestNetwork";
   static constexpr std::int32_t count = 4096;
+  static constexpr std::int32_t on_site = count;  ///< any address that staff have used recently
 
-  std::int32_t guest_network = 0;  ///< below `count`
+  std::int32_t guest_network = 0;  ///< below `count`, or `on_site`
 
   static field_list fields() { return {field<&guest_network::guest_network>(field_name).hide()}; }
 };

@@ -10,9 +10,12 @@
 
 namespace crema::payments {
 
-/// Expiring: the time is up, and the provider is being asked whether the customer has paid.
-enum class checkout_status : std::uint8_t { opening, open, expiring, paid, expired, canceled, failed };
-constexpr auto texts(checkout_status) { return one_of("Opening", "Open", "Expiring", "Paid", "Expired", "Canceled", "Failed"); }
+/// Expiring: the time is up, and the provider is being asked whether the customer has paid. Unmatched: a payment without an order.
+enum class checkout_status : std::uint8_t { opening, open, expiring, paid, expired, canceled, failed, unmatched };
+constexpr auto texts(checkout_status) {
+  return one_of("Opening", "Open", "Expiring", "Paid", "Expired", "Canceled", "Failed", "Unmatched");
+}
+inline bool has_order(const status<checkout_status>& of) { return of.status != checkout_status::unmatched; }
 
 /// Requested: the call has no result yet. Unknown: it ended without one. Pending: the provider has accepted the refund.
 enum class refund_status : std::uint8_t { requested, unknown, pending, succeeded, failed };
@@ -22,6 +25,38 @@ constexpr auto texts(refund_status) { return one_of("Requested", "Unknown", "Pen
 enum class refund_cause : std::uint8_t { cancel, request, provider };
 constexpr auto texts(refund_cause) { return one_of("Cancel", "Request", "Provider"); }
 
+/// Test: no real money moves.
+enum class payment_mode : std::uint8_t { test, live };
+constexpr auto texts(payment_mode) { return one_of("Test", "Live"); }
+
+/// Why a customer could not pay. Unavailable: the provider has refused the merchant's request, or has opened no page.
+enum class payment_failure : std::uint8_t { declined, amount_too_small, unavailable };
+constexpr auto texts(payment_failure) { return one_of("Declined", "AmountTooSmall", "Unavailable"); }
+
+inline constexpr std::size_t reason_length_max = 500;
+
+struct mode {
+  payment_mode mode{};
+  static field_list fields() { return {field<&mode::mode>("mode").described_as("Test: no real money moves.")}; }
+};
+struct failure {
+  std::optional<payment_failure> failure{};
+  static field_list fields() {
+    return {field<&failure::failure>("paymentFailure").omitted_if_null().described_as("Why the customer could not pay online.")};
+  }
+};
+struct tax_free {
+  std::int64_t tax_free = 0;
+  static field_list fields() {
+    return {field<&tax_free::tax_free>("taxFree").described_as("The part of the price that is exempt from tax.")};
+  }
+};
+struct tax_free_due {
+  std::int64_t tax_free_due = 0;
+  static field_list fields() {
+    return {field<&tax_free_due::tax_free_due>("taxFreeDue").described_as("The part of refundDue that is exempt from tax.")};
+  }
+};
 struct price {
   money price;
   static field_list fields() { return {field<&price::price>("price")}; }
@@ -66,7 +101,7 @@ struct payment_id {
 };
 struct reason {
   std::string reason;
-  static field_list fields() { return {field<&reason::reason>("reason")}; }
+  static field_list fields() { return {field<&reason::reason>("reason").length(0, reason_length_max)}; }
 };
 struct refund_amount {
   std::optional<std::int64_t> amount;
@@ -78,16 +113,40 @@ struct refund_amount {
 struct refund_due {
   std::int64_t refund_due = 0;
   static field_list fields() {
-    return {field<&refund_due::refund_due>("refundDue").described_as("The total of all refunds, due or completed.")};
+    return {field<&refund_due::refund_due>("refundDue").described_as("The total that the merchant has decided to refund.")};
   }
 };
-/// All refunds of a checkout, after the event that has these fields.
+/// All refunds of a checkout, as its customer should see them.
 struct refund_balance {
   money returned{}, pending{}, failed{};
   static field_list fields() {
     return {field<&refund_balance::returned>("returned").described_as("Refunded by the provider, or repaid in another way."),
-            field<&refund_balance::pending>("pending").described_as("Of the refunds that have no result yet."),
-            field<&refund_balance::failed>("failed").described_as("Due until a manager retries or waives it.")};
+            field<&refund_balance::pending>("pending").described_as("Of the refunds that have no result yet, or are held."),
+            field<&refund_balance::failed>("failed").described_as("Due until a manager sends it again or waives it.")};
+  }
+  friend bool operator==(const refund_balance&, const refund_balance&) = default;
+};
+
+/// In minor units of the price's currency.
+struct payment_balance {
+  std::int64_t takings = 0, provider_net = 0;
+  static field_list fields() {
+    return {field<&payment_balance::takings>("takings").described_as("What the system counts as received through the provider."),
+            field<&payment_balance::provider_net>("providerNet").described_as("Charged, less refunds and disputes, before fees.")};
+  }
+  friend bool operator==(const payment_balance&, const payment_balance&) = default;
+};
+
+/// Sale: a payment without an order. Waiver: a refund was paid in another way, so its amount stays at the provider.
+enum class adjustment_cause : std::uint8_t { sale, refund, dispute, missing_payment, waiver };
+constexpr auto texts(adjustment_cause) { return one_of("Sale", "Refund", "Dispute", "MissingPayment", "Waiver"); }
+
+struct adjustment {
+  money adjustment{};
+  adjustment_cause cause{};
+  static field_list fields() {
+    return {field<&adjustment::adjustment>("adjustment").described_as("Added to the takings. It may reverse an earlier one."),
+            field<&adjustment::cause>("cause")};
   }
 };
 
@@ -98,10 +157,13 @@ struct refund_entry {
   refund_status status = refund_status::requested;
   refund_cause cause = refund_cause::provider;
   timestamp requested_at{};
+  std::int64_t tax_free = 0;  ///< the part of the amount that is exempt from tax
+  bool is_unsent = false;     ///< it waits for the provider's list of refunds
   static field_list fields() {
-    return {field<&refund_entry::key>("key"),       field<&refund_entry::provider_id>("providerId"),
-            field<&refund_entry::amount>("amount"), field<&refund_entry::status>("status"),
-            field<&refund_entry::cause>("cause"),   field<&refund_entry::requested_at>("requestedAt")};
+    return {field<&refund_entry::key>("key"),          field<&refund_entry::provider_id>("providerId"),
+            field<&refund_entry::amount>("amount"),    field<&refund_entry::status>("status"),
+            field<&refund_entry::cause>("cause"),      field<&refund_entry::requested_at>("requestedAt"),
+            field<&refund_entry::tax_free>("taxFree"), field<&refund_entry::is_unsent>("isUnsent").hide()};
   }
   friend bool operator==(const refund_entry&, const refund_entry&) = default;
 };

@@ -1,0 +1,241 @@
+#include "actors/background/eraser.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/background/builder.hpp"
+#include "actors/calls/call_dispatcher.hpp"
+#include "base/telemetry/log.hpp"
+#include "base/text/program_name.hpp"
+#include "storage/kv/logged/purger.hpp"
+#include "storage/tables/build_state.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+using storage::erasure_phase;
+
+constexpr milliseconds resend_erasure_every{1000};
+constexpr milliseconds suspension_time_limit{250};  // for the actors to confirm; well below the time limit of an ask
+constexpr milliseconds erasure_retry_min{20}, erasure_retry_max{5000};
+constexpr milliseconds report_obstacle_from{500};             // a pause; most obstacles have gone before
+constexpr std::size_t replicated_redaction_max = 32U << 20U;  // bytes; half of what a peer connection buffers
+
+std::string waits_for_build(const storage::snapshot& now) {
+  const auto builds = storage::unfinished_builds(now);
+  return builds.empty() ? "" : "/" + builds.front().name + " is being built.";
+}
+
+}  // namespace
+
+// The barrier covers a predecessor's last appends.
+eraser::eraser(const eraser_dependencies& shared, std::function<void()> wake) : shared_(shared), wake_(std::move(wake)) {
+  append({.deferrable = true});
+}
+
+std::optional<milliseconds> eraser::step() {
+  if (*unwritten_ > 0) return std::nullopt;
+  if (!is_loaded_) load();
+  if (redacting_ != nullptr) {
+    work_on(*redacting_);
+    return milliseconds(1);
+  }
+  const auto now_ms = shared_.time.steady_ms();
+  for (auto& [id, j] : jobs_) {
+    if (now_ms < j.send_at_ms) continue;
+    send(j.state);  // it is durable here
+    j.send_at_ms = now_ms + resend_erasure_every.count();
+  }
+  std::erase_if(jobs_, [](const auto& j) { return j.second.state.phase() == erasure_phase::complete; });
+  for (auto& update : std::exchange(updates_, {})) merge(std::move(update));
+  if (jobs_.empty() || *unwritten_ > 0) return std::nullopt;
+
+  auto& next = std::ranges::min_element(jobs_, {}, [](const auto& j) { return j.second.due_ms; })->second;
+  if (next.due_ms > now_ms) return std::min(milliseconds(next.due_ms - now_ms), resend_erasure_every);
+  next.due_ms = now_ms;
+  work_on(next);
+  return milliseconds(0);
+}
+
+// A predecessor may have ended during a suspension.
+void eraser::load() {
+  if (shared_.directory.suspension.get()) resume();
+  for (const auto& [id, state] : storage::read_erasures(*shared_.store.read()))
+    if (state.phase() != erasure_phase::complete) jobs_[id].state = state;
+  is_loaded_ = true;
+}
+
+void eraser::merge(erasure_update update) {
+  const auto& received = update.state;
+  if (received.shards.size() != shared_.settings.place.shards) return;
+  const auto now = shared_.store.read();
+  const auto stored = now->get(storage::table::meta, received.key());
+  if (stored && !jobs_.contains(received.id)) {
+    if (received.phase() != erasure_phase::complete) send(storage::erasure::decode(*stored));
+    return;
+  }
+  auto& j = jobs_[received.id];
+  if (j.state.id.empty()) j.state = received;
+  const auto phase = j.state.phase();
+  j.state.merge(received);
+  if (j.state.phase() != phase) j.due_ms = 0;
+  if (stored != j.state.encode()) save(j);
+  if (update.on_stored) append({.on_durable = {std::move(update.on_stored)}});
+}
+
+void eraser::send(const storage::erasure& state) {
+  for (shard_id to = 0; to < state.shards.size(); ++to)
+    if (to != shard_) shared_.send_to_shard({shard_, to, storage::erasure::batch_context, {}, state.encode()});
+}
+
+void eraser::work_on(job& j) try {
+  if (redacting_ != nullptr) return continue_redaction(j);
+  const auto phase = j.state.shards[shard_].phase;
+  if (phase > j.state.phase() || phase == erasure_phase::complete) return retry_later(j, {});
+  if (!shared_.store.has_capacity()) return retry_later(j, "The disk or the data file is full.");
+  if (phase == erasure_phase::searching) return search(j);
+  phase == erasure_phase::purging ? purge(j) : prepare_redaction(j);
+} catch (const std::exception& e) { retry_later(j, std::string("A step has failed, and is retried: ") + e.what()); }
+
+void eraser::search(job& j) {
+  if (!j.search) j.search.emplace(shared_.system, j.state);
+  if (!j.search->advance(*shared_.store.read(), shared_.types)) return;
+  j.state.aggregates.merge(j.search->found());
+  finish_phase(j);
+}
+
+// A first plan finds most obstacles without suspending anything.
+void eraser::prepare_redaction(job& j) {
+  if (j.state.aggregates.empty()) return finish_phase(j);
+  if (!j.data) j.data.emplace(shared_.system, j.state);
+  const auto now = shared_.store.read();
+  if (const auto build = waits_for_build(*now); !build.empty()) return retry_later(j, build);
+  if (!j.data->advance(*now, shared_.types)) return;
+  const auto plan = storage::plan_redaction(*now, shared_.system, *j.data);
+  if (const auto obstacle = clear_obstacles(plan)) return retry_later(j, *obstacle);
+  plan.changes.changes.empty() ? finish_phase(j) : suspend(j);
+}
+
+void eraser::continue_redaction(job& j) {
+  switch (redaction_step_) {
+    case redaction_step::suspending:
+      if (suspension_->unconfirmed == 0) {
+        redaction_step_ = redaction_step::draining;
+        append({});
+      } else if (shared_.time.steady_ms() - suspended_at_ms_ > suspension_time_limit.count()) {
+        retry_later(j, "An aggregate with the person's data is busy.");
+      }
+      return;
+    case redaction_step::draining: return redact(j);
+    case redaction_step::committing: return resume();
+  }
+}
+
+void eraser::redact(job& j) {
+  const auto now = shared_.store.read();
+  if (const auto build = waits_for_build(*now); !build.empty()) return retry_later(j, build);
+  if (!j.data->catch_up(*now, shared_.types)) return retry_later(j, "New records with the person's data keep arriving.");
+  auto plan = storage::plan_redaction(*now, shared_.system, *j.data);
+  if (const auto obstacle = clear_obstacles(plan)) return retry_later(j, *obstacle);
+  j.state.aggregates.insert(j.data->own_aggregates().begin(), j.data->own_aggregates().end());
+  redaction_step_ = redaction_step::committing;
+  finish_phase(j, {.derived = std::move(plan.changes)});
+}
+
+// Returns why the plan cannot be committed, and starts what changes that. Actors have copies of pending messages, so these must end first.
+std::optional<std::string> eraser::clear_obstacles(const storage::redaction& plan) {
+  std::optional<std::string> obstacle;
+  for (const auto& p : plan.pending) {
+    if (p.is_timer && !p.is_renamed) continue;
+    if (p.is_notification)
+      send_to(shared_.directory.calls(p.ref.where.context).get(), resolve_call{p.ref.id, std::nullopt, [](const auto&) {}});
+    obstacle = std::string(p.is_timer ? "A timer" : "A message") + " with the person's data is pending for '" +
+               shared_.system.contexts[p.ref.where.context].name + with_program_name("'; see: crema outbox");
+  }
+  if (obstacle) return obstacle;
+  if (shared_.journal.confirms() && plan.changes.changes.size() > replicated_redaction_max)
+    return "The person has too many records for one commit of a cluster. Take a backup and restore it, which completes the erasure.";
+  if (!plan.changes_chain_end) return std::nullopt;
+  append({.record = shared_.records.new_record({})});  // the journal's writer continues from the last checksum
+  return "";
+}
+
+void eraser::purge(job& j) {
+  if (j.purge != 0) shared_.store.reclaim_space();
+  const auto now = shared_.store.read();
+  append_request request;
+  if (j.purge == 0) {
+    if (const auto build = waits_for_build(*now); !build.empty()) return retry_later(j, build);
+    // By the clock, so that data which were rolled back do not reuse a number.
+    j.purge = std::max(storage::requested_purge(*now) + 1, static_cast<std::uint64_t>(shared_.time.wall().ms));
+    request.derived.changes.raw(storage::purge_request(j.purge, storage::to_erasure_list(storage::read_erasures(*now))));
+    return append(std::move(request));
+  }
+  auto unpurged = shared_.unpurged_copy(j.purge);
+  if (unpurged.empty() && shared_.store.usage().purged < j.purge) unpurged = "the data directory";
+  if (unpurged.empty()) return finish_phase(j);
+  request.derived.changes.raw(storage::repeated_purge_request(*now));
+  append(std::move(request));
+  retry_later(j, "The purge of " + unpurged + " has not finished.");
+}
+
+void eraser::suspend(job& j) {
+  redacting_ = &j;
+  redaction_step_ = redaction_step::suspending;
+  suspended_at_ms_ = shared_.time.steady_ms();
+  suspension_ = std::make_shared<suspension>();
+  suspension_->aggregates = j.data->reached();
+  announce(suspension_);
+}
+
+void eraser::resume() {
+  redacting_ = nullptr;
+  shared_.references.note_change();
+  send_to(shared_.directory.builder.get(), build_added{});
+  announce(suspension_ = nullptr);
+}
+
+void eraser::announce(const suspension_ptr& now) {
+  shared_.directory.suspension.set(now);
+  const auto receivers = shared_.directory.suspendable();
+  if (now) now->unconfirmed = receivers.size();
+  for (const auto& receiver : receivers) send_to(receiver, suspension_changed{now});
+}
+
+void eraser::finish_phase(job& j, append_request with) {
+  telemetry::log(telemetry::level::info, "an erasure has finished a phase",
+                 {{"id", j.state.id}, {"shard", std::to_string(shard_)}, {"phase", std::string(name_of(j.state.shards[shard_].phase))}});
+  j.state.finish_phase(shard_);
+  j.search.reset();
+  j.data.reset();
+  j.pause = {};
+  save(j, std::move(with));
+}
+
+void eraser::retry_later(job& j, const std::string& obstacle) {
+  if (redacting_ != nullptr) resume();
+  j.pause = std::clamp(j.pause * 5 / 4, erasure_retry_min, erasure_retry_max);
+  j.due_ms = shared_.time.steady_ms() + j.pause.count();
+  auto& own = j.state.shards[shard_];
+  if (j.pause < report_obstacle_from || own.obstacle == obstacle) return;
+  own = {own.phase, own.revision + 1, obstacle};
+  save(j);
+}
+
+void eraser::save(job& j, append_request with) {
+  with.derived.meta.emplace_back(j.state.key(), j.state.encode());
+  j.send_at_ms = 0;
+  append(std::move(with));
+}
+
+// If the journal refuses, the node is stopping, and no further step is taken.
+void eraser::append(append_request request) {
+  ++*unwritten_;
+  request.on_durable.emplace_back([unwritten = unwritten_, wake = wake_] {
+    if (--*unwritten == 0) wake();
+  });
+  shared_.journal.append(std::move(request));
+}
+
+}  // namespace crema::actors

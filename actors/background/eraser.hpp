@@ -1,0 +1,102 @@
+// Carries out this shard's part of each erasure (storage/erasure/erasure.hpp) while the node serves. It reads the whole journal, so it runs
+// on the housekeeper's thread. Its progress is stored: after a crash or on a new leader, the current phase begins again.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "actors/runtime/directory.hpp"
+#include "actors/runtime/journal.hpp"
+#include "actors/runtime/message_batch.hpp"
+#include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/reference_data.hpp"
+#include "storage/erasure/person_search.hpp"
+#include "storage/erasure/redaction.hpp"
+
+namespace crema::actors {
+
+/// To the housekeeper: a new erasure, or another shard's copy of one.
+struct erasure_update {
+  storage::erasure state;
+  durable_callback on_stored = {};
+};
+
+/// Names a replica or a copy elsewhere that has not completed this purge; empty if there is none.
+using purge_check = std::function<std::string(std::uint64_t number)>;
+
+struct eraser_dependencies {
+  const system_declaration& system;
+  const type_catalog& types;
+  const runtime_settings& settings;
+  const clock& time;
+  storage::store& store;
+  actors::journal& journal;
+  record_clock& records;
+  reference_data& references;
+  actors::directory& directory;
+  const std::function<void(const message_batch&)>& send_to_shard;
+  const purge_check& unpurged_copy;
+};
+
+class eraser {
+ public:
+  /// `wake` must cause a call of step(). It is called on any thread.
+  eraser(const eraser_dependencies& shared, std::function<void()> wake);
+
+  /// Takes effect with the next step.
+  void receive(erasure_update update) { updates_.push_back(std::move(update)); }
+  /// Does a piece of work. Returns the pause before the next step, or nullopt if only `wake` or receive() can make one necessary.
+  std::optional<milliseconds> step();
+
+ private:
+  struct job {
+    storage::erasure state;
+    std::optional<storage::person_search> search{};
+    std::optional<storage::personal_data> data{};
+    std::uint64_t purge = 0;  // the number of its request; 0: not requested yet
+    std::int64_t due_ms = 0, send_at_ms = 0;
+    milliseconds pause{0};  // before the last retry
+  };
+  enum class redaction_step : std::uint8_t { suspending, draining, committing };
+
+  void load();
+  void merge(erasure_update update);
+  void send(const storage::erasure& state);
+  void work_on(job& j);
+  void search(job& j);
+  void prepare_redaction(job& j);
+  void continue_redaction(job& j);
+  void redact(job& j);
+  std::optional<std::string> clear_obstacles(const storage::redaction& plan);
+  void purge(job& j);
+
+  void suspend(job& j);
+  void resume();
+  void announce(const suspension_ptr& now);
+  void finish_phase(job& j, append_request with = {});
+  void retry_later(job& j, const std::string& obstacle);
+  void save(job& j, append_request with = {});
+  void append(append_request request);
+
+  const eraser_dependencies shared_;
+  const shard_id shard_ = shared_.settings.place.shard;
+  const std::function<void()> wake_;
+  const std::shared_ptr<std::atomic<std::size_t>> unwritten_ = std::make_shared<std::atomic<std::size_t>>(0);  // own appends
+  bool is_loaded_ = false;
+  std::vector<erasure_update> updates_;
+  std::map<std::string, job> jobs_;  // by id; only unfinished ones stay
+
+  // Of the one redaction that is under way
+  job* redacting_ = nullptr;
+  suspension_ptr suspension_;
+  redaction_step redaction_step_ = redaction_step::suspending;
+  std::int64_t suspended_at_ms_ = 0;
+};
+
+}  // namespace crema::actors

@@ -1,0 +1,98 @@
+"""Orders that are paid at Stripe, against the commit before open items; and the comparison of a day of them with the provider's balance."""
+
+import contextlib
+import functools
+import time
+
+import crema
+from sandbox import Sandbox
+
+from suite import load
+from suite.figures import MeasuredWrongly, Metric, RowResult, at_least, at_most
+from suite.pairs import measure_in_turn
+from suite.rows.build import program_of
+from suite.rows.paid import BASKET, cafe, paying
+from suite.rows.stored import private_bytes
+from suite.rows.waiting import calls_waiting
+from suite.servers import processor_s
+
+BEFORE = "65d2d4186b8e258323f7c5b1a84fcbc4f6e8acf9"
+MOVEMENTS = 100_000
+BATCH = 1000  # orders that wait for their payment at one time
+QUEUE = {"stripe.bulkhead.maxQueued": BATCH, "stripe.queueWaitMaxMs": 3_600_000}  # a whole batch may wait for its pages
+DEADLINE_S = 900
+UNCOMPARED = "/checkouts/search/findByComparison?comparison=Due&size=1"
+
+
+@contextlib.contextmanager
+def shop(bench, binary):
+    """Yields a café whose customers pay at Sandbox.settle(), and its provider."""
+    with Sandbox(bench.directory / "sandbox") as provider, cafe(bench.directory / "reconcile", {**paying(provider), **QUEUE, **bench.settings}, binary) as own:
+        provider.faults(autoPay=True, oldAccount=True)  # the earlier commit cannot use a new account
+        provider.post("/sandbox/webhooks", json={"stripe": [f"{own.base}/webhooks/stripe"], "events": ["checkout.session.completed"]})
+        yield own, provider
+
+
+def sell(own, provider, count):
+    """Returns when each of the orders has its receipt."""
+    expected = crema.total(own, "receipts") + count
+    load.measure(own.port, "orders", "/orders", count, connections=min(count, 100), seconds=DEADLINE_S, order=BASKET)
+    crema.wait_until(lambda: calls_waiting(own) == 0, 60, "the payment pages", pause_s=0.01)  # nobody can pay before the page is shown
+    provider.settle()
+    crema.wait_until(lambda: crema.total(own, "receipts") == expected, 60, "the receipts", pause_s=0.01)
+
+
+def paid_orders(bench, binary, _, seconds):
+    """Returns the orders a second of a new node, and its CPU time per order in µs."""
+    with shop(bench, binary) as (own, provider):
+        count, began, before_s = 0, time.monotonic(), processor_s(own.process)
+        while time.monotonic() - began < seconds:
+            sell(own, provider, BATCH)
+            count += BATCH
+        return count / (time.monotonic() - began), 1e6 * (processor_s(own.process) - before_s) / count
+
+
+def compare(own, movements):
+    """One client places orders while a restarted node compares. Returns the seconds, the most memory added in MB, and the orders' times in ms."""
+    own.stop()
+    own.start()
+    memory, times_ms, began = [private_bytes(own)], [], time.monotonic()
+    run = own.post("/reconciliations", json={}).json()
+    while run["status"] == "Running":
+        answer = own.post("/orders", json=BASKET, headers={"Prefer": "wait=10"})
+        if "paymentUrl" not in answer.json():
+            raise MeasuredWrongly(f"an order got no payment page during the comparison: {answer.text}")
+        times_ms.append(1000 * answer.elapsed.total_seconds())
+        memory.append(private_bytes(own))
+        [(_, run)] = crema.all_rows(own, "reconciliations")
+    crema.wait_until(lambda: own.get(UNCOMPARED).json()["_embedded"]["checkouts"] == [], 60, "the last page of the comparison")
+    if (run["status"], run["listed"], crema.total(own, "openItems")) != ("Completed", movements, 0):
+        raise MeasuredWrongly(f"the comparison has not matched {movements} movements: {run}")
+    return time.monotonic() - began, (max(memory) - memory[0]) / 1e6, times_ms
+
+
+def day_of(bench, movements):
+    with shop(bench, crema.CAFE) as (own, provider):
+        for sold in range(0, movements, BATCH):
+            sell(own, provider, min(BATCH, movements - sold))
+        provider.faults()  # the orders during the comparison stay unpaid
+        seconds, more_mb, times_ms = compare(own, movements)
+    name = f"{movements:,} movements"
+    return [
+        Metric(f"{name}: more memory", "MB", [more_mb], at_most(200)),
+        Metric(f"{name}: the slowest order meanwhile", "ms", [max(times_ms)], at_most(1000)),
+        Metric(f"{name}: orders of one client meanwhile", "/s", [len(times_ms) / seconds]),
+        Metric(f"{name}: time", "s", [seconds]),
+    ]
+
+
+def measure(bench):
+    binaries = bench.before or program_of(bench, BEFORE, "cafe"), crema.CAFE
+    rounds = measure_in_turn(bench, "reconcile", *(functools.partial(paid_orders, bench, binary) for binary in binaries))
+    return RowResult("reconcile", [
+        Metric("paid orders / before", "", [now / then for (then, _), (now, _) in rounds], at_least(0.95)),
+        Metric("processor time of a paid order / before", "", [now / then for (_, then), (_, now) in rounds]),
+        Metric("paid orders", "/s", [now for _, (now, _) in rounds]),
+        *day_of(bench, bench.scaled(MOVEMENTS // 2)),
+        *day_of(bench, bench.scaled(MOVEMENTS)),
+    ])

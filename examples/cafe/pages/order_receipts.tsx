@@ -1,0 +1,23 @@
+// An order's receipts, the newest first. Unlike those that the order holds itself, they include its adjustments.
+
+import { anyEventOf, useLoaded } from "crema-web/core/live";
+import { type Numbered, readAll } from "crema-web/core/rows";
+import { PrintReceipt, Receipt, type ReceiptData } from "./receipt";
+
+/** Order 0 has the payments that belong to no order. */
+export function OrderReceipts({ orderId }: { orderId: number }) {
+  const [found] = useLoaded(`/receipts/search/findByOrderId?orderId=${orderId}`, {
+    read: readAll<ReceiptData & Numbered>,
+    after: anyEventOf("order"),
+  });
+  return (
+    <>
+      {found.value.data?.toReversed().map(one => (
+        <div key={one.receiptNumber} class="stack">
+          <Receipt receipt={one} />
+          <PrintReceipt receipt={one} />
+        </div>
+      ))}
+    </>
+  );
+}

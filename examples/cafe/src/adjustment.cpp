@@ -1,0 +1,60 @@
+#include "adjustment.hpp"
+
+#include <algorithm>
+
+namespace cafe {
+
+namespace {
+
+std::string reason_for(const adjustment_facts& a) {
+  constexpr const char* by_cause[] = {"Payment without an order", "Refund at the provider", "Dispute", "Payment missing at the provider",
+                                      "Refund paid at the counter"};
+  return by_cause[static_cast<std::size_t>(a.cause)] + (" (" + a.payment_id.substr(0, 100) + ")");
+}
+
+// What was sold is unknown, so the shop's usual rate applies.
+line_list unknown_sale(const money& amount, const given& g) {
+  return with_tax({{.product_name = "Online payment",
+                    .amt = amount.amount < 0 ? -amount : amount,
+                    .tax_rate = shop_of(g).tax_rate.value_or(decimal{})}});
+}
+
+// Money that leaves is taken from what is left of each line, and money that returns goes where it was taken. Failing that, the lines count
+// as they were sold.
+line_list weights_for(const line_list& sold, const std::vector<std::int64_t>& so_far, const money& amount) {
+  auto all = sold;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const auto unrefunded = -take_back(all[i], all[i].qty - all[i].refunded_qty).amt.amount;
+    all[i].amt.amount = std::max<std::int64_t>(0, amount.amount < 0 ? unrefunded + so_far[i] : -so_far[i]);
+  }
+  return total_of(all).amount > 0 ? all : sold;
+}
+
+}  // namespace
+
+result<outcome> decide(const order& s, const adjust_order& c, const given&) {
+  // The two receipts of a waiver cancel each other out.
+  if (c.cause == payments::adjustment_cause::waiver || s.amt.amount == 0) return record_event<order_adjusted>(s, c, weights{s.lines});
+  auto totals = s.adjusted;
+  totals.resize(s.lines.size());
+  const auto chosen = weights_for(s.lines, totals, c.adjustment), shares = spread_over(chosen, c.adjustment);
+  for (std::size_t i = 0; i < totals.size(); ++i) totals[i] += shares[i].amt.amount;
+  return record_event<order_adjusted>(c, weights{chosen}, adjusted{totals});
+}
+
+result<outcome> decide(const till& s, const issue_adjustment& c, const given& g) {
+  const bool knows_lines = total_of(c.lines).amount > 0;
+  const lines shares{spread_over(knows_lines ? c.lines : unknown_sale(c.adjustment, g), c.adjustment)};
+  const order_count sold{c.cause == payments::adjustment_cause::sale ? 1 : 0};
+  return decide(s, compose<issue_receipt>(c, shares, sold, paid_in_mode{c.mode}, pickup{}, reason{reason_for(c)}, is_adjustment{true}), g);
+}
+
+result<outcome> decide(const order&, const confirm_adjustment& c, const given&) { return record_event<adjustment_confirmed>(c); }
+
+std::vector<issue_adjustment> receipts_for(const adjustment_facts& a, const order_id& number, const lines& sold) {
+  const auto online = compose<issue_adjustment>(a, number, sold, tender{payment_method::provider});
+  if (a.cause != payments::adjustment_cause::waiver) return {online};
+  return {online, compose<issue_adjustment>(online, payments::adjustment{-a.adjustment, a.cause}, tender{payment_method::cash})};
+}
+
+}  // namespace cafe

@@ -1,0 +1,37 @@
+// An adjustment: a receipt for money that has moved at the payment provider without a sale or a return of items, such as a dispute. A
+// manager has decided it. It passes through its order, whose lines tell the tax, and changes neither them nor the order's receipts.
+//
+// Pure; called by the order's entity and by the till's.
+#pragma once
+
+#include "order.hpp"
+#include "till.hpp"
+
+namespace cafe {
+
+using adjustment_facts = facts<payments::adjustment, payments::mode, payments::payment_id>;
+
+/// The order's lines, with the amounts by which an adjustment is shared among them.
+struct weights {
+  line_list weights{};
+  static field_list fields() { return {field<&weights::weights>("weights").items(0, lines_max).hide()}; }
+};
+
+struct adjust_order : command<"adjust_order", adjustment_facts> {};
+struct order_adjusted : event<"OrderAdjusted", adjustment_facts, weights, adjusted> {};
+/// `lines` are the weights. A payment without an order has none, and the order number 0.
+struct issue_adjustment : command<"issue_adjustment", adjustment_facts, order_id, lines, tender> {};
+struct confirm_adjustment : command<"confirm_adjustment", issued_receipt> {};
+/// Closes the book "money" in the order's shard.
+struct adjustment_confirmed : event<"AdjustmentConfirmed", issued_receipt> {};
+
+inline void evolve(order&, const adjustment_confirmed&) {}
+
+result<outcome> decide(const order&, const adjust_order&, const given&);        // → order_adjusted
+result<outcome> decide(const till&, const issue_adjustment&, const given&);     // → receipt_issued
+result<outcome> decide(const order&, const confirm_adjustment&, const given&);  // → adjustment_confirmed
+
+/// One receipt, or two for a refund that was paid at the counter: the amount stays at the provider, and leaves the drawer.
+std::vector<issue_adjustment> receipts_for(const adjustment_facts&, const order_id&, const lines&);
+
+}  // namespace cafe

@@ -1,0 +1,203 @@
+"""Money that a person or a bank moves at the provider: each movement matches, or is an open item that one action resolves."""
+
+import contextlib
+import datetime
+
+import pytest
+
+from cafe import won
+from crema import CAFE, SETTABLE_CLOCK, all_events, all_rows, drink_of, nothing_under_way, run, set_clock, set_status, wait_until
+from paying_shop import PayingShop, quick
+from sandbox import PROVIDERS
+
+SYSTEM = "cafe"
+with_each_provider = pytest.mark.parametrize("provider", PROVIDERS)
+
+
+@pytest.fixture
+def provider():
+    return "stripe"
+
+
+@pytest.fixture
+def shop(paying_node, sandbox, provider):
+    return PayingShop(paying_node(provider, {**quick(provider), **SETTABLE_CLOCK}), sandbox)
+
+
+@pytest.fixture
+def restore(shop, paying_node, provider, tmp_path):
+    """Returns a function that replaces the shop's node with one that is restored to the first event of a type."""
+    def to(event_type):
+        shop.sandbox.wait_until_idle()
+        offset = next(event["offset"] for event in all_events(shop.node) if event["eventType"] == event_type)
+        shop.node.stop()
+        done = run("restore", shop.node.data, "--data", tmp_path / "restored" / "data", "--to", offset, binary=CAFE)
+        assert done.returncode == 0, done.stderr
+        shop.node = paying_node(provider, {**quick(provider), **SETTABLE_CLOCK}, name="restored")
+
+    return to
+
+
+def advance_clock(shop, **by):
+    set_clock(shop.node, datetime.datetime.now(datetime.UTC) + datetime.timedelta(**by))
+
+
+def expect_items(shop, *expected):
+    """The till and these items, given as (kind, amount), add up to the provider's net. The books are green exactly if there is none."""
+    def observed():
+        till = sum(r["amt"]["amount"] for _, r in all_rows(shop.node, "receipts") if r["paymentMethod"] == "Provider")
+        items = shop.open_items()
+        explained = till + sum(item["amount"]["amount"] for item in items if item["collection"] == "checkouts")
+        seen[:] = (sorted((item["kind"], item["amount"]["amount"]) for item in items), shop.sandbox.ledger()["net"] - explained,
+                   shop.node.get("/actuator/books", headers=shop.node.as_manager).json()["status"] == "balanced")
+        return seen
+
+    seen, wanted = [], [sorted(expected), 0, not expected]
+    with contextlib.suppress(AssertionError):
+        wait_until(lambda: observed() == wanted, 20)
+    assert seen == wanted
+
+
+def receipts(shop):
+    return [(r["kind"], r["paymentMethod"], r["amt"]["amount"]) for _, r in all_rows(shop.node, "receipts")]
+
+
+def test_a_lost_dispute_is_recorded_with_its_deadline_and_nothing_is_owed(shop):
+    number = shop.paid_order(9000)
+    due_by = shop.dispute(number)["evidence_details"]["due_by"]
+    [dispute] = shop.wait_for(f"/checkouts/{number}", disputeStatus="NeedsResponse")["disputes"]
+    assert datetime.datetime.fromisoformat(dispute["respondBy"]).timestamp() == due_by
+    shop.dispute(number, "lost")
+    shop.wait_for(f"/checkouts/{number}", disputeStatus="Lost")
+    expect_items(shop, ("Dispute", -9000))
+
+    shop.void(number)
+    expect_items(shop, ("Dispute", -9000), ("RefundHeld", 9000))
+    assert shop.node.get(f"/orders/{number}").json().get("refund") != "Failed"
+    assert shop.resolve("RefundHeld", "Offset")["resolutions"] == ["Offset"]
+    expect_items(shop)
+    assert shop.money(number) == (9000, 0)
+
+
+def test_a_refund_is_owed_again_if_the_dispute_that_replaced_it_is_won(shop, sandbox):
+    sandbox.faults(dropWebhooks=1, exchangeRate=0.07)
+    number = shop.paid_order(9000)
+    shop.dispute(number)
+    shop.void(number)  # Stripe's refusal is the first sign of the dispute
+    shop.resolve("RefundHeld", "Offset")
+    shop.dispute(number, "won")
+    shop.reconcile()
+    expect_items(shop, ("RefundDue", 9000))
+
+
+@with_each_provider
+@pytest.mark.parametrize("resolution, sent", [("Refund", 4000), ("Offset", 3000)])
+def test_a_dashboard_refund_gets_a_receipt_and_the_next_refund_is_a_decision(shop, sandbox, resolution, sent):
+    number = shop.paid_order(9000)
+    sandbox.faults(dropWebhooks=1)
+    shop.refund_in_dashboard(number, 1000)
+    shop.reconcile()
+    expect_items(shop, ("ProviderRefund", -1000))
+    shop.resolve("ProviderRefund", "Accept")
+    expect_items(shop)
+    assert receipts(shop) == [("Sale", "Provider", 9000), ("Refund", "Provider", -1000)]
+
+    for status in ("Receipted", "Made"):
+        assert set_status(shop.node, f"/drinks/{drink_of(shop.node, number)}", status).ok
+    assert shop.node.post(f"/orders/{number}/refund", json={"reason": "Cold", "lines": [{"line": 0, "qty": 4}]}).ok
+    expect_items(shop, ("RefundHeld", 4000))
+    shop.resolve("RefundHeld", resolution)
+    expect_items(shop)
+    assert shop.money(number) == (9000, 1000 + sent)
+
+
+@with_each_provider
+def test_a_refund_that_waited_for_the_key_is_held_if_the_owner_has_made_it(shop, sandbox):
+    number = shop.paid_order(9000)
+    sandbox.faults(refuseKeys=True, dropWebhooks=1)
+    assert shop.refund(number, amount=4000).ok
+    wait_until(lambda: sandbox.requests()[-1]["status"] == 401, what="a refused key")
+    shop.refund_in_dashboard(number, 4000)
+    sandbox.faults()
+    expect_items(shop, ("ProviderRefund", -4000), ("RefundHeld", 4000))
+    shop.resolve("RefundHeld", "Offset")
+    expect_items(shop)
+    assert shop.money(number) == (9000, 4000)
+
+
+@with_each_provider
+def test_a_refund_in_cash_and_again_in_the_dashboard_is_an_excess(shop, sandbox):
+    number = shop.paid_order(9000)
+    sandbox.faults(failRefunds=1, lateMs=0)
+    shop.void(number)
+    shop.resolve("RefundDue", "Waive")
+    expect_items(shop)
+    shop.refund_in_dashboard(number, 9000)
+    expect_items(shop, ("ExcessRefund", -9000))
+    shop.resolve("ExcessRefund", "Accept")
+    expect_items(shop)
+    assert shop.node.get(f"/checkouts/{number}").json()["waived"] == 9000
+    assert [amount for _, method, amount in receipts(shop) if method == "Cash"] == [-9000]
+
+
+@with_each_provider
+def test_a_refund_and_a_paid_order_that_a_restore_has_lost_are_items(shop, restore):
+    kept = shop.paid_order(9000)
+    assert shop.refund(kept, amount=1000).ok
+    shop.wait_for(f"/checkouts/{kept}", refunded=1000)
+    shop.paid_order(5000)
+    restore("CheckoutPaid")
+    expect_items(shop, ("ProviderRefund", -1000), ("UnmatchedPayment", 5000))
+    shop.resolve("ProviderRefund", "Accept")
+    shop.resolve("UnmatchedPayment", "Accept")
+    expect_items(shop)
+    assert ("Sale", "Provider", 5000) in receipts(shop)
+
+
+@with_each_provider
+def test_the_manager_decides_about_an_order_that_is_restored_to_before_its_page(shop, sandbox, restore):
+    number = shop.paid_order(9000)
+    restore("PaymentRequested")
+    advance_clock(shop, hours=1)
+    wait_until(lambda: shop.node.get(f"/orders/{number}").json()["status"] != "AwaitingPayment", what="the end of the order")
+    nothing_under_way(shop.node)
+    expect_items(shop, ("UnmatchedPayment", 9000))
+    shop.resolve("UnmatchedPayment", "Refund")
+    expect_items(shop)
+    assert sandbox.ledger()["net"] == 0
+
+
+@pytest.mark.parametrize("provider, missing, disputes, fees", [("stripe", 0, 2000, 330 + 1500 + 40), ("stripe", 7, 2000, 330 + 1500 + 40), ("toss", 7, 0, 330 - 30)])
+def test_a_payout_equals_its_payments_less_refunds_disputes_and_fees(shop, sandbox, provider, missing, disputes, fees):
+    refunded, disputed = shop.paid_order(9000), shop.paid_order(2000)
+    assert shop.refund(refunded, amount=1000).ok
+    if provider == "stripe":
+        shop.dispute(disputed)
+        shop.resolve("Dispute", "Accept")
+        sandbox.post("/sandbox/fees", json={"amount": 40})
+    shop.wait_for(f"/checkouts/{refunded}", refunded=1000)
+    sandbox.post("/sandbox/payouts", json={"provider": provider, "missing": missing})
+    if provider == "toss":  # only the days that are over are listed
+        advance_clock(shop, days=1)
+    shop.reconcile()
+
+    [payout] = wait_until(lambda: [row for _, row in all_rows(shop.node, "accountMovements") if row["breakdown"]], what="the payout's parts")
+    assert payout["breakdown"] == {"payments": 11_000, "refunds": 1000, "disputes": disputes, "fees": fees, "other": 0}
+    assert payout["amount"] == won(10_000 - disputes - fees - missing)
+    if missing:
+        expect_items(shop, ("PayoutDifference", -missing))
+        shop.resolve("PayoutDifference", "Accept")
+    expect_items(shop)
+
+
+@with_each_provider
+def test_a_payment_that_the_provider_lacks_has_altered_or_has_alone_is_an_item(shop, sandbox, provider):
+    altered = shop.paid_order()
+    shop.reconcile()
+    removed = shop.paid_order()
+    sandbox.wait_until_idle()
+    sandbox.patch(f"/sandbox/payments/{shop.at_provider(altered)['id']}", json={"amount": 900})
+    sandbox.delete(f"/sandbox/payments/{shop.at_provider(removed)['id']}")
+    sandbox.post("/sandbox/payments", json={"provider": provider, "reference": "invoice", "amount": 7000})
+    shop.reconcile()
+    expect_items(shop, ("MissingPayment", -100), ("MissingPayment", -1000), ("UnmatchedPayment", 7000))

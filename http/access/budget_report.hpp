@@ -1,0 +1,41 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <mutex>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <string_view>
+
+#include "base/telemetry/metrics.hpp"
+#include "http/access/budget_pool.hpp"
+
+namespace crema::http {
+
+/// "http.budget.connections"
+std::string setting_of(budget b);
+
+/// Reports exceeded budgets in the metrics, the log and the node's health. Thread-safe.
+class budget_report {
+ public:
+  /// How long health shows an exceeded budget. The log mentions each budget at most once in this time.
+  static constexpr std::int64_t shown_ms = 300'000;
+
+  explicit budget_report(telemetry::metrics& metrics);
+
+  void note(budget exceeded, std::string_view address, std::int64_t now_ms);
+  /// The health component, with the last address that exceeded each budget. Null if none was exceeded recently.
+  nlohmann::json health(std::int64_t now_ms) const;
+
+ private:
+  struct entry {
+    telemetry::counter count;
+    std::string address;
+    std::int64_t shown_until_ms = 0, next_log_ms = 0;
+  };
+
+  mutable std::mutex mutex_;
+  std::array<entry, budget_count> entries_;
+};
+
+}  // namespace crema::http

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <ctime>
+#include <utility>
+
+#include "http/connection/payer.hpp"
+
+namespace crema::http {
+
+/// Measures this thread's processor time during a scope. Charges it to the value that `who` has at the end, so a client that has
+/// authenticated as staff meanwhile pays nothing. Does nothing if `who` is empty at the start, or another meter is running.
+class processor_meter {
+ public:
+  explicit processor_meter(const payer& who)
+      : who_(who), measures_(who && !std::exchange(is_running_, true)), start_ms_(measures_ ? used_ms() : 0) {}
+  processor_meter(const processor_meter&) = delete;
+  processor_meter& operator=(const processor_meter&) = delete;
+  ~processor_meter() {
+    if (!measures_) return;
+    is_running_ = false;
+    who_.charge(budget::processor_ms, used_ms() - start_ms_);
+  }
+
+ private:
+  static double used_ms() noexcept {
+    timespec t{};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return static_cast<double>(t.tv_sec) * 1e3 + static_cast<double>(t.tv_nsec) / 1e6;
+  }
+
+  static inline thread_local bool is_running_ = false;
+  const payer& who_;
+  const bool measures_;
+  const double start_ms_;
+};
+
+}  // namespace crema::http

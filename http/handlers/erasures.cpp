@@ -1,0 +1,33 @@
+// /actuator/erasures: managers and operators have a person forgotten. The leader of the first shard answers for all shards.
+#include <nlohmann/json.hpp>
+
+#include "http/handlers/handlers.hpp"
+
+namespace crema::http {
+
+namespace {
+
+action start_erasure(shard_operations& shard, const request& r, std::size_t json_depth_max) {
+  using nlohmann::json;
+  const auto parsed = parse_body(r, json_depth_max);
+  if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, r);
+  const auto given = std::get<json>(parsed).value("subjects", json());
+  if (!given.is_array() || !std::all_of(given.begin(), given.end(), [](const json& subject) { return subject.is_string(); }))
+    return render(invalid_field("subjects", R"(a list of strings is expected, such as ["email=kim@example.com", "order/1"].)"), r);
+  return operation_plan{[&shard, subjects = given.get<std::vector<std::string>>()](const std::function<void(make_response)>& done) {
+    shard.forget(subjects, [done](const result<json>& begun) {
+      done([begun](const request& now) { return begun ? json_response(202, dump_json(*begun)) : render(begun.why(), now); });
+    });
+  }};
+}
+
+}  // namespace
+
+action handle_erasures(const site& s, const call_ptr& c) {
+  auto& first = s.facade.shard(0);
+  if (is_handled_remotely(first, c->r)) return ask_leader(first, c->r, base_url(c->r, {}));
+  if (c->r.verb == method::post) return start_erasure(first, c->r, s.settings.json_depth_max);
+  return background_plan{[&first] { return json_document(first.inspect("erasures")); }};
+}
+
+}  // namespace crema::http

@@ -1,0 +1,60 @@
+// A payout, a fee or another movement that belongs to no payment. A payout is compared with the sum of its parts. Any movement other than
+// these two kinds is an open item.
+//
+// Pure; called by its entity, one message at a time.
+#pragma once
+
+#include <cstdint>
+
+#include <crema/decider.hpp>
+#include "modules/payments/calls.hpp"
+#include "modules/payments/open_item.hpp"
+
+namespace crema::payments {
+
+struct movement_found : event<"AccountMovementFound", provider, mode, movement> {};
+struct payout_listing_began : event<"PayoutListingBegan"> {};
+struct payout_listing_failed : event<"PayoutListingFailed", reason> {};
+struct payout_summed : event<"PayoutSummed", movement, breakdown> {};
+/// The provider paid nothing on that day.
+struct payout_dropped : event<"PayoutDropped"> {};
+// For the book: an error in `reason` has appeared, or is gone.
+struct payout_error_began : event<"PayoutErrorBegan", reason> {};
+struct payout_error_ended : event<"PayoutErrorEnded", reason> {};
+/// It is test money, and the system has gone live.
+struct movement_excluded : event<"AccountMovementExcluded"> {};
+struct account_item_changed : event<"AccountItemChanged", item_change, mode, movement> {};
+struct account_item_resolved : event<"AccountItemResolved", resolved> {};
+
+struct is_listing {
+  bool is_listing = false;
+  static field_list fields() { return {field<&is_listing::is_listing>("isListing").hide()}; }
+};
+
+struct account_movement : state<"accountMovement", provider, mode, movement, breakdown, comparison, open_items, reason, is_listing> {};
+
+inline bool archived(const account_movement& s) { return s.provider_id.empty(); }
+
+inline void evolve(account_movement& s, const payout_dropped&) { s = {}; }
+void evolve(account_movement&, const movement_found&);
+void evolve(account_movement&, const payout_listing_began&);
+void evolve(account_movement&, const payout_listing_failed&);
+void evolve(account_movement&, const payout_summed&);
+void evolve(account_movement&, const movement_excluded&);
+void evolve(account_movement&, const account_item_resolved&);
+
+struct note_movement : command<"note_account_movement", provider, mode, movement> {};
+/// A reconciliation asks again for the parts of a payout that could not be listed.
+struct audit_movement : command<"audit_account_movement"> {};
+struct resolve_account_item : command<"resolve_account_item", resolution_request> {};
+
+/// FROZEN. No checkout has such a number, so the list of open items and the books keep the two apart.
+std::uint64_t movement_number(const note_movement&);
+
+result<outcome> decide(const account_movement&, const note_movement&, const given&);
+result<outcome> decide(const account_movement&, const audit_movement&, const given&);
+result<outcome> decide(const account_movement&, const note_payout_page&, const given&);
+result<outcome> decide(const account_movement&, const note_payout_unlisted&, const given&);
+result<outcome> decide(const account_movement&, const resolve_account_item&, const given&);
+
+}  // namespace crema::payments

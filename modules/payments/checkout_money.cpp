@@ -1,0 +1,222 @@
+#include "modules/payments/checkout_money.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "modules/payments/limits.hpp"
+#include "modules/payments/settings.hpp"
+
+namespace crema::payments {
+
+namespace {
+
+using by = statement_source;
+
+// What the system has asked for, within the taxed and the tax-free amounts that are left: Toss refuses a refund beyond either.
+std::int64_t tax_free_part(const checkout& s, std::int64_t amount) {
+  std::int64_t returned = 0;
+  for (const auto& r : s.refunds) returned += r.status == refund_status::failed ? 0 : r.tax_free;
+  const auto left = s.tax_free - returned, taxed_left = s.price.amount - s.committed() - left;
+  return std::max<std::int64_t>(0, std::min({std::max(s.tax_free_due - returned, amount - taxed_left), amount, left}));
+}
+
+// A call cannot be withdrawn. So a read goes first, and does the waiting while the provider is down or refuses the key. Its answer shows
+// whether somebody has made the refund in the dashboard meanwhile.
+void request_refund(checkout_step& d, std::int64_t amount, refund_cause cause) {
+  if (amount <= 0) return;
+  d.record<refund_requested>(refund{{.key = d.g.random_token(),
+                                     .amount = amount,
+                                     .cause = cause,
+                                     .requested_at = d.g.now,
+                                     .tax_free = tax_free_part(d.s, amount),
+                                     .is_unsent = true}});
+  d.call<fetch_refunds>(by::check);
+}
+
+std::optional<refund_entry> first_unsent(const checkout& s) {
+  const auto found = std::ranges::find(s.refunds, true, &refund_entry::is_unsent);
+  return found == s.refunds.end() ? std::nullopt : std::optional(*found);
+}
+
+void send_checked_refund(checkout_step& d, const provider_statement& told) {
+  auto next = first_unsent(d.s);
+  if (!next || holds_refunds(d.s) || d.s.is_excluded) return;
+  if (told.is_unknown) return d.call<fetch_refunds>(by::check);
+  next->is_unsent = false;
+  next->requested_at = d.g.now;
+  d.record<refund_sent>(refund{*next});
+  d.call<create_refund>(by::refund, refund{*next});
+}
+
+// Together with the order's total, a manager's own refunds never exceed the price: the order takes them over. Returns the increase.
+std::int64_t raise_due(checkout_step& d, std::int64_t of_order, std::int64_t of_manager) {
+  const auto before = d.s.refund_due, due = std::min(of_order + of_manager, d.s.price.amount);
+  d.record<refund_due_raised>(refund_due{due}, granted{due - of_order});
+  return std::min(due - before, outstanding(d.s));
+}
+
+void exclude_if_left_from_testing(checkout_step& d) {
+  if (is_left_from_testing(d.s, d.g) && !d.s.is_excluded) d.record<payment_excluded>();
+}
+
+void ask_for_disputes(checkout_step& d) {
+  if (d.s.provider == stripe_name) d.call<fetch_disputes>(by::fetch);  // Toss has no API for them
+}
+
+void note_refunds(checkout_step& d, const provider_statement& told) {
+  bool has_failed = false;
+  for (const auto& changed : d.s.changes_by(told, d.g.now)) {
+    has_failed = has_failed || changed.status == refund_status::failed;
+    if (changed.status == refund_status::succeeded)
+      d.record<refund_succeeded>(refund{changed});
+    else if (changed.status == refund_status::failed)
+      d.record<refund_failed>(refund{changed}, reason{told.reason});
+    else
+      d.record<refund_unsettled>(refund{changed});
+  }
+  // A refund or a dispute that the checkout does not know of may be the cause of a failure.
+  if ((has_failed && told.source == by::refund) || (told.coverage == refund_coverage::unlisted && !d.s.has(told.refund_id)))
+    d.call<fetch_refunds>(by::fetch);
+  if (has_failed) ask_for_disputes(d);
+}
+
+// A list may be older than what the checkout knows. Only a further movement reopens a dispute that is decided.
+void note_dispute(checkout_step& d, const dispute_entry& told) {
+  const auto progress = [](const dispute_entry& e) { return std::pair(e.movements, !is_undecided(e.status)); };
+  const auto known = std::ranges::find(d.s.disputes, told.provider_id, &dispute_entry::provider_id);
+  if (known == d.s.disputes.end() || (*known != told && progress(told) >= progress(*known))) d.record<dispute_changed>(dispute{told});
+}
+
+void compare_payment(checkout_step& d, const provider_statement& told) {
+  if (told.state == session_state::unstated || d.s.mode != mode_in(*d.g.settings)) return;
+  const bool is_there = told.state == session_state::paid && told.price.currency == d.s.price.currency;
+  const auto found = is_there ? told.price.amount : 0;
+  if (d.s.charged != found) d.record<payment_compared>(charged{found});
+}
+
+void post_adjustments(const checkout& before, checkout_step& d) {
+  const auto earlier = adjustments_of(before), now = adjustments_of(d.s);
+  for (std::size_t i = 0; i < now.size(); ++i)
+    if (now[i] != earlier[i]) d.record<takings_adjusted>(adjustment{{now[i].second - earlier[i].second, d.s.price.currency}, now[i].first});
+}
+
+// checkout_paid itself counts on both sides, so that a payment needs no further event.
+void post_balance(const checkout& before, checkout_step& d) {
+  const bool is_new_sale = before.status != d.s.status && d.s.status == checkout_status::paid;
+  const auto posted = is_new_sale ? payment_balance{d.s.price.amount, d.s.price.amount} : before.balance;
+  if (d.s.balance == posted) return;
+  d.record<balance_changed>(payment_balance{d.s.balance.takings - posted.takings, d.s.balance.provider_net - posted.provider_net});
+}
+
+outcome with_changes_posted(const checkout& before, checkout_step&& d) {
+  post_changes(before, d);
+  return std::move(d.decided);
+}
+
+// Makes the whole price due, of which the customer has the outside money already.
+void give_up_payment(checkout_step& d) {
+  raise_due(d, d.s.price.amount, 0);
+  if (outside_money(d.s) > 0) d.record<refund_offset>();
+  if (has_order(d.s)) d.record<checkout_refunded>();
+}
+
+void apply_resolution(checkout_step& d, const resolution_request& c) {
+  switch (c.resolution) {
+    case item_resolution::accept:
+      if (c.kind == item_kind::provider_refund && is_rest_refunded_outside(d.s)) give_up_payment(d);
+      return;
+    case item_resolution::waive: return d.record<refund_waived>();
+    case item_resolution::exclude: return d.record<payment_excluded>();
+    case item_resolution::offset: d.record<refund_offset>(); break;
+    case item_resolution::refund:
+      if (c.kind == item_kind::unmatched_payment) give_up_payment(d);
+      break;
+  }
+  request_refund(d, outstanding(d.s), d.s.is_revoked || d.s.status != checkout_status::paid ? refund_cause::cancel : refund_cause::request);
+}
+
+}  // namespace
+
+// What an earlier failure left outstanding is not sent again: the merchant may have repaid it in another way.
+void refund_up_to(checkout_step& d, std::int64_t total, refund_cause cause) {
+  if (total <= d.s.refund_due - d.s.granted) return;
+  exclude_if_left_from_testing(d);
+  request_refund(d, raise_due(d, total, d.s.granted), cause);
+}
+
+void note_money(checkout_step& d, const provider_statement& told) {
+  exclude_if_left_from_testing(d);
+  note_refunds(d, told);
+  for (const auto& entry : told.disputes) note_dispute(d, entry);
+  if (told.source == by::list || told.source == by::audit) compare_payment(d, told);
+  if (told.source == by::check) send_checked_refund(d, told);
+}
+
+void post_changes(const checkout& before, checkout_step& d) {
+  if (!is_paid(d.s)) return;
+  if (holds_refunds(d.s) || d.s.is_excluded)
+    while (const auto unsent = first_unsent(d.s)) d.record<refund_held>(refund{*unsent});
+  post_adjustments(before, d);
+  post_balance(before, d);
+  if (const auto refunds = refund_balance_of(d.s); has_order(d.s) && refunds != refund_balance_of(before))
+    d.record<refund_balance_changed>(refunds);
+  for (const auto& change : item_changes(before, d.s)) d.record<item_changed>(change);
+}
+
+result<outcome> decide(const checkout& s, const audit_checkout& c, const given& g) {
+  if (!is_paid(s)) return nothing();
+  checkout_step d(s, g);
+  exclude_if_left_from_testing(d);
+  const timestamp opened_at{s.expires_at.ms - g.setting<std::int64_t>(expiry_setting)};
+  if (d.s.is_excluded || s.mode != mode_in(*g.settings) || opened_at > c.began_at) return with_changes_posted(s, std::move(d));
+  const bool precedes_list = !s.charged && opened_at < c.since;
+  if (s.charged != s.price.amount && !s.session_id.empty()) d.call<fetch_session>(by::audit);
+  if (precedes_list) d.call<fetch_refunds>(by::fetch);
+  if (precedes_list || is_undecided(s.dispute_state)) ask_for_disputes(d);
+  return std::move(d.decided);
+}
+
+result<outcome> decide(const checkout& s, const refund_checkout& c, const given& g) {
+  if (!g.exists) return rejection::no_such("checkout");
+  if (!is_paid(s)) return rejection::conflict("This checkout is not paid, so there is nothing to refund.");
+  if (is_left_from_testing(s, g)) return rejection::conflict("This checkout was paid in test mode, so there is nothing to refund.");
+  if (is_unclaimed(s)) return rejection::conflict("This payment has not been accepted; refund it by its open item, or at the provider.");
+  const money left{s.price.amount - s.refund_due, s.price.currency};
+  if (left.amount <= 0) return rejection::already("checkout", "refunded");
+  const money wanted{c.amount.value_or(left.amount), left.currency};
+  if (wanted.amount < 1 || wanted > left)
+    return rejection::invalid("amount",
+                              "Field 'amount' must be from 1 to " + std::to_string(left.amount) + ": " + to_text(left) + " is left.");
+  if (auto why = check_unit(s.provider, wanted, "amount")) return std::move(*why);
+  if (s.refunds.size() >= requested_refunds_max && wanted != left)
+    return rejection::conflict("This checkout has " + std::to_string(s.refunds.size()) +
+                               " refunds; the next one must refund the full remaining amount.");
+  checkout_step d(s, g);
+  if (wanted == left && has_order(s)) {
+    refund_up_to(d, s.price.amount, refund_cause::request);
+    d.record<checkout_refunded>();
+  } else {
+    request_refund(d, raise_due(d, s.refund_due - s.granted, s.granted + wanted.amount), refund_cause::request);
+  }
+  return with_changes_posted(s, std::move(d));
+}
+
+result<outcome> decide(const checkout& s, const refund_checkout_up_to& c, const given& g) {
+  if (!is_paid(s)) return nothing();
+  checkout_step d(s, g);
+  if (c.tax_free_due > s.tax_free_due) d.record<tax_free_due_raised>(c);
+  refund_up_to(d, std::min(c.refund_due, s.price.amount), refund_cause::request);
+  return with_changes_posted(s, std::move(d));
+}
+
+result<outcome> decide(const checkout& s, const resolve_item& c, const given& g) {
+  if (!g.exists) return rejection::no_such("checkout");
+  if (auto why = check_resolution(s, c)) return std::move(*why);
+  checkout_step d(s, g);
+  d.record<item_resolved>(c);
+  apply_resolution(d, c);
+  return with_changes_posted(s, std::move(d));
+}
+
+}  // namespace crema::payments

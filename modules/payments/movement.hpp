@@ -1,0 +1,43 @@
+// A provider-neutral report about a movement of the account's balance that belongs to no payment.
+// Amounts are in the currency in which the provider settles.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include <crema/money.hpp>
+
+namespace crema::payments {
+
+enum class movement_kind : std::uint8_t { payout, fee, other };
+constexpr auto texts(movement_kind) { return one_of("Payout", "Fee", "Other"); }
+
+struct movement {
+  movement_kind kind{};
+  std::string provider_id{}, description{};
+  timestamp created_at{};
+  money amount{};
+  bool is_itemized = false;  ///< a payout whose parts the provider can list
+  static field_list fields() {
+    return {field<&movement::kind>("kind"),
+            field<&movement::provider_id>("providerId"),
+            field<&movement::description>("description").described_as("The provider's name for this type of movement."),
+            field<&movement::created_at>("createdAt"),
+            field<&movement::amount>("amount").described_as("Of a payout: what goes to the bank. Otherwise: the change of the balance."),
+            field<&movement::is_itemized>("isItemized").hide()};
+  }
+};
+
+struct payout_breakdown {
+  std::int64_t payments = 0, refunds = 0, disputes = 0, fees = 0, other = 0;
+
+  std::int64_t total() const noexcept { return payments - refunds - disputes - fees + other; }
+
+  static field_list fields() {
+    using b = payout_breakdown;
+    return {field<&b::payments>("payments"), field<&b::refunds>("refunds"), field<&b::disputes>("disputes"), field<&b::fees>("fees"),
+            field<&b::other>("other").described_as("Movements of the kind Other.")};
+  }
+};
+
+}  // namespace crema::payments

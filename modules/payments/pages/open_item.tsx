@@ -1,0 +1,70 @@
+// An open item: what has happened, and a button for each resolution that the node offers.
+
+import type { Money } from "crema-web/core/money";
+import { request } from "crema-web/core/node";
+import type { Numbered } from "crema-web/core/rows";
+import { Sure } from "crema-web/parts/act";
+import { explained } from "crema-web/parts/notices";
+import { type Host, type Mode, money, Subject, TestBadge } from "./parts";
+import { say } from "./texts";
+
+type Resolution = "Accept" | "Refund" | "Offset" | "Waive" | "Exclude";
+
+export interface Item extends Numbered {
+  readonly collection: "checkouts" | "accountMovements";
+  readonly number: number;
+  readonly kind:
+    | "UnmatchedPayment"
+    | "MissingPayment"
+    | "ProviderRefund"
+    | "ExcessRefund"
+    | "Dispute"
+    | "RefundDue"
+    | "RefundHeld"
+    | "PayoutDifference"
+    | "OtherMovement";
+  /** The provider's amount less ours. */
+  readonly amount: Money;
+  readonly resolutions: readonly Resolution[];
+  readonly providerId: string;
+  readonly mode: Mode;
+}
+
+function describe({ kind, amount }: Item): string {
+  const values = { signed: money(amount), amt: money({ ...amount, amount: Math.abs(amount.amount) }) };
+  if (amount.amount > 0 && kind === "Dispute") return say("disputeReversed", values);
+  if (amount.amount > 0 && (kind === "ProviderRefund" || kind === "ExcessRefund")) return say("refundReversed", values);
+  return say(kind, values);
+}
+
+function wordingOf({ collection, kind }: Item, resolution: Resolution) {
+  if (collection === "accountMovements") return "Acknowledge";
+  return resolution === "Refund" && kind === "RefundHeld" ? "RefundAnyway" : resolution;
+}
+
+export function OpenItem({ item, host, onSent }: { item: Item; host: Host; onSent: () => void }) {
+  const { collection, number, kind, amount, resolutions, providerId, mode } = item;
+  const resolve = (resolution: Resolution) =>
+    explained(request("POST", `/${collection}/${number}/resolve`, { body: { kind, amount, resolution } }), {
+      conflict: say("changedMeanwhile"),
+    }).finally(onSent);
+  return (
+    <li class="row">
+      <div>
+        {describe(item)} <TestBadge mode={mode} />
+        <Subject number={number} providerId={providerId} host={host} />
+      </div>
+      {resolutions.map(resolution => (
+        <Sure
+          key={`${resolution} ${amount.amount}`} // a change of the amount withdraws the question
+          kind="plain"
+          question={say("confirm")}
+          costs={say(`${wordingOf(item, resolution)}Means`, { amt: money(amount) })}
+          onAct={() => resolve(resolution)}
+        >
+          {say(wordingOf(item, resolution))}
+        </Sure>
+      ))}
+    </li>
+  );
+}

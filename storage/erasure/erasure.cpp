@@ -1,0 +1,161 @@
+#include "storage/erasure/erasure.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <sstream>
+
+#include "base/text/text.hpp"
+#include "core/nested.hpp"
+#include "core/wire.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+constexpr std::string_view erasure_prefix = "erasure/";  // FROZEN
+
+void drop_used_inputs(erasure& e) {
+  if (e.phase() > erasure_phase::searching) e.texts.clear();
+  if (e.phase() >= erasure_phase::purging) e.secret.clear();
+}
+
+std::optional<std::string> parse_personal_text(const system_declaration& system, std::string_view subject) {
+  const auto equals = subject.find('=');
+  if (equals == std::string_view::npos) return std::nullopt;
+  const auto fields = personal_fields_of(system);
+  const auto field = fields.find(subject.substr(0, equals));
+  const auto text = trimmed(subject.substr(equals + 1));
+  if (field == fields.end() || text.empty()) return std::nullopt;
+  return std::string(field->first) + '=' + system.formats.canonicalized(*field->second, text).value_or(std::string(text));
+}
+
+std::optional<dated_aggregate> parse_aggregate(const system_declaration& system, std::string_view subject) {
+  const auto slash = subject.find('/');
+  const auto* const context = system.find_context(subject.substr(0, slash));
+  if (slash == std::string_view::npos || context == nullptr || context->state == nullptr) return std::nullopt;
+  std::uint64_t id = 0;
+  const auto* const end = subject.data() + subject.size();
+  if (std::from_chars(subject.data() + slash + 1, end, id).ptr != end || id == 0) return std::nullopt;
+  return dated_aggregate{context->id, id};
+}
+
+rejection invalid_subjects(const system_declaration& system) {
+  std::string forms;
+  for (const auto& field : personal_fields_of(system)) forms.append(field.first).append("=TEXT, ");
+  return rejection::invalid("subjects", forms.empty() ? "Field 'subjects' can name nobody, because this system declares no personal field."
+                                                      : "Field 'subjects' must list one or more of " + forms + "or CONTEXT/NUMBER.");
+}
+
+}  // namespace
+
+std::string_view name_of(erasure_phase phase) noexcept {
+  constexpr std::string_view names[] = {"searching", "redacting", "rechecking", "purging", "complete"};
+  return names[static_cast<std::size_t>(phase)];
+}
+
+erasure_phase erasure::phase() const { return std::ranges::min_element(shards, {}, &shard_progress::phase)->phase; }
+
+void erasure::finish_phase(shard_id shard) {
+  shards[shard] = {static_cast<erasure_phase>(static_cast<int>(shards[shard].phase) + 1)};
+  drop_used_inputs(*this);
+}
+
+void erasure::merge(const erasure& other) {
+  aggregates.insert(other.aggregates.begin(), other.aggregates.end());
+  for (std::size_t s = 0; s < shards.size(); ++s) shards[s] = std::max(shards[s], other.shards.at(s));
+  drop_used_inputs(*this);
+}
+
+std::string erasure::key() const { return std::string(erasure_prefix) + id; }
+
+std::string erasure::encode() const {
+  wire::writer out;
+  out.bytes(id);
+  out.varint(static_cast<std::uint64_t>(requested_at.ms));
+  out.varint(texts.size());
+  for (const auto& text : texts) out.bytes(text);
+  for (const auto* const some : {&wanted, &aggregates}) {
+    out.varint(some->size());
+    for (const auto& a : *some)
+      for (const auto n : {std::uint64_t{to_number(a.context)}, a.id, static_cast<std::uint64_t>(a.at_ms)}) out.varint(n);
+  }
+  out.bytes(secret);
+  for (const auto& s : shards) {
+    out.byte(static_cast<char>(s.phase));
+    out.varint(s.revision);
+    out.bytes(s.obstacle);
+  }
+  return out.str();
+}
+
+erasure erasure::decode(std::string_view bytes) {
+  wire::reader in(bytes);
+  erasure e{std::string(in.bytes()), {static_cast<std::int64_t>(in.varint())}};
+  for (auto n = in.varint(); n > 0; --n) e.texts.emplace(in.bytes());
+  for (auto* const some : {&e.wanted, &e.aggregates})
+    for (auto n = in.varint(); n > 0; --n)
+      some->insert(dated_aggregate{static_cast<stored_id>(in.varint()), in.varint(), static_cast<std::int64_t>(in.varint())});
+  e.secret = in.bytes();
+  do {
+    e.shards.push_back({static_cast<erasure_phase>(in.byte()), in.varint(), std::string(in.bytes())});
+    if (e.shards.back().phase > erasure_phase::complete) throw decode_error("an erasure is in an unknown phase");
+  } while (!in.done());
+  return e;
+}
+
+erasures_by_id read_erasures(const snapshot& now) {
+  erasures_by_id all;
+  const auto at = now.open(table::meta);
+  for (bool there = at->seek(erasure_prefix); there && at->key().starts_with(erasure_prefix); there = at->next())
+    all.emplace(at->key().substr(erasure_prefix.size()), erasure::decode(at->value()));
+  return all;
+}
+
+std::map<std::string_view, const field_spec*> personal_fields_of(const system_declaration& system) {
+  std::map<std::string_view, const field_spec*> fields;
+  for (const auto& c : system.contexts)
+    for (const auto& e : c.events)
+      for_each_field(e.type->fields, [&](const field_spec& f) {
+        if (f.personal && f.kind == field_kind::text) fields.emplace(f.name, &f);
+      });
+  return fields;
+}
+
+result<erasure> parse_subjects(const system_declaration& system, const std::vector<std::string>& subjects) {
+  if (subjects.empty()) return invalid_subjects(system);
+  erasure e;
+  for (const auto& subject : subjects) {
+    if (const auto text = parse_personal_text(system, subject))
+      e.texts.insert(*text);
+    else if (const auto aggregate = parse_aggregate(system, subject))
+      e.wanted.insert(*aggregate);
+    else
+      return invalid_subjects(system);
+  }
+  return e;
+}
+
+std::string to_erasure_list(const erasures_by_id& all) {
+  std::ostringstream out;
+  for (const auto& [id, e] : all)
+    for (const auto* const some : {&e.wanted, &e.aggregates})
+      for (const auto& a : *some)
+        if (a.at_ms != 0) out << id << ' ' << e.requested_at.ms << ' ' << to_number(a.context) << ' ' << a.id << ' ' << a.at_ms << '\n';
+  return out.str();
+}
+
+void add_erasure_list(erasures_by_id& all, const std::string& list) {
+  constexpr std::size_t id_bytes_max = 64;
+  for (std::istringstream in(list); !(in >> std::ws).eof();) {
+    erasure listed;
+    dated_aggregate a;
+    std::uint16_t context = 0;
+    if (!(in >> listed.id >> listed.requested_at.ms >> context >> a.id >> a.at_ms) || in.get() != '\n' || a.at_ms == 0 ||
+        listed.id.size() > id_bytes_max)
+      throw_format_error("the list of erasures is damaged; use the file 'erasures' of a data directory or of another backup");
+    a.context = static_cast<stored_id>(context);
+    all.try_emplace(listed.id, listed).first->second.wanted.insert(a);
+  }
+}
+
+}  // namespace crema::storage

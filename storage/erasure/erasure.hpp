@@ -1,0 +1,82 @@
+// A request to forget a person, and its progress (docs/adr/0128). Start here; then person_search.hpp, personal_data.hpp and redaction.hpp.
+//
+// Every shard stores the erasure, and merges the copies that the other shards send. A shard works on a phase once all shards have reached
+// it. Format: docs/formats/tables.md.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include "storage/store.hpp"
+
+namespace crema::storage {
+
+/// FROZEN: the numbers are on disk.
+enum class erasure_phase : std::uint8_t {
+  searching,   ///< for the person's aggregates
+  redacting,   ///< records and rows
+  rechecking,  ///< redacts what was in transit meanwhile
+  purging,     ///< files and copies
+  complete,
+};
+std::string_view name_of(erasure_phase phase) noexcept;
+
+/// A restore may reuse numbers, so the time of one of its records is part of an aggregate's identity.
+struct dated_aggregate {
+  stored_id context{};
+  std::uint64_t id = 0;    ///< 0: a dead letter that has no aggregate
+  std::int64_t at_ms = 0;  ///< 0: any time
+  friend auto operator<=>(const dated_aggregate&, const dated_aggregate&) = default;
+};
+
+struct erasure {
+  /// Marks a message_batch that carries an erasure. No context has this id.
+  static constexpr stored_id batch_context{stored_id_count + 1};
+
+  struct shard_progress {
+    erasure_phase phase = erasure_phase::searching;
+    std::uint64_t revision = 0;  ///< orders the changes of `obstacle`
+    std::string obstacle{};      ///< a sentence for operators; empty: none
+    friend auto operator<=>(const shard_progress&, const shard_progress&) = default;
+  };
+
+  std::string id;
+  timestamp requested_at{};
+  std::set<std::string> texts{};           ///< "FIELD=TEXT" to search for; dropped after the search
+  std::set<dated_aggregate> wanted{};      ///< aggregates to search for
+  std::set<dated_aggregate> aggregates{};  ///< the person's, in all shards
+  std::string secret{};                    ///< random, for pseudonyms; dropped before the purge
+  std::vector<shard_progress> shards{};
+
+  /// The phase of the slowest shard.
+  erasure_phase phase() const;
+  void finish_phase(shard_id shard);
+  /// Commutative and idempotent. Both have the same id and number of shards.
+  void merge(const erasure& other);
+
+  std::string key() const;  ///< in the table `meta`
+  std::string encode() const;
+  /// Throws decode_error.
+  static erasure decode(std::string_view bytes);
+};
+
+using erasures_by_id = std::map<std::string, erasure>;
+erasures_by_id read_erasures(const snapshot& now);
+
+/// The personal text fields of events, by name.
+std::map<std::string_view, const field_spec*> personal_fields_of(const system_declaration& system);
+/// An erasure with only `texts` and `wanted`. A subject is "FIELD=TEXT" or "CONTEXT/NUMBER". A rejection repeats no subject.
+result<erasure> parse_subjects(const system_declaration& system, const std::vector<std::string>& subjects);
+
+/// What a restore needs to repeat the erasures: a line for each aggregate, without personal data.
+std::string to_erasure_list(const erasures_by_id& all);
+/// Adds the aggregates of such a list to `wanted`. Throws storage_error (format).
+void add_erasure_list(erasures_by_id& all, const std::string& list);
+
+}  // namespace crema::storage

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstdint>
+#include <utility>
+
+#include "storage/journal/stored_journal.hpp"
+
+namespace crema::storage {
+
+/// Reads the journal in pieces, and again from its beginning until a whole pass learns nothing: a record may show that earlier ones matter.
+class journal_scan {
+ public:
+  virtual ~journal_scan() = default;
+
+  /// Reads one piece. True: the result covers all of `now`. Further calls read only newer records, unless these teach something. Throws
+  /// storage_error or decode_error.
+  bool advance(const snapshot& now, const type_catalog& types) {
+    constexpr int records_per_piece = 10'000;
+    journal_reader log(now, position_);
+    for (int n = 0; n < records_per_piece; ++n) {
+      const auto raw = log.next();
+      if (!raw) return end_pass();
+      if (raw->sequence < position_) continue;
+      take(decode_body(raw->sequence, raw->partition, raw->body, types));
+      position_ = raw->sequence + 1;
+    }
+    return false;
+  }
+  /// Reads all newer records. False: they have taught something, so advance() must begin another pass.
+  bool catch_up(const snapshot& now, const type_catalog& types) {
+    while (!advance(now, types))
+      if (position_ == 0) return false;
+    return true;
+  }
+
+ protected:
+  virtual void take(const journal_record& r) = 0;
+  /// Adds to a set or map on which the meaning of earlier records depends.
+  void learn(auto& known, const auto&... item) { has_learned_ = known.emplace(item...).second || has_learned_; }
+  bool is_first_pass() const noexcept { return is_first_pass_; }
+
+ private:
+  bool end_pass() {
+    if (!std::exchange(has_learned_, false)) return true;
+    position_ = 0;
+    is_first_pass_ = false;
+    return false;
+  }
+
+  std::uint64_t position_ = 0;
+  bool has_learned_ = false, is_first_pass_ = true;
+};
+
+/// A context's index, and a number.
+using aggregate_number = std::pair<std::uint16_t, std::uint64_t>;
+inline aggregate_number aggregate_of(const address& a) noexcept { return {a.context, a.id}; }
+/// Whether the record creates an aggregate under the number of its conversation, as an order creates its payment.
+inline bool creates_companion(const journal_record& r) noexcept {
+  return r.previous == 0 && !r.events.empty() && r.subject.key.empty() && r.subject.id == r.correlation.id;
+}
+
+}  // namespace crema::storage

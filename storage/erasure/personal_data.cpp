@@ -1,0 +1,237 @@
+#include "storage/erasure/personal_data.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+#include "base/text/text.hpp"
+#include "core/customer_principal.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+bool is_pseudonym(std::string_view text) {
+  return text.starts_with(pseudonym_prefix) &&
+         text.find_first_not_of("0123456789abcdef", pseudonym_prefix.size()) == std::string_view::npos;
+}
+
+void for_each_personal_text(const value& v, const std::function<void(const field_spec&, std::string_view)>& visit) {
+  if (!v) return;
+  for_each_value(v, [&](const field_place& at, const scalar& s) {
+    const auto* const text = std::get_if<std::string_view>(&s);
+    if (at.field.personal && text != nullptr && !text->empty() && !is_pseudonym(*text)) visit(at.field, *text);
+  });
+}
+
+bool is_personal_and_no_text(const field_spec& f, const scalar& s) {
+  return f.personal && f.nullable && f.kind != field_kind::text && !std::holds_alternative<std::monostate>(s);
+}
+
+// 2345 is a component of "2345|202102", but neither of "12345|202102" nor of "1-2345|202102".
+std::size_t find_component(std::string_view key, std::string_view text, std::size_t from = 0) {
+  const auto continues = [&](std::size_t at) {
+    return at < key.size() &&
+           (std::isalnum(static_cast<unsigned char>(key[at])) != 0 || std::string_view("-_+@").find(key[at]) != key.npos);
+  };
+  auto at = key.find(text, from);
+  while (at != key.npos && ((at > 0 && continues(at - 1)) || continues(at + text.size()))) at = key.find(text, at + 1);
+  return at;
+}
+
+}  // namespace
+
+personal_data::personal_data(const system_declaration& system, const erasure& of)
+    : system_(system), secret_(of.secret), shards_(static_cast<shard_id>(of.shards.size())), dated_(of.aggregates) {
+  for (const auto& c : system.contexts)
+    for (const auto& a : dated_)
+      if (a.context == c.id && a.id != 0) own_.emplace(c.index, a.id);
+  reached_ = own_;
+}
+
+// Values are followed only once they are known, or an aggregate that had one before the person would seem to have received it.
+void personal_data::take(const journal_record& r) {
+  collect(r);
+  if (!is_first_pass()) follow(r);
+  bool matters = is_affected(r);
+  for_each_message(r, [&](const stored_message& m) { matters = matters || is_affected(r, m); });
+  if (matters) records_.insert(r.sequence);
+}
+
+void personal_data::collect(const journal_record& r) {
+  const auto& subject = r.subject;
+  if (creates_companion(r) && is_own(r.correlation) && !is_own(subject)) {
+    learn(own_, aggregate_of(subject));
+    dated_.insert({system_.contexts[subject.context].id, subject.id, r.at.ms});
+  }
+  if (is_own(r)) {
+    reach(subject);
+    if (!subject.key.empty()) learn(own_keys_, subject.context, subject.key);
+    for (const auto& e : r.events) collect(e);
+  }
+  for_each_message(r, [&](const stored_message& m) {
+    if (is_own(r, m) && m.payload.as<notification>() == nullptr) collect(m.payload);  // many people get the same text
+  });
+}
+
+void personal_data::collect(const value& v) {
+  for_each_personal_text(v, [&](const field_spec& f, std::string_view text) {
+    learn(values_, text);
+    if (!f.nullable && f.min_length > 0) mandatory_values_.emplace(text);
+  });
+}
+
+void personal_data::follow(const journal_record& r) {
+  const bool is_caused = is_affected(r);
+  const bool is_requested =
+      r.subject == r.correlation || (r.correlation.id == 0 && !r.subject.key.empty() && r.subject.key == r.correlation.key);
+  for (const auto& e : r.events) {
+    if (follow(e, r.subject, is_caused) || is_reached(r.subject))
+      reach(r.subject);
+    else if (is_requested)
+      for_each_personal_text(e, [&](const field_spec&, std::string_view text) {
+        if (values_.contains(text)) independent_.emplace(aggregate_of(r.subject), text);
+      });
+  }
+  for_each_message(r, [&](const stored_message& m) {
+    if (m.ref.where.partition != call_partition && follow(m.payload, m.to, is_affected(r, m))) reach(m.to);
+  });
+}
+
+// Returns whether `v` gives one of the person's values to `holder`.
+bool personal_data::follow(const value& v, const address& holder, bool is_caused) {
+  bool has_value = false;
+  for_each_personal_text(v, [&](const field_spec&, std::string_view text) {
+    if (!(is_caused ? covers(text, aggregate_of(holder)) : key_values_.contains(text))) return;
+    has_value = true;
+    if (find_component(holder.key, text) != std::string_view::npos) learn(key_values_, text);
+  });
+  return has_value;
+}
+
+void personal_data::reach(const address& a) {
+  if (a.id != 0) learn(reached_, aggregate_of(a));
+  if (!a.key.empty()) learn(reached_keys_, a.context, a.key);
+}
+
+bool personal_data::is_own(const address& a) const {
+  return own_.contains(aggregate_of(a)) || (!a.key.empty() && own_keys_.contains({a.context, a.key}));
+}
+
+bool personal_data::is_own(const journal_record& r) const {
+  return is_own(r.subject) ||
+         (r.subject.id == 0 && r.dead_lettered && dated_.contains({system_.contexts[r.subject.context].id, 0, r.at.ms}));
+}
+
+// The receiver of a call or a notification is no aggregate, although it has its sender's number.
+bool personal_data::is_own(const journal_record& r, const stored_message& m) const {
+  return is_own(r) || is_own(m.from) || (m.ref.where.partition != call_partition && is_own(m.to)) ||
+         (r.arrived_from && is_own(m.correlation));
+}
+
+bool personal_data::is_reached(const address& a) const {
+  return reached_.contains(aggregate_of(a)) || (!a.key.empty() && reached_keys_.contains({a.context, a.key}));
+}
+
+bool personal_data::is_affected(const journal_record& r) const { return is_reached(r.subject) || is_reached(r.correlation) || is_own(r); }
+
+bool personal_data::is_affected(const journal_record& r, const stored_message& m) const {
+  return is_affected(r) || is_reached(m.from) || is_reached(m.correlation) || (m.ref.where.partition != call_partition && is_reached(m.to));
+}
+
+bool personal_data::covers(std::string_view text, aggregate_number holder) const {
+  return key_values_.contains(text) || (values_.contains(text) && !independent_.contains({holder, std::string(text)}));
+}
+
+personal_data::ownership personal_data::ownership_of(const value& row) const {
+  auto found = ownership::none;
+  for_each_value(row, [&](const field_place& at, const scalar& s) {
+    if (is_personal_and_no_text(at.field, s)) found = ownership::possible;
+  });
+  if (found != ownership::none) return found;
+  for_each_personal_text(row, [&](const field_spec&, std::string_view text) {
+    if (values_.contains(text)) found = std::max(found, key_values_.contains(text) ? ownership::certain : ownership::possible);
+  });
+  return found;
+}
+
+void personal_data::redact(journal_record& r) const {
+  bool has_changed = false;
+  if (is_affected(r)) {
+    for (auto& e : r.events) has_changed = redact(e, aggregate_of(r.subject), is_own(r)) || has_changed;
+    redact(r.principal, r.correlation);
+    if (r.held) {
+      redact(r.held->undo, aggregate_of(r.subject), is_own(r));
+      redact(r.held->principal, r.correlation);
+    }
+  }
+  for_each_message(r, [&](stored_message& m) { has_changed = (is_affected(r, m) && redact(m, is_own(r, m))) || has_changed; });
+  // A fingerprint is a hash of the request, from which trying all values would recover them.
+  if (r.idempotency && has_changed) r.idempotency->fingerprint = 0;
+  if (r.dead_lettered && (has_changed || is_own(r, r.dead_lettered->message))) redact(*r.dead_lettered);
+  for_each_address(r, [&](address& a) {
+    if (is_reached(a)) replace_components(a.key, key_values_);
+  });
+}
+
+bool personal_data::redact(value& v, aggregate_number source) const { return redact(v, source, own_.contains(source)); }
+
+value personal_data::redacted(value v) const {
+  redact(v, {}, true);
+  return v;
+}
+
+bool personal_data::redact(value& v, aggregate_number holder, bool wholly) const {
+  return v && replace_values(v, [&](const field_place& at, const scalar& s) -> std::optional<replacement> {
+           if (wholly && is_personal_and_no_text(at.field, s)) return replacement{};
+           const auto* const text = std::get_if<std::string_view>(&s);
+           if (!at.field.personal || text == nullptr || !(wholly ? values_.contains(*text) : covers(*text, holder))) return std::nullopt;
+           return replacement_of(at.field, *text);
+         });
+}
+
+bool personal_data::redact(stored_message& m, bool wholly) const {
+  redact(m.principal, m.correlation);
+  text_set in_payload = key_values_;
+  for_each_personal_text(m.payload, [&](const field_spec&, std::string_view text) {
+    if (values_.contains(text)) in_payload.emplace(text);
+  });
+  replace_components(m.timer_name, in_payload);
+  const bool has_changed = redact(m.payload, aggregate_of(m.from), wholly);
+  const auto* const n = m.payload.as<notification>();
+  if (!has_changed && !(n != nullptr && wholly)) return false;
+  if (n != nullptr) m.payload = value::of(notification{std::string(pseudonym_prefix), {}, n->about, n->number, n->status});
+  // The request was made of the payload, in any encoding. Its key must never go out with other bytes.
+  if (m.call) m.call = std::make_shared<const stored_call>(stored_call{m.call->key, m.call->recorded_at, {""}});
+  return true;
+}
+
+void personal_data::redact(dead_letter& letter) const {
+  letter.error = "(erased, because it concerned a person who was forgotten)";  // it may quote a value, in any spelling
+  for (auto& claim : letter.owners) claim.text.clear();                        // it matches nobody, so the request cannot be replayed
+  if (letter.idempotency) letter.idempotency->fingerprint = 0;
+}
+
+void personal_data::redact(principal& who, const address& correlation) const {
+  if (is_customer(who) && is_own(correlation)) who = customer_principal();
+}
+
+void personal_data::replace_components(std::string& key, const text_set& texts) const {
+  for (const auto& text : texts)
+    for (auto at = find_component(key, text); at != std::string::npos; at = find_component(key, text, at + 1))
+      key.replace(at, text.size(), pseudonym_of(text));
+}
+
+replacement personal_data::replacement_of(const field_spec& f, std::string_view text) const {
+  if (key_values_.contains(text) || mandatory_values_.contains(text)) return {pseudonym_of(text)};
+  return f.nullable ? replacement{} : replacement{std::string()};
+}
+
+// The same in all shards. What is placed by the text stays in its shard.
+std::string personal_data::pseudonym_of(std::string_view text) const {
+  for (std::uint64_t attempt = 0;; ++attempt) {
+    auto candidate = std::string(pseudonym_prefix) + to_hex(number_key(checksum(secret_ + std::string(text), attempt)));
+    if (shard_of(placement_hash(candidate), shards_) == shard_of(placement_hash(text), shards_)) return candidate;
+  }
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,255 @@
+#include "storage/erasure/redaction.hpp"
+
+#include <algorithm>
+#include <map>
+#include <sstream>
+#include <utility>
+
+#include "storage/tables/build_state.hpp"
+#include "storage/tables/history.hpp"
+#include "storage/write_set.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+bool has_personal_field(const record_type& type) {
+  bool found = false;
+  for_each_field(type.fields, [&](const field_spec& f) { found = found || f.personal; });
+  return found;
+}
+
+using view_rows = std::map<std::uint64_t, value>;
+
+// Projects the same events with and without the person's values. If redacting does not make the rows equal, the projection derives
+// something from these values, or copies them to a field that is not personal.
+class projection_probe {
+ public:
+  void apply(const view_declaration& view, const journal_record& before, const journal_record& after) try {
+    before_.apply(view, before);
+    after_.apply(view, after);
+  } catch (const std::exception&) { has_failed_ = true; }  // it needs other events, too
+
+  bool can_redact_rows(const personal_data& data) const {
+    const auto redacted = [&](const auto& row) { return std::pair(row.first, encode_row({}, data.redacted(row.second))); };
+    return !has_failed_ && std::ranges::equal(before_.all, after_.all, {}, redacted, redacted);
+  }
+
+ private:
+  struct scratch_rows final : row_store {
+    void apply(const view_declaration& view, const journal_record& r) {
+      for (std::size_t i = 0; i < r.events.size(); ++i)
+        if (const auto* const p = view.projection_of(r.events[i].type()))
+          p->apply(*this, r.events[i].data(), {r.subject.id, r.sequence + i, r.at, r.principal});
+    }
+    value get(std::uint64_t id) override { return all.contains(id) ? all.at(id) : value(); }
+    void put(std::uint64_t id, value row) override { all[id] = std::move(row); }
+    void erase(std::uint64_t id) override { all.erase(id); }
+    std::uint64_t next_id() override { return ++last_id; }
+    value last(std::string_view, const std::vector<scalar>&) override { return {}; }
+
+    view_rows all;
+    std::uint64_t last_id = 0;
+  };
+
+  scratch_rows before_, after_;
+  bool has_failed_ = false;
+};
+
+class redaction_planner {
+ public:
+  redaction_planner(const snapshot& now, const system_declaration& system, const personal_data& data)
+      : now_(now), system_(system), data_(data) {}
+
+  redaction run() && {
+    plan_.changes_chain_end = rewrite_records(now_, data_.records(), std::bind_front(&redaction_planner::redact_record, this), changes());
+    if (changes().empty()) return {};
+    for (const auto& [aggregate, state] : states_) replace_state(system_.contexts[aggregate.first], aggregate.second, state);
+    for (const auto& view : system_.views)
+      if (!view.source) redact_view(view);
+    plan_.changes.before_commit = [entries = std::move(entries_)](transaction& tx) {
+      for (const auto& e : entries)
+        if (tx.get(e.where, e.key) == e.before) tx.put(e.where, e.key, e.after);
+    };
+    return std::move(plan_);
+  }
+
+ private:
+  // An entry that may be removed before the commit, and must not come back then.
+  struct replaced_entry {
+    table where;
+    std::string key, before, after;
+  };
+
+  wire::writer& changes() { return plan_.changes.changes; }
+
+  // Encoding a record again also drops the fields that were removed from its types.
+  std::string redact_record(const raw_record& raw) {
+    const auto before = decode_body(raw.sequence, raw.partition, raw.body, types_);
+    auto after = before;
+    data_.redact(after);
+    keep_keys_unique(before, after);
+    for (std::size_t i = 0; i < after.messages.size(); ++i) replace_message(before.messages[i], after.messages[i]);
+    if (after.held) replace_hold(before, after);
+    if (after.dead_lettered)
+      replace_entry(table::deadletters, number_key(after.sequence), encode_dead_letter(*after.dead_lettered, types_));
+    if (data_.reached().contains(aggregate_of(after.subject))) fold_again(before.subject.key, after);
+    for (const auto& view : system_.views) probes_[view.index].apply(view, before, after);
+    if (after.idempotency) replace_response(after);
+    auto body = encode_body(after, types_);
+    const bool is_unchanged = !data_.is_own(before) && body == encode_body(before, types_);
+    return is_unchanged ? std::string(raw.body) : body;
+  }
+
+  // Shards redact one after the other. A message between two of them meanwhile has the other form of its receiver's key, and creates a
+  // second aggregate.
+  void keep_keys_unique(journal_record before, journal_record& after) const {
+    std::vector<std::string> old_keys;
+    for_each_address(before, [&](const address& a) { old_keys.push_back(a.key); });
+    auto old_key = old_keys.begin();
+    for_each_address(after, [&](address& a) {
+      const auto number_of = [&](const std::string& key) {
+        return read_number(now_, table::index, unique_key(types_.contexts[a.context], key));
+      };
+      if (const auto& old = *old_key++; a.key != old && number_of(a.key))
+        if (const auto own = number_of(old)) a.key += '#' + std::to_string(*own);
+    });
+  }
+
+  bool replace_entry(table where, std::string_view key, const std::string& after) {
+    const auto before = now_.get(where, key);
+    if (!before || *before == after) return false;
+    entries_.push_back({where, std::string(key), std::string(*before), after});
+    return true;
+  }
+
+  void replace_message(const stored_message& before, const stored_message& after) {
+    std::string entry(1, '\0');
+    encode_message(after, entry, types_);
+    const bool is_timer = after.due_ms > 0;
+    if (is_timer ? replace_entry(table::timers, timer_key(after.due_ms, after.ref.id), entry)
+                 : replace_entry(table::outbox, outbox_key(after.ref, types_), entry))
+      plan_.pending.push_back(
+          {after.ref, is_timer, has_forgotten_recipient(after), after.to != before.to || after.timer_name != before.timer_name});
+  }
+
+  void replace_hold(const journal_record& before, const journal_record& after) {
+    if (replace_entry(table::outbox, outbox_key(after.hold_ref(), types_), '\1' + encode_hold(*after.held, types_)))
+      plan_.pending.push_back({.ref = after.hold_ref(), .is_renamed = after.subject != before.subject});
+  }
+
+  // This also clears the fields that `evolve` derives from personal ones.
+  void fold_again(const std::string& old_key, const journal_record& r) {
+    const auto& context = system_.contexts[r.subject.context];
+    if (context.state == nullptr || r.events.empty()) return;
+    auto& state = states_[aggregate_of(r.subject)];
+    if (!state && r.subject.key != old_key) {
+      append_change(changes(), {table::index, unique_key(context.id, old_key), std::nullopt});
+      append_change(changes(), {table::index, unique_key(context.id, r.subject.key), number_key(r.subject.id)});
+    }
+    if (!state) state = context.state->make();
+    fold(context, state.get(), r.events);
+  }
+
+  void replace_response(const journal_record& r) {
+    const auto key = as_bytes(r.idempotency->key);
+    const auto stored = now_.get(table::idempotency, key);
+    if (!stored) return;
+    const auto entry = decode_idempotency(*stored);
+    const auto header = decode_row_header(entry.row_bytes);
+    if (header.sequence != r.sequence) return;  // the key was used again
+    const auto state = states_.find(aggregate_of(r.subject));
+    const auto row = state == states_.end() ? std::string(entry.row_bytes)
+                                            : encode_row(header, value(*system_.contexts[r.subject.context].state, state->second));
+    replace_entry(table::idempotency, key, idempotency_value(r.idempotency->fingerprint, entry.at, entry.context, entry.id, row));
+  }
+
+  void replace_state(const context_declaration& context, std::uint64_t id, const std::shared_ptr<void>& state) {
+    for (const auto where : {context.resource->id, archive_of(context.id)})
+      replace_row(*context.resource, where, id, value(*context.state, state));
+  }
+
+  void replace_row(const resource_declaration& resource, collection_id where, std::uint64_t id, const value& after) {
+    const auto key = row_key(where, id);
+    const auto stored = now_.get(table_of(where), key);
+    if (!stored) return;
+    const auto row = encode_row(decode_row_header(*stored), after);
+    if (row == *stored) return;
+    append_change(changes(), {table_of(where), key, row});
+    if (where == resource.id) derive_index(plan_.changes, resource, id, decode_row(after.type(), id, *stored).row, after);
+  }
+
+  void redact_view(const view_declaration& view) {
+    if (!probes_[view.index].can_redact_rows(data_)) return rebuild(view);
+    if (!has_personal_field(*view.resource.row)) return;
+    std::vector<aggregate_number> sources;
+    for (const auto& a : data_.reached())
+      if (std::ranges::any_of(system_.contexts[a.first].events, [&](const auto& e) { return view.projection_of(*e.type) != nullptr; }))
+        sources.push_back(a);
+    if (sources.empty()) return;
+    const bool is_by_number = view.placement && view.placement->kind == placement_kind::per_aggregate;
+    const auto redacted = is_by_number ? redact_by_number(view.resource, sources) : redact_by_value(view.resource);
+    if (!redacted) return rebuild(view);
+    for (const auto& [id, row] : *redacted) replace_row(view.resource, view.resource.id, id, row);
+  }
+
+  std::optional<view_rows> redact_by_number(const resource_declaration& view, const std::vector<aggregate_number>& sources) const {
+    view_rows all;
+    for (const auto& source : sources)
+      if (const auto stored = read_row(now_, *view.row, view.id, source.second))
+        data_.redact(all.try_emplace(source.second, stored->row).first->second, source);
+    return all;
+  }
+
+  // Returns nullopt if only the journal can tell whose a row is.
+  std::optional<view_rows> redact_by_value(const resource_declaration& view) const {
+    view_rows all;
+    const auto prefix = collection_prefix(view.id);
+    const auto at = now_.open(table::views);
+    for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next()) {
+      const auto stored = decode_row(*view.row, tail_number(at->key()), at->value());
+      switch (data_.ownership_of(stored.row)) {
+        case personal_data::ownership::none: break;
+        case personal_data::ownership::possible: return std::nullopt;
+        case personal_data::ownership::certain: all[stored.id] = data_.redacted(stored.row);
+      }
+    }
+    return all;
+  }
+
+  void rebuild(const view_declaration& view) {
+    const auto state = read_build_state(now_, {view.resource.id}).value().entering(build_phase::clearing);
+    plan_.changes.meta.emplace_back(state.of.key(), state.encode());
+  }
+
+  const snapshot& now_;
+  const system_declaration& system_;
+  const personal_data& data_;
+  const type_catalog types_ = system_.catalog();
+  std::map<aggregate_number, std::shared_ptr<void>> states_;
+  std::map<std::uint16_t, projection_probe> probes_;  // by view
+  std::vector<replaced_entry> entries_;
+  redaction plan_;
+};
+
+}  // namespace
+
+redaction plan_redaction(const snapshot& now, const system_declaration& system, const personal_data& data) {
+  return redaction_planner(now, system, data).run();
+}
+
+std::function<bool(std::string_view)> forgotten_notifications(const store& s, const system_declaration& system) {
+  return [&s, prefix = system.name + '-', types = system.catalog(), histories = history_list(s)](std::string_view id) {
+    if (!id.starts_with(prefix)) return false;
+    std::istringstream in{std::string(id.substr(prefix.size()))};
+    std::string history;
+    message_id of;
+    char dash = 0;
+    const auto now = s.read();
+    if (!(std::getline(in, history, '-') >> of.sequence >> dash >> of.index) || of.sequence >= next_sequence(*now)) return false;
+    const auto r = history == histories.of(of.sequence) ? read_record(*now, of.sequence, types) : nullptr;
+    return r && of.index - 1 < r->messages.size() && has_forgotten_recipient(r->messages[of.index - 1]);
+  };
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,101 @@
+#include "storage/erasure/restored_erasures.hpp"
+
+#include <algorithm>
+
+#include "storage/erasure/person_search.hpp"
+#include "storage/erasure/redaction.hpp"
+#include "storage/kv/logged/purger.hpp"
+#include "storage/tables/build_state.hpp"
+#include "storage/tables/reference_part.hpp"
+#include "storage/write_set.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+void commit_write_set(store& s, std::string_view changes) {
+  const auto tx = s.write();
+  visit_changes(changes, [&](const change& c) { apply_change(*tx, c); });
+  tx->commit();
+}
+
+void store_erasures(std::span<store* const> shards, const erasures_by_id& all) {
+  std::string changes;
+  for (const auto& [id, e] : all) append_change(changes, {table::meta, e.key(), e.encode()});
+  for (auto* const s : shards) commit_write_set(*s, changes);
+}
+
+void scan_to_end(journal_scan& scan, const store& s, const type_catalog& types) {
+  while (!scan.advance(*s.read(), types)) {}
+}
+
+// No actor has a copy of a pending message, so it can be changed, too.
+bool redact_offline(store& s, const system_declaration& system, erasure& e) {
+  if (!unfinished_builds(*s.read()).empty()) return false;
+  personal_data data(system, e);
+  scan_to_end(data, s, system.catalog());
+  auto plan = plan_redaction(*s.read(), system, data);
+  if (std::ranges::any_of(plan.pending, &redaction::pending_entry::is_renamed)) return false;
+  if (!plan.changes.changes.empty()) journal_writer(s, system).write({&plan.changes, 1});
+  e.aggregates = data.own_aggregates();
+  return true;
+}
+
+bool erase_offline(std::span<store* const> shards, const system_declaration& system, erasure& e) {
+  while (e.phase() < erasure_phase::purging)
+    for (shard_id s = 0; s < shards.size(); ++s) {
+      if (e.phase() == erasure_phase::searching) {
+        person_search search(system, e);
+        scan_to_end(search, *shards[s], system.catalog());
+        e.aggregates.merge(search.found());
+      } else if (!e.aggregates.empty() && !redact_offline(*shards[s], system, e)) {
+        return false;
+      }
+      e.finish_phase(s);
+    }
+  e.shards.assign(shards.size(), {erasure_phase::complete});
+  return true;
+}
+
+}  // namespace
+
+erasures_by_id erasures_to_restore(std::span<const store* const> backup, const std::string& list, shard_id shards,
+                                   const std::string& secret) {
+  erasures_by_id all;
+  std::map<std::string, std::size_t> redacted_shards;
+  for (shard_id s = 0; s < backup.size(); ++s)
+    for (auto& [id, e] : read_erasures(*backup[s]->read())) {
+      // What a shard knows of the others may be newer than their copies.
+      if (e.shards.at(s).phase >= erasure_phase::purging) ++redacted_shards[id];
+      all.try_emplace(id, e).first->second.merge(e);
+    }
+  add_erasure_list(all, list);
+  for (auto& [id, e] : all) {
+    const bool is_redacted = redacted_shards[id] == backup.size();
+    e.shards.assign(shards, {is_redacted ? erasure_phase::complete : erasure_phase::searching});
+    if (is_redacted) continue;
+    e.wanted.merge(std::exchange(e.aggregates, {}));
+    if (e.secret.empty()) e.secret = secret + id;
+  }
+  return all;
+}
+
+std::size_t restore_erasures(std::span<store* const> shards, const system_declaration& system, erasures_by_id all, timestamp now) {
+  store_erasures(shards, all);  // after an interruption, a node continues them
+  std::size_t unfinished = 0;
+  for (auto& [id, e] : all)
+    if (!erase_offline(shards, system, e)) ++unfinished;
+  if (shards.size() > 1) copy_reference_parts(shards, system);
+  store_erasures(shards, all);
+  for (auto* const s : shards) commit_write_set(*s, purge_request(static_cast<std::uint64_t>(now.ms), to_erasure_list(all)));
+  return unfinished;
+}
+
+bool continue_purge(store& s) {
+  const auto again = repeated_purge_request(*s.read());
+  commit_write_set(s, again);
+  s.reclaim_space();
+  return s.usage().purged >= requested_purge(*s.read());
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,140 @@
+#include "storage/kv/logged/purger.hpp"
+
+#include <algorithm>
+#include <condition_variable>
+#include <fstream>
+#include <set>
+#include <sstream>
+#include <utility>
+
+#include "base/process/process.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/logged/purge_mark.hpp"
+#include "storage/write_set.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view purge_key = "purge", erasure_list_key = "purge.erasures";  // FROZEN
+constexpr auto backup_list_file_name = "known-backups";
+
+std::set<std::string> read_lines(std::istream&& in) {
+  std::set<std::string> lines;
+  for (std::string line; std::getline(in, line);) lines.insert(line);
+  return lines;
+}
+
+void add_lines(const fs::path& file, std::set<std::string> lines) {
+  static std::mutex one_writer;
+  const std::lock_guard lock(one_writer);
+  lines.merge(read_lines(std::ifstream(file)));
+  std::string text;
+  for (const auto& line : lines) text.append(line).append("\n");
+  replace_file(file, text);
+}
+
+std::string put_purge_number(std::uint64_t number) {
+  std::string changes, bytes;
+  wire::put_varint(bytes, number);
+  append_change(changes, {table::applied, purge_key, bytes});
+  return changes;
+}
+
+}  // namespace
+
+std::string purge_request(std::uint64_t number, std::string_view erasure_list) {
+  auto changes = put_purge_number(number);
+  append_change(changes, {table::applied, erasure_list_key, erasure_list});
+  return changes;
+}
+
+std::string repeated_purge_request(const snapshot& now) { return put_purge_number(requested_purge(now)); }
+
+std::uint64_t requested_purge(const snapshot& now) {
+  const auto bytes = now.get(table::applied, purge_key);
+  return bytes ? wire::reader(*bytes).varint() : 0;
+}
+
+void register_backup(const fs::path& directory, const fs::path& backup) {
+  add_lines(directory / backup_list_file_name, {fs::absolute(backup).string()});
+}
+
+purger::purger(parts of, purge_options options) : of_(std::move(of)), options_(std::move(options)) {
+  if (!options_.directory.empty()) purged_ = read_purge_mark(options_.directory);
+}
+
+// A backup must also succeed when the node's own disk is full.
+void purger::note_backup(const fs::path& backup) const try {
+  const auto is_inside = [&](const fs::path& leftover) { return backup == leftover || backup.parent_path() == leftover; };
+  if (options_.directory.empty() || std::ranges::any_of(options_.leftovers, is_inside)) return;
+  register_backup(options_.directory, backup);
+  const auto lines = read_lines(std::ifstream(options_.directory / erasure_list_file_name));  // a purge may have overtaken the copy
+  if (!lines.empty()) add_lines(backup / erasure_list_file_name, lines);
+} catch (const storage_error& e) {
+  if (e.code() != storage_errc::full) throw;
+  options_.on_error(e.what());
+}
+
+void purger::poll() noexcept try {
+  const std::lock_guard lock(mutex_);
+  if (options_.directory.empty() || is_working_ || requested_purge(*of_.whole.read()) <= purged_) return;
+  if (!of_.in_background) return void(advance({}));
+  is_working_ = true;
+  thread_ = std::jthread([this](const std::stop_token& stop) { work(stop); });
+} catch (const std::exception& e) {
+  is_working_ = false;
+  options_.on_error(e.what());
+}
+
+void purger::work(const std::stop_token& stop) {
+  constexpr std::chrono::milliseconds poll_every{100}, retry_after{30'000};
+  process::schedule_as_batch();
+  std::mutex unshared;
+  std::unique_lock lock(unshared);
+  while (!stop.stop_requested()) {
+    const auto reached = advance(stop);
+    if (reached == progress::complete) break;
+    std::condition_variable_any().wait_for(lock, stop, reached == progress::failed ? retry_after : poll_every, [] { return false; });
+  }
+  is_working_ = false;
+}
+
+// The log drops only what is flushed. So once it is purged, the state store has all removals.
+purger::progress purger::advance(const std::stop_token& stop) try {
+  if (begun_ == 0) {
+    begun_ = requested_purge(*of_.whole.read());
+    of_.log.begin_purge();
+  }
+  if (!of_.log.finish_purge()) {
+    of_.flush();
+    return progress::waiting;
+  }
+  static std::mutex one_rewrite;  // each needs disk space for a second file, and all shards get their requests at once
+  const std::unique_lock turn(one_rewrite, std::try_to_lock);
+  if (!turn) return progress::waiting;
+  of_.state.rewrite(stop);
+  for (const auto& leftover : options_.leftovers)
+    if (read_purge_mark(leftover) < begun_) fs::remove_all(leftover);
+  if (options_.on_purge) options_.on_purge(of_.whole);
+  write_erasure_lists();
+  write_purge_mark(options_.directory, begun_);
+  purged_ = std::exchange(begun_, 0);
+  return progress::complete;
+} catch (const std::exception& e) {
+  if (!stop.stop_requested()) options_.on_error(e.what());
+  return progress::failed;
+}
+
+// A backup may be read-only, which must not keep the purge from completing.
+void purger::write_erasure_lists() const {
+  const auto lines = read_lines(std::istringstream(std::string(of_.whole.read()->get(table::applied, erasure_list_key).value_or(""))));
+  add_lines(options_.directory / erasure_list_file_name, lines);
+  for (const auto& backup : read_lines(std::ifstream(options_.directory / backup_list_file_name))) try {
+      if (fs::is_directory(backup) && !fs::is_empty(backup)) add_lines(fs::path(backup) / erasure_list_file_name, lines);
+    } catch (const std::exception& e) { options_.on_error(e.what()); }
+}
+
+}  // namespace crema::storage

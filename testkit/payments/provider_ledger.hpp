@@ -1,0 +1,78 @@
+// What has really happened at a fake provider. The checks compare the system with it, so it uses nothing of modules/payments.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+
+#include <crema/record.hpp>
+
+namespace crema::sim {
+
+enum class ledger_refund_state : std::uint8_t { pending, succeeded, failed };
+struct ledger_refund {
+  std::string id;
+  std::int64_t amount = 0;
+  std::string note;  ///< what the system sent with it; empty: it was made in the provider's dashboard
+  timestamp created;
+  ledger_refund_state state = ledger_refund_state::pending;
+
+  /// A pending refund counts as made.
+  std::int64_t returned() const { return state == ledger_refund_state::failed ? 0 : amount; }
+};
+
+/// An inquiry moves no money. It is closed, or becomes a chargeback, which is won or lost.
+enum class ledger_dispute_state : std::uint8_t { inquiry, closed, chargeback, won, lost };
+struct ledger_dispute {
+  std::int64_t amount = 0;
+  timestamp created, respond_by;
+  ledger_dispute_state state = ledger_dispute_state::inquiry;
+};
+
+/// Confirming: the customer has done everything, and no money has moved yet.
+enum class payment_state : std::uint8_t { open, confirming, paid, declined, expired };
+/// One payment session and its outcome.
+struct ledger_payment {
+  std::string id, payment_id, reference, currency;
+  std::int64_t amount = 0;
+  std::string success_url, cancel_url;
+  timestamp created = {}, paid_at = {};
+  payment_state state = payment_state::open;
+  std::deque<ledger_refund> refunds = {};
+  std::optional<ledger_dispute> dispute = {};
+  bool was_read_untouched = false;    ///< the system has read its refunds while none from the dashboard was among them
+  bool was_refunded_blindly = false;  ///< the system has asked for a refund before that, and without the manager
+
+  std::string page() const { return "https://provider.example/pay/" + id; }
+  std::int64_t refundable() const {
+    auto left = state == payment_state::paid ? amount : 0;
+    for (const auto& r : refunds) left -= r.returned();
+    return left;
+  }
+  std::int64_t charged_back() const {
+    return dispute && (dispute->state == ledger_dispute_state::chargeback || dispute->state == ledger_dispute_state::lost) ? dispute->amount
+                                                                                                                           : 0;
+  }
+  /// Before fees.
+  std::int64_t net() const { return refundable() - charged_back(); }
+};
+
+/// A change of the balance, in the balance's currency. A refund that fails and a dispute that is won have a second, positive one.
+struct ledger_movement {
+  enum class type : std::uint8_t { payment, refund, dispute, fee, adjustment, payout };
+  type is{};
+  std::int64_t amount = 0, fee = 0;
+  const ledger_payment* payment = nullptr;
+  const ledger_refund* refund = nullptr;
+  std::string id = {}, payout_id = {};  ///< no payout_id: it is not paid out yet
+  timestamp created = {};
+};
+
+/// Oldest first.
+struct provider_ledger {
+  std::deque<ledger_payment> payments;
+  std::deque<ledger_movement> movements;
+};
+
+}  // namespace crema::sim

@@ -1,0 +1,248 @@
+// Erasure on running shards. A visit is one person's; its card is keyed by the person; one board in the last shard serves everybody.
+#include <nlohmann/json.hpp>
+
+#include <crema/system_builder.hpp>
+#include "core/customer_principal.hpp"
+#include "tests/actors/stepped_shards.hpp"
+
+namespace crema::erasure_test {
+
+using namespace crema::testing;
+using namespace std::chrono_literals;
+using Catch::Contains;
+
+struct visitor {
+  std::string email;
+  static field_list fields() { return {field<&visitor::email>("email").length(1, 99).is_personal()}; }
+};
+struct wish {
+  std::string note;
+  static field_list fields() { return {field<&wish::note>("note").is_personal()}; }
+};
+struct age {
+  std::optional<std::int64_t> years;
+  static field_list fields() { return {field<&age::years>("age").is_personal()}; }
+};
+struct summary {
+  std::string text;
+  static field_list fields() { return {field<&summary::text>("text")}; }
+};
+
+struct visit : state<"visit", visitor, wish, age> {};
+struct arrive : command<"arrive", visitor, wish, age> {};
+struct remind : command<"remind", wish> {};
+struct greet : command<"greet"> {};
+struct arrived : event<"Arrived", visitor, wish, age> {};
+struct greeted : event<"Greeted", visitor, wish> {};
+result<outcome> decide(const visit&, const arrive& c, const given&) {
+  if (c.note == "poison") throw std::runtime_error("cannot serve " + c.email);
+  return record_event<arrived>(c).then_after(1h, compose<remind>(c));
+}
+result<outcome> decide(const visit& s, const remind& c, const given&) { return record_event<greeted>(visitor{s.email}, c); }
+result<outcome> decide(const visit& s, const greet&, const given&) { return record_event<greeted>(s); }
+
+struct card : state<"card", visitor> {};
+struct stamp : command<"stamp", visitor> {};
+struct stamped : event<"Stamped", visitor> {};
+result<outcome> decide(const card&, const stamp& c, const given&) { return record_event<stamped>(c); }
+
+struct board : state<"board", summary> {};
+struct pin : command<"pin", wish> {};
+struct pinned : event<"Pinned", wish> {};
+void evolve(board& s, const pinned& e) { s.text += e.note + ";"; }
+result<outcome> decide(const board&, const pin& c, const given&) { return record_event<pinned>(c); }
+
+struct visit_row : row<"visitRow", visitor, wish, age> {};
+struct wish_row : row<"wishRow", wish> {};
+struct label : row<"label", summary> {};
+void apply(rows<visit_row>& all, const arrived& e, const event_meta& m) { all.put(m.id, compose<visit_row>(e)); }
+void apply(rows<wish_row>& all, const arrived& e, const event_meta&) { all.append(compose<wish_row>(e)); }
+void apply(rows<label>& all, const arrived& e, const event_meta& m) { all.put(m.id, compose<label>(summary{"for " + e.email})); }
+
+system_declaration declare() {
+  system_builder s("salon");
+  s.context<visit>("visit", "visit", "visits")
+      .handles<arrive, remind, greet>()
+      .records<arrived, greeted>()
+      .finder("findByEmail", &visit::email);
+  s.context<card>("card", "card", "cards")
+      .handles<stamp>()
+      .records<stamped>()
+      .keyed_by<stamp>([](const auto& c) { return c.email + "|2021"; })
+      .placed_by<stamp>(&visitor::email);
+  s.context<board>("board", "board", "boards")
+      .handles<pin>()
+      .records<pinned>()
+      .keyed_by<pin>([](const auto&) { return "board"; })
+      .lives_with<pin>([](const auto&) { return std::uint64_t{1}; });
+  s.context("desk");
+  s.whenever<arrived>().tell<stamp>().tell<pin>();
+  s.whenever<greeted>().tell<stamp>().tell<pin>().notify("desk", [](const greeted& e, const event_meta&) {
+    return notification{e.email, "Hello, " + e.note};
+  });
+  s.view<visit_row>("desk", "visitRow", "visitRows").per_aggregate().projects<arrived>().finder("findByEmail", &visit_row::email);
+  s.view<wish_row>("desk", "wishRow", "wishRows").append_only().projects<arrived>();
+  s.view<label>("desk", "label", "labels").per_aggregate().projects<arrived>();
+  return std::move(s).build();
+}
+
+struct salon : stepped_shards {
+  explicit salon(shard_id shards) : stepped_shards(declare(), {}, shards) {}
+
+  stepped_node& first() { return (*this)[0]; }
+  std::uint64_t enter(const std::string& email, const std::string& note) {
+    command_request r;
+    r.command = value::of(compose<arrive>(visitor{email}, wish{note}, age{42}));
+    r.idempotency = idempotency_key{{++requests}, fingerprint};
+    r.principal = customer_principal("user-" + email);
+    const auto sent = first().send(std::move(r));
+    for (run_until_idle(); !sent->done();) wait(100ms);
+    return sent->answer->resource.id;
+  }
+  void begin(const std::string& subject) {
+    first().node().forget({subject}, [](const auto&) {});
+    while (report().is_null()) REQUIRE(step());
+  }
+  nlohmann::json report() { return first().node().inspect("erasures")["erasures"][0]; }
+  bool is_complete() { return report()["state"] == "complete"; }
+  void finish() {
+    for (int i = 0; i < 1000 && !is_complete(); ++i) wait(20ms, 20ms);
+    INFO(report().dump());
+    REQUIRE(is_complete());
+    verify();
+  }
+  // Returns false if the erasure is complete before.
+  bool run_commits(int commits) {
+    for (shard_id s = 0; commits > 0 && !is_complete(); s = (s + 1) % size()) {
+      (*this)[s].pass_time(10ms);
+      (*this)[s].run_actors();
+      if ((*this)[s].commit())
+        --commits;
+      else
+        step();
+    }
+    return commits == 0;
+  }
+  std::string stored() {
+    std::string all;
+    for (shard_id s = 0; s < size(); ++s) {
+      const auto now = (*this)[s].disk()->read();
+      for (storage::journal_reader log(*now, 0); const auto raw = log.next();) all += raw->body;
+      for (std::size_t t = 0; t < storage::table_count; ++t)
+        for (const auto at = now->open(static_cast<storage::table>(t)); at->next();) all.append(at->key()).append(at->value());
+    }
+    return all;
+  }
+  bool has(const std::string& text) { return stored().find(text) != std::string::npos; }
+  void check_forgotten() {
+    CHECK_FALSE(has("ngeborg"));
+    CHECK_FALSE(has("allergy"));
+  }
+
+  static constexpr std::uint64_t fingerprint = 0x5151515151515151;  // "QQQQQQQQ"
+  std::uint8_t requests = 0;
+};
+
+TEST_CASE("erasure: a person leaves records, rows, keys, views, timers and dead letters, and no actor brings her back") {
+  salon n(GENERATE(1U, 2U));
+  const auto hers = n.enter("ingeborg@x", "nut allergy");
+  n.enter("Ingeborg@x", "milk allergy");
+  n.enter("ingeborg@x", "poison");
+  REQUIRE((n.has("cannot serve ingeborg") && n.has("allergy") && n.has("QQQQQQQQ")));
+  n.begin("email=INGEBORG@x");
+  n.finish();
+  n.check_forgotten();
+  CHECK_FALSE(n.has("QQQQQQQQ"));
+  CHECK(n.report()["aggregates"] == 3);
+  CHECK_FALSE(n.rows<visit>("visit").at(hers).years.has_value());
+
+  CHECK_FALSE(n.first().ask("visit", hers, greet{}).refused);
+  n.wait(2h, 1h);
+  n.check_at_rest();
+  n.check_forgotten();
+  CHECK(n.first().sink->tries.empty());
+  CHECK(n.rows<card>("card").size() == 2);  // the pseudonyms find them
+  n.enter("ingeborg@x", "back again");
+  CHECK(n.rows<card>("card").size() == 3);
+}
+
+TEST_CASE("erasure: other people keep their values, also equal and similar ones") {
+  salon n(GENERATE(1U, 2U));
+  const auto other = n.enter("not-ingeborg@x", "no sugar");
+  const auto quoting = n.enter("ottilie@x", "ingeborg@X");
+  n.enter("waldemar@x", "hot");
+  const auto hers = n.enter("ingeborg@x", "no sugar");
+  n.begin(GENERATE(true, false) ? "email=ingeborg@x" : "visit/" + std::to_string(hers));
+  n.finish();
+  const auto kept = n.rows<visit>("visit").at(other);
+  CHECK(kept.email + ", " + kept.note == "not-ingeborg@x, no sugar");
+  CHECK((kept.years == 42));
+  CHECK_THAT(n.rows<board>("board").begin()->second.text, Contains(";hot;;"));
+  CHECK(n.has("not-ingeborg@x|2021"));
+  CHECK(n.has("user-waldemar@x"));
+  CHECK(n.rows<visit>("visit").at(quoting).email == "ottilie@x");
+}
+
+TEST_CASE("erasure: given a crash, a restore or a command after any commit, then the data verify, and the erasure completes") {
+  const std::string interruption = GENERATE("crash", "restore", "command");
+  int commits = 0;
+  for (;; ++commits) {
+    CAPTURE(interruption, commits);
+    salon n(2);
+    const auto hers = n.enter("ingeborg@x", "nut allergy");
+    n.begin("email=ingeborg@x");
+    if (!n.run_commits(commits)) break;
+    const auto sent = interruption == "command" ? n.first().send("visit", hers, greet{}) : nullptr;
+    if (interruption == "crash") n.crash();
+    if (interruption == "restore") n.restore(2);
+    n.verify();
+    n.finish();
+    n.run_until_idle();
+    n.check_forgotten();
+    CHECK((!sent || sent->ok()));
+    CHECK(n.rows<card>("card").size() <= (sent ? 2U : 1U));  // see docs/erasure.md
+  }
+  CHECK(commits > 15);
+}
+
+TEST_CASE("erasure: it ends notifications that are retried, and waits visibly for other messages") {
+  salon n(1);
+  const auto hers = n.enter("ingeborg@x", "nut allergy");
+  n.first().sink->failures_left = 1000;
+  n.first().switch_context("board", false);
+  n.first().ask("visit", hers, greet{});
+  n.begin("email=ingeborg@x");
+  n.wait(5s);
+  CHECK_THAT(n.report()["waitsFor"].dump(), Contains("pending for 'board'"));
+  n.first().sink->failures_left = 0;
+  n.first().switch_context("board", true);
+  n.finish();
+  n.check_forgotten();
+  CHECK(n.first().sink->delivered.empty());
+}
+
+TEST_CASE("erasure: a list of erasures spares an aggregate that only has the same number") {
+  salon original(1), restored(1);
+  const auto later = GENERATE(0ms, 100ms);
+  original.enter("ingeborg@x", "");
+  restored.wait(later);
+  restored.enter("ingeborg@x", "");
+  original.begin("visit/1");
+  original.finish();
+  restored.erasure_list = storage::to_erasure_list(storage::read_erasures(*original.first().disk()->read()));
+  restored.restore(2);
+  restored.finish();
+  CHECK(restored.has("ingeborg") == (later > 0ms));
+
+  storage::erasures_by_id all;
+  restored.erasure_list.pop_back();
+  CHECK_THROWS_WITH(storage::add_erasure_list(all, restored.erasure_list), Contains("damaged"));
+}
+
+TEST_CASE("erasure: an invalid subject is rejected with the valid forms") {
+  const auto asked = storage::parse_subjects(declare(), {GENERATE("text=a", "email= ", "visit", "visit/x", "visit/0", "desk/1", "mug/1")});
+  REQUIRE_FALSE(asked.ok());
+  CHECK_THAT(asked.why().detail, Contains("email=TEXT, note=TEXT, or CONTEXT/NUMBER"));
+}
+
+}  // namespace crema::erasure_test
