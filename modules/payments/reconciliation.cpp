@@ -21,9 +21,16 @@ timestamp next_since(const reconciliation& s, timestamp now) {
 outcome begin_run(outcome so_far, const reconciliation& s, const run_request& wanted, const given& g) {
   const provider chosen{wanted.provider.value_or(std::string(provider_in(*g.settings)))};
   const bool has_run = s.run > 0 && s.mode == mode_in(*g.settings);
-  auto own = has_run ? std::optional(next_since(s, g.now)) : std::nullopt, other = has_run ? s.other_since : std::nullopt;
-  if (chosen.provider != s.provider) std::swap(own, other);
-  const auto since = std::min(own.value_or(timestamp{g.now.ms - overlap_ms}), wanted.since.value_or(g.now));
+  timestamp unread_since{g.now.ms - overlap_ms};
+  std::optional<timestamp> other;
+  if (has_run && chosen.provider == s.provider) {
+    unread_since = next_since(s, g.now);
+    other = s.other_since;
+  } else if (has_run) {
+    unread_since = s.other_since.value_or(unread_since);
+    other = next_since(s, g.now);
+  }
+  const auto since = std::min(unread_since, wanted.since.value_or(g.now));
   const auto began = compose<reconciliation_began>(run{s.run + 1}, chosen, mode{mode_in(*g.settings)},
                                                    period{std::max(since, timestamp{}), g.now}, other_since{other});
   return std::move(so_far).also(began).then_call_at<list_movements>(began.provider, began, cursor{});
