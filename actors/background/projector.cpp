@@ -123,7 +123,7 @@ class projector : public base_actor {
       pending_.push_back(std::move(batch));
       if (pending_.size() > pending_batches_max) read_from_journal();
     }
-    if (views_) work();
+    if (views_ && !behind_) work();  // otherwise the next turn is already due, and the mailbox must empty before it
   }
 
   void work() {
@@ -212,6 +212,7 @@ class projector : public base_actor {
     began_us_ = r->trace.sampled ? shared_.time.steady_us() : 0;
     try {
       views_->apply(r);
+      ++unwritten_records_;
     } catch (const storage::view_failure&) {
       record_shown(*r, true);
       throw;
@@ -226,9 +227,11 @@ class projector : public base_actor {
                           began_us_ != 0 ? began_us_ : shared_.time.steady_us(), 0, failed});
   }
 
+  // The checkpoint also advances without changed rows, or each start would read the journal from the view's last event.
   void write() {
-    auto item = views_->take();
+    auto item = unwritten_records_ < records_per_write ? views_->take() : views_->take_with_checkpoint();
     if (!item) return;
+    unwritten_records_ = 0;
     writing_ = true;
     if (!shared_.journal.append_and_notify({.guard = guard_, .derived = std::move(*item), .deferrable = true}, this, written{})) quit();
   }
@@ -259,6 +262,7 @@ class projector : public base_actor {
   bool behind_ = false;        // more is waiting than one write takes
   int rounds_left_ = 0;        // journal rounds to wait before the next write
   std::int64_t began_us_ = 0;  // of the record that is being applied
+  std::size_t unwritten_records_ = 0;
   int listener_ = 0;
   std::uint64_t stalled_by_ = 0;  // an injected fault
 };

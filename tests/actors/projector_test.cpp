@@ -1,0 +1,37 @@
+#include <crema/system_builder.hpp>
+
+#include "storage/tables/projection.hpp"
+#include "tests/actors/stepped_shards.hpp"
+
+namespace crema::projector_test {
+
+struct floors {
+  std::int64_t floor = 0;
+  static field_list fields() { return {field<&floors::floor>("floor")}; }
+};
+struct lift : state<"lift", floors> {};
+struct moved : event<"Moved", floors> {};
+struct stuck : event<"Stuck", floors> {};
+struct move_lift : command<"move_lift", floors> {};
+struct incident : row<"incident", floors> {};
+result<outcome> decide(const lift&, const move_lift& c, const given&) { return record_event<moved>(c); }
+
+system_declaration building() {
+  system_builder s("building");
+  s.context<lift>("lift", "lift", "lifts").handles<move_lift>().records<moved, stuck>();
+  s.view<incident>("lift", "incident", "incidents").per_aggregate().on<stuck>([](rows<incident>& all, const stuck& e, const event_meta& m) {
+    all.put(m.id, compose<incident>(e));
+  });
+  return std::move(s).build();
+}
+
+TEST_CASE("projector: the checkpoint of a view without changes advances, so that a start does not read the whole journal") {
+  testing::stepped_shards shards(building(), {}, 1);
+  auto& n = shards[0];
+  n.run_until_idle();
+  for (int i = 0; i < 2100; ++i) REQUIRE_FALSE(n.ask("lift", {}, move_lift{}).refused);
+  n.run_until_idle();
+  CHECK(storage::projection(storage::views_of(n.system(), 0), *n.disk(), n.shared().types).position() > 2000);
+}
+
+}  // namespace crema::projector_test
