@@ -73,11 +73,10 @@ class schedule_service : public base_actor {
   void load() {
     const auto stored = shared_.store.read();
     const auto now = shared_.time.wall();
+    restored_ = storage::read_restore_mark(*stored).value_or(storage::restore_mark{});
     for (const auto& declared : shared_.system.schedules) {
       timetable times(declared, shared_.system, shared_.settings);
-      if (const auto restored = storage::read_restore_mark(*stored);
-          restored && stored->get(storage::table::meta, storage::due_after_restore_key(declared)))
-        send(times, {std::max(now, restored->at), {}, restored->reaches, true});
+      if (stored->get(storage::table::meta, storage::due_after_restore_key(declared))) after_restore_.push_back(times);
       const auto mark = storage::read_schedule_mark(*stored, declared.name).value_or(storage::schedule_mark{now}).at;
       if (times.calendar) all_.push_back({std::move(times), mark, mark});
     }
@@ -85,7 +84,8 @@ class schedule_service : public base_actor {
 
   void fire_due() {
     const auto now = shared_.time.wall();
-    auto wait_ms = look_at_clock_every_ms;
+    fire_after_restore(now);
+    auto wait_ms = after_restore_.empty() ? look_at_clock_every_ms : std::min(look_at_clock_every_ms, restored_.at.ms - now.ms);
     for (auto& s : all_) {
       s.looked_at = std::min(s.looked_at, now);
       const auto from = is_of_a_wrong_clock(s.mark, now) ? s.looked_at : std::max(s.mark, s.looked_at);
@@ -96,7 +96,13 @@ class schedule_service : public base_actor {
       s.looked_at = now;
       if (const auto next = s.times.calendar->next_after(now.ms)) wait_ms = std::min(wait_ms, *next - now.ms);
     }
-    if (!all_.empty()) send_after(this, milliseconds(wait_ms), look_at_clock{});
+    if (!all_.empty() || !after_restore_.empty()) send_after(this, milliseconds(wait_ms), look_at_clock{});
+  }
+
+  // A clock may be behind the restored data. A comparison that began then would not cover the restore, and calls would stay paused.
+  void fire_after_restore(timestamp now) {
+    if (now < restored_.at && !is_of_a_wrong_clock(restored_.at, now)) return;
+    for (const auto& times : std::exchange(after_restore_, {})) send(times, {std::max(now, restored_.at), {}, restored_.reaches, true});
   }
 
   // After `from`, oldest first, without those that are skipped.
@@ -165,6 +171,8 @@ class schedule_service : public base_actor {
 
   const scheduler_dependencies shared_;
   std::vector<running> all_;
+  storage::restore_mark restored_;
+  std::vector<timetable> after_restore_;  // not yet fired
 };
 
 }  // namespace

@@ -169,6 +169,21 @@ TEST_CASE("schedules: the command after a restore is sent once in the cluster") 
   CHECK(n.text() == "05:00 restored since 05:00 ");
 }
 
+TEST_CASE("schedules: the command after a restore waits for a clock that is behind the data, unless the data are a day ahead") {
+  const auto [behind, waits] = GENERATE(table<std::chrono::hours, bool>({{1h, true}, {25h, false}}));
+  actors::runtime_settings s;
+  s.system["hourly.cron"] = std::string();
+  diaries n(hourly([](schedule_builder b) { b.at(2).also_after_restore(); }), 1, s);
+  n.run_until_idle();
+  REQUIRE_FALSE(n[0].ask("diary", {}, compose<write_down>(lines{"first "})).refused);
+  n.jump(-behind);
+  n.restore(1);
+  n.pass(55min);
+  CHECK((n.text() == "first ") == waits);
+  n.pass(10min);
+  CHECK(n.text() == "first | restored since 04:00 ");
+}
+
 TEST_CASE("schedules: verify detects a mark that does not match the journal") {
   diaries n;
   n.pass(70min);
