@@ -17,7 +17,6 @@ rejection refusal_of(const storage::storage_error& e) {
   switch (e.code()) {
     case storage::storage_errc::full: return rejection::overloaded(e.what(), look_again_ms);
     case storage::storage_errc::stopped: return rejection::stopped(e.what());
-    case storage::storage_errc::outdated:
     case storage::storage_errc::locked: return rejection::conflict(e.what());
     default: return rejection::invalid("directory", e.what());
   }
@@ -34,10 +33,7 @@ void backups::start(const backup_request& wanted, std::function<void(std::option
   under_way_.push_back(threads_.spawn([this, wanted, done = std::move(done)]() mutable {
     const auto tell = std::exchange(done, nullptr);  // the task outlives this call, and must not keep the callback's captures alive
     try {
-      if (wanted.incremental)
-        of_.update_copy(wanted.directory, stop_.get_token());
-      else
-        of_.copy_to(wanted.directory, stop_.get_token());
+      of_.copy_to(wanted.directory, stop_.get_token());
       tell(std::nullopt);
     } catch (const storage::storage_error& e) { tell(refusal_of(e)); } catch (const query_rejected& e) {
       tell(e.why());

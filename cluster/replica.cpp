@@ -186,6 +186,14 @@ replica::~replica() {
   for (const auto& [index, p] : proposals_) p.done(proposal_result::unknown);
 }
 
+void replica::tick() {
+  constexpr std::uint64_t verified_for_election_timeouts = 4;
+  if (verification_ && verification_->over && ++verification_->age_ticks > verified_for_election_timeouts * parts_.consensus.election_ticks)
+    verification_.reset();
+  ticks_since_commit_ = consensus_->status().as == role::leader ? ticks_since_commit_ + 1 : 0;
+  consensus_->tick();
+}
+
 bool replica::is_copy_of(const fs::path& state, std::uint64_t index) const {
   if (!fs::exists(state / storage::data_file_name)) return false;
   const auto copy = parts_.storage.open_copy(state);
@@ -247,7 +255,6 @@ void replica::apply(const entry& e) {
   if (e.changed_to) row_.who = *e.changed_to;
   if (e.changed_to || e.term != row_.term) {
     with_row = changes;
-    if (e.term != row_.term) storage::append_term_start(with_row, e.index, e.term);
     row_.term = e.term;
     const auto row = encode(row_);
     storage::append_change(with_row, {table::applied, row_key, row});
@@ -256,6 +263,7 @@ void replica::apply(const entry& e) {
   parts_.on_applying(e.index);
   store_->apply(e.index, changes);
   applied_ = e.index;
+  ticks_since_commit_ = 0;
   parts_.on_applied(e.payload);
   // If another leader's entry has this index, the proposal was not committed.
   if (auto mine = proposals_.extract(e.index); !mine.empty())
@@ -283,6 +291,7 @@ void replica::install(const snapshot_offer& offer) {
     tx->commit();
   }
   copy_.reset();
+  verification_.reset();
   offered_.reset();
   store_.reset();
   if (const auto mark = parts_.directory / storage::purged_file_name; fs::exists(mark)) {  // the sender may not have purged its pages yet
@@ -290,6 +299,7 @@ void replica::install(const snapshot_offer& offer) {
     storage::sync_path(parts_.directory);
   }
   storage::rename_durably(received_ / storage::data_file_name, parts_.directory / storage::data_file_name);
+  *parts_.is_damaged = false;
   identity_ = identity;
   row_ = {offer.of.term, offer.of.who, cluster};
   place_.index = applied_ = last_ = offer.of.index;
@@ -319,8 +329,14 @@ bool replica::log_continues_from(std::uint64_t index) const {
   } catch (const there&) { return true; }
 }
 
+// If nothing commits, the majority needs a follower that needs a snapshot. Then a damaged one is better than none.
+bool replica::withholds_snapshots() const {
+  constexpr std::uint64_t election_timeouts = 20;
+  return is_damaged() && ticks_since_commit_ < election_timeouts * parts_.consensus.election_ticks;
+}
+
 void replica::copy_state(std::uint64_t least) {
-  if (copy_) return;
+  if (copy_ || withholds_snapshots()) return;
   if (!fs::exists(offered_state() / storage::data_file_name)) offered_.reset();  // a purge deletes it
   // Reuse the last copy, even if partly transferred, as long as its membership is current and the log has all later entries.
   const bool is_suitable = offered_ && offered_->index >= least && offered_->who == row_.who && log_continues_from(offered_->index + 1);
@@ -329,12 +345,13 @@ void replica::copy_state(std::uint64_t least) {
   copy_ = std::make_unique<state_copy>();
   // Otherwise, under load, the log would be trimmed past the copy before it arrives. Beyond the copy's size, a new copy is cheaper.
   log_->retain_after(standalone_shard, applied_, fs::file_size(parts_.directory / storage::data_file_name));
-  const auto work = [this, &copy = *copy_](const std::stop_token& stop) {
+  copy_->thread = in_background([this, &copy = *copy_](const std::stop_token& stop) {
     try {
       std::error_code none;
       fs::remove_all(offered_state(), none);
       store_->copy_to(offered_state(), stop);
       const auto copied = parts_.storage.open_copy(offered_state());
+      if (!storage::find_damage(*copied, stop).empty()) mark_damaged();
       const auto now = copied->read();
       const auto place = storage::read_state_position(*now);
       const auto row = now->get(table::applied, row_key);
@@ -344,16 +361,31 @@ void replica::copy_state(std::uint64_t least) {
       }
     } catch (const std::runtime_error&) {}  // a follower that needs it asks again
     copy.over = true;
-  };
-  if (parts_.copy_in_background)
-    copy_->thread = std::jthread(work);
-  else
-    work({});
+  });
+}
+
+bool replica::verify() {
+  if (!verification_) {
+    verification_ = std::make_unique<verification>();
+    verification_->thread = in_background([this, &v = *verification_](const std::stop_token& stop) {
+      try {
+        v.has_passed = storage::find_damage(*store_, stop).empty();
+      } catch (const std::runtime_error&) {}  // the store reports damage itself; after any other error, it is tried again
+      v.over = true;
+    });
+  }
+  return verification_->has_passed && !is_damaged();
+}
+
+std::jthread replica::in_background(const std::function<void(const std::stop_token&)>& task) const {
+  if (parts_.copy_in_background) return std::jthread(task);
+  task({});
+  return {};
 }
 
 bool replica::offer_copy() {
   if (!copy_ || !copy_->over) return false;
-  offered_ = copy_->made;
+  offered_ = withholds_snapshots() ? std::nullopt : copy_->made;
   copy_.reset();
   if (offered_) consensus_->supply({*offered_, {}});
   return true;

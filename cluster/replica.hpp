@@ -94,6 +94,8 @@ struct replica_dependencies {
   std::function<void(std::uint64_t index)> on_applying = [](std::uint64_t) {};
   /// Called when the state has these changes and no later ones.
   std::function<void(std::string_view changes)> on_applied = [](std::string_view) {};
+  /// Any thread that finds damage in the state sets this. It is cleared when the state is replaced.
+  std::shared_ptr<std::atomic<bool>> is_damaged = std::make_shared<std::atomic<bool>>(false);
 };
 
 /// Initializes a replica. The directory is empty, or holds a replica that is waiting to join, or the cleanly closed data of a standalone
@@ -118,11 +120,7 @@ class replica {
   replica(const replica&) = delete;
   replica& operator=(const replica&) = delete;
 
-  /// A replica that cannot write does not lead, if others can.
-  void tick() {
-    consensus_->defer_elections(!store_->has_capacity());
-    consensus_->tick();
-  }
+  void tick();
   /// `state`: the directory with the durable copy that the message offers; `snapshot`: its index from the message. If another copy has
   /// replaced it, the message is dropped and the sender offers again. Throws storage_error (corrupt) if this replica has lost data; it must
   /// then be removed, and rejoin as a new one.
@@ -143,6 +141,11 @@ class replica {
   std::uint64_t cluster() const noexcept { return row_.cluster; }  ///< its id; 0: this replica has not joined yet
   /// This replica leads, and its state has everything that was acknowledged before its term.
   bool is_ready_to_lead() const;
+  /// A damaged replica sends no snapshots, unless its shard cannot commit without one.
+  bool is_damaged() const noexcept { return *parts_.is_damaged; }
+  void mark_damaged() const noexcept { *parts_.is_damaged = true; }
+  /// Whether a scrub of the whole state has just found no damage. If none is recent or running, it starts one: ask again later.
+  bool verify();
   /// On a replica that is not the leader, advance() invalidates the reference.
   storage::store& state() noexcept { return *store_; }
   const storage::store& state() const noexcept { return *store_; }
@@ -164,6 +167,13 @@ class replica {
     std::jthread thread;
   };
 
+  struct verification {
+    std::atomic<bool> has_passed{false}, over{false};
+    std::uint64_t age_ticks = 0;  // since it was over
+    std::jthread thread;
+  };
+
+  std::jthread in_background(const std::function<void(const std::stop_token&)>& task) const;
   void begin(work w);
   void send(message m);
   void note(const ballot& b, std::uint64_t next_index);
@@ -171,6 +181,7 @@ class replica {
   void install(const snapshot_offer& offer);
   void fetch(std::uint64_t from);
   void copy_state(std::uint64_t least);
+  bool withholds_snapshots() const;
   bool offer_copy();
   bool log_continues_from(std::uint64_t index) const;
   std::filesystem::path offered_state() const { return parts_.directory / "offered"; }
@@ -184,11 +195,13 @@ class replica {
   replica_row row_;
   replica_identity identity_;
   ballot last_ballot_;
+  std::uint64_t ticks_since_commit_ = 0;         // as leader
   std::uint64_t applied_ = 0, last_ = 0;         // of the state, and of the log
   std::map<std::uint64_t, proposal> proposals_;  // by index
   std::vector<waiting> waiting_;                 // for the next sync
   std::filesystem::path received_;               // the copy that came with the last message that offered one
   std::unique_ptr<state_copy> copy_;
+  std::unique_ptr<verification> verification_;
   std::optional<snapshot_metadata> offered_;  // what is in offered_state()
   std::optional<consensus> consensus_;        // from the end of the constructor on
 };

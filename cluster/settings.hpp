@@ -4,8 +4,13 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <string>
 #include <vector>
+
+namespace crema::tls {
+class certificate_expiries;
+}
 
 namespace crema::cluster {
 
@@ -15,8 +20,14 @@ struct transport_settings {
   bool tls = true;                        ///< false: in plain text, to and from anything that reaches the port
   /// PEM files. The CA must be exclusive to the cluster: any node with a certificate from it belongs to the cluster.
   std::filesystem::path certificate_file, key_file, authority_file;
-  std::chrono::milliseconds silence_max{2000};  ///< a peer that is silent this long counts as down
-  std::uint64_t file_bytes_per_s = 64U << 20U;  ///< of all files that are being sent, together
+  std::chrono::milliseconds silence_max{2000};               ///< a peer that is silent this long counts as down
+  std::uint64_t file_bytes_per_s = 64U << 20U;               ///< of all files that are being sent, together
+  std::shared_ptr<tls::certificate_expiries> expiries = {};  ///< of the process; may be null
+};
+
+struct fitness_limits {
+  std::chrono::milliseconds slow_sync{100};
+  std::chrono::milliseconds clock_offset_max{2000};
 };
 
 struct node_settings {
@@ -28,6 +39,7 @@ struct node_settings {
   std::chrono::milliseconds remove_after{0};         ///< a node that is not in `join` and is silent for so long; 0: never
   std::chrono::milliseconds query_time_limit{3000};  ///< of a question to a node that has a shard: for a fail-over, and the answer
   transport_settings peer_connections;
+  fitness_limits fitness = {};
 };
 
 }  // namespace crema::cluster

@@ -42,13 +42,28 @@ void bind_data(const binder& bind, node_settings& s) {
        "Size of a write-ahead log segment. Segments are preallocated and reused. The size is divided among a node's replicas, down to 4 "
        "MiB each.");
   bind(s.store.log.log.kept_bytes, "data.logKeptBytes", integer(0, 16 * tib, "bytes"),
-       with_program_name("Amount of flushed write-ahead log to retain for 'crema backup --incremental'. It must cover the writes between "
-                         "two backups. Retained segments are deleted first when disk space is low. 0 retains none."));
+       "Amount of flushed write-ahead log to retain, so that a replica that was down needs no snapshot. Retained segments are deleted "
+       "first when disk space is low. 0 retains none.");
   bind(s.store.filter_bytes, "data.filterBytes", integer(0, 4 * gib, "bytes"),
        "Memory per system for the Bloom filter that avoids index lookups for new keys. The default is enough for about 10 million distinct "
        "strings. 0 disables the filter.");
   bind(s.runtime.scrub_bytes_per_s, "data.scrubBytesPerSecond", integer(0, 4 * gib, "bytes"),
        "Rate per system at which stored data is checked for corruption in the background. 0 disables scrubbing.");
+}
+
+void bind_backup(const binder& bind, offsite::backup_settings& s) {
+  bind(s.url, "backup.url", text(),
+       "Destination of the continuous backup: an existing directory, or s3://BUCKET/PREFIX. If empty, there is none.");
+  bind(s.base_interval, "backup.baseIntervalHours", integer(1, 8760, "hours"), "Time between two base backups.");
+  bind(s.retention, "backup.retentionHours", integer(1, 87600, "hours"),
+       "Time for which a base backup and its commits are kept after the next base backup.");
+  bind(s.buffer_bytes, "backup.bufferBytes", integer(64 * kib, 16 * gib, "bytes"),
+       "Maximum memory per shard for commits that are not in the backup yet. If it overflows, a new base backup is taken.");
+  bind(s.endpoint, "backup.s3.endpoint", text(), "URL of the S3-compatible service. If empty, Amazon S3 in backup.s3.region is used.");
+  bind(s.region, "backup.s3.region", text("letters, digits and dashes", is_plain_name), "Region of the bucket.");
+  bind(s.credentials_file, "backup.s3.credentialsFile", text(),
+       "File with one line, ACCESS_KEY_ID:SECRET_ACCESS_KEY. It is read for each request.");
+  bind(s.ca_file, "backup.s3.caFile", text(), "PEM file with additional CA certificates for backup.s3.endpoint.");
 }
 
 void bind_journal(const binder& bind, actors::runtime_settings& s) {
@@ -294,6 +309,10 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.query_time_limit, "cluster.queryTimeoutMs", integer(1000, minute_ms, "ms"),
        "Timeout for each response from a shard without a local replica (see cluster.replicas). After this time, the query returns 503. It "
        "should cover a failover and the longest sort.");
+  bind(s.fitness.slow_sync, "cluster.slowSyncMs", integer(1, minute_ms, "ms"),
+       "A node is unfit if its median log sync takes longer than this, and more than four times as long as on the other nodes.");
+  bind(s.fitness.clock_offset_max, "cluster.clockOffsetMaxMs", integer(1000, hour_ms, "ms"),
+       "A node is unfit if its clock differs from a majority of the nodes by more than this.");
   bind(s.peer_connections.listen, "cluster.listen", text("HOST:PORT", is_host_and_port),
        "Address on which the node accepts connections from other nodes.");
   bind(s.peer_connections.advertise, "cluster.advertise", text(), "Address advertised to other nodes. If empty, cluster.listen is used.");
@@ -471,6 +490,7 @@ void bind_settings(const binder& bind, node_settings& n) {
   bind_http(bind, n.http);
   bind_cluster(bind, n.cluster);
   bind_feed(bind, n.feed);
+  bind_backup(bind, n.backup);
 }
 
 void bind_system(const binder& bind, const system_declaration& system, const std::string& system_prefix, node_settings& n) {

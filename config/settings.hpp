@@ -16,6 +16,7 @@
 
 #include <crema/declaration.hpp>
 #include "actors/settings.hpp"
+#include "app/backup/settings.hpp"
 #include "app/outbound/settings.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/trace.hpp"
@@ -126,6 +127,7 @@ struct node_settings {
   http::server_settings http;
   cluster::node_settings cluster;
   feed::feed_settings feed;
+  offsite::backup_settings backup;
 };
 
 /// Returns the settings that all systems of a process share.

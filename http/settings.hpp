@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -11,6 +12,10 @@
 
 #include "http/identity/settings.hpp"
 #include "http/page_file.hpp"
+
+namespace crema::tls {
+class certificate_expiries;
+}
 
 namespace crema::http {
 
@@ -90,9 +95,11 @@ struct server_settings {
 
   budget_settings budget;
 
-  std::string management_token;  ///< empty: management endpoints are for clients of this machine only
-  bool faults_enabled = false;   ///< whether /isHealthy and /makeZombie exist
-  std::string explained;         ///< all settings with values and origins, as JSON without any secret
+  std::string management_token;                         ///< empty: management endpoints are for clients of this machine only
+  bool faults_enabled = false;                          ///< whether /isHealthy and /makeZombie exist
+  std::string explained;                                ///< all settings with values and origins, as JSON without any secret
+  std::shared_ptr<tls::certificate_expiries> expiries;  ///< of the process; may be null
+  std::function<std::string(const std::string& prefix)> backup_health;  ///< of a system, as JSON; may be empty
 
   // From the program's modules.
   std::string module_names;  ///< separated by spaces; the web UI shows the pages of these only

@@ -35,7 +35,7 @@ logged_options log_options_of(const node_store_options& options) {
 std::unique_ptr<store> compose_node_store(std::shared_ptr<store> state, const std::filesystem::path& directory,
                                           node_store_options options) {
   options.log.purge.directory = directory;
-  options.log.purge.leftovers = {directory / "log.lost"};
+  options.log.purge.leftovers = {directory / "log.lost", directory / base_backup_directory_name};
   auto logged = make_logged_store(make_packed_store(std::move(state)), log_directory_of(directory), log_options_of(options));
   if (options.filter_bytes == 0) return logged;
   return make_filtered_store(std::move(logged), options.filter_bytes, learning::in_background, options.filter_learnt);
@@ -43,6 +43,16 @@ std::unique_ptr<store> compose_node_store(std::shared_ptr<store> state, const st
 
 std::unique_ptr<store> open_state_store(const std::filesystem::path& directory, const node_store_options& options) {
   return make_packed_store(open_data_file(directory, options.state));
+}
+
+std::string find_damage(const store& copy, const std::stop_token& stop) {
+  constexpr std::uint64_t step_bytes = 4U << 20U;
+  for (scrub_position at; !stop.stop_requested();) {
+    const auto part = copy.scrub(at, step_bytes);
+    if (!part.damaged.empty()) return part.damaged.front();
+    if (part.ended) return {};
+  }
+  throw storage_error(storage_errc::stopped, "The copy is no longer needed.");
 }
 
 void accept_copy(store& copy, const std::filesystem::path& directory) {

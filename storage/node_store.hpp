@@ -13,6 +13,9 @@
 
 namespace crema::storage {
 
+/// In a data directory: the copy that continuous backup is sending.
+inline constexpr const char* base_backup_directory_name = "base-backup";
+
 struct node_store_options {
   lmdb_options state;
   logged_options log;                     ///< reserve and read_only are those of `state`
@@ -33,6 +36,9 @@ std::unique_ptr<store> open_state_store(const std::filesystem::path& directory, 
 /// Accepts a copy whose transfer was verified. If its creator did not mark it as closed, its pages are checked first. Throws storage_error
 /// (corrupt).
 void accept_copy(store& copy, const std::filesystem::path& directory);
+
+/// Scrubs a whole copy, whose pages were copied unread. Returns the first damage, or an empty text. Throws storage_error (stopped).
+std::string find_damage(const store& copy, const std::stop_token& stop);
 
 /// Composes the same stack over `state` instead of LMDB.
 std::unique_ptr<store> compose_node_store(std::shared_ptr<store> state, const std::filesystem::path& directory, node_store_options options);

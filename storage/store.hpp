@@ -146,15 +146,6 @@ class store {
   /// A hot, consistent copy of everything committed. `directory` is new or empty. Blocks; ends soon after `stop` is asked for.
   /// Throws storage_error: full (the copy would take room that the store wants free), stopped, unsupported, io.
   virtual void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const = 0;
-  /// Updates an unmodified copy from copy_to to the latest commit. The copy stays consistent, as of some commit, even if this is
-  /// interrupted. Blocks; returns soon after a stop request.
-  /// Throws storage_error: outdated (a full copy is needed), unsupported, locked, full, stopped, io.
-  virtual void update_copy(const std::filesystem::path& /*directory*/, const std::stop_token& /*stop*/) const {
-    throw storage_error(storage_errc::unsupported, "This store has no log for an incremental copy; make a full copy.");
-  }
-  /// Replicas only: the write sets of consecutive committed entries from index `from`. Stops at the latest entry, or when those after the
-  /// first reach `bytes_max`. Empty if the log lacks any of them. Thread-safe.
-  virtual std::vector<std::string> read_commits(std::uint64_t /*from*/, std::uint64_t /*bytes_max*/) const { return {}; }
   virtual store_usage usage() const = 0;
   /// The resource that suffices only for work in progress, if any. No new work should start then. Thread-safe and cheap.
   virtual shortage current_shortage() const noexcept = 0;
@@ -185,9 +176,6 @@ class wrapping_store : public store {
   std::unique_ptr<transaction> write() override { return below_->write(); }
   bool may_contain(table t, std::string_view prefix) const noexcept override { return below_->may_contain(t, prefix); }
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override { below_->copy_to(directory, stop); }
-  void update_copy(const std::filesystem::path& directory, const std::stop_token& stop) const override {
-    below_->update_copy(directory, stop);
-  }
   store_usage usage() const override { return below_->usage(); }
   shortage current_shortage() const noexcept override { return below_->current_shortage(); }
   void reclaim_space() noexcept override { below_->reclaim_space(); }

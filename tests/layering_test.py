@@ -42,7 +42,7 @@ LIBRARIES = {
     "postgresql/": "libpq",
 }
 SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
-SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "storage/node_store.hpp",
+SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "app/backup/settings.hpp", "storage/node_store.hpp",
             "base/telemetry/log.hpp", "base/telemetry/trace.hpp", "feed/settings.hpp")
 STORES = ("storage/kv/lmdb/", "storage/kv/memory/", "storage/kv/faulty/faulty_store")
 CORE = ("core", "base/text", "base/telemetry/trace_context.hpp")
@@ -84,7 +84,7 @@ RULES = {
     "base/text": Rule(["base/text"], posix=False, public=False, only={"ICU": lambda path: path.endswith(".cpp")}),
     "base/calendar": Rule(["base/calendar"], ["cctz"], posix=False, public=False),
     "base/process": Rule(["base/process"], ["Abseil", "libsystemd"], public=False),
-    "base/tls": Rule(["base/process", "base/tls"], ["Boost", "OpenSSL"], public=False),
+    "base/tls": Rule(["base/process", "base/telemetry", "base/tls"], ["Boost", "OpenSSL"], public=False),
     "base/telemetry": Rule(["base/text", "base/telemetry"], public=False,
                            only={"spdlog": lambda path: path == "base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
     "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"OpenSSL": lambda path: path == "core/signature.cpp", "cctz": lambda path: path == "core/json.cpp"}),
@@ -103,10 +103,11 @@ RULES = {
     "http": Rule([*CORE, "base", "feed", "http"], ["Boost", "nlohmann/json", "xxHash"],
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
     "app/drill": Rule(["app/drill", "app/outbound", "base/process"], ["nlohmann/json"], beside=True),
+    "app/backup": Rule([*CORE, "actors/runtime/clock.hpp", "app/backup", "app/outbound", "base", "storage"], ["Boost", "libcurl", "nlohmann/json", "OpenSSL"]),
     "app/new": Rule(["app/new"], posix=False, beside=True),
     "app/serve": Rule([*CORE, "app/cli", "app/commands", "app/module", "app/outbound", "base", "config", "feed", "http", "storage"], ["nlohmann/json"]),
     # The commands that app/serve runs. They assemble the components, and use no library directly.
-    "app/commands": Rule([*CORE, "actors", "app/cli", "app/commands", "app/module", "app/outbound", "base", "cluster", "config", "feed", "http", "storage"]),
+    "app/commands": Rule([*CORE, "actors", "app/backup", "app/cli", "app/commands", "app/module", "app/outbound", "base", "cluster", "config", "feed", "http", "storage"]),
     "app/outbound": Rule([*CORE, "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path == "app/outbound/client.cpp"}),
     "app/module": Rule([*CORE, "app/module", "config"]),
     # Assembles nodes for tests, as app/ does. It depends on no system and no test framework.

@@ -132,6 +132,16 @@ bool is_idle(const services& shared, const book_declaration& book, const book_su
   return s.balanced() && s.left == 0 && std::ranges::any_of(book.entries, is_unused);
 }
 
+json journal_health(const journal& j) {
+  constexpr std::chrono::seconds blocked_after{3};
+  const auto age = std::chrono::floor<std::chrono::seconds>(j.commit_age());
+  json health{{"status", j.failed() || age >= blocked_after ? "DOWN" : "UP"}, {"queue", j.depth()}};
+  if (age >= blocked_after)
+    health["problems"].push_back("A commit has been blocked for " + std::to_string(age.count()) +
+                                 " s, and all changes wait for it. Check the disk.");
+  return health;
+}
+
 json json_of(const storage::build_state& b) { return {{"name", b.name}, {"state", b.status()}, {"done", b.done}, {"total", b.total}}; }
 
 }  // namespace
@@ -159,7 +169,7 @@ json health_report(const services& shared, const guarded_clock& time, bool recov
             {"damagedValues", shared.scrub.damaged.load()}};  // intact data is still served
   if (const auto missing = shared.store.current_shortage(); missing != storage::shortage::none)
     room["shortage"] = missing == storage::shortage::disk ? "disk" : "mapBytesMax";
-  return {{"journal", {{"status", shared.journal.failed() ? "DOWN" : "UP"}, {"queue", shared.journal.depth()}}},
+  return {{"journal", journal_health(shared.journal)},
           {"storage", room},
           {"recovery", {{"status", recovered ? "UP" : "DOWN"}, {"pendingUndos", shared.dispatcher.compensations()}}},
           {"undos", {{"status", shared.undos.stuck() > 0 ? "DOWN" : "UP"}, {"failing", shared.undos.stuck()}}},

@@ -143,8 +143,14 @@ bool journal::pump() {
   return true;
 }
 
+std::chrono::microseconds journal::commit_age() const noexcept {
+  const auto now_us = time_.steady_us();
+  return std::chrono::microseconds(failed_ ? 0 : now_us - std::min(now_us, commit_began_us_.load(std::memory_order_relaxed)));
+}
+
 void journal::write(batch b) {
   const auto began_us = time_.steady_us();
+  commit_began_us_.store(began_us, std::memory_order_relaxed);
   const auto changing =
       std::count_if(b.steps.begin(), b.steps.end(), [](const auto& s) { return s.record || !s.changes.empty() || !s.meta.empty(); });
   try {
@@ -153,6 +159,7 @@ void journal::write(batch b) {
     else if (confirm_ && std::any_of(b.waiters.begin(), b.waiters.end(), [](const auto& w) { return !w.deferrable; }))
       confirm_();
   } catch (const std::exception& e) { return fail(e); }
+  commit_began_us_.store(no_commit, std::memory_order_relaxed);
   if (changing > 0) {
     commit_seconds_.observe(static_cast<double>(time_.steady_us() - began_us) / 1e6);
     batch_records_.observe(static_cast<double>(changing));

@@ -83,6 +83,8 @@ class journal {
   std::uint64_t durable() const noexcept { return durable_.load(std::memory_order_acquire); }  ///< next sequence not yet durable
   std::size_t depth() const noexcept { return depth_.load(std::memory_order_relaxed); }
   bool failed() const noexcept { return failed_.load(); }
+  /// How long the commit in progress has taken so far; 0 if there is none.
+  std::chrono::microseconds commit_age() const noexcept;
 
   using listener = std::function<void(const committed_batch_ptr&)>;
   int add_listener(listener l);
@@ -133,6 +135,8 @@ class journal {
   std::uint64_t next_sequence_;
   bool stopping_ = false;
   std::atomic<std::size_t> depth_{0};
+  static constexpr std::int64_t no_commit = INT64_MAX;
+  std::atomic<std::int64_t> commit_began_us_{no_commit};
   alignas(64) std::atomic<std::uint64_t> durable_;  // read by all threads, so it shares no cache line with what appends write
   std::atomic<bool> failed_{false};
   std::function<void(const std::string&)> on_failure_;

@@ -106,10 +106,10 @@ int clear_faults(const remote& node, std::optional<std::uint64_t> id, std::optio
 }
 
 // `directory` is on the node's machine; a relative one is taken from here.
-int backup(const remote& node, const std::string& directory, bool incremental) {
-  const auto absolute = std::filesystem::absolute(directory).lexically_normal().string();
-  nlohmann::json wanted{{"directory", absolute}};
-  if (incremental) wanted["incremental"] = true;
+int backup(const remote& node, const std::string& directory) {
+  const bool is_url = directory.find("://") != std::string::npos;  // which the node refuses
+  const auto absolute = is_url ? directory : std::filesystem::absolute(directory).lexically_normal().string();
+  const nlohmann::json wanted{{"directory", absolute}};
   return node.change(
       node.request("POST", "/actuator/backup", dump_json(wanted), backup_limit),
       "The backup is in " + absolute + with_program_name(". Restore it with: crema restore ") + absolute + " --data NEW_DIRECTORY");
@@ -132,7 +132,7 @@ struct arguments {
   event_options events;
   std::string traced;
   bool mermaid = false;
-  bool rebuild_views = false, dry_run = false, repair = false, yes = false, incremental = false, replay = false;
+  bool rebuild_views = false, dry_run = false, repair = false, yes = false, replay = false;
   std::string directory, restore_to;
   std::uint32_t shards = 0;
   std::optional<std::uint32_t> shard;
@@ -387,7 +387,7 @@ class command_line {
         "Exit code 0: the node can be stopped. 1: a shard would lose its majority, or the timeout expired.\n"
         "Examples:\n"
         "  crema cluster drain n2 --timeout 2h");
-    const cluster_change changes[] = {{"add", "Return a drained node to service; a new node joins when it starts", " is back in service."},
+    const cluster_change changes[] = {{"add", "Undo drain or lead for a node; a new node joins when it starts", " is back in service."},
                                       {"lead", "Transfer leadership to a node", " leads."},
                                       {"remove", "Remove a permanently lost node from the cluster", " was removed from the cluster."}};
     for (const auto& what : changes) {
@@ -612,19 +612,16 @@ class command_line {
   }
 
   void add_backup() {
-    auto& b = add_remote(app_, "backup", "Take a consistent online backup of a running node",
-                         [this] { return backup(node(), args_.directory, args_.incremental); });
-    b.add_option("DIR", args_.directory, "A directory on the node's machine: new or empty, or that of an earlier backup")->required();
-    b.add_flag("--incremental", args_.incremental, "Update the backup in DIR with the changes since it was taken");
+    auto& b =
+        add_remote(app_, "backup", "Take a consistent online backup of a running node", [this] { return backup(node(), args_.directory); });
+    b.add_option("DIR", args_.directory, "A directory on the node's machine: new or empty")->required();
     b.footer(
-        "An incremental backup needs the log since the previous backup; data.logKeptBytes sets how much log the node retains.\n"
-        "If the update is interrupted, the backup stays consistent, as of an earlier or a later point in time.\n"
+        "For a continuous backup to a directory or a bucket, set backup.url.\n"
         "Examples:\n"
-        "  crema backup /var/backups/crema-1\n"
-        "  crema backup /var/backups/crema-1 --incremental");
+        "  crema backup /var/backups/crema-1");
 
     auto& r = add_command(app_, "restore", "Create a data directory from a backup", [this] { return actions_.restore(restoring()); });
-    r.add_option("DIR", args_.directory, "The backup")->required();
+    r.add_option("BACKUP", args_.directory, "The directory of a backup, or the backup.url of a continuous backup")->required();
     r.add_option("--to", args_.restore_to, "The last event to keep: its offset, or a time; by default all")->type_name("SEQ|TIME");
     r.add_flag("--dry-run", args_.dry_run, "Report what would be restored, and write nothing");
     r.add_flag("--replay", args_.replay, "Derive all rows from the journal again, instead of copying them");
@@ -641,6 +638,7 @@ class command_line {
         "valid range. In a damaged backup, only the journal has to be readable up to --to: the rest is rebuilt.\n"
         "Examples:\n"
         "  crema restore /var/backups/crema-1 --data ./data-restored\n"
+        "  crema restore s3://bucket/crema --data ./data --set backup.s3.credentialsFile=./key\n"
         "  crema restore /var/backups/crema-1 --data ./yesterday --to 2021-02-25T04:28:24Z\n"
         "  crema restore /var/backups/crema-1 --data ./before --to 4711\n"
         "  crema restore /var/backups/crema-1 --to 4711 --dry-run\n"
@@ -688,13 +686,15 @@ class command_line {
     a.add_option("TARGET", f.target,
                  "payment, payment/17, payment/partition-3, payment/supervisor, 'order->payment', stripe/requests, journal, node, node/n2")
         ->required();
-    a.add_option("--kind", f.kind, "crash, throw, slow, hang, drop, delay, repeat, reorder, full, stall, fail, torn, jump, kill, zombie")
+    a.add_option("--kind", f.kind,
+                 "crash, throw, slow, hang, drop, delay, repeat, reorder, full, stall, fail, torn, jump, kill, zombie; "
+                 "in a cluster: cut, pause, step-down, slow-disk, hung-disk, wrong-clock, damage, expired-certificate, duplicate")
         ->required();
     a.add_option("--rate", f.rate, "Probability that the fault fires, such as 0.1; default: always");
     a.add_option("--count", f.count, "Maximum number of times that the fault fires");
     a.add_option("--for", f.lasts, "Duration: 500ms, 30s, 2m; default: until the fault is removed");
-    a.add_option("--delay", f.delay, "slow, delay, reorder: the delay in ms: 400-620");
-    a.add_option("--by", f.by, "jump: the offset of the wall clock: 1h, --by=-90s");
+    a.add_option("--delay", f.delay, "slow, slow-disk, delay, reorder: the delay in ms: 400-620");
+    a.add_option("--by", f.by, "jump, wrong-clock: the offset of the wall clock: 1h, --by=-90s");
     a.add_option("--seed", f.seed, "Random seed, for repeatable faults");
     a.add_option("--note", f.note, "A note to show in the list of faults");
     a.add_option("--shard", args_.shard, "Affect only this shard; default: all shards");

@@ -318,6 +318,10 @@ void print_cluster(std::ostream& out, const json& document) {
   std::vector<std::string> columns{"node", "role", "connection", "behind", "load", "disk free", "version", "up", "address"};
   if (document.contains("shards")) columns.insert(columns.begin() + 2, "shards");
   print_table(out, rows, columns, "No nodes are known yet.");
+  std::set<std::string> chosen;
+  for (const auto& shard : array_at(document, "shards"))
+    if (const auto name = text_at(shard, "chosenLeader"); !name.empty() && chosen.insert(name).second)
+      out << name << with_program_name(" was chosen to lead; 'crema cluster add ") << name << "' balances leadership again.\n";
 }
 
 }  // namespace
@@ -331,11 +335,11 @@ int show_health(const remote& node, bool live) {
     node.out << state << '\n';
     std::set<std::string> said;  // each shard has its own component
     for (const auto& [name, c] : member_at(document, "components").items()) {
-      if (text_at(c, "status") == "DOWN") node.out << "  " << one_line(name) << ": " << one_line(dump_json(c), long_text) << '\n';
-      if (name.starts_with("services"))
-        for (const auto& p : array_at(c, "problems"))
-          if (p.is_string() && said.insert(p.get<std::string>()).second)
-            node.out << "  " << one_line(p.get<std::string>(), long_text) << '\n';
+      if (text_at(c, "status") == "DOWN" && array_at(c, "problems").empty())
+        node.out << "  " << one_line(name) << ": " << one_line(dump_json(c), long_text) << '\n';
+      for (const auto& p : array_at(c, "problems"))
+        if (p.is_string() && said.insert(p.get<std::string>()).second)
+          node.out << "  " << one_line(p.get<std::string>(), long_text) << '\n';
       for (const auto& build : array_at(c, "unfinished")) node.out << "  " << one_line(name) << ": " << words_of_build(build) << '\n';
     }
   });

@@ -16,9 +16,12 @@
 #include "cluster/transport/development_certificates.hpp"
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
+#include "core/json.hpp"
 #include "http/identity/audit_log.hpp"
 #include "http/identity/development_tokens.hpp"
 #include "http/identity/machines.hpp"
+#include "storage/backup/download.hpp"
+#include "storage/backup/scratch_directory.hpp"
 #include "storage/erasure/restored_erasures.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/maintenance/log_loss.hpp"
@@ -115,11 +118,15 @@ std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& di
   return all;
 }
 
+void require_no_data(const std::filesystem::path& directory) {
+  if (std::filesystem::exists(directory / storage::data_file_name))
+    storage::throw_format_error("the data directory to restore into is not empty; choose a new or empty one with --data");
+}
+
 // To restore into.
 std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::path& directory, shard_id shards) {
   if (shards == 1) return {directory};
-  if (std::filesystem::exists(directory / storage::data_file_name))
-    storage::throw_format_error("the data directory to restore into is not empty; choose a new or empty one with --data");
+  require_no_data(directory);
   std::vector<std::filesystem::path> all;
   while (all.size() < shards) all.push_back(directory / storage::name_of_shard(all.size()));
   return all;
@@ -212,29 +219,15 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
                                    : storage::verify(*store, system, on_all_cores()));
 }
 
-}  // namespace
-
-int verify(const system_catalog& systems, const cli::verify_options& options) {
-  const std::filesystem::path directory = options.settings.get_text("data.directory");
-  if (options.repair && options.yes && storage::lacks_manifest(directory)) {
-    for (std::size_t s = 0; s < storage::shards_in(directory); ++s) storage::require_readable(directory / storage::name_of_shard(s), {});
-    storage::write_manifest(directory, store_options_of(options.settings));
-    auto only_reading = options;
-    only_reading.repair = false;  // a backup has no log
-    return verify(systems, only_reading);
-  }
-  int result = cli::ok;
-  const storage::shard_set all(directory);
-  for (std::size_t s = 0; s < all.directories().size(); ++s) {
-    const auto& shard = all.directories()[s];
-    if (all.has_shard_directories() && !options.json)
-      std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");
-    if (!lacks_replica(shard)) result = std::max(result, verify_shard(systems, options, all, s));
-  }
-  return result;
+timestamp report_end(const storage::downloaded_backup& download, const storage::data_source& source, const system_declaration& system) {
+  const auto until = storage::restorable_until(source, system, download.until);
+  std::cout << "the backup has the changes up to " << to_iso_text(until)
+            << (download.has_later_commits ? "; later ones were sent, but cannot be restored" : "") << std::endl;
+  return until;
 }
 
-int restore(const system_catalog& systems, const cli::restore_options& options) {
+int restore_directory(const system_catalog& systems, const cli::restore_options& options,
+                      const std::optional<storage::downloaded_backup>& download = {}) {
   const std::filesystem::path directory = options.settings.get_text("data.directory");
   const storage::restore_target target{options.to_sequence, options.to_time};
   std::vector<std::unique_ptr<storage::store>> from, to;
@@ -249,7 +242,8 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
   const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
   if (const auto why = then > 1 ? system.sharding_error() : ""; !why.empty()) storage::throw_format_error("--shards: " + why);
   const storage::data_source source(from);
-  const auto upto = storage::resolve_target(source, system, target, actors::system_clock().wall());
+  const auto complete_until = download ? report_end(*download, source, system) : timestamp{};
+  const auto upto = storage::resolve_target(source, system, target, actors::system_clock().wall(), complete_until);
   const auto erasures = storage::erasures_to_restore(source, read_erasure_lists(all, options.erasures), then, process::random_token());
   const auto targets = options.dry_run ? std::vector<std::filesystem::path>() : shard_directories_in(directory, then);
   const auto now = actors::system_clock().wall();
@@ -269,11 +263,54 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
   const auto repeated = std::ranges::count_if(erasures, [](const auto& e) { return e.second.phase() != storage::erasure_phase::complete; });
   if (repeated > 0) std::cout << "erasures to repeat: " << repeated << std::endl;
   if (!erasures.empty() && !targets.empty()) repeat_erasures(targets, options.settings, system, erasures, now);
-  for (const auto& shard : targets) storage::register_backup(shard, all.directories().front());
+  if (!download)
+    for (const auto& shard : targets) storage::register_backup(shard, all.directories().front());
   if (targets.size() > 1)
     std::cout << with_program_name("To start a cluster from it: crema serve --node n1 --cluster-listen HOST:PORT --data ")
               << directory.string() << " --set cluster.shards=" << then << '\n';
   return cli::ok;
+}
+
+}  // namespace
+
+int verify(const system_catalog& systems, const cli::verify_options& options) {
+  const std::filesystem::path directory = options.settings.get_text("data.directory");
+  if (storage::is_continuous_backup(directory))
+    storage::throw_format_error(with_program_name("this is a continuous backup; check it with: crema restore --dry-run ") +
+                                directory.string());
+  if (options.repair && options.yes && storage::lacks_manifest(directory)) {
+    for (std::size_t s = 0; s < storage::shards_in(directory); ++s) storage::require_readable(directory / storage::name_of_shard(s), {});
+    storage::write_manifest(directory, store_options_of(options.settings));
+    auto only_reading = options;
+    only_reading.repair = false;  // a backup has no log
+    return verify(systems, only_reading);
+  }
+  int result = cli::ok;
+  const storage::shard_set all(directory);
+  for (std::size_t s = 0; s < all.directories().size(); ++s) {
+    const auto& shard = all.directories()[s];
+    if (all.has_shard_directories() && !options.json)
+      std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");
+    if (!lacks_replica(shard)) result = std::max(result, verify_shard(systems, options, all, s));
+  }
+  return result;
+}
+
+int restore(const system_catalog& systems, const cli::restore_options& options) {
+  auto from = config::settings_of(options.settings).backup;
+  from.url = options.backup.string();
+  if (from.url.find("://") == std::string::npos && !storage::is_continuous_backup(options.backup))
+    return restore_directory(systems, options);
+  const auto parent =
+      options.dry_run ? std::filesystem::temp_directory_path() : std::filesystem::path(options.settings.get_text("data.directory"));
+  if (!options.dry_run)
+    for (const auto& shard : {parent, parent / storage::name_of_shard(0)}) require_no_data(shard);
+  const storage::scratch_directory download(parent / (".crema-download" + (options.dry_run ? "-" + process::random_token() : "")));
+  const auto found = storage::download_backup(*offsite::open_object_store(from, 0, {}), download.path, store_options_of(options.settings),
+                                              options.to_time);
+  auto downloaded = options;
+  downloaded.backup = download.path;
+  return restore_directory(systems, downloaded, found);
 }
 
 int recover(const system_catalog& systems, const config::values& settings, bool yes) {

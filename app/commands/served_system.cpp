@@ -122,11 +122,59 @@ std::filesystem::path directory_of(const config::node_settings& s, const std::st
   return directory;
 }
 
-std::unique_ptr<storage::store> open_store(const config::node_settings& s, const system_declaration& system,
-                                           const std::string& system_prefix, bool must_exist,
-                                           const std::shared_ptr<storage::fault_plan>& faults) {
-  auto store = storage::open_node_store(directory_of(s, system_prefix), store_options_of(s, system, must_exist));
-  return faults ? storage::make_faulty_store(std::move(store), faults) : std::move(store);
+std::unique_ptr<storage::store> open_store(const served_system& s, const std::string& system_prefix, bool must_exist) {
+  auto options = store_options_of(s.settings, s.system, must_exist);
+  if (!s.recent_commits.empty()) options.log.recent_commits = s.recent_commits.front();
+  auto store = storage::open_node_store(directory_of(s.settings, system_prefix), options);
+  return s.disk_faults ? storage::make_faulty_store(std::move(store), s.disk_faults) : std::move(store);
+}
+
+std::vector<std::filesystem::path> shard_directories_of(const config::node_settings& s, const std::string& system_prefix) {
+  const auto directory = std::filesystem::path(s.data_directory) / system_prefix;
+  if (s.cluster.node.empty() || s.cluster.shards == 1) return {directory};
+  std::vector<std::filesystem::path> all;
+  while (all.size() < s.cluster.shards) all.push_back(directory / storage::name_of_shard(all.size()));
+  return all;
+}
+
+std::vector<std::shared_ptr<storage::commit_buffer>> commit_buffers_of(const config::node_settings& s) {
+  std::vector<std::shared_ptr<storage::commit_buffer>> all(s.backup.url.empty() ? 0 : shard_directories_of(s, {}).size());
+  for (auto& buffer : all) buffer = std::make_shared<storage::commit_buffer>(s.backup.buffer_bytes);
+  return all;
+}
+
+std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const std::string& system_prefix, const actors::clock& time) {
+  s.metrics.make_gauge("crema_backup_enabled", "1 if backup.url is set").set(s.recent_commits.empty() ? 0 : 1);
+  if (s.recent_commits.empty()) return nullptr;
+  std::vector<offsite::continuous_backup::source> shards;
+  for (shard_id shard = 0; const auto& directory : shard_directories_of(s.settings, system_prefix)) {
+    auto* const host = s.store ? nullptr : &dynamic_cast<cluster::member&>(*s.runs).host(shard);
+    shards.push_back(
+        {s.store ? *s.store : host->state(), *s.recent_commits[shard++], directory, [host] { return host == nullptr || host->leads(); }});
+  }
+  const auto history = [&s] { return std::string(s.runs->facade().history()); };
+  const auto common_sequence = [&s, count = shards.size()] { return s.runs->facade().next_offset() / count; };
+  return std::make_unique<offsite::continuous_backup>(
+      offsite::continuous_backup::parts{s.settings.backup, s.settings.store, system_prefix.empty() ? "" : system_prefix + "/", history,
+                                        common_sequence, std::move(shards), time, s.metrics});
+}
+
+// From the file system, so that followers report it, too.
+void measure_space(telemetry::metrics& metrics, const std::vector<std::filesystem::path>& shards, const storage::lmdb_options& limits) {
+  metrics.make_gauge("crema_disk_data_file_limit_bytes", "data.mapBytesMax").set(static_cast<double>(limits.map_bytes_max));
+  metrics.add_refresh(
+      [shards, reserve = limits.reserve_bytes,
+       free = metrics.make_gauge("crema_disk_free_bytes", "Free space on the data directory's disk, beyond data.reserveBytes"),
+       file = metrics.make_gauge("crema_disk_data_file_bytes", "Size of the largest data file")] {
+        std::error_code failed;
+        std::uintmax_t largest = 0;
+        for (const auto& shard : shards)
+          if (const auto bytes = std::filesystem::file_size(shard / storage::data_file_name, failed); !failed)
+            largest = std::max(largest, bytes);
+        file.set(static_cast<double>(largest));
+        if (const auto bytes = std::filesystem::space(shards.front(), failed).available; !failed)
+          free.set(static_cast<double>(bytes - std::min(bytes, reserve)));
+      });
 }
 
 telemetry::trace_settings trace_settings_of(const config::node_settings& s) {
@@ -168,12 +216,27 @@ system_declaration with_formats(system_declaration system, const module_list& mo
   return system;
 }
 
+// A sync that never returns is in no histogram, so the gauge shows it. One that throws ends the process.
+storage::sync_runner measured_syncs(const shared_dependencies& shared) {
+  const auto seconds = shared.metrics.make_histogram("crema_disk_sync_seconds", "Duration of a log sync", telemetry::latency_bounds());
+  const auto in_flight = shared.metrics.make_gauge("crema_disk_syncs_in_flight", "Log syncs that have not returned yet");
+  return [seconds, in_flight, &time = shared.time](const std::function<void()>& sync) {
+    const auto began_us = time.steady_us();
+    in_flight.add(1);
+    sync();
+    in_flight.add(-1);
+    seconds.observe(static_cast<double>(time.steady_us() - began_us) / 1e6);
+  };
+}
+
 config::node_settings configure(const config::values& v, const system_declaration& system, const std::string& section,
                                 const shared_dependencies& shared, system_adapters& adapters) {
   auto settings = config::settings_of(v, system, section);
   shared.modules.bind_settings(config::binder(v), settings, {&system, 1});
   for (const auto& m : shared.modules) m->add_adapters(system, settings.runtime, adapters, shared.client);
   config::check_services(system, settings.runtime.system, section);
+  settings.store.log.log.run_sync = measured_syncs(shared);
+  settings.cluster.peer_connections.expiries = shared.expiries;
   return settings;
 }
 
@@ -222,7 +285,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
     return cluster::start_actor_threads(std::move(state), std::move(parts), of_shard);
   };
   return cluster::make_member({cluster::make_system_environment(), settings.cluster, directory, store, runtime, node, CREMA_VERSION,
-                               storage::declaration_digest(s.system), start_actors, s.adapters.make_copy});
+                               storage::declaration_digest(s.system), start_actors, s.adapters.make_copy, s.recent_commits});
 }
 
 // Verifies suspect data before they are served.
@@ -248,12 +311,15 @@ served_system::served_system(const config::values& v, system_declaration declare
       settings(configure(v, system, system_prefix.empty() ? "" : system_prefix + ".", shared, adapters)),
       services(
           std::make_shared<outbound::service_client>(system, settings.endpoints, settings.runtime.system, config::requires_sign_in(v))),
+      recent_commits(commit_buffers_of(settings)),
       disk_faults(settings.cluster.node.empty() ? disk_faults_of(settings) : nullptr),
-      store(settings.cluster.node.empty() ? open_store(settings, system, system_prefix, must_exist, disk_faults) : nullptr),
+      store(settings.cluster.node.empty() ? open_store(*this, system_prefix, must_exist) : nullptr),
       metrics(shared.metrics, system_prefix.empty() ? telemetry::labels{} : telemetry::labels{{"system", system_prefix}}),
       traces(trace_settings_of(settings)),
       recent_metrics(system_prefix) {
   runs = deploy(*this, system_prefix, must_exist, shared);
+  backup = backup_of(*this, system_prefix, shared.time);
+  measure_space(metrics, shard_directories_of(settings, system_prefix), settings.store.state);
 }
 
 served_systems::served_systems(std::vector<system_declaration> systems, bool with_prefixes, const config::values& v,
@@ -275,6 +341,7 @@ void served_systems::start() {
   std::vector<std::string> names;
   for (auto& s : all) {
     s.runs->start();
+    if (s.backup) s.backup->start();
     names.push_back(s.system.name);
   }
   if (directory) directory->mark_created(names);

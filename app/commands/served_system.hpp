@@ -13,6 +13,7 @@
 
 #include <crema/declaration.hpp>
 #include "actors/runtime/clock.hpp"
+#include "app/backup/continuous_backup.hpp"
 #include "app/module/module_list.hpp"
 #include "app/outbound/service_client.hpp"
 #include "base/process/process.hpp"
@@ -32,6 +33,7 @@ struct shared_dependencies {
   telemetry::metrics& metrics;
   module_list& modules;  ///< with their settings filled
   client_source client;
+  std::shared_ptr<tls::certificate_expiries> expiries;
 };
 
 struct served_system {
@@ -44,12 +46,14 @@ struct served_system {
   system_adapters adapters;  ///< filled while `settings` is initialized
   const config::node_settings settings;
   const std::shared_ptr<outbound::service_client> services;
-  const std::shared_ptr<storage::fault_plan> disk_faults;  ///< of `store`; absent where faults are not enabled
-  const std::unique_ptr<storage::store> store;             ///< absent in a cluster: there the replica has it
+  const std::vector<std::shared_ptr<storage::commit_buffer>> recent_commits;  ///< by shard; none without continuous backup
+  const std::shared_ptr<storage::fault_plan> disk_faults;                     ///< of `store`; absent where faults are not enabled
+  const std::unique_ptr<storage::store> store;                                ///< absent in a cluster: there the replica has it
   telemetry::metrics metrics;
   telemetry::trace_ring traces;
   telemetry::time_series recent_metrics;
-  std::unique_ptr<deployment> runs;  ///< last: it uses the members above, and ends before them
+  std::unique_ptr<deployment> runs;                    ///< it uses the members above, and ends before them
+  std::unique_ptr<offsite::continuous_backup> backup;  ///< of `runs`; may be absent
 };
 
 struct served_systems {

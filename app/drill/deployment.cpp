@@ -27,6 +27,7 @@ deployment::deployment(const std::string& system, std::size_t count, const json&
     : token_(process::random_token()), nodes_(count) {
   std::cout << "Starting " << count << (count == 1 ? " node" : " nodes") << " of " << system << " in " << workspace_.directory().string()
             << std::endl;
+  std::filesystem::create_directory(workspace_.directory() / backup_directory);
   json all = settings;
   all["http"]["managementToken"] = token_;  // not an argument, which other users could read
   std::ofstream(workspace_.directory() / "settings.json") << all.dump();
@@ -134,6 +135,22 @@ void deployment::restart(std::size_t index, int signal) {
   kill(n.pid, signal);
   if (await_exit(std::exchange(n.pid, 0), n.name) != 0 && signal != SIGKILL) fail(n.name, "did not shut down cleanly");
   n.is_ready = false;
+  n.pid = workspace_.spawn(n.arguments, n.name + ".log");
+  await_ready(n);
+}
+
+void deployment::lose_disk() {
+  auto& n = nodes_.front();
+  kill(n.pid, SIGKILL);
+  await_exit(std::exchange(n.pid, 0), n.name);
+  n.is_ready = false;
+  std::filesystem::remove_all(workspace_.directory() / n.name);
+}
+
+void deployment::restore() {
+  auto& n = nodes_.front();
+  if (await_exit(workspace_.spawn({"restore", backup_directory, "--data=" + n.name}, "restore.log"), "restore") != 0)
+    fail("restore", "failed");
   n.pid = workspace_.spawn(n.arguments, n.name + ".log");
   await_ready(n);
 }

@@ -21,6 +21,9 @@ using elapsed = std::chrono::duration<double>;
 
 class deployment {
  public:
+  /// An existing directory, for the setting backup.url.
+  static constexpr const char* backup_directory = "backup";
+
   /// Returns when all nodes are ready, and each leads one shard. `settings` is the content of their settings file.
   deployment(const std::string& system, std::size_t count, const json& settings = json::object());
 
@@ -34,6 +37,10 @@ class deployment {
   void wait_until(steady_clock::time_point end);
   /// Sends the signal, waits for the exit, starts the node again, and waits until it is ready.
   void restart(std::size_t index, int signal);
+  /// Kills the only node, and deletes its data directory.
+  void lose_disk();
+  /// Restores that directory from the continuous backup, and starts the node.
+  void restore();
   /// The complete lines that a node has logged, oldest first.
   std::vector<json> log_of(std::size_t index) const;
   /// Of all running nodes together, since they started.

@@ -322,13 +322,45 @@ void supervisor(const definition& system, milliseconds time, report& out) {
   out.add_note("Each row covers the time before and after one crash. A request that the crash interrupts may fail, and is then undone.");
 }
 
+// The check is against the node's own claim, so that a slow machine does not fail it.
+void disk_loss(const definition& system, milliseconds time, report& out) {
+  deployment node(system.system, 1, {{"backup", {{"url", deployment::backup_directory}}}});
+  workload load(node, system, workload::kind::orders);
+  steady_clock::time_point restorable_until, lost_at;
+  const auto has_backup_of = [&](steady_clock::time_point moment) {
+    const auto asked_at = steady_clock::now();
+    const auto backup = node.request("GET", "/actuator/health").at("components").at("backup");
+    if (!backup.contains("ageMs")) return false;
+    restorable_until = asked_at - milliseconds(backup.at("ageMs").get<std::int64_t>() + 1);
+    return backup.at("status") == "UP" && restorable_until > moment;
+  };
+  out.add_row("until the disk is lost", load.run(steady_customers, steady_pause_max, [&] {
+    const bool accepts = keep_accepting(node, load, milliseconds(0));
+    out.check(accepts && run_phase(node, time, std::bind_front(has_backup_of, steady_clock::now())), "Orders are accepted and backed up");
+    node.wait_until(restorable_until + milliseconds(850));  // near the worst moment: shortly before the next upload
+    print_line("Killing the node, and deleting its data directory");
+    lost_at = steady_clock::now();
+    node.lose_disk();
+  }));
+  print_line("Restoring from the continuous backup");
+  node.restore();
+  const auto missing = load.write_off_missing();
+  const auto first_missing = missing.empty() ? lost_at : std::min(lost_at, missing.front());
+  out.check(first_missing >= restorable_until, "No order is missing that the node had reported as backed up");
+  print_line("Checking the orders that are not missing");
+  load.verify(out);
+  out.add_note("Missing: " + std::to_string(missing.size()) + " accepted orders, from the last " +
+               decimal(elapsed(lost_at - first_missing).count(), 2) + " s.");
+}
+
 struct experiment {
   std::string_view name;
   int default_seconds;
   void (*run)(const definition&, milliseconds, report&);
 };
-constexpr experiment experiments[] = {{"breaker", 20, breaker}, {"scale", 24, scale},  {"rolling", 8, rolling},
-                                      {"down", 9, down},        {"zombie", 8, zombie}, {"supervisor", 10, supervisor}};
+constexpr experiment experiments[] = {{"breaker", 20, breaker},   {"scale", 24, scale},  {"rolling", 8, rolling},
+                                      {"down", 9, down},          {"zombie", 8, zombie}, {"supervisor", 10, supervisor},
+                                      {"disk-loss", 8, disk_loss}};
 
 int run_drill(const std::string& name, const std::string& system_name, const std::string& seconds_text) {
   const auto& chosen = *std::ranges::find(experiments, std::string_view(name), &experiment::name);
@@ -353,6 +385,7 @@ constexpr const char* help_footer = R"(Drills:
   down        Stop a context that is called synchronously, then one that works asynchronously.
   zombie      Make the liveness probe fail, then kill and restart the node.
   supervisor  Crash actors under load, and watch their supervisors restart them or escalate.
+  disk-loss   Kill the node under load, delete its data, restore its continuous backup, and count the missing orders.
 
 The example systems reimplement projects that were built with Spring and Kafka: the originals.
 A drill starts its own nodes and customers, and prints its results next to the original's.

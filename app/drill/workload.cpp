@@ -114,7 +114,7 @@ void workload::measure(const std::string& method, const std::string& path, const
   const auto latency = steady_clock::now() - start;
   const std::lock_guard lock(mutex_);
   tally_.add(response, latency);
-  if (response.is_success()) accepted_ids_.push_back(id_of(response.body));
+  if (response.is_success()) accepted_at_[accepted_ids_.emplace_back(id_of(response.body))] = start + latency;
   if (response.has_unknown_outcome()) ++unknown_outcomes_;
 }
 
@@ -135,6 +135,16 @@ std::vector<std::uint64_t> workload::stored_ids() const {
     const std::string next = page["_links"]["next"].at("href");
     path = next.substr(next.find("/" + collection_));
   }
+}
+
+std::vector<steady_clock::time_point> workload::write_off_missing() {
+  auto missing = accepted_at_;
+  for (const auto id : stored_ids()) missing.erase(id);
+  std::erase_if(accepted_ids_, [&](std::uint64_t id) { return missing.contains(id); });
+  std::vector<steady_clock::time_point> times;
+  for (const auto& [id, at] : missing) times.push_back(at);
+  std::ranges::sort(times);
+  return times;
 }
 
 void workload::verify(report& to) {

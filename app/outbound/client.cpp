@@ -195,6 +195,10 @@ class transfer {
       curl_easy_setopt(easy_, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body.size()));
       curl_easy_setopt(easy_, CURLOPT_POSTFIELDS, request_.body.c_str());
     }
+    if (request_.signing) {
+      curl_easy_setopt(easy_, CURLOPT_AWS_SIGV4, request_.signing->scope.c_str());
+      curl_easy_setopt(easy_, CURLOPT_USERPWD, request_.signing->credentials.c_str());
+    }
     if (request_.method == "HEAD") curl_easy_setopt(easy_, CURLOPT_NOBODY, 1L);
     if (request_.method != "POST") curl_easy_setopt(easy_, CURLOPT_CUSTOMREQUEST, request_.method.c_str());
     for (const auto option : {CURLOPT_FRESH_CONNECT, CURLOPT_FORBID_REUSE})
@@ -237,7 +241,8 @@ class transfer {
     for (const auto& h : request_.headers) add(h);
     for (const auto& h : request_.secret_headers) add(h);
     if (request_.method != "GET" && !request_.content_type.empty()) add("Content-Type: " + request_.content_type);
-    add("Expect:");  // the body goes along at once, however long it is
+    // The body goes along at once, however long it is. libcurl 7 would sign this header, although it does not send it.
+    if (!request_.signing) add("Expect:");
     curl_easy_setopt(easy_, CURLOPT_HTTPHEADER, headers_);
   }
 

@@ -59,6 +59,12 @@ struct smtp_envelope {
   bool needs_tls = true;
 };
 
+/// For AWS Signature Version 4.
+struct aws_signing {
+  std::string scope;        ///< "aws:amz:REGION:SERVICE"
+  std::string credentials;  ///< "KEY_ID:SECRET"
+};
+
 struct request {
   std::string method = "POST";
   std::string url{};
@@ -76,6 +82,7 @@ struct request {
   bool is_counted = true;               ///< against client::exchanges_max; false where the sender has a limit of its own
   std::optional<bool> is_repeatable{};  ///< whether it may be sent twice; nothing: as its method and headers say
   bool follows_redirects = true;
+  std::optional<aws_signing> signing{};
   bool keeps_headers = false;                                                         ///< in answer::headers
   std::chrono::steady_clock::time_point began_at = std::chrono::steady_clock::now();  ///< `time_limit` counts from here
 };

@@ -30,6 +30,7 @@
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/text/program_name.hpp"
+#include "base/tls/certificate_expiries.hpp"
 #include "config/registry.hpp"
 #include "config/settings.hpp"
 #include "core/json.hpp"
@@ -252,11 +253,13 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   auto declared = catalog.select(options.system);
   module_list modules(catalog.modules());
   modules.bind_settings(config::binder(options.settings), settings, declared);
+  settings.http.expiries = std::make_shared<tls::certificate_expiries>(metrics);
   settings.http.module_names = modules.names();
   for (const auto& m : modules) m->extend_api(settings.http, declared);
   std::shared_ptr<outbound::client> client;
   const commands::shared_dependencies shared{time, metrics, modules,
-                                             [&client] { return client ? client : client = std::make_shared<outbound::client>(); }};
+                                             [&client] { return client ? client : client = std::make_shared<outbound::client>(); },
+                                             settings.http.expiries};
 
   served_systems systems(std::move(declared), options.system.empty(), options.settings, shared, signals);
   settings.log.directory = directory / "logs";
@@ -273,6 +276,10 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   std::vector<feed::system_source> feed_sources;
   for (auto& s : systems.all) feed_sources.push_back({&s.runs->facade(), s.runs->feeds()});
   feed::event_feed topics(settings.feed, feed_sources, metrics, [&time] { return time.steady_ms(); });
+  if (systems.all.front().backup)
+    settings.http.backup_health = [&systems](const std::string& prefix) {
+      return std::ranges::find(systems.all, prefix, &commands::served_system::prefix)->backup->health();
+    };
   std::vector<http::mounted> mounts;
   for (auto& s : systems.all)
     mounts.push_back({s.prefix, &s.runs->facade(), &s.traces, &s.recent_metrics, &topics, webhook_dependencies_of(s)});
@@ -310,6 +317,9 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   topics.stop();
   sampler = {};
   for (auto& s : systems.all) s.runs->stop();
+  for (auto& s : systems.all)
+    if (s.backup) s.backup->stop();
+  for (auto& s : systems.all) s.backup.reset();
   for (const auto& task : tasks) task->on_stopped();
   telemetry::log(level::info, "stopped; everything is on disk");
 }

@@ -1,16 +1,21 @@
 #include "base/tls/certificates.hpp"
 
+#include <openssl/err.h>
 #include <openssl/ocsp.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 
+#include <algorithm>
 #include <array>
+#include <ctime>
 #include <fstream>
 #include <iterator>
 #include <memory>
 #include <stdexcept>
 
 #include "base/process/c_deleter.hpp"
+#include "base/tls/certificate_expiries.hpp"
 
 namespace crema::tls {
 
@@ -31,7 +36,26 @@ int answer_with_staple(SSL* connection, void* staple) {
   return SSL_TLSEXT_ERR_OK;
 }
 
+std::optional<std::int64_t> first_expiry_ms(const std::filesystem::path& file) {
+  const std::unique_ptr<BIO, process::c_deleter<BIO_free>> in(BIO_new_file(file.c_str(), "re"));
+  std::optional<std::int64_t> first;
+  while (in) {
+    const std::unique_ptr<X509, process::c_deleter<X509_free>> one(PEM_read_bio_X509_AUX(in.get(), nullptr, nullptr, nullptr));
+    std::tm end{};
+    if (!one || ASN1_TIME_to_tm(X509_get0_notAfter(one.get()), &end) != 1) break;
+    const auto end_ms = std::int64_t{timegm(&end)} * 1000;
+    first = std::min(first.value_or(end_ms), end_ms);
+  }
+  ERR_clear_error();  // the end of the file counts as one
+  return first;
+}
+
 }  // namespace
+
+void note_expiries(certificate_expiries* in, std::initializer_list<named_file> files) {
+  if (in == nullptr) return;
+  for (const auto& file : files) in->set(file.setting, first_expiry_ms(file.path));
+}
 
 void show(ssl::context& context, const named_file& certificate, const named_file& key) {
   boost::system::error_code e;

@@ -7,6 +7,8 @@
 
 namespace crema::tls {
 
+class certificate_expiries;
+
 /// PEM.
 struct named_file {
   std::string setting;  ///< "http.keyFile": for errors
@@ -21,6 +23,9 @@ void show(boost::asio::ssl::context& context, const named_file& certificate, con
 
 /// Requires peers to present a certificate from this CA.
 void require_certificates_of(boost::asio::ssl::context& context, const named_file& authority);
+
+/// Notes when the first certificate in each file expires. Call it once they are in use. `in` may be null.
+void note_expiries(certificate_expiries* in, std::initializer_list<named_file> files);
 
 /// The name (CN) in the peer's certificate; empty if it presented none. Call after the handshake.
 std::string name_of_peer(const SSL* connection);

@@ -38,7 +38,7 @@ class facade_host {
 
   /// The other nodes that are reachable.
   virtual std::vector<std::string> reachable() const = 0;
-  /// Whether the node has a replica or needs none, and is not drained.
+  /// Whether the node has a replica or needs none, is not drained, and does not give way to a fitter node.
   virtual bool takes_requests() const = 0;
   /// Also true while the leader transfers leadership or starts its actors.
   virtual bool knows_leader() const = 0;

@@ -16,7 +16,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::int64_t duration_ms_max = 600'000, delay_ms_max = 60'000;
+constexpr std::int64_t duration_ms_max = 600'000, delay_ms_max = 60'000, clock_offset_ms_max = 366LL * 24 * 3600 * 1000;
 constexpr std::int64_t announce_every_ms = 1000, announcement_lasts_ms = 3000;
 
 rejection bad(std::string field, const std::string& fix) {
@@ -30,6 +30,10 @@ bool lists(const std::vector<std::string>& nodes, const std::string& name) {
 
 constexpr bool is_of_link(node_fault_kind k) noexcept {
   return k == node_fault_kind::cut || k == node_fault_kind::drop || k == node_fault_kind::delay;
+}
+
+constexpr bool needs_duration(node_fault_kind k) noexcept {
+  return is_of_link(k) || k == node_fault_kind::pause || k == node_fault_kind::slow_disk || k == node_fault_kind::hung_disk;
 }
 
 std::string target_of(const json& fields) {
@@ -53,6 +57,7 @@ std::vector<field_spec> node_fault_request::fields() {
           field<&r::duration_ms>("durationMs").at_least(0).at_most(duration_ms_max),
           field<&r::delay_min_ms>("delayMinMs").at_least(0).at_most(delay_ms_max),
           field<&r::delay_max_ms>("delayMaxMs").at_least(0).at_most(delay_ms_max),
+          field<&r::by_ms>("byMs").at_least(-clock_offset_ms_max).at_most(clock_offset_ms_max),
           field<&r::note>("note").length(0, 200)};
 }
 
@@ -81,12 +86,16 @@ result<node_faults::fault> node_faults::parse_fault_request(const json& fields) 
   if (is_of_link(a.kind) && f.from.empty())
     return bad("target", "must be a connection between two nodes (n1->n2) where kind is cut, drop or delay.");
   if (!is_of_link(a.kind) && a.kind != node_fault_kind::step_down && (f.to.empty() || !f.from.empty()))
-    return bad("target", "must be a node (node/n2) where kind is pause, kill or zombie.");
+    return bad("target", "must be a node (node/n2) where kind is " + std::string(literal_of(a.kind)) + ".");
   if (a.kind == node_fault_kind::step_down && a.target != "shard") return bad("target", "must be 'shard' where kind is step-down.");
-  if ((is_of_link(a.kind) || a.kind == node_fault_kind::pause) && a.duration_ms == 0)
+  if (needs_duration(a.kind) && a.duration_ms == 0)
     return bad("durationMs", "is required, such as 10000, because this fault could prevent its own removal.");
-  if (a.kind == node_fault_kind::delay && (a.delay_max_ms == 0 || a.delay_min_ms > a.delay_max_ms))
+  if ((a.kind == node_fault_kind::delay || a.kind == node_fault_kind::slow_disk) &&
+      (a.delay_max_ms == 0 || a.delay_min_ms > a.delay_max_ms))
     return bad("delayMaxMs", "is required, and must be at least delayMinMs.");
+  if ((a.kind == node_fault_kind::wrong_clock) != (a.by_ms != 0))
+    return bad("byMs",
+               a.by_ms == 0 ? "is required: the clock offset in ms, such as 3600000." : "applies only to wrong-clock; leave it out.");
   return f;
 }
 
@@ -143,8 +152,8 @@ void node_faults::begin(fault f) {
   telemetry::log(telemetry::level::warn, "an injected fault begins", {{"target", a.target}, {"kind", std::string(literal_of(a.kind))}});
   const std::chrono::milliseconds lasts(a.duration_ms);
   if (a.kind == node_fault_kind::step_down) return parts_.step_down();
-  if (a.kind == node_fault_kind::kill) {
-    if (f.to == parts_.node && parts_.kill) parts_.kill();
+  if (a.kind == node_fault_kind::kill || a.kind == node_fault_kind::damage) {
+    if (const auto& fire = a.kind == node_fault_kind::kill ? parts_.kill : parts_.mark_damaged; fire && f.to == parts_.node) fire();
     return;
   }
   const auto lasts_ms = a.kind == node_fault_kind::zombie && f.to != parts_.node ? announcement_lasts_ms : a.duration_ms;
@@ -155,9 +164,26 @@ void node_faults::begin(fault f) {
   const bool pauses = a.kind == node_fault_kind::pause && f.to == parts_.node;
   {
     const std::lock_guard lock(mutex_);
-    all_.push_back(std::move(f));
+    all_.push_back(f);
   }
+  update_this_node(f, true);
   if (pauses) parts_.pause(lasts);
+}
+
+void node_faults::update_this_node(const fault& changed, bool has_begun) {
+  if (changed.to != parts_.node) return;
+  if (changed.asked.kind == node_fault_kind::duplicate)
+    for (const auto& node : parts_.nodes()) parts_.inject_connection_fault(node, {.duplicate = has_begun});
+  machine_fault sum;
+  const std::lock_guard lock(mutex_);
+  for (const auto& f : all_) {
+    if (f.to != parts_.node) continue;
+    if (f.asked.kind == node_fault_kind::slow_disk) sum.sync_delay += std::chrono::milliseconds(f.asked.delay_max_ms);
+    if (f.asked.kind == node_fault_kind::hung_disk) sum.hangs_until_ms = std::max(sum.hangs_until_ms, f.ends_ms);
+    if (f.asked.kind == node_fault_kind::expired_certificate) sum.has_expired_certificate = true;
+    sum.clock_offset += std::chrono::milliseconds(f.asked.by_ms);
+  }
+  parts_.inject_machine_fault(sum);
 }
 
 std::size_t node_faults::end(const std::function<bool(const fault&)>& which) {
@@ -166,8 +192,10 @@ std::size_t node_faults::end(const std::function<bool(const fault&)>& which) {
   std::copy_if(all_.begin(), all_.end(), std::back_inserter(over), which);
   std::erase_if(all_, which);
   lock.unlock();
-  for (const auto& f : over)
+  for (const auto& f : over) {
     if (f.from == parts_.node) parts_.inject_connection_fault(f.to, {});
+    update_this_node(f, false);
+  }
   return over.size();
 }
 
@@ -209,9 +237,10 @@ json node_faults::show(const fault& f) {
   if (a.duration_ms > 0) j["durationMs"] = a.duration_ms;
   if (a.rate < decimal{1}) j["rate"] = to_double(a.rate);
   if (a.delay_max_ms > 0) {
-    j["delayMinMs"] = a.delay_min_ms;
+    j["delayMinMs"] = a.kind == node_fault_kind::slow_disk ? a.delay_max_ms : a.delay_min_ms;
     j["delayMaxMs"] = a.delay_max_ms;
   }
+  if (a.by_ms != 0) j["byMs"] = a.by_ms;
   if (!a.note.empty()) j["note"] = a.note;
   return j;
 }

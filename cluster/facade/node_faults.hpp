@@ -1,5 +1,5 @@
-// Fault injection between cluster nodes: lossy, slow or cut peer connections, paused nodes, and leaders that step down. docs/faults.md. For
-// faults within a node, see actors/runtime/faults.hpp.
+// Fault injection between cluster nodes: lossy, slow or cut peer connections, paused or unfit nodes, and leaders that step down.
+// docs/faults.md. For faults within a node, see actors/runtime/faults.hpp.
 //
 // The node that receives the request broadcasts it, and each node applies its own part. A fault that could isolate a node from the operator
 // expires automatically. A zombie fault ends with its process, so other nodes list it only while it is announced. Thread-safe.
@@ -24,15 +24,31 @@
 namespace crema::cluster {
 
 enum class node_fault_kind : std::uint8_t {
-  cut,        ///< the connection carries nothing
-  drop,       ///< it loses some messages
-  delay,      ///< it takes longer
-  pause,      ///< the node's process is suspended
-  step_down,  ///< the leader hands over, once
-  kill,       ///< the node's process is killed
-  zombie      ///< its liveness fails while everything runs
+  cut,                  ///< the connection carries nothing
+  drop,                 ///< it loses some messages
+  delay,                ///< it takes longer
+  pause,                ///< the node's process is suspended
+  step_down,            ///< the leader hands over, once
+  kill,                 ///< the node's process is killed
+  zombie,               ///< its liveness fails while everything runs
+  slow_disk,            ///< each of its log syncs takes longer
+  hung_disk,            ///< its log syncs do not return
+  wrong_clock,          ///< its wall clock is offset
+  damage,               ///< its replicas count as damaged until they are rebuilt
+  expired_certificate,  ///< it reports one
+  duplicate             ///< a second process of its name dials the other nodes
 };
-constexpr auto texts(node_fault_kind) { return one_of("cut", "drop", "delay", "pause", "step-down", "kill", "zombie"); }
+constexpr auto texts(node_fault_kind) {
+  return one_of("cut", "drop", "delay", "pause", "step-down", "kill", "zombie", "slow-disk", "hung-disk", "wrong-clock", "damage",
+                "expired-certificate", "duplicate");
+}
+
+/// The combined effect of the faults on one node's machine.
+struct machine_fault {
+  std::chrono::milliseconds sync_delay{0}, clock_offset{0};
+  std::int64_t hangs_until_ms = 0;  ///< steady
+  bool has_expired_certificate = false;
+};
 
 struct node_fault_request {
   static constexpr std::string_view type_name = "nodeFault";
@@ -41,6 +57,7 @@ struct node_fault_request {
   decimal rate{1};
   std::int64_t duration_ms = 0;
   std::int64_t delay_min_ms = 0, delay_max_ms = 0;
+  std::int64_t by_ms = 0;
   std::string note{};
   static std::vector<field_spec> fields();
 };
@@ -57,6 +74,8 @@ class node_faults final : public node_fault_port {
     std::function<void(std::chrono::milliseconds)> pause;                                               ///< this process; returns at once
     std::function<void()> step_down;
     std::function<void()> kill = {};  ///< this process
+    std::function<void(const machine_fault&)> inject_machine_fault = [](const machine_fault&) {};
+    std::function<void()> mark_damaged = {};  ///< all replicas here
   };
   explicit node_faults(parts p) : parts_(std::move(p)) {}
 
@@ -81,6 +100,7 @@ class node_faults final : public node_fault_port {
   };
   result<fault> parse_fault_request(const nlohmann::json& fields) const;
   void begin(fault f);
+  void update_this_node(const fault& changed, bool has_begun);
   std::size_t end(const std::function<bool(const fault&)>& which);
   void tell_all(const nlohmann::json& message) const;
   static nlohmann::json show(const fault& f);

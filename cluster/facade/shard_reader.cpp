@@ -40,7 +40,6 @@ enum class question : std::uint8_t {
   copy,         ///< of all, for a backup: is it made?
   piece,        ///< of that copy
   view_row,     ///< as `value`, if the view is complete
-  commits       ///< from an index on, for an incremental backup
 };
 
 enum class call_kind : std::uint8_t { question = 1, answer = 2, refusal = 3 };  // FROZEN
@@ -50,7 +49,7 @@ using reply = std::function<void(result<std::string>)>;
 
 constexpr std::int64_t ask_again_after_ms = 1000;
 constexpr std::size_t server_threads = 2;  // so that one long sort does not block other requests
-constexpr std::uint64_t answer_bytes_max = 1U << 20U, commits_bytes_max = 4U << 20U;
+constexpr std::uint64_t answer_bytes_max = 1U << 20U;
 constexpr std::chrono::milliseconds await_copy_for{100};  // then other questions have their turn
 constexpr std::int64_t copy_forgotten_ms = 30'000;
 
@@ -192,7 +191,6 @@ class shard_server {
         return queries_.query([&](const auto& now) { return storage::shard_map::list_old(now, replica_.system); });
       case question::copy: return copy_for(in.fixed64());
       case question::piece: return piece_of(in);
-      case question::commits: return commits_from(in.varint());
     }
     throw decode_error("a node sent an unknown kind of query");
   }
@@ -221,12 +219,6 @@ class shard_server {
     put_positions(out, found->end);
     put_positions(out, found->stopped_at ? std::vector{*found->stopped_at} : std::vector<page_position>());
     for (const auto& row : found->rows) put_stored_row(out, row);
-    return out;
-  }
-
-  std::string commits_from(std::uint64_t index) const {
-    std::string out;
-    for (const auto& changes : replica_.state.read_commits(index, commits_bytes_max)) encoder{out}(changes);
     return out;
   }
 
@@ -612,43 +604,6 @@ void shard_reader::copy_to(const std::filesystem::path& directory, const std::st
   } catch (...) {
     storage::remove_file(unfinished);
     throw;
-  }
-}
-
-void shard_reader::update_copy(const std::filesystem::path& directory, const std::stop_token& stop) const {
-  if (!std::filesystem::exists(directory / storage::data_file_name))
-    throw storage::storage_error(storage::storage_errc::format,
-                                 "There is no backup in " + directory.string() + " yet; make a full backup first, without --incremental.");
-  if (update_from_log(directory, stop)) return;
-  telemetry::log(telemetry::level::warn,
-                 "the log does not reach back to the backup, so the whole shard is copied; if that recurs, raise data.logKeptBytes",
-                 {{"directory", directory.string()}});
-  const storage::directory_lock lock(directory);
-  const auto beside = directory / storage::unfinished_copy_name;
-  std::filesystem::remove_all(beside);
-  copy_to(beside, stop);
-  storage::rename_durably(beside / storage::data_file_name, directory / storage::data_file_name);
-  std::filesystem::remove_all(beside);
-}
-
-// Entries have the same index on every replica, so each step may be answered by another node.
-bool shard_reader::update_from_log(const std::filesystem::path& directory, const std::stop_token& stop) const {
-  using storage::storage_errc;
-  const auto copy = parts_.open_copy(directory);
-  storage::accept_copy(*copy, directory);
-  if (const auto before = copy->read(); !storage::is_backup(*before) || !storage::continues(remote_snapshot(*calls_), *before))
-    throw storage::storage_error(
-        storage_errc::outdated,
-        "This backup was served or changed since it was made, or belongs to other data; make a full backup into a new directory.");
-  for (;;) {
-    if (stop.stop_requested())
-      throw storage::storage_error(storage_errc::stopped, "The backup was stopped; it is consistent as of an earlier point in time.");
-    const auto from = storage::read_state_position(*copy->read()).value().index;
-    const auto answer = calls_->call(encode(question::commits, from));
-    std::vector<std::string> commits;
-    for (wire::reader in(answer); !in.done();) commits.emplace_back(in.bytes());
-    if (!storage::apply_commits(*copy, commits)) return false;
-    if (answer.size() - commits.front().size() < commits_bytes_max) return true;
   }
 }
 

@@ -49,7 +49,6 @@ class shard_reader final : public storage::store {
     std::uint64_t sort_rows_max = 0;                                         ///< as of stored_queries
     std::filesystem::path directory;                                         ///< its own: copies wait there until other nodes fetch them
     std::chrono::milliseconds time_limit{0};                                 ///< of each question: cluster.queryTimeoutMs
-    std::function<std::shared_ptr<storage::store>(const std::filesystem::path&)> open_copy = {};  ///< as of logged_options
   };
 
   explicit shard_reader(parts p);
@@ -68,8 +67,6 @@ class shard_reader final : public storage::store {
   std::unique_ptr<storage::snapshot> read() const override;
   std::unique_ptr<storage::transaction> write() override { throw std::logic_error("only a shard's leader writes to it"); }
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override;
-  /// From the log of any replica. Where that does not reach back, a whole copy replaces the earlier one.
-  void update_copy(const std::filesystem::path& directory, const std::stop_token& stop) const override;
   storage::store_usage usage() const override { return parts_.replica.state.usage(); }
   storage::shortage current_shortage() const noexcept override { return parts_.replica.state.current_shortage(); }
   void reclaim_space() noexcept override {}
@@ -83,7 +80,6 @@ class shard_reader final : public storage::store {
 
  private:
   std::string row_request(collection_ref from, std::uint64_t id) const;
-  bool update_from_log(const std::filesystem::path& directory, const std::stop_token& stop) const;
   void fetch_copy(const std::filesystem::path& file, const std::stop_token& stop) const;
 
   const parts parts_;

@@ -366,21 +366,17 @@ nlohmann::json shard_router::cluster_status() const {
   return of_each.front().is_null() ? nullptr : merge_cluster_status(of_each);  // null: the shards are in no cluster
 }
 
-// A failed full backup leaves nothing. A failed incremental backup keeps its earlier contents.
+// A failed backup leaves nothing.
 void shard_router::backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   const std::filesystem::path directory(wanted.directory);
   if (std::filesystem::exists(directory / storage::data_file_name))
     return done(rejection::invalid("directory", directory.string() + " has a backup of data in one shard; choose a new directory."));
-  try {
-    if (wanted.incremental && std::filesystem::exists(directory / storage::manifest_file_name))
-      storage::replace_file(directory / storage::updating_file_name, {});
-  } catch (const std::exception& e) { return done(rejection::invalid("directory", e.what())); }
   parts_.await_cut([this, wanted, directory, done = std::move(done)](std::optional<rejection> why) {
     if (why) return done(std::move(why));
     const auto made = std::make_shared<std::vector<std::atomic<bool>>>(count());
     const auto all = std::make_shared<gathering>(count(), [=, this](std::optional<rejection> failed) {
       if (!failed) failed = parts_.complete_backup(wanted.directory);
-      for (std::size_t s = 0; failed && !wanted.incremental && s < made->size(); ++s)
+      for (std::size_t s = 0; failed && s < made->size(); ++s)
         if ((*made)[s]) std::filesystem::remove_all(directory / storage::name_of_shard(s));
       done(std::move(failed));
     });
@@ -389,7 +385,7 @@ void shard_router::backup(const backup_request& wanted, std::function<void(std::
         (*made)[s] = !failed;
         all->add(std::move(failed));
       };
-      shards_[s]->backup({(directory / storage::name_of_shard(s)).string(), wanted.incremental}, take);
+      shards_[s]->backup({(directory / storage::name_of_shard(s)).string()}, take);
     }
   });
 }

@@ -9,7 +9,6 @@ namespace {
 constexpr std::chrono::milliseconds poll_every{1};
 constexpr std::chrono::seconds finishing_max{2};  // a command that takes longer has an unknown outcome, unless it has a key
 constexpr std::chrono::seconds starting_max{2};   // after this, actors get requests even if they are not ready
-constexpr std::chrono::seconds failing_max{1};    // actors fail shortly before the loss of leadership is known here
 
 }  // namespace
 
@@ -19,10 +18,7 @@ instant actor_runner::step(command_forwarder& forwarder, const leadership_state&
     forwarder.set_leader({lead.term, lead.is_here ? std::string() : lead.node, nullptr});
     enter(phase::finishing, now);
   }
-  if (!failure.empty() && (phase_ == phase::starting || phase_ == phase::serving)) {
-    failure_ = failure;
-    enter(phase::failing, now);
-  }
+  if (!failure.empty() && (phase_ == phase::starting || phase_ == phase::serving)) return fail(failure);
   switch (phase_) {
     case phase::idle:
     case phase::serving: break;
@@ -35,12 +31,6 @@ instant actor_runner::step(command_forwarder& forwarder, const leadership_state&
       forwarder.set_leader({lead.term, lead.node, actors_.facade});
       telemetry::log(telemetry::level::info, "this node leads", {{"term", std::to_string(lead.term)}});
       enter(phase::serving, now);
-      break;
-    case phase::failing:
-      if (since_ > now) since_ = now;
-      if (now - since_ < failing_max) return since_ + failing_max;
-      enter(phase::idle, now);
-      ports_.on_failure(failure_);
   }
   return event_loop::when_woken;
 }
@@ -56,10 +46,12 @@ instant actor_runner::change(command_forwarder& forwarder, const leadership_stat
   term_ = lead.term;
   actors_ = ports_.start();
   return now;
-} catch (const std::exception& e) {
-  failure_ = e.what();
-  enter(phase::failing, instant::max());
-  return now;
+} catch (const std::exception& e) { return fail(e.what()); }
+
+instant actor_runner::fail(const std::string& why) {
+  phase_ = phase::idle;
+  ports_.on_failure(leadership_version_, why);
+  return event_loop::when_woken;
 }
 
 void actor_runner::end(command_forwarder& forwarder) {

@@ -27,7 +27,8 @@ class actor_runner {
   struct ports {
     std::function<running_actors()> start;  ///< may throw
     std::function<void(std::uint64_t leadership_version)> on_ended;
-    std::function<void(const std::string& why)> on_failure;  ///< the node cannot go on
+    /// Only the state machine can tell whether the cause was a loss of leadership.
+    std::function<void(std::uint64_t leadership_version, const std::string& why)> on_failure;
   };
   explicit actor_runner(ports p) : ports_(std::move(p)) {}
 
@@ -40,11 +41,12 @@ class actor_runner {
   std::uint64_t term() const noexcept { return term_; }
 
  private:
-  enum class phase : std::uint8_t { idle, finishing, starting, serving, failing };
+  enum class phase : std::uint8_t { idle, finishing, starting, serving };
   void enter(phase next, instant now) {
     phase_ = next;
     since_ = now;
   }
+  instant fail(const std::string& why);
   instant change(command_forwarder& forwarder, const leadership_state& lead, instant now);
 
   const ports ports_;
@@ -52,7 +54,6 @@ class actor_runner {
   phase phase_ = phase::idle;
   instant since_;
   std::uint64_t leadership_version_ = 0;
-  std::string failure_;
   std::atomic<std::uint64_t> term_{0};
 };
 

@@ -105,8 +105,12 @@ std::string in_shard(const cluster_view& v) { return v.shard ? " in shard " + st
 // A majority of the voters has to be reached; with one less there is none.
 void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems) {
   const auto voters = std::ssize(v.who.voters);
-  const auto reached = std::ranges::count_if(v.nodes, [&](const auto& n) { return v.is_voter(n.first) && is_reached(v, n.first); });
-  if (leader_of(v).empty()) {
+  const auto reached = std::ranges::count_if(v.nodes, [&](const auto& n) {
+    return v.is_voter(n.first) && is_reached(v, n.first) && v.fitness.defect_of(n.first, every_shard) != defect::stalled;
+  });
+  if (v.is_stale) {
+    problems.push_back(v.node + " does not know the leader" + in_shard(v) + ", because its replica is blocked. Ask another node.");
+  } else if (leader_of(v).empty()) {
     const auto evidence = voters == 0 ? " has not seen a leader since it started"
                                       : " reaches " + std::to_string(reached) + " of the " + std::to_string(voters) + " voters";
     problems.push_back((v.shard ? "Shard " + std::to_string(*v.shard) + " has no leader: " : "There is no leader: ") + v.node + evidence +
@@ -137,6 +141,7 @@ std::vector<std::string> problems_of(const cluster_view& v) {
   std::vector<std::string> problems;
   evaluate_majority(v, problems);
   if (v.has_diverged) problems.push_back("Nodes have different data" + in_shard(v) + ", and no majority agrees. Restore a backup.");
+  for (auto& problem : v.fitness.problems()) problems.push_back(std::move(problem));
   evaluate_connections(v, problems);
   std::set<std::string> versions;
   for (const auto& [name, row] : v.nodes) {
@@ -146,9 +151,7 @@ std::vector<std::string> problems_of(const cluster_view& v) {
     versions.insert(r->second.version);
     if (is_member(v.who, row.replica) && behind(v, r->second) > behind_much)
       problems.push_back(name + " is " + std::to_string(behind(v, r->second)) + " entries behind" + in_shard(v) + ", and is catching up.");
-    if (!r->second.has_capacity)
-      problems.push_back(name + " has a full disk, and leads only if no other node can. Free disk space.");
-    else if (r->second.disk_free_bytes < disk_free_few)
+    if (r->second.disk_free_bytes < disk_free_few)
       problems.push_back(name + " has " + std::to_string(r->second.disk_free_bytes >> 20U) + " MiB of disk left.");
   }
   if (versions.size() > 1) problems.emplace_back("The nodes run different versions: finish the upgrade.");
@@ -167,6 +170,7 @@ json show(const cluster_view& v) {
           {"cluster", v.cluster},
           {"node", v.node},
           {"leader", leader},
+          {"chosenLeader", v.chosen_leader},
           {"term", v.agreement.term},
           {"committed", v.agreement.committed},
           {"applied", v.applied},

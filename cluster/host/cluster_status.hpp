@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/consensus.hpp"
+#include "cluster/fitness/fitness_view.hpp"
 #include "cluster/host/host_messages.hpp"
 #include "cluster/transport/peer_transport.hpp"
 
@@ -27,6 +28,10 @@ struct cluster_view {
   std::map<std::string, peer_status> peer_connections;
   std::map<std::string, std::string> relays;  ///< disconnected node → its relay node
   bool has_diverged = false;                  ///< digests differ without a majority. Only the leader knows
+  std::string chosen_leader;                  ///< by an operator
+  std::uint64_t rebuilds = 0;                 ///< of the replica here, since the start
+  fitness_view fitness;
+  bool is_stale = false;  ///< the replica here is stalled, so no leader and no reports are known
 
   bool is_voter(const std::string& name) const {
     const auto known = nodes.find(name);

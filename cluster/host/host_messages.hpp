@@ -30,7 +30,8 @@ enum host_channel : std::uint32_t {
   reader_channel,
   relay_channel,
   probe_channel,
-  probe_reply_channel
+  probe_reply_channel,
+  fitness_channel
 };
 
 inline void log_undecodable(const std::string& node, const decode_error& e) {
@@ -75,7 +76,7 @@ void layout(auto& io, is<bootstrap_message> auto& m) { io(m.name, m.row, m.word.
 /// Sent by the leader to a replica that must restart empty, with a new id.
 struct replica_reset {
   enum class reason : std::uint8_t {
-    differs,  ///< its data are not those of the majority
+    differs,  ///< its data are not those of the majority; it counts as damaged, and restarts once it is removed
     removed,  ///< its node is not in the cluster any more
     moved     ///< another node has a replica in its place
   };
@@ -95,7 +96,7 @@ struct node_report {
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t applied = 0;                   ///< its applied index
   chunk_digest piece;                          ///< the latest one
-  bool has_capacity = true;                    ///< for changes
+  replica_id damaged = 0;                      ///< its replica, if that must be rebuilt
   std::uint64_t declaration = 0;               ///< storage::declaration_digest(); 0: the node is about to stop
   std::set<std::string> reachable_peers = {};  ///< the nodes that it is connected to
   std::uint64_t purged = 0;                    ///< as in storage::store_usage
@@ -103,7 +104,7 @@ struct node_report {
 void layout(auto& io, is<node_report> auto& r) {
   io(r.version, r.up_ms, r.load_permille, r.disk_free_bytes, r.applied, r.piece.number);
   io.fixed64(r.piece.digest);
-  io(r.has_capacity, r.declaration, r.reachable_peers, r.purged);
+  io(r.damaged, r.declaration, r.reachable_peers, r.purged);
 }
 
 /// Shard metadata, which the leader sends to nodes without a replica of the shard.

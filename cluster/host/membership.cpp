@@ -12,13 +12,11 @@ namespace crema::cluster {
 
 namespace {
 
-constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.",
+constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.", chosen_leader_key = "chosenLeader",
                            first_voters_key = "firstVoters";  // FROZEN: docs/formats/log.md
 
-constexpr std::chrono::seconds word_holds{2};    // a node without a cluster says it several times a second
-constexpr std::chrono::seconds silent_after{5};  // a replica of which nothing was heard may be replaced by another of its node's name
-constexpr std::chrono::seconds last_words{1};    // for messages in flight when it stopped
-constexpr std::chrono::seconds warn_every{10};
+constexpr std::chrono::seconds word_holds{2};     // a node without a cluster says it several times a second
+constexpr std::chrono::seconds silent_after{5};   // a replica of which nothing was heard may be replaced by another of its node's name
 constexpr std::chrono::seconds pause{2};          // a longer gap between checks means that this process was frozen
 constexpr std::uint64_t caught_up_within = 1000;  // entries
 
@@ -44,6 +42,10 @@ std::string change_named(std::string_view prefix, const std::string& name, std::
   std::string changes;
   storage::append_change(changes, {storage::table::applied, std::string(prefix) + name, value});
   return changes;
+}
+
+std::string revoke_choice_of(const replica& leader, const std::string& name) {
+  return read_chosen_leader(*leader.state().read()) == name ? change_named(chosen_leader_key, {}, std::nullopt) : std::string();
 }
 
 rejection no_such_node(const std::string& name) { return rejection::not_found("There is no node '" + name + "' in this cluster."); }
@@ -74,6 +76,11 @@ std::string erase_node(const std::string& name) { return put_drained(name, false
 std::string put_drained(const std::string& name, bool drained) {
   return change_named(drained_prefix, name, drained ? std::optional<std::string_view>("1") : std::nullopt);
 }
+
+std::string read_chosen_leader(const storage::snapshot& state) {
+  return std::string(state.get(storage::table::applied, chosen_leader_key).value_or(""));
+}
+std::string put_chosen_leader(const std::string& name) { return change_named(chosen_leader_key, {}, name); }
 
 std::optional<std::uint64_t> read_first_voters(const storage::snapshot& state) {
   const auto row = state.get(storage::table::applied, first_voters_key);
@@ -133,22 +140,12 @@ bool membership::is_running(replica_id id, time now) const {
   return heard != heard_.end() && now - heard->second < silent_after;
 }
 
-void membership::set_has_disk_space(const std::string& node, bool has_capacity) {
-  if (has_capacity)
-    without_capacity_.erase(node);
-  else
-    without_capacity_.insert(node);
-}
-
 bool membership::consider(replica& leader, const announcement& a, time now) {
   const auto nodes = read_nodes(leader);
   const auto known = nodes.find(a.name);
   const auto old = known == nodes.end() ? 0 : known->second.replica;
   const bool has_moved = old != 0 && !is_member(leader.who(), old) && known->second.address == a.row.address;
-  if (old != a.row.replica && !has_moved && is_running(old, now)) {
-    warn_of_duplicate_name(a, heard_.at(old), now);
-    return true;
-  }
+  if (old != a.row.replica && !has_moved && is_running(old, now)) return true;
   // Only members receive a state, so this replica was a member.
   if (a.applied != 0 && !is_member(leader.who(), a.row.replica)) return false;
   if (known == nodes.end() || known->second != a.row) {
@@ -187,12 +184,25 @@ void membership::retire_replica(replica& here, time now) const {
   if (!spare.empty()) (void)here.agreement().change_members(without(who.voters, spare[0]), without(who.learners, spare[0]));
 }
 
-// Most often the old one has just ended, and this one takes its place in a moment.
-void membership::warn_of_duplicate_name(const announcement& a, time other_heard, time now) {
-  const auto since = asked_.try_emplace(a.row.replica, now).first->second;
-  if (other_heard < since + last_words || now < warns_at_) return;
-  warns_at_ = now + warn_every;
-  telemetry::log(telemetry::level::warn, "two nodes have the same name; rename one of them (cluster.node)", {{"node", a.name}});
+// The replica keeps its log and its vote until the removal is committed, so no majority ever depends on a replica that was emptied. One is
+// rebuilt at a time: the next waits until the shard has all its voters again. The leader's state is verified first, because the
+// damaged replica may hold the last good copy of another row.
+void membership::remove_damaged(replica& leader, replica_id damaged, time now) const {
+  constexpr std::chrono::milliseconds heard_within{500};  // several heartbeats
+  const auto& who = leader.who();
+  if (leader.is_damaged() || !has(who.voters, damaged) || who.voters.size() < placed(leader).size()) return;
+  const auto others = without(who.voters, damaged);
+  const auto answers = [&](replica_id id) { return id == leader.id() || (heard_.contains(id) && now - heard_.at(id) < heard_within); };
+  if (2 * std::ranges::count_if(others, answers) > std::ssize(who.voters) && leader.verify())
+    (void)leader.agreement().change_members(others, who.learners);
+}
+
+void membership::revoke_choice(replica& leader, const std::string& name) {
+  if (const auto changes = revoke_choice_of(leader, name); !changes.empty()) leader.propose(changes, [](proposal_result) {});
+}
+
+void membership::choose_leader(replica& leader, const std::string& name, const answer& done) {
+  leader.propose(put_chosen_leader(name), answered_by(done));
 }
 
 void membership::add_or_promote(replica& leader, const announcement& a, const node_rows& rows) {
@@ -223,7 +233,7 @@ void membership::remove(replica& leader, const std::string& name, time now, cons
       !leader.agreement().change_members(without(who.voters, id), without(who.learners, id)))
     return done(rejection::overloaded("A membership change is already in progress; try again."));
   // Proposed after the membership change, so its commit implies that of the change.
-  leader.propose(erase_node(name), answered_by(done));
+  leader.propose(erase_node(name) + revoke_choice_of(leader, name), answered_by(done));
 }
 
 void membership::remove_silent(replica& here, const std::vector<std::string>& keep, time::duration after, time now) {
@@ -243,7 +253,7 @@ void membership::remove_silent(replica& here, const std::vector<std::string>& ke
 
 void membership::drain(replica& leader, const std::string& name, bool drained, const answer& done) {
   if (!read_nodes(leader).contains(name)) return done(no_such_node(name));
-  leader.propose(put_drained(name, drained), answered_by(done));
+  leader.propose(put_drained(name, drained) + revoke_choice_of(leader, name), answered_by(done));
 }
 
 result<replica_id> membership::transfer_target(const replica& leader, const std::string& name, time now) const {
@@ -258,7 +268,6 @@ result<replica_id> membership::transfer_target(const replica& leader, const std:
   if (!is_member(leader.who(), id)) return rejection::conflict("The node '" + name + "' has no replica of this shard.");
   if (!has(leader.who().voters, id)) return rejection::conflict("The node '" + name + "' has not caught up yet.");
   if (id != leader.id() && !is_running(id, now)) return rejection::conflict("The node '" + name + "' does not answer.");
-  if (without_capacity_.contains(name)) return rejection::conflict("The disk of the node '" + name + "' is full; free disk space.");
   return id;
 }
 

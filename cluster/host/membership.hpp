@@ -29,6 +29,10 @@ std::string erase_node(const std::string& name);
 std::set<std::string> read_drained(const storage::snapshot& state);
 std::string put_drained(const std::string& name, bool drained);
 
+/// The node that an operator has chosen to lead; empty: none.
+std::string read_chosen_leader(const storage::snapshot& state);
+std::string put_chosen_leader(const std::string& name);
+
 /// How many voters a new cluster waits for before it takes requests. Nothing: it has had them.
 std::optional<std::uint64_t> read_first_voters(const storage::snapshot& state);
 std::string put_first_voters(std::optional<std::uint64_t> count);
@@ -93,8 +97,6 @@ class membership {
 
   /// A message came from this replica.
   void hear(replica_id id, time now) { heard_[id] = now; }
-  /// Whether a node's disk has room for changes, as it says itself.
-  void set_has_disk_space(const std::string& node, bool has_capacity);
 
   // Leader only:
   /// False: as far as this leader knows, the replica was a member, and is none any more.
@@ -104,21 +106,23 @@ class membership {
   void remove_silent(replica& here, const std::vector<std::string>& keep, time::duration after, time now);
   /// Removes one replica that is outside the placement and no longer needed. Call periodically on every replica.
   void retire_replica(replica& here, time now) const;
+  /// Removes a damaged voter if the shard can do without it. Its node then learns of the removal, and rejoins with an empty replica.
+  void remove_damaged(replica& leader, replica_id damaged, time now) const;
+  static void choose_leader(replica& leader, const std::string& name, const answer& done);
+  /// If the node is the chosen leader.
+  static void revoke_choice(replica& leader, const std::string& name);
+  /// Either way, the node is no longer the chosen leader.
   static void drain(replica& leader, const std::string& name, bool drained, const answer& done);
-  /// The named node's replica, if it is a valid transfer target: a voter that was seen recently and has disk space.
+  /// The named node's replica, if it is a valid transfer target: a voter that was seen recently.
   result<replica_id> transfer_target(const replica& leader, const std::string& name, time now) const;
 
  private:
-  void warn_of_duplicate_name(const announcement& a, time other_heard, time now);
   std::vector<replica_id> placed(const replica& leader) const;
   bool is_running(replica_id id, time now) const;
   static void add_or_promote(replica& leader, const announcement& a, const node_rows& rows);
 
   const replica_placement placement_;
   std::map<replica_id, time> heard_;
-  std::set<std::string> without_capacity_;
-  std::map<replica_id, time> asked_;  ///< first, for the name of another one that runs
-  time warns_at_{};
   std::optional<time> listens_since_;  ///< start of continuous listening as leader; followers hear only the leader
   time looked_at_{};
 };

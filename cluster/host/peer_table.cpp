@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/fitness/fitness_report.hpp"
+
 namespace crema::cluster {
 
 namespace {
 
-constexpr std::chrono::seconds report_age_max{3};
 constexpr std::chrono::milliseconds noticed_within{200};  // by all nodes, that a process has ended
 
 bool is_up(const std::vector<peer_status>& peer_connections, const std::string& node) {

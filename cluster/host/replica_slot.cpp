@@ -13,12 +13,19 @@
 
 namespace crema::cluster {
 
+namespace {
+
+constexpr auto damage_file_name = "damaged";
+
+}  // namespace
+
 replica_slot::replica_slot(const host_settings& settings, replica_dependencies parts, read_access& readers)
     : settings_(settings), parts_(std::move(parts)), readers_(readers) {
   parts_.consensus.id = parts_.storage.new_log_id = settings_.seed | 1U;
   readers_.state.follow([this]() -> storage::store& { return replica_->state(); });
   std::filesystem::remove_all(parts_.directory / "moved");  // where renew() did not get to its end
   std::ifstream(parts_.directory / storage::no_replica_file_name) >> noted_cluster_;
+  *parts_.is_damaged = has_damage_file_ = std::filesystem::exists(parts_.directory / damage_file_name);
   try {
     replica_ = std::make_unique<replica>(parts_);
   } catch (const storage::storage_error& e) {
@@ -48,6 +55,7 @@ void replica_slot::found(std::size_t voters) {
 
 void replica_slot::renew(replica_reset::reason why) {
   const auto& directory = parts_.directory;
+  if (replica_->is_damaged()) why = replica_reset::reason::differs;
   const bool removed = why == replica_reset::reason::removed, moved = why == replica_reset::reason::moved;
   const auto kept = directory / (moved ? "moved" : removed ? "removed" : "differing");
   if (moved)
@@ -76,10 +84,21 @@ void replica_slot::renew(replica_reset::reason why) {
   storage::rename_durably(log, kept / log.filename());
   storage::write_purge_mark(kept, storage::read_purge_mark(directory));  // so only a later erasure deletes it
   parts_.consensus.id = parts_.storage.new_log_id += 2;
+  *parts_.is_damaged = false;
   begin({});
   alone.unlock();
   if (!moved) return;
   for (const auto& gone : {kept, directory / "offered", directory / "incoming"}) std::filesystem::remove_all(gone);
+}
+
+void replica_slot::track_damage(bool has_intact_leader) try {
+  const bool is_damaged = replica_->is_damaged();
+  is_bypassed_ = is_damaged && has_intact_leader;
+  if (std::exchange(has_damage_file_, is_damaged) == is_damaged) return;
+  const auto file = parts_.directory / damage_file_name;
+  is_damaged ? storage::replace_file(file, {}) : storage::remove_file(file);
+} catch (const storage::storage_error& e) {
+  telemetry::log(telemetry::level::warn, "cannot store whether a replica is damaged", {{"reason", e.what()}});
 }
 
 void replica_slot::drop_unpurged_snapshot() {
@@ -130,7 +149,8 @@ void replica_slot::update_readers() {
   const bool votes = has(replica_->who().voters, replica_->id());
   if (leader_metadata_ && votes && replica_->applied() >= leader_metadata_->applied) leader_metadata_.reset();
   const bool has_caught_up = replica_->applied() >= applied_before_renewal_;
-  if (leader_metadata_ || !(votes || (settings_.placement.replicas == 0 && noted_cluster_ == 0 && has_caught_up))) return hide_replica();
+  if (leader_metadata_ || is_bypassed_ || !(votes || (settings_.placement.replicas == 0 && noted_cluster_ == 0 && has_caught_up)))
+    return hide_replica();
   readers_.has_replica = true;
 }
 

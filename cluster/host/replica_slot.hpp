@@ -42,6 +42,8 @@ class replica_slot {
   bool apply_metadata(shard_metadata leader_metadata, instant now);
   /// Tells readers whether the replica may be read. Call it whenever that has advanced.
   void update_readers();
+  /// Keeps the replica's damage mark across restarts. While an intact replica leads, reads go there.
+  void track_damage(bool has_intact_leader);
   /// After a purge, deletes a snapshot that was received and not installed. The purge itself cannot, because it runs on another thread.
   void drop_unpurged_snapshot();
 
@@ -59,6 +61,7 @@ class replica_slot {
   std::uint64_t applied_before_renewal_ = 0;
   std::uint64_t noted_cluster_ = 0;  // on the disk, as one whose replicas are elsewhere; 0: there is no such note
   std::uint64_t purged_ = 0;
+  bool has_damage_file_ = false, is_bypassed_ = false;
 };
 
 }  // namespace crema::cluster

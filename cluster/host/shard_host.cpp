@@ -32,6 +32,7 @@ shard_machine::ports shard_host::machine_ports() {
   };
   return {.peer_connections = peer_connections_,
           .readers = readers_,
+          .fitness = *parts_.fitness,
           .commits = *this,
           .post = lifetime_guard_.guard([this](input::any what) { post(std::move(what)); }),
           .publish = [this](const shard_status& s) { publish(s); },
@@ -46,7 +47,18 @@ actor_runner::ports shard_host::runner_ports() {
     set_actors_failure({});
     return parts_.start_actors(state(), [this](const std::string& why) { set_actors_failure(why); });
   };
-  return {start, [this](std::uint64_t leadership_version) { post(input::actors_ended{leadership_version}); }, parts_.on_failure};
+  return {start, [this](std::uint64_t leadership_version) { post(input::actors_ended{leadership_version}); },
+          [this](std::uint64_t leadership_version, const std::string& why) {
+            post(input::actors_failed{leadership_version, why});
+          }};
+}
+
+fitness_monitor::ports shard_host::monitor_ports() {
+  return {.nodes = [this] { return nodes().size(); },
+          .reachable = [this] { return reachable(); },
+          .duplicates = [this] { return peer_connections_.port().refused().duplicates; },
+          .is_ready = parts_.is_node_ready,
+          .send = [this](const std::string& node, const std::string& report) { send(node, fitness_channel, report); }};
 }
 
 void shard_host::start(receivers facade, telemetry::metrics& metrics) {
@@ -63,6 +75,7 @@ void shard_host::start(receivers facade, telemetry::metrics& metrics) {
   metrics_ = &metrics;
   show_metrics();
   is_running_ = true;
+  if (parts_.placement.shard == 0) parts_.fitness->start(monitor_ports());
   machine_loop_->wake();
 }
 
@@ -76,6 +89,7 @@ void shard_host::leave() {
 void shard_host::stop() {
   leave();
   if (is_running_) env_.wait(may_have_executed_, environment::no_limit);
+  if (parts_.placement.shard == 0) parts_.fitness->stop();
   runner_loop_->stop();
   machine_loop_->stop();
   lifetime_guard_.close();
@@ -92,7 +106,11 @@ instant shard_host::step_machine() try {
   std::unique_lock lock(mutex_);
   auto inputs = std::exchange(inputs_, {});
   lock.unlock();
-  return machine_.step(std::move(inputs), env_.now());
+  const auto now = env_.now();
+  signs_.busy_since = now;
+  const auto next = machine_.step(std::move(inputs), now);
+  signs_.busy_since = fitness_monitor::replica_signs::idle;
+  return next;
 } catch (const std::exception& e) {
   is_running_ = false;
   readers_.lease_until_ms = 0;
@@ -109,7 +127,9 @@ instant shard_host::step_runner() {
 }
 
 void shard_host::post(input::any what, bool is_urgent) {
+  constexpr std::size_t inputs_max = 10'000;  // they pile up while the disk hangs; any message may be lost
   std::unique_lock lock(mutex_);
+  if (inputs_.size() >= inputs_max && std::holds_alternative<input::message>(what)) return;
   inputs_.push_back(std::move(what));
   lock.unlock();
   if (is_urgent) machine_loop_->wake();
@@ -140,7 +160,8 @@ void shard_host::receive(input::message m) try {
     if (r.to != parts_.node) return (void)peer_connections_.port().send(r.to, relay_channel, std::move(m.bytes));
     m = {r.from, r.channel, std::string(r.payload)};
   }
-  if (m.channel == command_channel || m.channel == reader_channel) return to_facade(m);
+  if (m.channel == command_channel || m.channel == reader_channel || m.channel == fault_channel) return to_facade(m);
+  if (m.channel == fitness_channel) return parts_.fitness->receive(m.node, m.bytes);
   if (m.channel == read_channel && take_read(m)) return;
   const bool is_urgent = m.channel != report_channel;
   post(std::move(m), is_urgent);
@@ -228,6 +249,13 @@ cluster_view shard_host::view() const {
   auto view = status_.view;
   lock.unlock();
   for (const auto& l : peer_connections_.port().state()) view.peer_connections[l.node] = l;
+  view.fitness = *parts_.fitness->view();
+  view.is_stale = signs_.is_stalled(env_.now());
+  if (view.is_stale) {
+    view.agreement.leader = 0;
+    view.agreement.as = role::follower;
+    view.reports.clear();
+  }
   return view;
 }
 
@@ -251,6 +279,7 @@ std::string shard_host::unpurged_node(std::uint64_t purge) const {
 }
 
 bool shard_host::takes_requests() const {
+  if (signs_.is_stalled(env_.now()) || parts_.fitness->view()->leaves_requests_to_others()) return false;
   const std::lock_guard lock(mutex_);
   return status_.takes_requests;
 }
@@ -273,20 +302,23 @@ std::string shard_host::history() const {
 
 void shard_host::show_metrics() {
   auto& m = *metrics_;
-  metrics_refresh_ = m.add_refresh([this, leads = m.make_gauge("crema_cluster_leads", "1 while this node leads the cluster"),
-                                    term = m.make_gauge("crema_cluster_term", "Current Raft term; increases with each failover"),
-                                    applied = m.make_gauge("crema_cluster_applied", "Index of the last log entry that this node applied"),
-                                    load = m.make_gauge("crema_cluster_load", "CPU usage of this node, as a fraction of its cores"),
-                                    nodes = m.make_gauge("crema_cluster_nodes", "Cluster members known to this node"),
-                                    up = m.make_gauge("crema_cluster_peers_up", "Peers that this node can reach")]() mutable {
-    auto v = view();
-    up.set(static_cast<double>(std::ranges::count_if(v.peer_connections, [](const auto& l) { return l.second.up; })));
-    leads.set(v.agreement.as == role::leader ? 1 : 0);
-    nodes.set(static_cast<double>(v.nodes.size()));
-    term.set(static_cast<double>(v.agreement.term));
-    applied.set(static_cast<double>(v.applied));
-    load.set(static_cast<double>(v.reports[v.node].load_permille) / 1000);
-  });
+  metrics_refresh_ =
+      m.add_refresh([this, leads = m.make_gauge("crema_cluster_leads", "1 while this node leads the cluster"),
+                     term = m.make_gauge("crema_cluster_term", "Current Raft term; increases with each failover"),
+                     applied = m.make_gauge("crema_cluster_applied", "Index of the last log entry that this node applied"),
+                     load = m.make_gauge("crema_cluster_load", "CPU usage of this node, as a fraction of its cores"),
+                     nodes = m.make_gauge("crema_cluster_nodes", "Cluster members known to this node"),
+                     rebuilds = m.make_counter("crema_cluster_rebuilds_total", "Damaged replicas that this node has set aside"),
+                     counted = std::uint64_t{0}, up = m.make_gauge("crema_cluster_peers_up", "Peers that this node can reach")]() mutable {
+        auto v = view();
+        rebuilds.add(static_cast<double>(v.rebuilds - std::exchange(counted, v.rebuilds)));
+        up.set(static_cast<double>(std::ranges::count_if(v.peer_connections, [](const auto& l) { return l.second.up; })));
+        leads.set(v.agreement.as == role::leader ? 1 : 0);
+        nodes.set(static_cast<double>(v.nodes.size()));
+        term.set(static_cast<double>(v.agreement.term));
+        applied.set(static_cast<double>(v.applied));
+        load.set(static_cast<double>(v.reports[v.node].load_permille) / 1000);
+      });
 }
 
 }  // namespace crema::cluster

@@ -6,7 +6,7 @@
 //                                            actor_runner ──▶ the actors, and the command forwarder
 //
 // Reads and commands bypass the state machine, which may be waiting for the disk. The calling thread forwards them, and the transport
-// thread receives the responses (ADR 81).
+// thread receives the responses (ADR 81). It also receives fitness reports and injected faults.
 //
 // A term is a fence: actors belong to one, and commit through commit(), which refuses once it is over.
 //
@@ -37,7 +37,9 @@ inline constexpr std::int64_t unknown_lag_ms = (std::int64_t{1} << 53U) - 1;
 
 struct host_dependencies : host_settings {
   std::shared_ptr<environment> env;
-  transport_factory connect;  ///< called once
+  transport_factory connect;                 ///< called once
+  std::shared_ptr<fitness_monitor> fitness;  ///< of the node. The host of shard 0 runs it
+  std::function<bool()> is_node_ready = [] { return true; };
   /// From another shard's leader, or to it: cluster/facade/forwarded.hpp. Throws decode_error.
   std::function<void(const std::string& node, std::string_view message)> on_shard_message = {};
   /// `on_failure`: called on any thread if the actors stop by themselves, also through loss of leadership.
@@ -83,6 +85,10 @@ class shard_host final : public storage::commit_order, public facade_host {
   std::string unpurged_node(std::uint64_t purge) const;
   /// Transfers leadership to any eligible node.
   void step_down() { post(input::step_down{}); }
+  /// For an injected fault.
+  void mark_damaged() const {
+    if (has_replica()) *parts_.replica.is_damaged = true;
+  }
   void inject_connection_fault(const std::string& to, const connection_fault& fault) { peer_connections_.port().fire_fault(to, fault); }
   /// Throws std::invalid_argument, and then keeps the old certificates.
   void reload_certificates() { peer_connections_.port().reload_certificates(); }
@@ -111,6 +117,7 @@ class shard_host final : public storage::commit_order, public facade_host {
  private:
   shard_machine::ports machine_ports();
   actor_runner::ports runner_ports();
+  fitness_monitor::ports monitor_ports();
   instant step_machine();
   instant step_runner();
   /// What is not urgent may wait for the next tick.
@@ -125,6 +132,7 @@ class shard_host final : public storage::commit_order, public facade_host {
 
   const host_dependencies parts_;
   environment& env_ = *parts_.env;
+  fitness_monitor::replica_signs& signs_ = parts_.fitness->signs_of(parts_.placement.shard);
   receivers facade_;
   telemetry::metrics* metrics_ = nullptr;  // from start() to stop()
   int metrics_refresh_ = 0;

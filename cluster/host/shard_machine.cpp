@@ -48,8 +48,8 @@ replica_dependencies shard_machine::wire_replica() {
   r.on_applied = [this](std::string_view changes) {
     constexpr std::uint64_t catches_up_from = 100;  // entries behind: nobody waits for its digest
     pacing_.applied(changes.size(), replica_->is_ready_to_lead());
-    if (asks_for_digest(changes) && replica_->agreement().status().committed <= replica_->applied() + catches_up_from)
-      comparison_.hash(*replica_->state().read(), replica_->id());
+    if (!asks_for_digest(changes) || replica_->agreement().status().committed > replica_->applied() + catches_up_from) return;
+    if (!comparison_.hash(*replica_->state().read())) replica_->mark_damaged();
   };
   return r;
 }
@@ -79,7 +79,9 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
   advance_transfer();
   answer_probe();
   auto& readers = ports_.readers;
-  const auto readable = readers.has_replica ? replica_->applied() : replica_.leader_metadata() ? replica_.leader_metadata()->applied : 0;
+  const auto readable = readers.has_replica || (replica_->is_damaged() && !replica_.leader_metadata()) ? replica_->applied()
+                        : replica_.leader_metadata()                                                   ? replica_.leader_metadata()->applied
+                                                                                                       : 0;
   readers.reads.close(now, to_ms(now));
   {
     const process::wake_batch answers;
@@ -87,6 +89,7 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
   }
   replica_->advance();
   publish();
+  check_actors();
   broadcast_metadata();
   advance_leaving();
   return std::exchange(needs_another_step_, false) ? now : std::min(next_tick_, pacing_.notices_due_at());
@@ -95,6 +98,8 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
 void shard_machine::tick() {
   auto& readers = ports_.readers;
   const auto nobody_waits = [](const std::optional<rejection>&) {};
+  apply_fitness();
+  advance_transfer();  // before this step's syncs, which would age a probe
   replica_->tick();
   const auto sent_before = raft_messages_;
   replica_->advance();
@@ -106,6 +111,7 @@ void shard_machine::tick() {
   if (ticks_ % maintenance_ticks == 0) {
     const process::wake_batch reports;
     check_declaration();
+    refuse_duplicate_name();
     if (keeps_leadership()) members_.retire_replica(*replica_, now_);
     if (settings_.remove_after.count() > 0) members_.remove_silent(*replica_, settings_.join, settings_.remove_after, now_);
     update_nodes();
@@ -113,6 +119,7 @@ void shard_machine::tick() {
     report();
     rebalance_leadership();
     compare_states();
+    rebuild_damaged();
     replica_->state().reclaim_space();
     replica_.drop_unpurged_snapshot();
     if (readers.is_age_wanted.exchange(false)) readers.reads.gather(nobody_waits);

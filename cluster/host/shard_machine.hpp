@@ -18,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "cluster/fitness/fitness_monitor.hpp"
 #include "cluster/host/cluster_status.hpp"
 #include "cluster/host/invariants.hpp"
 #include "cluster/host/leader_lease.hpp"
@@ -99,12 +100,16 @@ struct step_down {};
 struct actors_ended {
   std::uint64_t leadership_version = 0;
 };
+struct actors_failed {
+  std::uint64_t leadership_version = 0;
+  std::string why;
+};
 /// The node stops. `done`: its actors have ended, and another node leads if any can.
 struct leave {
   std::function<void()> done;
 };
 using any = std::variant<message, peer_disconnected, send_failed, snapshot_arrived, snapshot_sent, proposal, leadership_check, quorum_reply,
-                         change, step_down, actors_ended, leave>;
+                         change, step_down, actors_ended, actors_failed, leave>;
 }  // namespace input
 
 class shard_machine {
@@ -114,6 +119,7 @@ class shard_machine {
   struct ports {
     routed_transport& peer_connections;
     read_access& readers;
+    fitness_monitor& fitness;
     storage::commit_order& commits;        ///< of the actors: they come back as proposals
     std::function<void(input::any)> post;  ///< for a later step; called on any thread
     std::function<void(const shard_status&)> publish;
@@ -138,6 +144,7 @@ class shard_machine {
   struct hand_over {
     leader_transfer transfer;
     membership::answer done;
+    bool stores_choice = false;  // of an operator, once the successor has accepted
   };
 
   // Raft and reads: shard_machine.cpp
@@ -172,6 +179,7 @@ class shard_machine {
   void on_bootstrap(const bootstrap_message& m);
   void await_first_voters();
   void refuse_second_cluster() const;
+  void refuse_duplicate_name() const;
   void announce();
   void consider(const announcement& a);
   void report();
@@ -189,10 +197,17 @@ class shard_machine {
   // Leadership: shard_machine_lead.cpp
   void take(input::step_down& s);
   void take(input::actors_ended& e);
+  void take(input::actors_failed& f) {
+    actors_failure_ = std::move(f);
+    actors_failed_at_ = rebalances_leadership_at_ = now_;
+  }
   void take(input::leave& l);
+  void check_actors();
   void update_leadership();
   void advance_leaving();
   void rebalance_leadership();
+  std::string preferred_leader() const;
+  bool can_take_over(const std::string& node) const;
   void yield_to_relay_of(const std::string& node);
   bool reaches_as_many(const std::string& node) const;
   bool defers_to_stored_declaration();
@@ -207,6 +222,16 @@ class shard_machine {
   bool keeps_leadership() const {
     return replica_->is_ready_to_lead() && !on_left_ && !(hand_over_ && hand_over_->transfer.successor() != 0);
   }
+
+  // Fitness: shard_machine_fitness.cpp
+  void apply_fitness();
+  bool withholds_actors();
+  void rebuild_damaged();
+  bool is_fitter(const std::string& node, const std::string& than) const;
+  defect defect_of(const std::string& node) const;
+  bool must_give_way(const std::string& node, const std::string& to) const;
+  bool has_fitter_voter() const;
+  std::vector<replica_id> fitter_candidates() const;
 
   const host_settings settings_;
   const ports ports_;
@@ -232,9 +257,11 @@ class shard_machine {
   std::optional<std::uint64_t> checked_declaration_;  // the stored one that this node's was last checked against
 
   bool has_actors_ = false;  // from the step that asks for them until they have ended
+  std::optional<input::actors_failed> actors_failure_;
+  std::optional<instant> withholds_since_;  // its actors could have started
   std::optional<hand_over> hand_over_;
   std::optional<transfer_probe> probe_;  // the leader's probe, until this replica reaches its index
-  instant acts_since_;
+  instant acts_since_, actors_failed_at_;
   instant rebalances_leadership_at_;  // not before
   std::uint64_t deferring_term_ = 0;  // the last one in which this node was elected …
   instant defers_until_;              // … and how long it leaves leadership to a node of the stored declaration

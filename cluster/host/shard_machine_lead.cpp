@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/telemetry/log.hpp"
 #include "cluster/host/shard_machine.hpp"
 #include "storage/tables/stored_schema.hpp"
 
@@ -11,13 +10,16 @@ namespace crema::cluster {
 namespace {
 
 constexpr std::chrono::seconds spread_after{2};   // after becoming leader
+constexpr std::chrono::seconds stand_in_for{12};  // before balancing without the preferred leader, which may only be restarting
 constexpr std::chrono::seconds retry_after{10};   // after a failed transfer that stopped the actors
 constexpr std::chrono::seconds deferral_max{10};  // the shard takes no command meanwhile
 
 }  // namespace
 
 void shard_machine::update_leadership() {
-  const bool is_here = keeps_leadership() && !is_forming_ && ports_.readers.has_replica && !defers_to_stored_declaration();
+  const bool is_here =
+      keeps_leadership() && !is_forming_ && ports_.readers.has_replica && !defers_to_stored_declaration() && !withholds_actors();
+  if (is_here || !replica_->is_ready_to_lead()) withholds_since_.reset();
   leadership_state lead{status_.view.agreement.term, is_here ? settings_.node : leader_name(), is_here,
                         !is_here && replica_->is_ready_to_lead()};
   if (lead == status_.lead) return;
@@ -30,6 +32,14 @@ void shard_machine::update_leadership() {
 
 void shard_machine::take(input::actors_ended& e) {
   if (e.leadership_version == status_.leadership_version) has_actors_ = false;
+}
+
+// Actors also fail when their commit is refused. The step that refused it has published the loss of leadership by now, however slow it was.
+void shard_machine::check_actors() {
+  if (!actors_failure_) return;
+  if (actors_failure_->leadership_version != status_.leadership_version) return actors_failure_.reset();
+  const bool awaits_rebuild = replica_->is_damaged() && !candidates().empty() && now_ - actors_failed_at_ < deferral_max;
+  if (!awaits_rebuild) throw std::runtime_error(actors_failure_->why);
 }
 
 void shard_machine::take(input::step_down& /*s*/) {
@@ -75,32 +85,57 @@ bool shard_machine::reaches_as_many(const std::string& node) const {
 void shard_machine::rebalance_leadership() {
   if (!status_.lead.is_here || !keeps_leadership() || hand_over_ || now_ < rebalances_leadership_at_) return;
   const auto& view = status_.view;
-  if (!replica_->state().has_capacity())
-    return begin_transfer(candidates(), [](const std::optional<rejection>& why) {
-      if (!why) telemetry::log(telemetry::level::warn, "this node's disk is full, so it transfers leadership; free disk space");
-    });
   if (view.drained.contains(settings_.node)) return begin_transfer(candidates());
   if (!settings_.is_one_of_several || now_ - acts_since_ < spread_after) return;
+  auto next = preferred_leader();
+  if (next.empty() && now_ - acts_since_ >= stand_in_for) {
+    auto others = settings_.placement.among(view.nodes, view.drained);
+    std::erase_if(others, [this](const std::string& node) { return !can_take_over(node); });
+    next = ports_.fitness.view()->less_loaded(others);
+    if (next.empty() || !ports_.fitness.claim_balancing(now_)) return;
+  }
+  if (next.empty() || next == settings_.node) return;
+  if (const auto id = candidate(next)) begin_transfer({*id});
+}
+
+// The operator's choice, or else the first node of the placement. Empty: neither can lead now.
+std::string shard_machine::preferred_leader() const {
+  const auto& view = status_.view;
   const auto placed = settings_.placement.among(view.nodes, view.drained);
-  if (placed.empty() || placed.front() == settings_.node || !reaches_as_many(placed.front())) return;
-  if (const auto next = candidate(placed.front())) begin_transfer({*next});
+  if (placed.empty()) return {};
+  for (const auto& node : {view.chosen_leader, placed.front()})
+    if (std::ranges::count(placed, node) > 0 && (node == settings_.node || can_take_over(node))) return node;
+  return {};
+}
+
+bool shard_machine::can_take_over(const std::string& node) const {
+  return ports_.fitness.view()->reports.contains(node) && reaches_as_many(node) && candidate(node);
 }
 
 result<replica_id> shard_machine::candidate(const std::string& node) const {
   auto id = members_.transfer_target(*replica_, node, now_);
+  if (const auto defects = ports_.fitness.view()->defects_of(node); id && !defects.empty() && is_fitter(settings_.node, node))
+    return rejection::conflict(defects.front());
   if (id && peers_.declaration_of(node).value_or(settings_.declaration) != settings_.declaration)
     return rejection::conflict("The node '" + node +
                                "' has a different declaration. It can lead once no node with the current declaration is up.");
   return id;
 }
 
-// Prefers nodes with the stored declaration, since any other would transfer leadership again.
+// The voters that need not give way to another. Prefers those with the stored declaration, since any other would transfer leadership
+// again.
 std::vector<replica_id> shard_machine::candidates() const {
   const auto stored = storage::stored_digest(*replica_->state().read());
   std::vector<replica_id> alike, others;
+  std::map<std::string, replica_id> targets;
+  auto fittest = settings_.node;
   for (const auto& node : ports_.peer_connections.reachable())
-    if (const auto id = members_.transfer_target(*replica_, node, now_))
-      (peers_.declaration_of(node) == stored ? alike : others).push_back(*id);
+    if (const auto id = members_.transfer_target(*replica_, node, now_)) {
+      targets[node] = *id;
+      if (is_fitter(node, fittest)) fittest = node;
+    }
+  for (const auto& [node, id] : targets)
+    if (!must_give_way(node, fittest)) (peers_.declaration_of(node) == stored ? alike : others).push_back(id);
   return alike.empty() ? others : alike;
 }
 
@@ -114,7 +149,7 @@ bool shard_machine::defers_to_stored_declaration() {
   std::vector<replica_id> alike;
   if (stored != 0 && settings_.declaration != 0 && stored != settings_.declaration)
     for (const auto& node : ports_.peer_connections.reachable()) {
-      if (!status_.view.is_voter(node) || status_.view.drained.contains(node)) continue;
+      if (!status_.view.is_voter(node) || status_.view.drained.contains(node) || must_give_way(node, settings_.node)) continue;
       const auto declared = peers_.declaration_of(node);
       is_awaited = is_awaited || declared.value_or(stored) == stored;
       if (const auto id = members_.transfer_target(*replica_, node, now_); id && declared == stored) alike.push_back(*id);
@@ -135,6 +170,8 @@ void shard_machine::advance_transfer() {
   if (!hand_over_) return;
   auto& transfer = hand_over_->transfer;
   const auto raft = replica_->agreement().status();
+  if (transfer.successor() != 0 && std::exchange(hand_over_->stores_choice, false))
+    replica_->propose(put_chosen_leader(peers_.name_of(transfer.successor())), [](proposal_result) {});
   switch (transfer.step(raft, has_actors_, now_)) {
     case leader_transfer::action::wait: return;
     case leader_transfer::action::probe:
@@ -151,13 +188,14 @@ void shard_machine::advance_transfer() {
   if (over->transfer.failure() && over->transfer.successor() != 0) {
     rebalances_leadership_at_ = now_ + retry_after;
     replica_->agreement().transfer_to(replica_->id());  // cancels it, if Raft has missed ticks and still refuses proposals
+    membership::revoke_choice(*replica_, peers_.name_of(over->transfer.successor()));
   }
   over->done(over->transfer.failure());
 }
 
 void shard_machine::answer_probe() {
   if (!probe_) return;
-  const bool accepts = !on_left_ && replica_->state().has_capacity();
+  const bool accepts = !on_left_ && !must_give_way(settings_.node, leader_name());
   if (replica_->agreement().status().term != probe_->term) return probe_.reset();
   if (accepts && replica_->applied() < probe_->applied) return;
   if (!accepts || reaches_majority())

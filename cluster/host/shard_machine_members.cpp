@@ -4,6 +4,7 @@
 
 #include "base/telemetry/log.hpp"
 #include "cluster/host/shard_machine.hpp"
+#include "cluster/transport/name_guard.hpp"
 #include "storage/tables/stored_schema.hpp"
 
 namespace crema::cluster {
@@ -61,6 +62,16 @@ void shard_machine::refuse_second_cluster() const {
                                 " nodes. After losing its disk, it would bootstrap a second cluster. Name all nodes in cluster.join");
 }
 
+// Otherwise it would take the other node's place during that node's next restart. The rightful one has been welcomed by some peer.
+void shard_machine::refuse_duplicate_name() const {
+  const auto all = ports_.peer_connections.port().state();
+  const auto has_welcomed = [this](const peer_status& l) { return !l.reported_name.empty() && l.reported_name != settings_.node; };
+  const auto has_refused = [](const peer_status& l) { return l.last_error.ends_with(name_guard::name_is_taken); };
+  if (std::ranges::any_of(all, has_refused) && std::ranges::none_of(all, has_welcomed))
+    throw std::invalid_argument("cluster.node is " + settings_.node + ", but " + std::string(name_guard::name_is_taken) +
+                                "; choose another name");
+}
+
 void shard_machine::announce() {
   const auto own = own_row();
   const bool is_voter =
@@ -111,8 +122,11 @@ void shard_machine::take(input::change& c) {
   }
   const auto next = candidate(c.node);
   if (!next) return c.done(next.why());
-  if (*next == replica_->id()) return c.done(std::nullopt);
+  // Only the balancing of several shards would undo the choice.
+  if (*next == replica_->id())
+    return settings_.is_one_of_several ? membership::choose_leader(*replica_, c.node, c.done) : c.done(std::nullopt);
   begin_transfer({*next}, std::move(c.done));
+  hand_over_->stores_choice = settings_.is_one_of_several;
 }
 
 void shard_machine::report() {
@@ -123,7 +137,7 @@ void shard_machine::report() {
                   .disk_free_bytes = usage.disk_free_bytes,
                   .applied = replica_->applied(),
                   .piece = comparison_.digest(),
-                  .has_capacity = replica_->state().has_capacity(),
+                  .damaged = replica_->is_damaged() ? replica_->id() : 0,
                   .declaration = on_left_ ? 0 : settings_.declaration,
                   .purged = replica_->state().usage().purged};
   for (const auto& l : ports_.peer_connections.port().state())
@@ -136,7 +150,6 @@ void shard_machine::report() {
 }
 
 void shard_machine::on_report(const std::string& node, node_report r) {
-  members_.set_has_disk_space(node, r.has_capacity);
   status_.view.reports[node] = r;
   ++status_.revision;
   peers_.take_report(node, std::move(r), now_);
@@ -164,6 +177,7 @@ void shard_machine::update_nodes() {
     if (!nodes.contains(name)) peers_.forget(name);
   view.nodes = std::move(nodes);
   view.drained = leader_metadata ? leader_metadata->drained : read_drained(*state);
+  view.chosen_leader = read_chosen_leader(*state);
   refuse_second_cluster();
 }
 
@@ -208,9 +222,7 @@ void shard_machine::compare_states() {
     if (name != settings_.node)
       send(name, reset_channel, encode(replica_reset{row->second.replica}));
     else
-      begin_transfer(candidates(), [this](const std::optional<rejection>& why) {
-        if (!why) renew({replica_->id()});
-      });
+      replica_->mark_damaged();
   }
   const auto next = comparison_.next_chunk(*replica_->state().read(), found);
   replica_->propose(put_state_chunk(next), [](proposal_result) {});
@@ -219,7 +231,9 @@ void shard_machine::compare_states() {
 // This replica is taken out, and comes back as a new one.
 void shard_machine::renew(const replica_reset& r) {
   if (r.who != replica_->id() || replica_->agreement().status().as == role::leader) return;
+  if (r.why == replica_reset::reason::differs) return replica_->mark_damaged();
   if (has_actors_) return;  // stopping actors still write to the state; the leader will repeat this
+  if (replica_->is_damaged()) ++status_.view.rebuilds;
   replica_.renew(r.why);
   comparison_.forget();
 }

@@ -27,9 +27,6 @@ class shared_state final : public storage::store {
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override {
     until_replaced(stop, [&](const std::stop_token& any) { now_().copy_to(directory, any); });
   }
-  std::vector<std::string> read_commits(std::uint64_t from, std::uint64_t bytes_max) const override {
-    return locked()->read_commits(from, bytes_max);
-  }
   storage::store_usage usage() const override { return locked()->usage(); }
   storage::shortage current_shortage() const noexcept override { return locked()->current_shortage(); }
   void reclaim_space() noexcept override { locked()->reclaim_space(); }

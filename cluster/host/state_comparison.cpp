@@ -72,14 +72,16 @@ digest_verdict compare_digests(const std::map<std::string, std::uint64_t>& diges
   return verdict;
 }
 
-void state_comparison::hash(const storage::snapshot& state, std::uint64_t unique) {
+bool state_comparison::hash(const storage::snapshot& state) {
   constexpr std::uint64_t bytes = 512U << 10U;  // hashed in 1 to 3 ms
   const auto piece = read_state_chunk(state);
   try {
     hashed_ = hash_chunk(state, piece, bytes);
+    return true;
   } catch (const storage::storage_error& e) {
     telemetry::log(telemetry::level::error, "a part of this node's data cannot be read", {{"error", e.what()}});
-    hashed_ = {{piece.number, unique}, {piece.number + 1, piece.begin}};
+    forget();
+    return e.code() != storage::storage_errc::corrupt;
   }
 }
 

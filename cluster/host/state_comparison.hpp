@@ -1,7 +1,7 @@
 // Detects replicas that have diverged through a disk error, a memory error or a bug in Crema. No other check would.
 //
 // The leader commits a row that names a piece of the state. Each replica hashes that piece as of this entry, and broadcasts the digest. A
-// replica that differs from the majority is replaced by a fresh copy. Then the next piece is checked.
+// replica that differs from the majority counts as damaged, and is rebuilt. Then the next piece is checked.
 #pragma once
 
 #include <chrono>
@@ -57,8 +57,8 @@ digest_verdict compare_digests(const std::map<std::string, std::uint64_t>& diges
 /// One replica's part in the comparison.
 class state_comparison {
  public:
-  /// The state has just applied an entry that asks for a digest. `unique`: the digest if it cannot be read.
-  void hash(const storage::snapshot& state, std::uint64_t unique);
+  /// The state has just applied an entry that asks for a digest. Returns false if the piece is damaged; then there is no digest.
+  [[nodiscard]] bool hash(const storage::snapshot& state);
   const chunk_digest& digest() const noexcept { return hashed_.digest; }
   void forget() { hashed_ = {}; }
 

@@ -38,6 +38,7 @@ struct member_dependencies {
   std::uint64_t declaration = 0;   ///< storage::declaration_digest() of its system
   std::function<decltype(start_actor_threads)> start_actors = start_actor_threads;
   std::function<std::shared_ptr<view_copy>(shard_position)> make_copy = {};  ///< of each shard's views
+  std::vector<std::shared_ptr<storage::commit_buffer>> recent_commits = {};  ///< by shard, for continuous backup
 };
 
 /// Opens the replicas, or makes them. Throws storage::storage_error, std::runtime_error, and std::invalid_argument, say for a system that

@@ -16,6 +16,14 @@ transport_factory transport_factory_of(const member_dependencies& p, const std::
                          local_peer{cluster, p.node.system->name, p.cluster.node, p.directory / "arriving", fixed});
 }
 
+shard_member::parts shard_member::parts::of_node(const member_dependencies& p, transport_factory connect) {
+  parts made{p, std::move(connect)};
+  made.machine = std::make_shared<faulty_machine>(*p.node.time, *p.env, p.cluster.peer_connections.expiries.get());
+  if (p.runtime.faults_enabled) made.node.time = made.machine.get();
+  made.fitness = std::make_shared<fitness_monitor>(p.cluster, p.env, *made.node.time, *p.node.metrics);
+  return made;
+}
+
 shard_member::shard_member(parts p)
     : parts_(std::move(p)),
       host_(host_dependencies_of()),
@@ -86,10 +94,20 @@ host_dependencies shard_member::host_dependencies_of() {
   h.is_one_of_several = parts_.cluster.shards > 1;
   h.seed = parts_.env->random();
   h.replica = replica_dependencies_of(parts_.directory, parts_.store);
+  if (!parts_.recent_commits.empty()) h.replica.storage.recent_commits = parts_.recent_commits.at(h.placement.shard);
   h.replica.started_at = parts_.started_at;
   const auto of_node = h.is_one_of_several ? parts_.directory.parent_path() : parts_.directory;
   h.replica.storage.purge.leftovers.push_back(of_node / "arriving" / partial_file_name("state", h.placement.shard));
   h.start_actors = [this](storage::store& on, auto on_failure) { return start_actors(on, std::move(on_failure)); };
+  h.fitness = parts_.fitness;
+  h.is_node_ready = [this] { return whole().facade().ready(); };
+  h.replica.storage.log.run_sync = [this](const std::function<void()>& sync) {
+    const auto delayed = [&] {
+      parts_.machine->delay_sync();
+      sync();
+    };
+    parts_.fitness->measure([&] { parts_.store.log.log.run_sync(delayed); });
+  };
   h.version = parts_.version;
   h.declaration = parts_.declaration;
   h.check_declaration = [this](const storage::snapshot& state) { storage::check_format(state, *parts_.node.system); };
@@ -109,8 +127,7 @@ shard_reader::parts shard_member::reader_dependencies_of() {
           .send = [this](const std::string& node, std::string message) { host_.send(node, reader_channel, std::move(message)); },
           .sort_rows_max = parts_.runtime.sort_rows_max,
           .directory = parts_.directory / "lent",
-          .time_limit = parts_.cluster.query_time_limit,
-          .open_copy = storage::log_options_of(parts_.store).open_copy};
+          .time_limit = parts_.cluster.query_time_limit};
 }
 
 node_faults::parts shard_member::fault_dependencies_of() {
@@ -123,7 +140,12 @@ node_faults::parts shard_member::fault_dependencies_of() {
       .inject_connection_fault = [this](const std::string& to, const connection_fault& fault) { host_.inject_connection_fault(to, fault); },
       .pause = std::bind_front(&environment::pause, parts_.env),
       .step_down = [this] { host_.step_down(); },
-      .kill = parts_.node.kill_process};
+      .kill = parts_.node.kill_process,
+      .inject_machine_fault = std::bind_front(&faulty_machine::inject, parts_.machine),
+      .mark_damaged =
+          [this] {
+            for (shard_id shard = 0; shard < parts_.cluster.shards; ++shard) whole().host(shard).mark_damaged();
+          }};
 }
 
 facade_dependencies shard_member::facade_dependencies_of() {

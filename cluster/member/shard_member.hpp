@@ -4,6 +4,7 @@
 #include <mutex>
 
 #include "actors/stored_feed.hpp"
+#include "cluster/member/faulty_machine.hpp"
 #include "cluster/member/member.hpp"
 
 namespace crema::cluster {
@@ -18,6 +19,12 @@ class shard_member final : public member {
     transport_factory connect;
     std::function<void(const actors::batch_receipt&)> on_receipt = {};  ///< of what another shard here has sent to this one
     timestamp started_at = {};                                          ///< the same for all shards
+    std::shared_ptr<faulty_machine> machine = {};
+    std::shared_ptr<fitness_monitor> fitness = {};
+    member* whole = nullptr;  ///< that has all shards; null: this is the only one
+
+    /// Makes what all shards of a node share.
+    static parts of_node(const member_dependencies& p, transport_factory connect);
   };
   explicit shard_member(parts p);
   ~shard_member() override { stop(); }
@@ -37,6 +44,7 @@ class shard_member final : public member {
   void bring(const actors::message_batch& messages);
 
  private:
+  member& whole() noexcept { return parts_.whole != nullptr ? *parts_.whole : *this; }
   host_dependencies host_dependencies_of();
   shard_reader::parts reader_dependencies_of();
   node_faults::parts fault_dependencies_of();

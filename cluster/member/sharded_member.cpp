@@ -41,8 +41,11 @@ sharded_member::sharded_member(const member_dependencies& p)
       std::make_unique<storage::shard_map>([this](shard_id s) -> const storage::store& { return shards_[s].reader(); }, shards, system);
   shard_router::parts facade;
   const auto now = p.node.time->wall();
+  const auto of_node = shard_member::parts::of_node(p, {});
   for (shard_id shard = 0; shard < shards; ++shard) {
-    shard_member::parts of_shard{p, std::bind_front(&shared_transport::open, peer_connections, shard)};
+    auto of_shard = of_node;
+    of_shard.whole = this;
+    of_shard.connect = std::bind_front(&shared_transport::open, peer_connections, shard);
     of_shard.started_at = now;
     of_shard.cluster.name = name;
     of_shard.directory = p.directory / storage::name_of_shard(shard);

@@ -23,6 +23,7 @@
 #include <string>
 #include <utility>
 
+#include "base/process/process.hpp"
 #include "cluster/transport/frame.hpp"
 #include "cluster/transport/peer_transport.hpp"
 #include "core/codec.hpp"
@@ -121,17 +122,18 @@ struct engine {
   std::map<std::string, std::weak_ptr<connection>> incoming_batch = {};  ///< files, by name
   steady::time_point next_chunk_at = {};
   std::atomic<std::uint64_t> cluster_id{0};  ///< 0: none yet
+  const std::uint64_t incarnation = process::random_number();
 
   /// Whether this node and another one belong together, as far as both know.
   bool is_of_cluster(std::uint64_t other) const noexcept { return other == 0 || cluster_id == 0 || other == cluster_id; }
 
   std::shared_ptr<connection> dial(const std::string& address, const std::string& node, connection_purpose purpose,
-                                   std::shared_ptr<connection_handler> user) {
+                                   std::shared_ptr<connection_handler> user, std::optional<std::uint64_t> as_incarnation = {}) {
     auto c = std::make_shared<connection>(tcp::socket(io), certificates, settings.silence_max, std::move(user));
     const auto silence_ms_max = static_cast<std::uint32_t>(settings.silence_max.count());
     // A peer known only by its address may have any name.
     c->dial(address, {peer_protocol_version, owner.cluster, owner.system, owner.node, node == address ? std::string() : node, purpose,
-                      silence_ms_max, cluster_id, owner.fixed_settings});
+                      silence_ms_max, cluster_id, owner.fixed_settings, as_incarnation.value_or(incarnation)});
     return c;
   }
 

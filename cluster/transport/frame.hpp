@@ -17,7 +17,7 @@
 
 namespace crema::cluster {
 
-inline constexpr std::uint32_t peer_protocol_version = 3;
+inline constexpr std::uint32_t peer_protocol_version = 4;
 inline constexpr std::size_t frame_head_bytes = 20, frame_payload_max = 64U << 10U;
 
 /// Determines the meaning of a frame's number and payload. FROZEN
@@ -74,23 +74,25 @@ struct hello {
   std::uint32_t silence_ms_max = 0;  ///< it is heard of at least so often
   std::uint64_t cluster_id = 0;      ///< of the node that dials; 0: it has none yet
   std::string fixed_settings{};      ///< as in local_peer
+  std::uint64_t incarnation = 0;     ///< name_guard.hpp
 };
 void layout(auto& io, is<hello> auto& h) {
   io(h.version, h.cluster, h.system, h.node, h.to, h.purpose);
   io.require(h.version != 0 && h.purpose <= connection_purpose::file, "the handshake is invalid");
   io(h.silence_ms_max);
   io.fixed64(h.cluster_id);
-  io(h.fixed_settings);
+  io(h.fixed_settings, h.incarnation);
 }
 
 /// Of the node that was dialled.
 struct welcome {
   std::string node;
-  std::uint64_t cluster_id = 0;
+  std::uint64_t cluster_id = 0, incarnation = 0;
 };
 void layout(auto& io, is<welcome> auto& w) {
   io(w.node);
   io.fixed64(w.cluster_id);
+  io(w.incarnation);
 }
 
 /// The limit on unsent message bytes per peer, which also bounds partly received messages. FROZEN: a node with a lower limit would close

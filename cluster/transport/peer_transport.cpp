@@ -19,6 +19,7 @@
 #include "base/tls/certificates.hpp"
 #include "cluster/transport/connection.hpp"
 #include "cluster/transport/frame.hpp"
+#include "cluster/transport/name_guard.hpp"
 #include "storage/store.hpp"
 
 namespace crema::cluster {
@@ -36,11 +37,19 @@ std::shared_ptr<net::ssl::context> load_certificates(const transport_settings& s
   auto context = std::make_shared<net::ssl::context>(net::ssl::context::tls);
   SSL_CTX_set_min_proto_version(context->native_handle(), TLS1_3_VERSION);
   SSL_CTX_set_num_tickets(context->native_handle(), 0);  // a resumed session would not be asked for its certificate
-  tls::require_certificates_of(
-      *context, {"cluster.authorityFile", s.authority_file, "Peer connections need it. cluster.tls=false turns their encryption off."});
-  tls::show(*context, {"cluster.certificateFile", s.certificate_file}, {"cluster.keyFile", s.key_file});
+  const tls::named_file certificate{"cluster.certificateFile", s.certificate_file},
+      authority{"cluster.authorityFile", s.authority_file, "Peer connections need it. cluster.tls=false turns their encryption off."};
+  tls::require_certificates_of(*context, authority);
+  tls::show(*context, certificate, {"cluster.keyFile", s.key_file});
+  tls::note_expiries(s.expiries.get(), {certificate, authority});
   return context;
 }
+
+// The connection of an injected duplicate, which is expected to be refused.
+class duplicate_dialler : public connection_handler {
+  void on_frame(connection& c, const frame&) override { c.close("it is an injected fault"); }
+  void on_closed(const std::string&) override {}
+};
 
 // The outgoing connection to one node, and its send queue. Reconnects whenever the connection ends.
 class peer : public connection_handler, public std::enable_shared_from_this<peer> {
@@ -107,12 +116,14 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
     });
   }
 
-  bool is_cut() const {
+  connection_fault injected() const {
     const std::lock_guard lock(mutex_);
-    return fault_.cut;
+    return fault_;
   }
 
   // Transport thread only.
+  std::optional<std::uint64_t> incarnation() const { return incarnation_; }
+
   void stop() {
     stopped_ = true;
     redial_.cancel();
@@ -133,10 +144,13 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   void on_tick(connection& c) override {
     pinged_at_ = steady::now();
     c.send({frame_kind::ping, ++ping_, {}});
+    if (injected().duplicate)
+      engine_.dial(address(), node_, connection_purpose::messages, std::make_shared<duplicate_dialler>(), ~engine_.incarnation);
   }
 
   void on_closed(const std::string& why) override {
     connection_.reset();
+    incarnation_.reset();
     bool was_up = false, is_news = false;
     {
       const std::lock_guard lock(mutex_);
@@ -157,13 +171,14 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
  private:
   void dial() {
     redial_.cancel();
-    if (is_cut()) return dial_later();
+    if (injected().cut) return dial_later();
     if (!stopped_ && connection_.expired()) connection_ = engine_.dial(address(), node_, connection_purpose::messages, shared_from_this());
   }
 
   void come_up(connection& c, const welcome& w) {
     if (!engine_.is_of_cluster(w.cluster_id)) return c.close(std::string(another_cluster));
     wait_ = wait_min;
+    incarnation_ = w.incarnation;
     {
       const std::lock_guard lock(mutex_);
       state_.reported_name = w.node;
@@ -224,7 +239,8 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
 
   engine& engine_;
   const std::string node_;
-  std::weak_ptr<connection> connection_;  // none: it waits to dial again
+  std::weak_ptr<connection> connection_;      // none: it waits to dial again
+  std::optional<std::uint64_t> incarnation_;  // of the process at its other end
   net::steady_timer redial_;
   steady::duration wait_;
   bool stopped_ = false;
@@ -298,8 +314,12 @@ tcp::acceptor listen(engine& e) {
 // another if there are too many.
 class listener {
  public:
+  /// The incarnation that has a name, if any.
+  using name_holders = std::function<std::optional<std::uint64_t>(const std::string& node)>;
+
   /// Throws std::invalid_argument for an invalid address, std::runtime_error where it cannot listen.
-  explicit listener(engine& e) : engine_(e), acceptor_(listen(e)), pause_(e.io) {}
+  listener(engine& e, name_holders holder_of)
+      : engine_(e), holder_of_(std::move(holder_of)), acceptor_(listen(e)), pause_(e.io), names_(e.settings.silence_max) {}
 
   void accept() {
     acceptor_.async_accept([this](const error_code& e, tcp::socket socket) {
@@ -321,7 +341,7 @@ class listener {
   // Any thread.
   refusals refused() const {
     const std::lock_guard lock(mutex_);
-    return refusals_;
+    return {refusals_.count, refusals_.last, names_.duplicates(steady::now())};
   }
 
  private:
@@ -335,10 +355,11 @@ class listener {
       auto& e = listener_.engine_;
       if (const auto objection = objection_to(h, e); !objection.empty()) return c.refuse(objection);
       if (!c.authenticates_as(h.node)) return c.refuse("the certificate is not that of node " + h.node);
+      if (const auto objection = listener_.objection_to_name(h); !objection.empty()) return c.refuse(std::string(objection));
       auto user = h.purpose == connection_purpose::messages ? std::make_shared<message_receiver>(e, h.node) : make_file_receiver(e, h.node);
       c.set_connection_handler(std::move(user),
                                std::clamp<std::chrono::milliseconds>(std::chrono::milliseconds(h.silence_ms_max), 10ms, 60s));
-      c.send({frame_kind::welcome, std::min(h.version, peer_protocol_version), encode(welcome{e.owner.node, e.cluster_id})});
+      c.send({frame_kind::welcome, std::min(h.version, peer_protocol_version), encode(welcome{e.owner.node, e.cluster_id, e.incarnation})});
     }
     void on_closed(const std::string& why) override { listener_.record_denial(from_, why); }
 
@@ -348,6 +369,12 @@ class listener {
     listener& listener_;
     const std::string from_;
   };
+
+  std::string_view objection_to_name(const hello& h) {
+    const auto holder = holder_of_(h.node);
+    const std::lock_guard lock(mutex_);
+    return names_.objection_to(h.node, h.incarnation, holder, steady::now());
+  }
 
   void admit_connection(tcp::socket socket) {
     std::erase_if(strangers_, [](const auto& s) { return s.expired(); });
@@ -377,6 +404,7 @@ class listener {
   }
 
   engine& engine_;
+  const name_holders holder_of_;
   tcp::acceptor acceptor_;
   net::steady_timer pause_;
   std::vector<std::weak_ptr<stranger>> strangers_;  // the longest here first
@@ -384,12 +412,14 @@ class listener {
 
   mutable std::mutex mutex_;
   refusals refusals_;
+  name_guard names_;
 };
 
 class tcp_transport final : public peer_transport {
  public:
   tcp_transport(const transport_settings& s, const local_peer& owner, transport_events events)
-      : engine_{s, owner, std::move(events), s.tls ? load_certificates(s) : nullptr}, listener_(engine_) {
+      : engine_{s, owner, std::move(events), s.tls ? load_certificates(s) : nullptr},
+        listener_(engine_, [this](const std::string& node) { return holder_of(node); }) {
     listener_.accept();
     thread_ = std::thread([this] { run(); });
   }
@@ -432,7 +462,7 @@ class tcp_transport final : public peer_transport {
                  std::function<void(const std::string& error)> done) override try {
     net::post(engine_.io, [this, sender = make_file_sender(engine_, file, name, done), p = find(node), node, done] {
       if (!p) return done("there is no node " + node);
-      if (p->is_cut()) return done(std::string(cut_on_purpose));
+      if (p->injected().cut) return done(std::string(cut_on_purpose));
       engine_.dial(p->address(), node, connection_purpose::file, sender);
     });
   } catch (const storage::storage_error& e) { done(e.what()); }
@@ -465,6 +495,12 @@ class tcp_transport final : public peer_transport {
     const std::lock_guard lock(mutex_);
     const auto found = peers_.find(node);
     return found == peers_.end() ? nullptr : found->second;
+  }
+
+  std::optional<std::uint64_t> holder_of(const std::string& node) const {
+    if (node == engine_.owner.node) return engine_.incarnation;
+    const auto p = find(node);
+    return p ? p->incarnation() : std::nullopt;
   }
 
   engine engine_;

@@ -30,6 +30,7 @@ struct connection_fault {
   bool cut = false;                                      ///< nothing is sent, and the connection is down
   double lost = 0;                                       ///< share of the messages that never arrive
   std::chrono::milliseconds delay_min{0}, delay_max{0};  ///< of each message; none overtakes another
+  bool duplicate = false;                                ///< this node also dials as a second process of its name
 };
 
 /// The identity that this node presents to its peers.
@@ -65,6 +66,7 @@ struct peer_status {
 struct refusals {
   std::uint64_t count = 0;
   std::string last;
+  std::vector<std::string> duplicates = {};  ///< name_guard::duplicates()
 };
 
 /// All peer connections of a node (open_transport), or one shard's share of them (shared_transport).

@@ -12,8 +12,7 @@
 namespace crema {
 
 struct backup_request {
-  std::string directory;     ///< new or empty; for an incremental backup, the directory of an earlier backup
-  bool incremental = false;  ///< add only the changes since that backup
+  std::string directory;  ///< new or empty
 };
 
 class node_operations {

@@ -167,14 +167,94 @@ groups:
 
       - alert: CremaDiskSlow
         expr: |
-          histogram_quantile(0.99, sum by (job, instance, le) (rate(crema_journal_commit_seconds_bucket[5m]))) > 0.1
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(crema_disk_sync_seconds_bucket[5m]))) > 0.1
             or max by (job, instance) (rate(crema_store_commits_waited_seconds_total[5m])) > 0.05
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is slow, and all changes wait for it"
+          summary: "The disk of {{ $labels.instance }} is slow"
           description: Check whether other processes write to this disk, and whether it is failing. Otherwise it is too slow for this write load.
           runbook_url: docs/errors/node/slow-disk.md
+
+      - alert: CremaBackupLate
+        expr: crema_backup_age_seconds > 60
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup of {{ $labels.instance }} is more than a minute behind, or missing"
+          description: "`crema health` has the store's error. Orders continue, but would be lost with the disk."
+          runbook_url: docs/operate/backup.md#if-the-store-fails
+
+      - alert: CremaBackupFailing
+        expr: |
+          crema_backup_failing > 0
+            or (crema_backup_enabled == 0 and on (job, instance) crema_cluster_leads and on (namespace, job) crema_backup_enabled == 1)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup of {{ $labels.instance }} keeps failing, or only other nodes of its cluster have one"
+          description: "`crema health` has the error. Give all nodes of a cluster the same backup.url."
+          runbook_url: docs/operate/backup.md#if-the-store-fails
+
+      - alert: CremaDiskFilling
+        expr: crema_disk_free_bytes < 2^30 or crema_disk_free_bytes < crema_disk_data_file_bytes
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left"
+          description: Free disk space. Base backups, snapshots and erasures need room for a second data file. At 0, writes are rejected.
+          runbook_url: docs/errors/node/disk-full.md
+
+      - alert: CremaDataFileNearLimit
+        expr: crema_disk_data_file_bytes / crema_disk_data_file_limit_bytes > 0.8
+        labels: {severity: warning}
+        annotations:
+          summary: "A data file of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its maximum size"
+          description: Raise data.mapBytesMax, and restart the node. At the limit, writes are rejected.
+          runbook_url: docs/errors/node/disk-full.md
+
+      - alert: CremaDiskHung
+        expr: crema_disk_syncs_in_flight > 0 and increase(crema_disk_sync_seconds_count[1m]) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A sync on {{ $labels.instance }} does not return"
+          description: The node cannot write. Check the disk or volume, and the kernel's log.
+          runbook_url: docs/errors/node/slow-disk.md
+
+      - alert: CremaCertificateExpiring
+        expr: crema_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.source }} on {{ $labels.instance }} expires within three weeks, or has expired"
+          description: Replace it, and send SIGHUP. After the expiry, new connections fail.
+          runbook_url: docs/errors/node/certificate-expires.md
+
+      - alert: CremaClusterNodeUnfit
+        expr: crema_cluster_unfit > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is unfit: {{ $labels.reason }}"
+          description: "`crema cluster status` says what to do. Fitter nodes serve in its place, if there are any."
+          runbook_url: docs/cluster.md#unfit-nodes
+
+      # A small replica is rebuilt between two scrapes.
+      - alert: CremaClusterReplicaRebuilt
+        expr: increase(crema_cluster_rebuilds_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} was damaged, and is replaced by a copy"
+          description: Check the node's disk and memory. Then delete the old data in `differing/`.
+          runbook_url: docs/cluster.md#unfit-nodes
+
+      - alert: CremaClusterDuplicateName
+        expr: crema_cluster_duplicate_names > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has refused a second node with the name of a running one"
+          description: "`crema cluster status` has the name. Give the second node another cluster.node."
+          runbook_url: docs/cluster.md#recovering-from-failures
 
       - alert: CremaClusterHasNoLeader
         expr: sum by (namespace, job, shard) (crema_cluster_leads) == 0

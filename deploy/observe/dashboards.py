@@ -35,6 +35,8 @@ LEADS = {0: ("no leader", "red"), 1: ("has a leader", "green")}
 STATUS = "Requests by status", "reqps", {"{{status}}": rate("crema_http_requests_total", "status")}
 ANSWER_TIME = "Response time", "s", quantiles("crema_http_request_seconds")
 COMMIT_TIME = "Commit duration", "s", quantiles("crema_journal_commit_seconds")
+SYNC_P99 = f"histogram_quantile(0.99, {rate('crema_disk_sync_seconds_bucket', 'le', 'instance')})"
+HUNG = "(crema_disk_syncs_in_flight > 0 and increase(crema_disk_sync_seconds_count[$__rate_interval]) == 0)"
 OUTBOX = "Waiting durable messages", "short", {CONTEXT: gauge("crema_outbox_depth", *BY_CONTEXT)}
 
 # For each dashboard: its title, its counts that must be 0, and its panels: title, unit, {legend: expression}, and the names of states.
@@ -46,11 +48,19 @@ DASHBOARDS = {
         "Damaged values": "sum(crema_damaged_values)",
         "Circuits open": "sum(crema_bulkhead_state > bool 0)",
         "New dead letters": "sum(increase(crema_dead_letters_total[$__range]))",
+        "Unfit nodes": "sum(max by (job, instance) (crema_cluster_unfit)) or vector(0)",
+        "Slow or hung disks": f"count({SYNC_P99} > 0.1 or on (instance) {HUNG}) or vector(0)",
+        "Expiring certificates": "sum(crema_certificate_expiry_timestamp_seconds - time() < bool 21 * 86400) or vector(0)",
+        "Duplicate names": "max(crema_cluster_duplicate_names) or vector(0)",
+        "Nearly full disks": "count(count by (instance) (crema_disk_free_bytes < 2^30 or crema_disk_data_file_bytes / crema_disk_data_file_limit_bytes > 0.8)) or vector(0)",
+        "Late or no backups": "count(crema_backup_age_seconds > 60 or crema_backup_failing > 0 or crema_backup_enabled == 0) or vector(0)",
     }, [
         STATUS,
         ANSWER_TIME,
         OUTBOX,
         COMMIT_TIME,
+        ("Disk sync, p99", "s", {"{{instance}}": SYNC_P99}),
+        ("Unfit nodes, by reason", "short", {"{{reason}}": gauge("crema_cluster_unfit", "reason"), "rebuilt": increase("crema_cluster_rebuilds_total")}),
     ]),
     "http": ("Crema: HTTP", {}, [
         STATUS,

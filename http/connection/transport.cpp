@@ -34,8 +34,10 @@ std::shared_ptr<boost::asio::ssl::context> make_tls(const server_settings& s) {
   if (s.certificate_file.empty() && s.key_file.empty()) return nullptr;
   const auto whole = std::make_shared<facade>();
   auto* const made = &whole->context;
-  tls::show(*made, {"http.certificateFile", s.certificate_file}, {"http.keyFile", s.key_file});
-  if (!s.client_authority_file.empty()) tls::require_certificates_of(*made, {"http.clientAuthorityFile", s.client_authority_file});
+  const tls::named_file certificate{"http.certificateFile", s.certificate_file},
+      authority{"http.clientAuthorityFile", s.client_authority_file};
+  tls::show(*made, certificate, {"http.keyFile", s.key_file});
+  if (!s.client_authority_file.empty()) tls::require_certificates_of(*made, authority);
   auto* const c = made->native_handle();
   SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION);
   SSL_CTX_set_cipher_list(c, "ECDHE+AESGCM:ECDHE+CHACHA20");  // of TLS 1.2; those of 1.3 are all like these
@@ -48,6 +50,7 @@ std::shared_ptr<boost::asio::ssl::context> make_tls(const server_settings& s) {
     whole->staple = tls::read_staple({"http.ocspFile", s.ocsp_file});
     tls::send_staple(*made, whole->staple);
   }
+  tls::note_expiries(s.expiries.get(), {certificate, authority});
   return {whole, made};
 }
 

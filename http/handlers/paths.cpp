@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include <crema/declaration.hpp>
+#include "base/tls/certificate_expiries.hpp"
 #include "core/json.hpp"
 #include "core/permissions.hpp"
 #include "http/access/budget_report.hpp"
@@ -75,6 +76,10 @@ json health_components(const site& s, const request& r) {
   auto components = s.facade.health();
   if (auto exceeded = s.budgets != nullptr ? s.budgets->health(r.ticks_ms) : json(); !exceeded.is_null())
     components["budgets"] = std::move(exceeded);
+  if (s.settings.backup_health) components["backup"] = json::parse(s.settings.backup_health(s.prefix));
+  if (s.settings.expiries)
+    if (const auto warnings = s.settings.expiries->warnings(r.now.ms); !warnings.empty())
+      components["certificates"] = {{"status", "DEGRADED"}, {"problems", warnings}};
   if (s.settings.insecure) components["security"] = {{"status", "UP"}, {"insecure", true}};
   if (authorize_operator(s, r))  // others may only know whether it is well
     for (auto& component : components) component = {{"status", component.value("status", "UP")}};
@@ -202,11 +207,10 @@ action start_backup(const site& s, const call_ptr& c) {
   const auto& body = std::get<json>(parsed);
   const auto directory = identity::text_at(body, "directory");
   if (directory.empty()) return render(invalid_field("directory", "the name of a directory is required."), c->r);
-  const auto incremental = body.value("incremental", json(false));
-  if (!incremental.is_boolean()) return render(invalid_field("incremental", "true or false is expected."), c->r);
-  const backup_request wanted{directory, incremental.get<bool>()};
-  return operate([&s, wanted](auto done) { s.facade.backup(wanted, std::move(done)); },
-                 json_document({{"directory", wanted.directory}, {"incremental", wanted.incremental}}));
+  if (directory.find("://") != std::string::npos)
+    return render(invalid_field("directory", "a directory is expected; for a bucket, set backup.url."), c->r);
+  const backup_request wanted{directory};
+  return operate([&s, wanted](auto done) { s.facade.backup(wanted, std::move(done)); }, json_document({{"directory", wanted.directory}}));
 }
 
 response add_fault(const site& s, const call_ptr& c) {

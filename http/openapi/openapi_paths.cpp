@@ -545,7 +545,7 @@ void add_management(json& paths, const server_settings& settings) {
   add("get", "/actuator/erasures", "Erasures of personal data", done("The newest comes first.", "erasures"), {});
   add("post", "/actuator/erasures", "Forget a person", {{"202", answer("The erasure has begun.", as_json(schema_ref("erasure")))}},
       {415, 422}, "erasureRequest");
-  add("post", "/actuator/backup", "Take or update a backup", done("The copy is complete.", "backup"), {409, 415, 422}, "backupRequest");
+  add("post", "/actuator/backup", "Take a backup", done("The copy is complete.", "backup"), {409, 415, 422}, "backupRequest");
   if (!settings.faults_enabled) return;  // then these paths are not there
   const auto fault = schema_ref("fault");
   add("get", "/actuator/faults", "Injected faults", ok("The faults, and how often each fired.", as_json(list_of(fault))), {404});

@@ -47,7 +47,7 @@ void add_trace_schemas(json& all) {
 json health_schema() {
   const members status{"status", up};
   const std::vector<members> components = {
-      {"journal", object({status, {"queue", number}})},
+      {"journal", object({status, {"queue", number}}, {{"problems", list_of(text)}})},
       {"storage",
        object({status, {{"bytesUsed", "bytesLimit", "bytesInMemory", "damagedValues"}, number}, {"slowsCommits", boolean_schema}},
               {{"shortage", one_of({"disk", "mapBytesMax"})}})},
@@ -62,6 +62,8 @@ json health_schema() {
       {"builds", object({status, {"unfinished", several("build")}})},
       {"viewCopy", object({status, {"connected", boolean_schema}}, {{"behind", number}})},
       {"budgets", object({{"status", one_of({"DEGRADED"})}, {"details", map_of(text)}})},
+      {"backup", object({{"status", one_of({"UP", "DEGRADED"})}, {"problems", list_of(text)}}, {{"ageMs", number}})},
+      {"certificates", object({{"status", one_of({"DEGRADED"})}, {"problems", list_of(text)}})},
       {"contexts", object({status, {"details", map_of(one_of({"UP", "STOPPED"}))}})},
       {"security", object({status, {"insecure", boolean_schema}})},
       {"cluster", schema_ref("cluster")}};
@@ -156,7 +158,7 @@ void add_cluster_schemas(json& all) {
                                {"stop", described(stop, "Whether a drained node can be stopped.")},
                                {{"leads", "replicas"}, list_of(number)}});
   const std::vector<members> of_each = {{"status", up},
-                                        {{"cluster", "node", "leader"}, text},
+                                        {{"cluster", "node", "leader", "chosenLeader"}, text},
                                         {{"term", "committed", "applied"}, number},
                                         {"problems", list_of(text)},
                                         {"nodes", several("clusterNode")}};
@@ -248,9 +250,7 @@ json operator_schemas() {
                            {"aggregates", number},
                            {"waitsFor", list_of(text)}});
   all["erasures"] = object({{"fields", list_of(text)}, {"erasures", several("erasure")}});
-  all["backupRequest"] = all["backup"] = open_object(
-      {{"directory", described(not_empty, "A new or empty directory or, for an incremental backup, an earlier backup.")}},
-      {{"incremental", described(with(boolean_schema, "default", false), "Adds only the newer changes to the existing backup.")}});
+  all["backupRequest"] = all["backup"] = open_object({{"directory", described(not_empty, "A new or empty directory.")}}, {});
   add_trace_schemas(all);
   add_supervision_schemas(all);
   add_context_schemas(all);

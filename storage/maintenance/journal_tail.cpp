@@ -1,6 +1,5 @@
 #include "storage/maintenance/journal_tail.hpp"
 
-#include <algorithm>
 #include <fstream>
 #include <iterator>
 #include <utility>
@@ -134,9 +133,8 @@ std::optional<journal_tail> journal_tail::read(const std::filesystem::path& shar
   const auto sum = in.fixed64();
   if (sum != checksum(in.rest(), 0)) throw_bad_tail(shard, "is damaged");
   const auto end = in.fixed64(), last_checksum = in.fixed64();
-  journal_tail tail(read_chain_end(copy), std::max(end, next_sequence(copy)));
+  journal_tail tail(read_chain_end(copy), end);
   tail.file_checksum_ = sum;
-  if (next_sequence(copy) >= end) return tail;
   bool follows = true;
   while (follows && !in.done()) {
     const auto first = in.varint();

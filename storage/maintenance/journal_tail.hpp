@@ -24,7 +24,6 @@ class journal_tail {
   /// reached `end`), corrupt (they do not follow).
   journal_tail(const snapshot& live, chain_end after, std::uint64_t end);
   /// Nothing: the shard's directory has none. Throws storage_error (format) if it is damaged, or does not continue `copy`.
-  /// It leaves out the records that an unfinished incremental backup has added to `copy`.
   static std::optional<journal_tail> read(const std::filesystem::path& shard, const snapshot& copy);
   void write(const std::filesystem::path& shard) const;
 

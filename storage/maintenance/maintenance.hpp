@@ -125,7 +125,12 @@ struct restore_report {
 /// the whole journal for a time, and none of it for an offset.
 /// Throws storage_error (format) with the valid range if the offset is not in the journal, or the time is after `now`, before the first
 /// record or after the last. For an ambiguous time, the error lists the candidate offsets.
-restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now);
+/// A time after the last record is accepted up to `complete_until`.
+restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now,
+                              timestamp complete_until = {});
+
+/// Up to when a restore keeps all events, if each shard has those up to `copied_until`. It ends at an offset that all shards have.
+timestamp restorable_until(const data_source& from, const system_declaration& system, timestamp copied_until);
 
 /// What `restore` would keep. Writes nothing, and throws as it does. `shards`: into how many; 0: as before.
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,

@@ -44,7 +44,8 @@ constexpr std::size_t candidates_shown = 10;
 }
 
 // If the clock was set back, a time may match several positions in the journal. The operator must then choose.
-std::uint64_t end_by_time(const data_source& from, const system_declaration& system, timestamp time, timestamp now) {
+std::uint64_t end_by_time(const data_source& from, const system_declaration& system, timestamp time, timestamp now,
+                          timestamp complete_until) {
   const auto types = system.catalog();
   std::vector<std::pair<std::uint64_t, timestamp>> ends;  // the offset of a record's last event, and when it was recorded
   auto earliest_ms = std::numeric_limits<std::int64_t>::max(), latest_ms = std::numeric_limits<std::int64_t>::min();
@@ -76,7 +77,7 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
   const auto range = "the records are from " + to_iso_text({earliest_ms}) + " to " + to_iso_text({latest_ms});
   if (now.ms < time.ms) throw_format_error(asked + " is in the future; " + range);
   if (ends.empty()) throw_format_error(asked + " is before the first record; " + range);
-  if (ends.size() == 1 && !is_reached)
+  if (ends.size() == 1 && !is_reached && complete_until < time)
     throw_format_error(asked + " is after the last record, of " + to_iso_text(ends.front().second) +
                        ", so changes in between may be missing; use a later backup, or leave --to out to restore all of this one");
   if (ends.size() == 1) return ends.front().first;
@@ -196,15 +197,22 @@ std::uint64_t highest_number(const data_source& from, std::string_view key) {
   return highest;
 }
 
-// Counts the events after the common end, which merged_log omits.
-std::uint64_t events_behind_cut(const data_source& from, const type_catalog& types) {
+struct omitted_events {
+  std::uint64_t count = 0;
+  std::int64_t earliest_ms = std::numeric_limits<std::int64_t>::max();
+};
+
+// The events after the common end, which merged_log omits.
+omitted_events events_behind_cut(const data_source& from, const type_catalog& types) {
   const auto end = merged_log(from).end_offset() / from.size();
-  std::uint64_t events = 0;
+  omitted_events events;
   for (const auto* const s : from) {
     const auto now = s->read();
     if (next_sequence(*now) == end) continue;
     for (journal_reader log(*now, end); const auto raw = log.next();)
-      if (raw->sequence >= end && raw->intact()) events += decode_head(raw->sequence, raw->body, types).events;
+      if (raw->sequence >= end && raw->intact())
+        if (const auto head = decode_head(raw->sequence, raw->body, types); head.events > 0)
+          events = {events.count + head.events, std::min(events.earliest_ms, head.at.ms)};
   }
   return events;
 }
@@ -345,7 +353,7 @@ class conversion {
       const auto goes_on = [&](const store* s) { return next_sequence(*s->read()) - 1 > report_.last_offset / from_.size(); };
       if (std::ranges::any_of(from_, goes_on) || merged_log(from_).end_offset() > report_.last_offset + 1)
         report_.not_kept.push_back("the events after offset " + std::to_string(report_.last_offset) + " (--to)");
-    } else if (const auto events = events_behind_cut(from_, types_); events > 0) {
+    } else if (const auto events = events_behind_cut(from_, types_).count; events > 0) {
       report_.not_kept.push_back(std::to_string(events) + " events that were recorded after the last moment that all shards have");
     }
   }
@@ -464,11 +472,17 @@ std::optional<merged_log::entry> merged_log::next() {
   return given_ ? std::optional(entry{*given_, *shards_[*given_].front}) : std::nullopt;
 }
 
-restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now) {
+restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now,
+                              timestamp complete_until) {
   if (!target.sequence && !target.time) return {};
   for (const auto* const s : from) (void)catalog_of_source(*s->read(), system);
   if (target.sequence) return {checked_offset(from, *target.sequence), {}};
-  return {end_by_time(from, system, *target.time, now), {}};
+  return {end_by_time(from, system, *target.time, now, complete_until), {}};
+}
+
+timestamp restorable_until(const data_source& from, const system_declaration& system, timestamp copied_until) {
+  check_source(from, system);
+  return std::min(copied_until, timestamp{events_behind_cut(from, system.catalog()).earliest_ms - 1});
 }
 
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
@@ -487,6 +501,7 @@ restore_report restore(const data_source& from, const data_target& to, const sys
 
   std::deque<replay> into;
   for (auto* const s : to) {
+    inherit_ancestors(*s, *from.front()->read());
     inherit_creation_times(*s, *from.front()->read());
     store_fixed_settings(*s, read_fixed_settings(*from.front()->read()));
     into.emplace_back(*s, system, job);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <fstream>
-#include <sstream>
 #include <tuple>
 #include <utility>
 
@@ -48,17 +47,6 @@ std::unique_ptr<store> open_to_read(const fs::path& shard, node_store_options op
   return open_node_store(shard, std::move(options));
 }
 
-// Whether this was the manifest line of `data` at some time.
-bool has_passed(const snapshot& data, const std::string& line) {
-  chain_end then;
-  std::istringstream words(line);
-  for (std::string word; words >> word && word != "record";) {}
-  words >> then.sequence;
-  journal_reader journal(data, then.sequence);
-  for (auto r = journal.next(); r && r->sequence <= then.sequence; r = journal.next()) then.checksum = r->checksum;
-  return manifest_line_of(data, then) == line;
-}
-
 // A node makes a log wherever it writes; a backup has none.
 bool has_log(const fs::path& shard) { return fs::exists(log_directory_of(shard)) || fs::exists(shard / no_replica_file_name); }
 
@@ -88,7 +76,6 @@ shard_set::shard_set(const fs::path& directory) {
         with_program_name(". If you are sure that its shards are from one backup, 'crema verify --repair --yes' writes a new manifest"));
   if (!manifest_.empty() && manifest_.size() < directories_.size())
     throw_format_error(directories_.back().string() + " is not in the manifest of this backup" + copy_again);
-  is_updating_ = !manifest_.empty() && fs::exists(directory / updating_file_name);
   has_shard_directories_ = !directories_.empty();
   if (!has_shard_directories_) directories_ = {directory};
 }
@@ -97,13 +84,12 @@ void shard_set::check(std::size_t shard, const snapshot& data) const {
   const auto name = directories_[shard].string();
   require_shard_position(data, {static_cast<shard_id>(shard), static_cast<shard_id>(directories_.size())}, name);
   if (manifest_.empty()) return;
-  const bool may_be_ahead = is_updating_ && has_passed(data, manifest_[shard]);
-  if (const auto found = manifest_line_of(data); !may_be_ahead && found != manifest_[shard])
+  if (const auto found = manifest_line_of(data); found != manifest_[shard])
     throw_format_error(name + " is from another backup: it has '" + found + "', and the manifest has '" + manifest_[shard] + "'" +
                        copy_again);
   const auto tail = tail_entry_of(directories_[shard], data);
   if (tail.empty() && !tails_[shard].empty()) throw_bad_tail(directories_[shard], "is missing");
-  if (!may_be_ahead && tail != tails_[shard]) throw_bad_tail(directories_[shard], "is from another backup");
+  if (tail != tails_[shard]) throw_bad_tail(directories_[shard], "is from another backup");
 }
 
 std::unique_ptr<store> shard_set::open_source(std::size_t shard, const node_store_options& options) const {
@@ -112,8 +98,6 @@ std::unique_ptr<store> shard_set::open_source(std::size_t shard, const node_stor
   auto tail = manifest_.empty() ? std::nullopt : journal_tail::read(directories_[shard], *data->read());
   return tail ? std::move(*tail).appended_to(std::move(data)) : std::move(data);
 }
-
-bool continues(const snapshot& later, const snapshot& earlier) { return has_passed(later, manifest_line_of(earlier)); }
 
 bool lacks_manifest(const fs::path& directory) {
   std::ifstream in(directory / manifest_file_name);
@@ -154,7 +138,6 @@ void write_manifest(const fs::path& backup, const node_store_options& options) {
     text.append(manifest_line_of(*data)).append(tail_entry_of(shards[s], *data)).append("\n");
   }
   replace_file(backup / manifest_file_name, text);
-  remove_file(backup / updating_file_name);
 }
 
 void require_shard_position(const snapshot& data, shard_position expected, const std::string& name) {

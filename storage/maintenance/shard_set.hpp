@@ -18,8 +18,6 @@
 namespace crema::storage {
 
 inline constexpr const char* manifest_file_name = "manifest";
-/// Beside the manifest while an incremental backup is unfinished: shards may be ahead of the manifest.
-inline constexpr const char* updating_file_name = "updating";
 
 class shard_set {
  public:
@@ -37,13 +35,10 @@ class shard_set {
 
  private:
   std::vector<std::filesystem::path> directories_;
-  bool has_shard_directories_ = false, is_updating_ = false;
+  bool has_shard_directories_ = false;
   std::vector<std::string> manifest_;  // a line for each shard; empty: there is none that counts
   std::vector<std::string> tails_;     // the end of each line, which names the tail; empty: it names none
 };
-
-/// Whether `later` is the same shard of the same history, and its journal goes on from that of `earlier`.
-bool continues(const snapshot& later, const snapshot& earlier);
 
 /// Whether the directory has the shards of a backup, and no manifest.
 bool lacks_manifest(const std::filesystem::path& directory);

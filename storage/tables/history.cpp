@@ -16,7 +16,11 @@ namespace crema::storage {
 
 namespace {
 
-constexpr std::string_view ended_history_prefix = "history/";
+constexpr std::string_view ended_history_prefix = "history/", ancestors_key = "history.ancestors";
+
+std::string lineage_of(const snapshot& s) {
+  return std::string(s.get(table::meta, ancestors_key).value_or("")).append(s.get(table::meta, "history").value_or(""));
+}
 
 }  // namespace
 
@@ -38,8 +42,23 @@ void begin_history(transaction& tx, std::uint64_t id, timestamp now) {
       if (!at->key().starts_with(kept)) dropped.emplace_back(at->key());
   }
   for (const auto& key : dropped) tx.erase(table::meta, key);
+  tx.put(table::meta, ancestors_key, lineage_of(tx));
   tx.put(table::meta, "history", to_hex(number_key(id)));
   record_restore(tx, {now, {}});
+}
+
+std::vector<std::uint64_t> read_ancestors(const snapshot& s) {
+  constexpr std::size_t digits = 16;
+  const std::string ids(s.get(table::meta, ancestors_key).value_or(""));
+  std::vector<std::uint64_t> all;
+  for (std::size_t at = 0; at < ids.size(); at += digits) all.push_back(std::stoull(ids.substr(at, digits), nullptr, 16));
+  return all;
+}
+
+void inherit_ancestors(store& restored, const snapshot& source) {
+  const auto tx = restored.write();
+  tx->put(table::meta, ancestors_key, lineage_of(source));
+  tx->commit();
 }
 
 history_list::history_list(const store& s) : by_end_{{std::numeric_limits<std::uint64_t>::max(), history_of(s)}} {

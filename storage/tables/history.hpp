@@ -6,6 +6,7 @@
 #include <map>
 #include <span>
 #include <string>
+#include <vector>
 
 #include <crema/stored_id.hpp>
 #include <crema/time.hpp>
@@ -20,6 +21,11 @@ bool is_backup(const snapshot& s);
 /// their committed offsets, not at those in their memory. Does nothing to data without a history, which get one at their first start. For
 /// external services this counts as a restore at `now`, which all shards must share; 0 means the next start.
 void begin_history(transaction& tx, std::uint64_t id, timestamp now = {});
+
+/// The histories from which these data descend, oldest first.
+std::vector<std::uint64_t> read_ancestors(const snapshot& s);
+/// For data that are replayed from `source`. It commits.
+void inherit_ancestors(store& restored, const snapshot& source);
 
 /// The histories in which the records of a shard were written. A notification's id names that of its record, so it stays the same.
 class history_list {

@@ -27,18 +27,14 @@ class copying_store final : public storage::wrapping_store {
     throw storage::storage_error(storage::storage_errc::stopped, "it was stopped; begin again.");
   }
 
-  void update_copy(const std::filesystem::path&, const std::stop_token&) const override {
-    throw storage::storage_error(failure_.value(), "it is too old; make a whole one.");
-  }
-
  private:
   std::optional<storage::storage_errc> failure_;
 };
 
 struct backup {
-  explicit backup(std::optional<storage::storage_errc> failure, bool incremental = false)
+  explicit backup(std::optional<storage::storage_errc> failure)
       : node(test_system(), few_partitions(), std::make_shared<copying_store>(failure)) {
-    node.node().backup({"/backups/1", incremental}, [this](std::optional<rejection> why) { told.set_value(std::move(why)); });
+    node.node().backup({"/backups/1"}, [this](std::optional<rejection> why) { told.set_value(std::move(why)); });
   }
   std::optional<rejection> refusal() {
     auto answer = told.get_future();
@@ -73,16 +69,6 @@ TEST_CASE("backup: a full disk is reported as a temporary overload, and any othe
   CHECK(no_capacity->detail == "it does not fit; make room.");
   CHECK(not_empty->kind == rejection_kind::invalid);
   CHECK(not_empty->field == "directory");
-}
-
-TEST_CASE("backup: given an earlier one that cannot be brought up to date, or is in use, then that is a conflict") {
-  for (const auto failure : {storage::storage_errc::outdated, storage::storage_errc::locked}) {
-    backup b(failure, true);
-    const auto why = b.refusal();
-    REQUIRE(why);
-    CHECK(why->kind == rejection_kind::conflict);
-    CHECK(why->detail == "it is too old; make a whole one.");
-  }
 }
 
 }  // namespace crema::backup_test

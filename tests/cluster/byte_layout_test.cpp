@@ -6,6 +6,7 @@
 
 #include "base/text/text.hpp"
 #include "cluster/facade/forwarded.hpp"
+#include "cluster/fitness/fitness_report.hpp"
 #include "cluster/host/host_messages.hpp"
 #include "cluster/host/membership.hpp"
 #include "cluster/host/state_comparison.hpp"
@@ -42,12 +43,15 @@ std::string change_of(std::string_view key, std::optional<std::string_view> valu
 
 TEST_CASE("layout: given a message between nodes, then it has the documented bytes") {
   const node_row row{7, "a"};
-  check_bytes(hello{1, "c", "s", "n", "t", connection_purpose::file, 300, 7, "f"}, "01 0163 0173 016e 0174 01 ac02 0700000000000000 0166");
-  check_bytes(welcome{"n", 7}, "016e 0700000000000000");
+  check_bytes(hello{1, "c", "s", "n", "t", connection_purpose::file, 300, 7, "f", 9},
+              "01 0163 0173 016e 0174 01 ac02 0700000000000000 0166 09");
+  check_bytes(welcome{"n", 7, 9}, "016e 0700000000000000 09");
+  check_bytes(fitness_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}},
+              "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177");
   check_bytes(announcement{"n", row, 300}, "016e 0700000000000000 0161 ac02");
   check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}}, "016e 0700000000000000 0161 01 02 016d 016e");
   check_bytes(replica_reset{7, replica_reset::reason::moved}, "0700000000000000 02");
-  check_bytes(node_report{"1", 2, 3, 4, 5, {6, 7}, false, 8, {"n"}, 9}, "0131 02 03 04 05 06 0700000000000000 00 08 01 016e 09");
+  check_bytes(node_report{"1", 2, 3, 4, 5, {6, 7}, 9, 8, {"n"}, 1}, "0131 02 03 04 05 06 0700000000000000 09 08 01 016e 01");
   check_bytes(relayed_message{"a", "b", 2, "c"}, "0161 0162 02 63");
   check_bytes(transfer_probe{1, 2, 3}, "01 02 03");
   check_bytes(probe_reply{7, 1, 2, true}, "0700000000000000 01 02 01");
@@ -74,6 +78,7 @@ TEST_CASE("layout: a replica's own metadata has the documented bytes") {
 TEST_CASE("layout: given a row that all replicas have, then it has the documented key and bytes") {
   using namespace std::string_view_literals;
   CHECK(put_node("n", {7, "a"}) == change_of("node.n", "\7\0\0\0\0\0\0\0\1a"sv));
+  CHECK(put_chosen_leader("n") == change_of("chosenLeader", "n"));
   CHECK(put_drained("n", true) == change_of("drained.n", "1"));
   CHECK(erase_node("n") == change_of("drained.n", std::nullopt) + change_of("node.n", std::nullopt));
   CHECK(put_state_chunk({300, {storage::table::index, "k"}}) == change_of("piece", "\xac\2\2\1k"));

@@ -10,7 +10,7 @@ using strings = std::vector<std::string>;
 
 namespace {
 
-node_report healthy() { return {"1.0", 60'000, 250, 100ULL << 30U, 500, {}, true, 0, {"n1", "n2", "n3", "n4", "n5"}}; }
+node_report healthy() { return {"1.0", 60'000, 250, 100ULL << 30U, 500, {}, 0, 0, {"n1", "n2", "n3", "n4", "n5"}}; }
 
 /// A healthy cluster of n1 to n3, as seen by n1. n2 is the leader.
 cluster_view three_nodes() {
@@ -60,11 +60,10 @@ TEST_CASE("cluster status: the effect of a further loss is reported before the l
   CHECK(problems(v).front().starts_with("Shard 4 has no leader: n1 has not seen a leader since it started."));
 }
 
-TEST_CASE("cluster status: a full disk is reported, even by nodes that learn of it only from a report") {
+TEST_CASE("cluster status: a stalled node counts as lost, although its connection is up") {
   auto v = three_nodes();
-  v.reports["n3"].has_capacity = false;
-  v.reports["n3"] = decode<node_report>(encode(v.reports["n3"]));
-  CHECK(problems(v) == strings{"n3 has a full disk, and leads only if no other node can. Free disk space."});
+  v.fitness.reports["n3"].findings = {{defect::stalled, every_shard, "it hangs."}};
+  CHECK(problems(v) == strings{"If one more node is lost, nothing can be changed until it is back.", "n3 is unfit: it hangs."});
 }
 
 TEST_CASE("cluster status: a broken connection between two other nodes is reported, unless one has just started") {

@@ -48,19 +48,6 @@ class leading_replica {
 
 }  // namespace
 
-TEST_CASE("membership: a voter with a full disk does not get leadership until it has free space") {
-  leading_replica leader;
-  REQUIRE(leader->agreement().change_members({1, 2}, {}));
-  leader->advance();
-  const membership::time now{seconds(100)};
-  membership m;
-  m.hear(2, now);
-  m.set_has_disk_space("n2", false);
-  CHECK(m.transfer_target(*leader, "n2", now).why().detail.find("free disk space") != std::string::npos);
-  m.set_has_disk_space("n2", true);
-  CHECK(*m.transfer_target(*leader, "n2", now) == 2U);
-}
-
 TEST_CASE("membership: given fewer replicas than nodes, then only assigned nodes are admitted, and the others count as running") {
   leading_replica leader;
   const membership::time now{seconds(100)};

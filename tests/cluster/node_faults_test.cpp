@@ -104,6 +104,10 @@ TEST_CASE("node faults: an invalid fault is rejected, naming the field") {
   CHECK(t.refused(with(cut, {{"durationMs", 600'001}})) == "durationMs");
   CHECK(t.refused(with(cut, {{"kind", "delay"}})) == "delayMaxMs");
   CHECK(t.refused(with(cut, {{"kind", "delay"}, {"delayMinMs", 20}, {"delayMaxMs", 10}})) == "delayMaxMs");
+  CHECK(t.refused({{"target", "node"}, {"kind", "hung-disk"}}) == "durationMs");
+  CHECK(t.refused({{"target", "node"}, {"kind", "slow-disk"}, {"durationMs", 1}}) == "delayMaxMs");
+  CHECK(t.refused({{"target", "node"}, {"kind", "wrong-clock"}}) == "byMs");
+  CHECK(t.refused(with(cut, {{"byMs", 1}})) == "byMs");
   CHECK(t.did.empty());
 }
 

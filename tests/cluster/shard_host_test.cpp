@@ -49,27 +49,29 @@ struct hosted_node {
   hosted_node(const std::string& name, const std::string& address, const std::vector<std::string>& join, std::uint64_t seed,
               const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks, std::uint32_t replicas,
               const std::function<host_dependencies(host_dependencies)>& adjust = std::identity())
-      : host(adjust(parts(name, address, join, seed, directory, actors, election_ticks, replicas, disk))) {
+      : host(adjust(parts(name, address, join, seed, directory, actors, election_ticks, replicas))) {
     const auto forwarder = std::make_shared<command_forwarder>(no_system, time, seed, [](const std::string&, const std::string&) {});
     const auto requests = std::make_shared<node_requests>(node_requests::parts{time, seed, name, {}, {}, {}});
     host.start({forwarder, requests, std::make_shared<node_faults>(node_faults::parts{time, name, false})}, metrics);
   }
-  static host_dependencies parts(const std::string& name, const std::string& address, const std::vector<std::string>& join,
-                                 std::uint64_t seed, const std::filesystem::path& directory, const running_actors& actors,
-                                 std::uint32_t election_ticks, std::uint32_t replicas, const std::shared_ptr<storage::fault_plan>& disk) {
+  host_dependencies parts(const std::string& name, const std::string& address, const std::vector<std::string>& join, std::uint64_t seed,
+                          const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks,
+                          std::uint32_t replicas) {
     host_dependencies p;
     auto peer_connections = in_plain_text();
     p.listen = peer_connections.listen = address;
     p.env = make_system_environment();
     p.connect = std::bind_front(open_transport, peer_connections, local_peer{"ours", "cafeteria", name, directory / "arriving"});
-    p.node = name;
+    node_settings named;
+    p.node = named.node = name;
+    p.fitness = std::make_shared<fitness_monitor>(named, p.env, time, metrics);
     p.join = join;
     p.seed = seed;
     p.placement.replicas = replicas;
     p.version = "1";
     p.replica.directory = directory;
     p.replica.storage = storage::log_options_of(small_store());
-    p.replica.open_state = [disk](const std::filesystem::path& at) {
+    p.replica.open_state = [this](const std::filesystem::path& at) {
       return storage::make_faulty_store(storage::open_state_store(at, small_store()), disk);
     };
     p.replica.storage.log.segment_bytes = 1U << 16U;
@@ -445,6 +447,21 @@ TEST_CASE("a node whose data diverge gets a copy from the other nodes") {
   CHECK(eventually([&] { return t.get(odd, "a") == "right"; }));
   t.await_members();
   CHECK(std::filesystem::exists(t.directory_of(odd) / "differing" / storage::data_file_name));
+}
+
+TEST_CASE("a damaged replica that the majority needs is hidden from readers, even after a restart, and is rebuilt later") {
+  three_nodes t;
+  t.stop("n3");
+  const auto mark = t.directory_of("n2") / "damaged", set_aside = t.directory_of("n2") / "differing";
+  t.at("n2").mark_damaged();
+  REQUIRE(eventually([&] { return std::filesystem::exists(mark); }));
+  t.stop("n2");
+  t.start("n2");
+  t.put("a", "b");
+  CHECK(eventually([&] { return t.get("n2", "a") == "b" && !t.at("n2").has_replica(); }));
+  CHECK_FALSE(std::filesystem::exists(set_aside));
+  t.start("n3");
+  CHECK(eventually([&] { return std::filesystem::exists(set_aside) && !std::filesystem::exists(mark) && t.at("n2").has_replica(); }));
 }
 
 // A read that was released just before accesses the state without waiting again.

@@ -110,7 +110,7 @@ TEST_CASE(
     CHECK(orders_go_on());
     host(0, 0).inject_connection_fault("n2", {});
 
-    CHECK(succeeds([&](auto done) { facade(3).backup({root.path / "backup", false}, done); }));
+    CHECK(succeeds([&](auto done) { facade(3).backup({root.path / "backup"}, done); }));
     nodes[1].emplace(system, 1, join, root.path);
     CHECK(succeeds([&](auto done) { host(0, 0).change_node("n3", node_change::drain, done); }));
     CHECK(at_last([&] { return host(3, 0).has_replica() && !host(2, 0).has_replica(); }));

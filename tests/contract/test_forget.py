@@ -86,9 +86,6 @@ def test_a_restore_of_an_older_backup_forgets_him_again(with_orders, tmp_path):
         assert said.returncode == 0 and ("erasures to repeat: 1" in said.stdout) == (backup != "newer"), said.stdout + said.stderr
         assert files_with(data, OTHERS) and not files_with(data, HIS_DIGITS), options
         verify(data)
-    back_up(with_orders, tmp_path / "backup", "--incremental")
-    assert not files_with(tmp_path / "backup", HIS_DIGITS)
-    verify(tmp_path / "backup")
 
 
 def test_a_cluster_loses_its_leader_in_the_middle_and_waits_for_its_files(tmp_path):

@@ -1,10 +1,11 @@
 """A full disk: requests are rejected before any write fails, and accepted again once space is freed."""
 
 import os
+import shutil
 
 import requests
 
-from crema import START_DEADLINE_S, nothing_under_way, order_body, place, run, total, wait_until
+from crema import START_DEADLINE_S, free_port, nothing_under_way, order_body, place, run, total, wait_until
 
 MIB = 1024 * 1024
 RESERVE = 4 * MIB
@@ -87,6 +88,15 @@ def answers(node):
         return node.get("/actuator/health/liveness").status_code == 200
     except requests.RequestException:
         return False
+
+
+def test_a_start_on_a_full_disk_ends_with_a_sentence(small_disk):
+    for pages in range(12):
+        shutil.rmtree(small_disk / "data", ignore_errors=True)
+        (small_disk / "ballast").write_bytes(b"")
+        (small_disk / "ballast").write_bytes(bytes(bytes_free(small_disk) - pages * 4096))
+        ended = run("serve", "cafeteria", "--data", small_disk / "data", "--listen", f"127.0.0.1:{free_port()}")
+        assert ended.returncode == 1 and "space" in ended.stderr, (pages, ended.stderr)
 
 
 def test_a_newcomers_directory_takes_little_of_the_disk(make_node):

@@ -1,10 +1,12 @@
 """A node behind real proxies: configured as in docs/operate/proxies.md, and nginx with its defaults."""
 
+import http.server
 import json
 import os
 import socket
 import ssl
 import subprocess
+import threading
 
 import pytest
 import requests
@@ -155,3 +157,37 @@ def test_who_is_refused_as_a_proxy_has_compressed_is_told_so_and_what_helps(make
     proxy = start_proxy("nginx", GZIP + of_page(FILES["nginx"]), node)
     tag = proxy.request("GET", path).headers["ETag"]
     assert proxy.request("GET", path, headers={"If-Match": tag}).status_code == 200
+
+
+def test_the_clusters_balancer_retries_a_keyed_write_whose_body_follows_its_headers():
+    bodies = []
+
+    class DiesOnce(http.server.BaseHTTPRequestHandler):
+        protocol_version = "HTTP/1.1"
+
+        def do_GET(self):
+            self.send_response(204)
+            self.end_headers()
+
+        def do_POST(self):
+            bodies.append(self.rfile.read(2))
+            self.close_connection = True
+            if len(bodies) > 1:
+                self.do_GET()
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), DiesOnce) as nodes, socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=nodes.serve_forever, daemon=True).start()
+        addresses = {"CREMA_LISTEN": f"fd@{listener.fileno()}", **{f"CREMA_N{n}": f"127.0.0.1:{nodes.server_port}" for n in (1, 2, 3)}}
+        balancer = subprocess.Popen(["haproxy", "-f", REPOSITORY / "deploy" / "haproxy.cfg"], pass_fds=[listener.fileno()],
+                                    env={"PATH": os.environ["PATH"] + ":/usr/sbin", **addresses})
+        try:
+            with socket.create_connection(listener.getsockname(), ANSWER_DEADLINE_S) as client:
+                client.sendall(b"POST /orders HTTP/1.1\r\nHost: x\r\nIdempotency-Key: k\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n")
+                assert client.recv(1000).startswith(b"HTTP/1.1 100")
+                client.sendall(b"{}")
+                assert client.recv(1000).startswith(b"HTTP/1.1 204")
+        finally:
+            balancer.kill()
+            balancer.wait()
+            nodes.shutdown()
+    assert bodies == [b"{}", b"{}"]

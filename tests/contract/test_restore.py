@@ -10,7 +10,6 @@ from crema import Node, all_rows, books_balance, nothing_under_way, place, run, 
 
 LISTS = ("orders", "payments", "sales", "drinks", "mypages", "orderinfos", "salePages")
 PHONES = [f"010{n:08}" for n in range(6)]
-KEPT = {"data.logKeptBytes": 1 << 26}
 
 
 def lists_of(node):
@@ -26,9 +25,7 @@ def order_each(node, key):
 
 
 def fill_and_back_up(node, backup):
-    """The backup is an incremental one."""
     orders = order_each(node, "first")
-    back_up(node, backup)
     canceled = order_each(node, "second")[0]
     assert set_status(node, f"/orders/{canceled}", "OrderCanceled").ok
     wait_until(lambda: len(all_rows(node, "salePages")) == 13, what="the cancel")
@@ -36,7 +33,8 @@ def fill_and_back_up(node, backup):
 
     def has_everything():
         before = lists_of(node)
-        back_up(node, backup, "--incremental")
+        shutil.rmtree(backup, ignore_errors=True)
+        back_up(node, backup)
         reports = [json.loads(line) for line in run("verify", "--data", backup, "--json").stdout.splitlines()]
         return reports and not any(r["outboxEntries"] for r in reports) and lists_of(node) == before
     wait_until(has_everything, 60, "a backup of the idle system")
@@ -62,7 +60,7 @@ def check_goes_on(node, orders, lists, history):
 
 @pytest.fixture(scope="module")
 def original(tmp_path_factory):
-    node = Node(tmp_path_factory.mktemp("original"), KEPT).start()
+    node = Node(tmp_path_factory.mktemp("original")).start()
     try:
         return node.directory / "backup", fill_and_back_up(node, node.directory / "backup")
     finally:
@@ -88,7 +86,7 @@ def test_damaged_derived_data_are_derived_again(original, make_node, tmp_path):
 
 
 def test_three_shards_begin_a_new_cluster(tmp_path):
-    with leader_of_three_shards(tmp_path / "old", KEPT) as old:
+    with leader_of_three_shards(tmp_path / "old", {}) as old:
         expected = fill_and_back_up(old, tmp_path / "backup")
     cluster = Cluster(tmp_path / "new", settings={"cluster.shards": 3}, names=["n2"])
     node = cluster.nodes["n2"]

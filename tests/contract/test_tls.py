@@ -320,3 +320,20 @@ def test_development_certificates_pass_a_strict_check(certificates):
     """Python checks this strictly from 3.13 on."""
     done = subprocess.run(["openssl", "verify", "-x509_strict", "-CAfile", "authority.pem", "localhost.pem"], cwd=certificates, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
+
+
+def test_a_certificate_that_expires_soon_is_reported_until_it_is_replaced(serve, certificates, tmp_path):
+    def issue(days):
+        subprocess.run(["openssl", "req", "-new", "-key", "localhost-key.pem", "-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost",
+                        "-CA", "authority.pem", "-CAkey", "authority-key.pem",
+                        "-days", str(days), "-out", tmp_path / "short.pem"], cwd=certificates, check=True, capture_output=True)
+
+    def components():
+        return caller.request("GET", "/actuator/health", headers=node.as_manager).json()["components"]
+    issue(21)
+    node, caller = serve(**{"http.certificateFile": tmp_path / "short.pem"})
+    assert "http.certificateFile expires within 21 days" in components()["certificates"]["problems"][0]
+    assert 'crema_certificate_expiry_timestamp_seconds{source="http.certificateFile"}' in caller.request("GET", "/actuator/prometheus").text
+    issue(22)
+    node.process.send_signal(signal.SIGHUP)
+    wait_until(lambda: "certificates" not in components(), 20, "the new certificate")

@@ -110,7 +110,7 @@ def test_a_leader_whose_disk_is_full_lets_another_one_lead(tmp_path, small_disk,
             return cluster.leader() is not full
 
         def is_known_as_full():  # a reusable log segment may give the node space for a while
-            return ("has a full disk" in run("cluster", "status", "--url", other.base).stdout and
+            return ("its disk is full" in run("cluster", "status", "--url", other.base).stdout and
                     "is full" in run("cluster", "lead", "n1", "--url", other.base).stderr)
         wait_until(lambda: another_leads() and is_known_as_full(), 60, "another leader")
         place(full, phone)  # any node accepts writes

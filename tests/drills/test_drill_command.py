@@ -73,6 +73,13 @@ def test_passes(tmp_path, name, measurements, system):
             *[("partition-0", "bulkhead", restart)] * 3, ("partition-0", "bulkhead", escalation), ("bulkhead", "supervisor", restart)]
 
 
+def test_a_lost_disk_is_restored_and_the_missing_orders_are_counted(tmp_path):
+    done = run("drill", "disk-loss", "--seconds", SECONDS, env={**os.environ, "TMPDIR": str(tmp_path)}, timeout=300)
+    assert done.returncode == 0 and leftovers(tmp_path) == [], done.stdout + done.stderr
+    stored, missing = (int(re.search(pattern, done.stdout)[1]) for pattern in (r"is stored \((\d+) of", r"Missing: (\d+)"))
+    assert stored > 0 and stored + missing == int(ROW.search(done.stdout)[1])
+
+
 @pytest.mark.parametrize("send, number", [(os.killpg, signal.SIGINT), (os.kill, signal.SIGKILL), (os.killpg, signal.SIGKILL)],
                          ids=["Ctrl-C", "SIGKILL", "SIGKILL of the group"])
 def test_a_signal_leaves_nothing(tmp_path, send, number):

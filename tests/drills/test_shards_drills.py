@@ -98,11 +98,9 @@ def test_a_backup_of_busy_shards_is_restored_by_copying(tmp_path):
             if answer.status_code == 201:
                 orders.append(id_of(answer.headers["Location"]))
 
-    def with_records_in_a_tail(earlier=None):
+    def with_records_in_a_tail():
         backup, before = tmp_path / f"backup-{next(numbers)}", set(orders)
-        if earlier:
-            shutil.copytree(earlier, backup)
-        back_up(cluster.nodes["n1"], backup, *(["--incremental"] if earlier else []))
+        back_up(cluster.nodes["n1"], backup)
         backups[backup] = before
         return any(tail.stat().st_size > 200 for tail in backup.glob("shard-*/tail")) and backup
 
@@ -112,7 +110,7 @@ def test_a_backup_of_busy_shards_is_restored_by_copying(tmp_path):
             try:
                 wait_until(lambda: len(orders) > 30, 60, "orders")
                 whole = wait_until(with_records_in_a_tail, 120, "a backup of shards that differ")
-                updated = wait_until(lambda: with_records_in_a_tail(whole), 120, "an incremental one")
+                later = wait_until(with_records_in_a_tail, 120, "another one")
             finally:
                 over.set()
             for customer in customers:
@@ -120,7 +118,7 @@ def test_a_backup_of_busy_shards_is_restored_by_copying(tmp_path):
     finally:
         cluster.end()
 
-    for backup in (whole, updated):
+    for backup in (whole, later):
         assert run("verify", "--data", backup).returncode == 0
         restored = Cluster(tmp_path / f"from-{backup.name}", settings=SHARDS, names=["n1"])
         node = restored.nodes["n1"]
@@ -144,8 +142,8 @@ def test_a_backup_of_busy_shards_is_restored_by_copying(tmp_path):
         assert checked.returncode == 0, checked.stdout
 
     (whole / "shard-1" / "tail").unlink()
-    (updated / "shard-1" / "tail").write_bytes((updated / "shard-1" / "tail").read_bytes()[:-1])
-    for backup, why in [(whole, "shard-1/tail is missing"), (updated, "shard-1/tail is damaged")]:
+    (later / "shard-1" / "tail").write_bytes((later / "shard-1" / "tail").read_bytes()[:-1])
+    for backup, why in [(whole, "shard-1/tail is missing"), (later, "shard-1/tail is damaged")]:
         for said in (run("verify", "--data", backup), run("restore", backup, "--data", tmp_path / "without")):
             assert said.returncode != 0 and why in said.stderr, said
     (whole / "manifest").unlink()

@@ -717,10 +717,7 @@ TEST_CASE("router: operations and their token") {
   CHECK(s.run(method::post, "/actuator/deadletters/1/replay").status == 200);
   CHECK(s.run(method::post, "/actuator/deadletters/2/replay").status == 404);
   CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"/tmp/x"})").status == 200);
-  CHECK_FALSE(s.facade.wanted_backup.incremental);
-  CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"/tmp/y","incremental":true})").status == 200);
-  CHECK((s.facade.wanted_backup.incremental && s.facade.wanted_backup.directory == "/tmp/y"));
-  CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"/tmp/x","incremental":"yes"})").status == 422);
+  CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"s3://bucket/x"})").status == 422);
   CHECK(s.run(method::post, "/actuator/backup", R"({})").status == 422);
   s.get().is_draining = true;
   CHECK(s.run(method::get, "/actuator/health/readiness").status == 503);

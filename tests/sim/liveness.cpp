@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "config/text_formats.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "testkit/sim/cluster/simulated_cluster.hpp"
 #include "tests/sim/workloads.hpp"
 
@@ -22,6 +24,11 @@ struct cluster_shape {
 };
 // The numbers of shapes and of faults are coprime, so every combination occurs.
 constexpr std::array<cluster_shape, 4> cluster_shapes{{{5, 5, 3}, {3, 3, 0}, {4, 1, 0}, {5, 2, 0}}};
+
+// The last fault is about balance, which needs more shards than nodes.
+cluster_shape shape_of(std::uint64_t seed) {
+  return seed % liveness_troubles == liveness_troubles - 1 ? cluster_shape{3, 9, 0} : cluster_shapes[seed % cluster_shapes.size()];
+}
 
 simulated_cluster::plan cafeteria_on(const cluster_shape& shape, std::uint64_t seed) {
   simulated_cluster::plan p{
@@ -42,16 +49,19 @@ class liveness_check {
   liveness_check(std::uint64_t seed, liveness_run& out)
       : seed_(seed),
         random_(seed),
-        shape_(cluster_shapes[seed % cluster_shapes.size()]),
+        shape_(shape_of(seed)),
         out_(out),
         cluster_(cafeteria_on(shape_, random_.below(simulated_cluster::never)), out.found) {}
 
   void run() {
     static constexpr std::array<void (liveness_check::*)(), liveness_troubles> troubles{
-        &liveness_check::cut_at_random,   &liveness_check::cut_one_connection, &liveness_check::slow_connections_down,
-        &liveness_check::kill_a_leader,   &liveness_check::kill_a_majority,    &liveness_check::deafen_a_leader,
-        &liveness_check::hand_leads_over, &liveness_check::restart_a_leader,   &liveness_check::drain_and_stop,
-        &liveness_check::back_up,         &liveness_check::pause_a_leader};
+        &liveness_check::cut_at_random,     &liveness_check::cut_one_connection,   &liveness_check::slow_connections_down,
+        &liveness_check::kill_a_leader,     &liveness_check::kill_a_majority,      &liveness_check::deafen_a_leader,
+        &liveness_check::hand_leads_over,   &liveness_check::restart_a_leader,     &liveness_check::drain_and_stop,
+        &liveness_check::back_up,           &liveness_check::pause_a_leader,       &liveness_check::hang_a_disk,
+        &liveness_check::slow_a_disk_down,  &liveness_check::outlast_an_election,  &liveness_check::damage_a_leader,
+        &liveness_check::set_a_clock_ahead, &liveness_check::expire_a_certificate, &liveness_check::start_a_duplicate,
+        &liveness_check::make_all_unfit,    &liveness_check::choose_a_leader,      &liveness_check::lose_a_node_for_long};
     tell(std::to_string(shape_.nodes) + " nodes, " + std::to_string(shape_.shards) +
          " shards, replicas=" + std::to_string(shape_.replicas));
     cluster_.calm();
@@ -172,11 +182,7 @@ class liveness_check {
       const auto name = name_of_node(index);
       tell(name + " is drained");
       out_of_service_.insert(index);
-      for (shard_id shard = 0; shard < shape_.shards; ++shard)
-        await("the drain", [&] {
-          auto* const leader = cluster_.leader(shard);
-          return leader != nullptr && !operate([&](auto done) { leader->member->host(shard).change_node(name, node_change::drain, done); });
-        });
+      for (shard_id shard = 0; shard < shape_.shards; ++shard) change(shard, name, node_change::drain);
       await("the word that it can be stopped", [&] {
         const auto status = machines_.front().member->facade().cluster_status();
         return status.at("nodes").at(index).value(nlohmann::json::json_pointer("/stop/state"), "") == "safe";
@@ -187,15 +193,147 @@ class liveness_check {
   }
   void back_up() {
     auto& m = some_machine();
-    tell(name_of_node(m.index) + " makes a backup, and updates it");
+    tell(name_of_node(m.index) + " makes a backup");
     demand_ = demand::success;
-    for (const bool incremental : {false, true, true}) {
-      const auto refused = operate([&](auto done) { m.member->facade().backup({backups_.path / "daily", incremental}, done); });
-      if (refused) return out_.found.add(incremental ? "an incremental" : "a", " backup is refused: ", refused->detail);
-      live(1s);
+    if (const auto refused = operate([&](auto done) { m.member->facade().backup({backups_.path / "daily"}, done); }))
+      out_.found.add("a backup is refused: ", refused->detail);
+    live(1s);
+  }
+  void hang_a_disk() { endure_disk_fault({{"kind", "hung-disk"}}, "a replica has been blocked"); }
+  void slow_a_disk_down() { endure_disk_fault({{"kind", "slow-disk"}, {"delayMaxMs", 350}}, "its disk is slow", true); }
+  void outlast_an_election() { endure_disk_fault({{"kind", "slow-disk"}, {"delayMaxMs", 1500}}, "its disk is slow"); }
+  void damage_a_leader() {
+    auto &damaged = machines_[voters_[0][0]], &replaced = machines_[voters_[0][1]];
+    end_requests();
+    stop(damaged);
+    tell("its orders are damaged, and another node is replaced");
+    flip_bits_in(first_replica_of(damaged) / storage::data_file_name, "coffee");
+    kill(replaced);
+    std::filesystem::remove_all(cluster_.directory_of(replaced));
+    damaged.starts_at = replaced.starts_at = 0;
+    await_rebuild_of(damaged);
+    endure();
+    fail_on_damage(*cluster_.leader(0));
+  }
+  void fail_on_damage(machine& m) {
+    tell("the actors of " + m.name + " fail on damage");
+    const auto starts = cluster_.counted().starts;
+    come_to_rest();
+    m.commits->fail_nth(1, storage::storage_errc::corrupt);
+    m.member->host(0).mark_damaged();
+    place_order(m, 0, false);
+    await_rebuild_of(m);
+    out_.found.expect(cluster_.counted().starts == starts, "a node has stopped");
+  }
+  void set_a_clock_ahead() {
+    auto& m = some_leader();
+    tell("the clock of " + m.name + " is 30 days ahead");
+    m.clock().jump(30 * 24h);
+    live(1500ms);
+    unfit_ = &m;
+    endure_unfitness_of(m, "its clock is about 30 days ahead");
+    if (shape_.nodes == 3) {
+      drain_all_but(m, false);
+      force_election_of(m);
     }
+    unfit_ = nullptr;
+    m.clock().reset_wall_clock();
+  }
+  void expire_a_certificate() {
+    auto& m = some_leader();
+    inject(m, {{"kind", "expired-certificate"}});
+    endure_undisturbed(1s, m.name + ": A certificate");
+  }
+  void start_a_duplicate() {
+    const auto& first = some_leader();
+    auto& second = cluster_.add_machine(first.name);
+    const bool is_clone = seed_ % 2 == 0;
+    tell("a second " + second.name + (is_clone ? " starts on a copy of its disk" : " starts"));
+    if (is_clone)
+      std::filesystem::copy(cluster_.directory_of(first), cluster_.directory_of(second), std::filesystem::copy_options::recursive);
+    live(moment);
+    second.starts_at = simulated_cluster::never;
+    endure_undisturbed(7s, "A second node with the name " + second.name);
+    out_.found.expect(second.failure.find("the same name") != std::string::npos, "the duplicate does not stop");
+    cluster_.kill(second);
+    machines_.pop_back();
+  }
+  void make_all_unfit() {
+    tell("no node is fit: all clocks differ");
+    for (auto& m : machines_) m.clock().jump(10s * static_cast<int>(m.index));
+    live(2s);
+    for (auto& m : machines_) expect_report(m.name + " is unfit");
+    kill(some_leader());
+    endure();
+    for (auto& m : machines_) m.clock().reset_wall_clock();
+  }
+  void choose_a_leader() {
+    auto& chosen = machines_[voters_[0].back()];
+    tell(chosen.name + " is chosen to lead");
+    demand_ = demand::success;
+    change(0, chosen.name, node_change::lead);
+    live(5s);
+    out_.found.expect(cluster_.leader(0) == &chosen, "the choice does not last");
+    change(0, chosen.name, node_change::add);
+  }
+  void lose_a_node_for_long() {
+    kill(machines_[2]);
+    end_requests();
+    for (shard_id shard = 2; shard < shape_.shards; shard += 3)
+      for (const auto what : {node_change::lead, node_change::add}) change(shard, "n1", what);
+    await("6 shards at n1", [&] { return shards_led_by(machines_[0]) == 6; });
+    await("balance", [&] { return shards_led_by(machines_[0]) == 5 && shards_led_by(machines_[1]) == 4; });
+    endure();
   }
 
+  // Of three nodes: the leader is lost while only `m` has all its entries.
+  void force_election_of(machine& m) {
+    auto& leader = *cluster_.leader(0);
+    cluster_.peer_connections().cut(leader.index, 3 - leader.index - m.index);
+    place_order(leader, 0, false);
+    live(200ms);
+    kill(leader);
+    await("a leader", [&] { return cluster_.leader(0) != nullptr; });
+  }
+  // The only node that is not drained takes over if it is merely slow, but not if it would give wrong answers.
+  void drain_all_but(machine& m, bool takes_over) {
+    const auto change_others = [&](node_change what) {
+      for (const auto& other : machines_)
+        if (&other != &m) change(0, other.name, what);
+    };
+    change_others(node_change::drain);
+    if (takes_over)
+      await("its leadership", [&] { return cluster_.leader(0) == &m; });
+    else
+      live(5s);
+    change_others(node_change::add);
+  }
+  std::filesystem::path first_replica_of(const machine& m) const {
+    return cluster_.directory_of(m) / (shape_.shards > 1 ? storage::name_of_shard(0) : "");
+  }
+  void await_rebuild_of(const machine& m) {
+    const auto set_aside = first_replica_of(m) / "differing";
+    await("a rebuild", [&] { return std::filesystem::exists(set_aside); });
+    std::filesystem::remove_all(set_aside);
+    out_of_service_.clear();
+    come_to_rest();
+  }
+  void inject(machine& m, nlohmann::json fault) {
+    tell(m.name + " has the fault " + fault.dump());
+    fault.update({{"target", "node"}, {"durationMs", 600'000}});
+    if (const auto added = m.member->facade().faults_of_nodes()->add(fault); !added) throw std::runtime_error(added.why().detail);
+  }
+  static void flip_bits_in(const std::filesystem::path& file, std::string_view text) {
+    std::ifstream in(file, std::ios::binary);
+    const std::string bytes{std::istreambuf_iterator<char>(in), {}};
+    for (auto at = bytes.find(text); at != std::string::npos; at = bytes.find(text, at + 1)) testing::faulty_disk::flip_bit(file, at, 0);
+  }
+  void change(shard_id shard, const std::string& node, node_change what) {
+    await("the operator's change", [&] {
+      auto* const leader = cluster_.leader(shard);
+      return leader != nullptr && !operate([&](auto done) { leader->member->host(shard).change_node(node, what, done); });
+    });
+  }
   void kill(machine& m) {
     tell(name_of_node(m.index) + " is killed");
     cluster_.kill(m);
@@ -232,20 +370,60 @@ class liveness_check {
     live(recovery_max);
     demand_ = demand::success;
     const auto leads = cluster_.counted().leads;
+    const auto imbalance_before = imbalance();
     live(5s);
     end_requests();
-    out_.found.expect(cluster_.counted().leads == leads, "leads do not come to rest: ", cluster_.counted().leads - leads, " more began");
+    const auto begun = cluster_.counted().leads - leads;
+    out_.found.expect(std::cmp_less_equal(begun, imbalance_before - imbalance()), "leads do not come to rest: ", begun, " more began");
     for (auto& m : machines_)
       if (m.runs()) check_status(m);
   }
   void endure_loss_of_a_leader(const std::function<void(machine&)>& fire_fault) {
     auto& victim = some_leader();
-    const auto lost = std::ranges::count_if(victim.seats, &simulated_cluster::seat::runs);
+    const auto lost = shards_led_by(victim);
     const auto before = cluster_.counted().leads;
     fire_fault(victim);
     endure();
     const auto begun = cluster_.counted().leads - before;
     out_.found.expect(std::cmp_equal(begun, lost), begun, " leads began where ", lost, " were lost");
+  }
+  void endure_disk_fault(const nlohmann::json& fault, const std::string& reason, bool can_lead = false) {
+    auto& m = some_leader();
+    m.life->let_all_loops_wait();
+    inject(m, fault);
+    for (auto left = 10s / 100ms; left > 0 && !reports(m, " is unfit") && shards_led_by(m) > 0; --left, live(100ms))
+      place_order(m, some_shard(), false);
+    endure_unfitness_of(m, reason);
+    if (can_lead && shape_.nodes == 3) drain_all_but(m, true);
+    m.member->facade().faults_of_nodes()->remove({});
+  }
+  void endure_unfitness_of(machine& m, const std::string& reason) {
+    const auto starts = cluster_.counted().starts;
+    out_of_service_.insert(m.index);
+    endure();
+    out_of_service_.clear();
+    if (!m.is_up() || cluster_.counted().starts != starts) throw std::runtime_error("a node has stopped");
+    out_.found.expect(!m.member->facade().ready(), m.name, " is ready");
+    for (shard_id shard = 0; shard < shape_.shards; ++shard)
+      out_.found.expect(m.member->host(shard).view().agreement.as != cluster::role::leader, m.name, " says that it leads shard ", shard);
+    expect_report(m.name + " is unfit: " + reason);
+  }
+  void endure_undisturbed(std::chrono::milliseconds time, const std::string& warning) {
+    const auto leads = cluster_.counted().leads;
+    demand_ = demand::success;
+    live(time);
+    out_.found.expect(cluster_.counted().leads == leads, "leadership has moved");
+    expect_report(warning);
+  }
+  void expect_report(const std::string& text) {
+    for (auto& m : machines_) out_.found.expect(!m.runs() || reports(m, text), "the status of ", m.name, " does not say '", text, "'");
+  }
+  static std::ptrdiff_t shards_led_by(const machine& m) { return std::ranges::count_if(m.seats, &simulated_cluster::seat::runs); }
+  // The pairs of shards with the same leader. Each move for the sake of balance lowers it.
+  std::ptrdiff_t imbalance() const {
+    std::ptrdiff_t pairs = 0;
+    for (const auto& m : machines_) pairs += shards_led_by(m) * (shards_led_by(m) - 1) / 2;
+    return pairs;
   }
   void check_status(machine& m) {
     const auto name = name_of_node(m.index);
@@ -345,6 +523,7 @@ class liveness_check {
       if (demand_ != demand::none && random_.one_in(visit_one_in)) visit();
       while (cluster_.take_step(random_, commit_one_in)) {}
       cluster_.run_briefly();
+      if (unfit_ != nullptr && shards_led_by(*unfit_) > 0) throw std::runtime_error(unfit_->name + " runs actors");
       std::erase_if(orders_, [this](const order& o) { return is_over(o); });
     }
   }
@@ -381,6 +560,7 @@ class liveness_check {
   std::uint64_t open_reads_ = 0;
   std::set<std::size_t> out_of_service_;
   std::optional<std::size_t> slow_leader_;
+  const machine* unfit_ = nullptr;  // it must not run actors, even for a moment
   demand demand_ = demand::none;
   bool is_planned_ = true;  // only planned changes so far, so every node must serve every shard
   simulated_cluster cluster_;

@@ -5,6 +5,7 @@
 // - If a majority of a shard's replicas can reach each other and a node, the shard's requests at that node succeed again within
 //   `recovery_max`, and the node is ready.
 // - Leadership stabilizes. A lost leader is replaced once.
+// - An unfit node keeps running, leads nothing, is not ready, and is named in the status. If no node is fit, requests still succeed.
 // - Planned changes fail no request and do not change readiness.
 // - The status reports a shard without a majority and a cut connection, and raises no false alarm.
 // - Afterwards replicas and leaders return to their assigned nodes.
@@ -20,7 +21,7 @@ namespace crema::sim {
 
 inline constexpr std::chrono::seconds recovery_max{6};
 /// This many consecutive seeds cover each kind of fault once.
-inline constexpr std::uint64_t liveness_troubles = 11;
+inline constexpr std::uint64_t liveness_troubles = 21;
 
 struct liveness_run {
   violations found;

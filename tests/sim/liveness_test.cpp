@@ -28,8 +28,18 @@ TEST_CASE("liveness: a node is deaf") { check_trouble(5, "is cut"); }
 TEST_CASE("liveness: leads are handed over") { check_trouble(6, "handed over"); }
 TEST_CASE("liveness: a node restarts") { check_trouble(7, "is stopped"); }
 TEST_CASE("liveness: nodes are drained") { check_trouble(8, "is drained"); }
-TEST_CASE("liveness: a backup is updated") { check_trouble(9, "backup"); }
+TEST_CASE("liveness: a backup is taken") { check_trouble(9, "backup"); }
 TEST_CASE("liveness: a node is paused") { check_trouble(10, "is paused"); }
-TEST_CASE("liveness: many connections are cut") { check_trouble(11, "is cut"); }
+TEST_CASE("liveness: many connections are cut") { check_trouble(21, "is cut"); }
+TEST_CASE("liveness: a disk hangs") { check_trouble(11, "hung-disk"); }
+TEST_CASE("liveness: a disk is slow") { check_trouble(12, "350"); }
+TEST_CASE("liveness: a sync outlasts an election") { check_trouble(13, "1500"); }
+TEST_CASE("liveness: a replica is damaged while a node is replaced") { check_trouble(14, "damaged"); }
+TEST_CASE("liveness: a clock is wrong") { check_trouble(36, "30 days"); }
+TEST_CASE("liveness: a certificate expires") { check_trouble(16, "expired-certificate"); }
+TEST_CASE("liveness: a second node has the same name") { check_trouble(17, "a second"); }
+TEST_CASE("liveness: no node is fit") { check_trouble(18, "no node is fit"); }
+TEST_CASE("liveness: the operator chooses a leader") { check_trouble(19, "is chosen"); }
+TEST_CASE("liveness: leadership is balanced while a node is down") { check_trouble(20, "9 shards"); }
 
 }  // namespace crema::sim::liveness_test

@@ -25,7 +25,7 @@ Examples:
   crema-sim --nodes 3 --seeds 200                 whole clusters, with the network between them
   crema-sim --shards 3 --seeds 500                messages between shards, and restores into other numbers of them
   crema-sim --nodes 5 --shards 3 --seeds 50       the same on replicas that move, and reads under leases
-  crema-sim --liveness --seeds 44 --verbose       what still works while nodes are down, deaf, slow or cut off
+  crema-sim --liveness --seeds 84 --verbose       what still works while nodes are down, deaf, slow or cut off
   crema-sim --payments                            orders that are paid at providers that lie; also with --nodes, or with --shards
   crema-sim --system hotel --replay 17            one seed, with the faults that it draws, twice
   crema-sim --system hotel --replay 17 --faults crash@300:1,kill-entity@512:7

@@ -295,7 +295,7 @@ class replicated_shards final : public shard_site {
         const auto directory = backups_.path / std::to_string(now_.count());
         auto& facade = m.member->facade();
         const auto begin = [&facade, made, directory](const std::optional<rejection>& stale) {
-          if (!stale) facade.backup({directory, false}, [=](const std::optional<rejection>& why) { *made = why ? *made : directory; });
+          if (!stale) facade.backup({directory}, [=](const std::optional<rejection>& why) { *made = why ? *made : directory; });
         };
         shards_ > 1 ? begin(std::nullopt) : facade.await_linearizable(begin);  // a single shard is backed up from local state
       }

@@ -39,12 +39,11 @@ lmdb_options reading() {
 
 // A node's real store. Segments are short, so that there are several and old ones are reused. There is no background work, so each run has
 // the same operations.
-std::unique_ptr<store> open_store(const fs::path& directory, const lmdb_options& options = small_options(), std::uint64_t log_kept = 0) {
+std::unique_ptr<store> open_store(const fs::path& directory, const lmdb_options& options = small_options()) {
   node_store_options o;
   o.state = options;
   o.filter_bytes = 0;
   o.log.log.segment_bytes = 1024;
-  o.log.log.kept_bytes = log_kept;
   o.log.log.compress_from_bytes = ~std::size_t{0};
   o.log.log.ahead = o.log.flush_in_background = false;
   o.log.new_log_id = 7;
@@ -359,73 +358,6 @@ TEST_CASE(
       CHECK_NOTHROW(commit(*s, {{{table::meta, "more"}, "1"}}));
     }
   }
-}
-
-namespace {
-
-constexpr std::uint64_t all_kept = 1ULL << 30U;
-
-/// A backup of the first commits, and the store with all of them.
-void make_older_backup(const fs::path& data, const fs::path& backup) {
-  const auto s = open_store(data, small_options(), all_kept);
-  for (std::size_t n = 0; n < commits().size(); ++n) {
-    commit(*s, commits()[n]);
-    if (n == 1) s->copy_to(backup, {});
-  }
-}
-
-/// Returns false on a disk failure.
-bool updates(const fs::path& data, const fs::path& backup) try {
-  const auto s = open_store(data, small_options(), all_kept);
-  s->update_copy(backup, {});
-  return true;
-} catch (const storage_error& e) {
-  CHECK(std::string(e.what()).ends_with("."));
-  return false;
-}
-
-/// Returns the number of commits in the backup, which must always be intact.
-std::size_t commits_in(const fs::path& backup) {
-  const auto found = contents(*open_store(backup, reading()));
-  for (std::size_t n = 2; n <= commits().size(); ++n)
-    if (found == after(n)) return n;
-  FAIL("the backup is as of no commit");
-  return 0;
-}
-
-}  // namespace
-
-TEST_CASE(
-    "incremental backup: given a power cut or an error at any operation, then it is as of one commit, and the next one completes it") {
-  const auto operations = [] {
-    scratch_disk d;
-    make_older_backup(d.root / "data", d.root / "backup");
-    const auto before = d.disk->operations();
-    REQUIRE(updates(d.root / "data", d.root / "backup"));
-    return d.disk->operations() - before;
-  }();
-  CHECK(operations > 20);
-  std::map<std::size_t, int> found;
-  const auto run = [&](const std::function<void(faulty_disk&)>& spoil, const std::function<void(faulty_disk&)>& restart) {
-    scratch_disk d;
-    const auto data = d.root / "data", backup = d.root / "backup";
-    make_older_backup(data, backup);
-    spoil(*d.disk);
-    const bool ended = updates(data, backup);
-    restart(*d.disk);
-    const auto there = commits_in(backup);
-    ++found[there];
-    CHECK((there == commits().size() || !ended));
-    CHECK(updates(data, backup));
-    CHECK(commits_in(backup) == commits().size());
-  };
-  for (std::uint64_t n = 1; n <= operations; ++n) {
-    CAPTURE(n);
-    each_restart([&](const auto& restart) { run([n](faulty_disk& d) { d.cut_power_at(d.operations() + n); }, restart); });
-    for (const int error : {EIO, ENOSPC})
-      run([n, error](faulty_disk& d) { d.fail_operation(d.operations() + n, error); }, [](faulty_disk& d) { d.forget_faults(); });
-  }
-  CHECK(found.size() > 2);  // before, after, and between
 }
 
 }  // namespace crema::storage::power_cut_test

@@ -364,3 +364,17 @@ def unused_collections(node):
     """The collections of contexts that the node's settings leave unused. They have no rows."""
     info = node.get("/actuator/info").json()
     return {collection for context, collection in info["collections"].items() if context in info["unused"]}
+
+
+def backup_health(node):
+    return node.get("/actuator/health", headers=node.as_manager).json()["components"]["backup"]
+
+
+def await_backup(node):
+    """Waits until the continuous backup has everything that was committed before the call."""
+    since = time.monotonic()
+
+    def is_complete():
+        asked, health = time.monotonic(), backup_health(node)
+        return health["status"] == "UP" and asked - (health["ageMs"] + 1) / 1000 > since
+    wait_until(is_complete, 60, "the backup")

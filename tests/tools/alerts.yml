@@ -20,8 +20,8 @@ tests:
       - {series: 'crema_dead_letters_total{job="crema", instance="a", context="drink"}', values: '7x60'}
       - {series: 'crema_restarts_total{job="crema", instance="a", context="drink"}', values: '0x20 3x40'}
       - {series: 'crema_bulkhead_state{job="crema", instance="a", context="drink"}', values: '0x20 1x5 2x2 0x33'}
-      - {series: 'crema_journal_commit_seconds_bucket{job="crema", instance="a", le="0.01"}', values: '0+100x60'}
-      - {series: 'crema_journal_commit_seconds_bucket{job="crema", instance="a", le="+Inf"}', values: '0+100x60'}
+      - {series: 'crema_disk_sync_seconds_bucket{job="crema", instance="a", le="0.01"}', values: '0+100x60'}
+      - {series: 'crema_disk_sync_seconds_bucket{job="crema", instance="a", le="+Inf"}', values: '0+100x60'}
       - {series: 'crema_store_commits_waited_seconds_total{job="crema", instance="a"}', values: '0+0.1x60'}
       - {series: 'crema_cluster_leads{job="crema", instance="a"}', values: '1x20 0 0x39'}
       - {series: 'crema_cluster_leads{job="crema", instance="b"}', values: '0x20 0 1x39'}
@@ -149,12 +149,12 @@ tests:
       - {eval_time: 10m, expr: *firing, exp_samples: []}
       - {eval_time: 12m, expr: *firing, exp_samples: [{labels: '{alertname="CremaCircuitOpen", severity="warning", instance="a"}', value: 1}]}
 
-  - name: commits take long, and on another node they are slowed down
+  - name: syncs take long, and on another node commits are slowed down
     interval: 30s
     input_series:
-      - {series: 'crema_journal_commit_seconds_bucket{instance="a", le="0.1"}', values: '0+95x40'}
-      - {series: 'crema_journal_commit_seconds_bucket{instance="a", le="0.25"}', values: '0+100x40'}
-      - {series: 'crema_journal_commit_seconds_bucket{instance="a", le="+Inf"}', values: '0+100x40'}
+      - {series: 'crema_disk_sync_seconds_bucket{instance="a", le="0.1"}', values: '0+95x40'}
+      - {series: 'crema_disk_sync_seconds_bucket{instance="a", le="0.25"}', values: '0+100x40'}
+      - {series: 'crema_disk_sync_seconds_bucket{instance="a", le="+Inf"}', values: '0+100x40'}
       - {series: 'crema_store_commits_waited_seconds_total{instance="b"}', values: '0+3x40'}
     promql_expr_test:
       - {eval_time: 10m, expr: *firing, exp_samples: []}
@@ -163,6 +163,58 @@ tests:
         exp_samples:
           - {labels: '{alertname="CremaDiskSlow", severity="warning", instance="a"}', value: 1}
           - {labels: '{alertname="CremaDiskSlow", severity="warning", instance="b"}', value: 1}
+
+  - name: nodes run, but something is wrong with them
+    interval: 30s
+    input_series:
+      - {series: 'crema_disk_syncs_in_flight{instance="a"}', values: '1x30'}
+      - {series: 'crema_disk_sync_seconds_count{instance="a"}', values: '0+100x10 1000x19'}
+      - {series: 'crema_cluster_unfit{instance="a", reason="stalled"}', values: '0x7 1 0 0 1x19'}
+      - {series: 'crema_cluster_rebuilds_total{instance="b"}', values: '0x10 1x19'}
+      - {series: 'crema_cluster_duplicate_names{instance="b"}', values: '0x10 1x19'}
+      - {series: 'crema_certificate_expiry_timestamp_seconds{instance="b"}', values: '1814700x30'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: *firing, exp_samples: []}
+      - eval_time: 10m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CremaDiskHung", severity="critical", instance="a"}', value: 1}
+          - {labels: '{alertname="CremaClusterNodeUnfit", severity="warning", instance="a"}', value: 1}
+          - {labels: '{alertname="CremaClusterReplicaRebuilt", severity="warning", instance="b"}', value: 1}
+          - {labels: '{alertname="CremaClusterDuplicateName", severity="warning", instance="b"}', value: 1}
+          - {labels: '{alertname="CremaCertificateExpiring", severity="warning", instance="b"}', value: 1}
+
+  - name: the backup falls behind, and space runs out
+    interval: 30s
+    input_series:
+      - {series: 'crema_backup_age_seconds{instance="a"}', values: '1x20 31+30x20'}
+      - {series: 'crema_disk_free_bytes{instance="a"}', values: '1073741824x20 1073741823x20'}
+      - {series: 'crema_disk_data_file_bytes{instance="a"}', values: '80x20 81x20'}
+      - {series: 'crema_disk_data_file_limit_bytes{instance="a"}', values: '100x41'}
+    promql_expr_test:
+      - {eval_time: 10m, expr: *firing, exp_samples: []}
+      - eval_time: 18m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CremaBackupLate", severity="critical", instance="a"}', value: 1}
+          - {labels: '{alertname="CremaDiskFilling", severity="warning", instance="a"}', value: 1}
+          - {labels: '{alertname="CremaDataFileNearLimit", severity="warning", instance="a"}', value: 1}
+
+  - name: base backups fail on a, and b lacks the backup.url of its cluster, unlike the standalone c
+    interval: 30s
+    input_series:
+      - {series: 'crema_backup_failing{instance="a"}', values: '1x40'}
+      - {series: 'crema_backup_enabled{instance="a"}', values: '1x40'}
+      - {series: 'crema_backup_enabled{instance="b"}', values: '0x40'}
+      - {series: 'crema_backup_enabled{instance="c"}', values: '0x40'}
+      - {series: 'crema_cluster_leads{instance="b"}', values: '1x40'}
+    promql_expr_test:
+      - {eval_time: 14m, expr: *firing, exp_samples: []}
+      - eval_time: 17m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CremaBackupFailing", severity="warning", instance="a"}', value: 1}
+          - {labels: '{alertname="CremaBackupFailing", severity="warning", instance="b"}', value: 1}
 
   - name: the database of the copied views is away, at first for a moment
     interval: 30s

@@ -64,6 +64,9 @@ def test_a_fault_is_injected_in_one_of_several_shards_and_healed_there(tmp_path,
         wait_until(lambda: [(fault["id"], fault["shard"]) for fault in faults(node)] == [(1, 1)], what="only the other one is left")
         page.get_by_role("button", name="Clear all").click()
         expect(page.get_by_text("No faults are injected.")).to_be_visible()
+        page.get_by_role("radio", name="slow-disk").check()
+        page.get_by_role("button", name="Start this fault").click()
+        expect(page.get_by_role("cell", name="node/n1")).to_be_visible()
 
 
 @pytest.mark.parametrize("colours", ["light", "dark"])

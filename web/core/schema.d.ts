@@ -4,22 +4,12 @@ export type webhooks = Record<string, never>;
 export type components = {
     schemas: {
         backup: {
-            /** @description A new or empty directory or, for an incremental backup, an earlier backup. */
+            /** @description A new or empty directory. */
             directory: string;
-            /**
-             * @description Adds only the newer changes to the existing backup.
-             * @default false
-             */
-            incremental: boolean;
         };
         backupRequest: {
-            /** @description A new or empty directory or, for an incremental backup, an earlier backup. */
+            /** @description A new or empty directory. */
             directory: string;
-            /**
-             * @description Adds only the newer changes to the existing backup.
-             * @default false
-             */
-            incremental: boolean;
         };
         bookDifference: {
             /** Format: int64 */
@@ -228,6 +218,7 @@ export type components = {
         cluster: {
             /** Format: int64 */
             applied: number;
+            chosenLeader: string;
             cluster: string;
             /** Format: int64 */
             committed: number;
@@ -275,6 +266,7 @@ export type components = {
         clusterShard: {
             /** Format: int64 */
             applied: number;
+            chosenLeader: string;
             cluster: string;
             /** Format: int64 */
             committed: number;
@@ -487,6 +479,13 @@ export type components = {
         };
         health: {
             components: {
+                backup?: {
+                    /** Format: int64 */
+                    ageMs?: number;
+                    problems: string[];
+                    /** @enum {string} */
+                    status: "UP" | "DEGRADED";
+                };
                 budgets?: {
                     details: {
                         [key: string]: string;
@@ -498,6 +497,11 @@ export type components = {
                     /** @enum {string} */
                     status: "UP" | "DOWN";
                     unfinished: components["schemas"]["build"][];
+                };
+                certificates?: {
+                    problems: string[];
+                    /** @enum {string} */
+                    status: "DEGRADED";
                 };
                 clock?: {
                     /** Format: int64 */
@@ -523,6 +527,7 @@ export type components = {
                     status: "UP" | "DOWN";
                 };
                 journal?: {
+                    problems?: string[];
                     /** Format: int64 */
                     queue: number;
                     /** @enum {string} */

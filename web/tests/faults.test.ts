@@ -35,6 +35,8 @@ test("a form asks only for what means something to the kind", () => {
     "note",
   ]);
   assert.deepEqual(names("node", "jump"), ["target", "byMs", "durationMs", "note"]);
+  assert.deepEqual(names("member", "slow-disk"), ["target", "delayMaxMs", "durationMs", "note"]);
+  assert.deepEqual(names("member", "damage"), ["target", "note"]);
   assert.deepEqual(names("node", "kill"), ["target", "note"]);
   assert.deepEqual([endsTheNode("journal", "torn"), endsTheNode("journal", "slow")], [true, false]);
 });

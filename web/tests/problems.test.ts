@@ -73,12 +73,28 @@ test("who is no operator is told what is DOWN, and no number that he may not kno
     found.map(({ text }) => text),
     [
       "cluster is DOWN.",
-      "A write to the journal failed: the node exits, and recovers at its next start.",
+      "journal is DOWN.",
       "outbox is DOWN.",
       "recovery is DOWN.",
       "storage is DOWN.",
       "undos is DOWN.",
     ],
+  );
+});
+
+test("a blocked commit is told from a failed one", () => {
+  const textOf = (more: object) =>
+    problemsOf({ health: health({ journal: { status: "DOWN", queue: 1, ...more } }) })[0]?.text;
+  assert.match(textOf({ problems: ["for 3 s"] }) ?? "", /is blocked/);
+  assert.match(textOf({}) ?? "", /failed/);
+});
+
+test("an expiring certificate and a late backup are listed", () => {
+  const degraded = (problem: string) => ({ status: "DEGRADED", problems: [problem] });
+  const found = problemsOf({ health: health({ certificates: degraded("expires"), backup: degraded("late") }) });
+  assert.deepEqual(
+    found.map(({ text }) => text),
+    ["expires", "late"],
   );
 });
 

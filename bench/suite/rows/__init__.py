@@ -1,6 +1,6 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import (access, again, author, before, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances,
+from suite.rows import (access, again, author, backup, before, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances,
                         kafka, messages, outage, overload, pages, paid, post, profile, query, reconcile, restore, rival, scale, scan, single, stored, strangers, waiting)
 
 ROWS = {
@@ -23,6 +23,7 @@ ROWS = {
     "disk": growth.measure_disk,
     "memory": stored.measure_memory,
     "ready": stored.measure_ready,
+    "backup": backup.measure,
     "restore": restore.measure,
     "connections": connections.measure,
     "inflight": inflight.measure,
@@ -32,6 +33,7 @@ ROWS = {
     "costs": strangers.measure_costs,
     "cluster": cluster.measure,
     "failover": cluster.measure_failover,
+    "slowdisk": cluster.measure_slow_disk,
     "newcomer": cluster.measure_newcomer,
     "scale": scale.measure,
     "outage": outage.measure,

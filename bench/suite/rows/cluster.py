@@ -2,11 +2,13 @@
 lost."""
 
 import contextlib
+import itertools
 import shutil
+import statistics
 import time
 
 import crema
-from cluster import Cluster
+from cluster import Cluster, shards_led
 from suite.bulk import bulk_load
 from suite.cost import processor_s
 from suite.figures import Metric, RowResult, at_least, at_most
@@ -18,10 +20,10 @@ STORED = 1_000_000
 
 
 @contextlib.contextmanager
-def three_nodes(bench, name):
+def three_nodes(bench, name, settings=None):
     directory = bench.directory / name
     shutil.rmtree(directory, ignore_errors=True)
-    made = Cluster(directory, settings=bench.settings)
+    made = Cluster(directory, settings={**bench.settings, **(settings or {})})
     try:
         yield made.start()
     finally:
@@ -70,6 +72,39 @@ def measure_failover(bench):
             leader.start()
             cluster.wait_for_members(cluster.nodes)
     return RowResult("failover", [Metric("until an order is answered", "s", took, at_most(2))])
+
+
+def median_ms(nodes, phone, seconds):
+    """Of one customer, who orders at these nodes in turn, with pauses."""
+    took, end = [], time.perf_counter() + seconds
+    for asked in itertools.cycle(nodes):
+        if (begun := time.perf_counter()) > end:
+            return statistics.median(took) * 1000
+        crema.place(asked, phone)
+        took.append(time.perf_counter() - begun)
+        time.sleep(0.05)
+
+
+def measure_slow_disk(bench):
+    """The latency of shard 1, before each sync of its leader n2 begins to take 350 ms, and from ten seconds later."""
+    pairs = []
+    with three_nodes(bench, "slowdisk", {"cluster.shards": 3, "faults.enabled": "true"}) as cluster:
+        n1, n2, n3 = cluster.nodes.values()
+        crema.wait_until(n1.is_ready, 60, "readiness")
+        phone = next(phone for n in itertools.count() if crema.place(n1, phone := f"010{n:08}") % 3 == 1)
+        for n in range(bench.rounds):
+            crema.wait_until(lambda: shards_led(n2) == {1}, 60, "n2 leads its shard", pause_s=0.5)
+            before = median_ms([n1, n3], phone, bench.seconds)
+            crema.run("fault", "add", "node/n2", "--kind", "slow-disk", "--delay", "350", "--for", "10m", "--url", n1.base).check_returncode()
+            median_ms([n1, n3], phone, 10)
+            pairs.append((before, median_ms([n1, n3], phone, bench.seconds)))
+            crema.run("fault", "clear", "--url", n1.base).check_returncode()
+            n2.restart()  # each relapse would keep leadership away for longer
+            bench.progress(f"slowdisk: {n + 1} of {bench.rounds}")
+    return RowResult("slowdisk", [
+        Metric("p50 after 10 s / before", "", [after / before for before, after in pairs], at_most(2)),
+        Metric("p50 after 10 s", "ms", [after for _, after in pairs]),
+    ])
 
 
 def measure_newcomer(bench):

@@ -38,7 +38,7 @@ std::string advice(storage_errc code) {
     case storage_errc::format: return with_program_name("point crema at a directory that it made, or use the version that made it");
     case storage_errc::stopped:
     case storage_errc::expired: return "try again";
-    case storage_errc::outdated: return "make a full copy";
+    case storage_errc::outdated: return "try again";
     case storage_errc::unsupported: return "stay within the store's limits, or raise them";
   }
   return "";
@@ -193,7 +193,8 @@ std::uint64_t disk_bytes_free(int file) {
 
 std::string corruption_message(table t, const std::string& what, const std::string& why) {
   const bool is_truth = t == table::journal || t == table::schemas;
-  return what + " is damaged (" + why + with_program_name("); run 'crema verify', then 'crema restore' from ") +
+  return what + " is damaged (" + why +
+         with_program_name("); unless a cluster rebuilds it, run 'crema verify', then 'crema restore' from ") +
          (is_truth ? "a backup" : "this directory, which rebuilds it from the journal");
 }
 

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -120,6 +121,15 @@ std::uint64_t free_pages_from(MDB_txn* reader, std::uint64_t first) {
   return n;
 }
 
+// LMDB extends its lock file without writing it, and maps it. On a full disk, the first access to a page would raise SIGBUS.
+void allocate_lock_file(const fs::path& path, unsigned readers) {
+  constexpr off_t header_bytes_max = 256, reader_bytes = 64;
+  const auto bytes = header_bytes_max + reader_bytes * readers;
+  if (struct stat found{}; ::stat(path.c_str(), &found) == 0 && found.st_blocks * S_BLKSIZE >= bytes) return;
+  const file_descriptor file(open_private(path, O_RDWR | O_CREAT));
+  if (file.get() < 0 || (fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, bytes) != 0 && errno != EOPNOTSUPP)) check(errno, "open the store");
+}
+
 // LMDB asserts on damaged pages and would abort the process. Thrown through its C frames instead, which the unwind tables of the
 // platforms we build for allow; without them it ends the process.
 void assertion_failed(MDB_env*, const char* text) {
@@ -159,6 +169,7 @@ void environment::open_env() {
   check(mdb_env_set_maxreaders(env_.get(), options_.readers_max), "set the number of readers");
   check(mdb_env_set_maxdbs(env_.get(), table_count), "set the number of tables");
   // A reader needs no lock file: the directory's lock keeps writers out.
+  if (!options_.read_only) allocate_lock_file(directory_ / "lock.mdb", options_.readers_max);
   const unsigned flags = MDB_NOTLS | (options_.read_only ? MDB_RDONLY | MDB_NOLOCK : 0U);
   check(mdb_env_open(env_.get(), directory_.c_str(), flags, private_file_mode), "open the store");
   MDB_envinfo info{};

@@ -40,6 +40,7 @@ class environment {
   /// The entry for this name in LMDB's main database, as `reader` sees it. For a table, it locates the table's pages.
   std::optional<std::string_view> note_of(MDB_txn* reader, std::string_view name) const;
   entry_namer name_entry() const noexcept { return options_.name_entry; }
+  void report_damage() const { options_.on_damage(); }
   int file() const noexcept { return file_; }
   std::size_t page_bytes() const noexcept { return page_bytes_; }
 

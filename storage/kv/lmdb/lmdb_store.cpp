@@ -23,9 +23,27 @@ std::uint64_t count_in(MDB_txn* txn, MDB_dbi dbi) {
   return stat.ms_entries;
 }
 
+auto reporting_damage(const environment& env, const auto& read) try { return read(); } catch (const storage_error& e) {
+  if (e.code() == storage_errc::corrupt) env.report_damage();
+  throw;
+}
+
+// A damaged page makes LMDB return an error, or throw from an assertion.
+bool finds(const environment& env, const char* doing, const auto& lookup) {
+  return reporting_damage(env, [&] {
+    const int rc = lookup();
+    if (rc != MDB_NOTFOUND) check(rc, doing);
+    return rc == 0;
+  });
+}
+
+std::string_view checked_in(const environment& env, table t, std::string_view key, std::string_view stored) {
+  return reporting_damage(env, [&] { return checked_value(t, key, stored, env.name_entry()); });
+}
+
 class lmdb_cursor : public cursor {
  public:
-  lmdb_cursor(MDB_txn* txn, const environment& env, table t) : table_(t), name_entry_(env.name_entry()) {
+  lmdb_cursor(MDB_txn* txn, const environment& env, table t) : table_(t), env_(env) {
     check(mdb_cursor_open(txn, env.dbi(t), &cursor_), "open a cursor");
   }
   ~lmdb_cursor() override { close(); }
@@ -52,13 +70,12 @@ class lmdb_cursor : public cursor {
   enum class place { before_first, on_entry, at_end };
 
   std::string_view stored() const noexcept { return to_view(value_); }
-  std::string_view checked(std::string_view key, std::string_view stored) const { return checked_value(table_, key, stored, name_entry_); }
+  std::string_view checked(std::string_view key, std::string_view stored) const { return checked_in(env_, table_, key, stored); }
   bool arrive(MDB_cursor_op op, place otherwise) {
     if (cursor_ == nullptr) throw std::logic_error("a cursor is used after its transaction has ended");
-    const int rc = mdb_cursor_get(cursor_, &key_, &value_, op);
-    place_ = rc == 0 ? place::on_entry : otherwise;
-    if (rc == MDB_NOTFOUND) return false;
-    check(rc, "advance a cursor");
+    place_ = otherwise;
+    if (!finds(env_, "advance a cursor", [&] { return mdb_cursor_get(cursor_, &key_, &value_, op); })) return false;
+    place_ = place::on_entry;
     return true;
   }
   void close() noexcept {
@@ -70,7 +87,7 @@ class lmdb_cursor : public cursor {
 
  private:
   const table table_;
-  const entry_namer name_entry_;
+  const environment& env_;
   MDB_cursor* cursor_ = nullptr;
   MDB_val key_{}, value_{};
 };
@@ -79,16 +96,14 @@ std::optional<std::string_view> get_from(MDB_txn* txn, const environment& env, t
   if (!is_valid_key(key)) return std::nullopt;  // nothing can be stored there
   auto k = to_val(key);
   MDB_val v{};
-  const int rc = mdb_get(txn, env.dbi(t), &k, &v);
-  if (rc == MDB_NOTFOUND) {
+  if (!finds(env, "read", [&] { return mdb_get(txn, env.dbi(t), &k, &v); })) {
     // An entry with a corrupt key looks missing, but usually keeps its position. So a miss is trusted only if both neighbours are intact.
     lmdb_cursor near(txn, env, t);
     if (near.seek(key)) (void)near.value();
     if (near.prev()) (void)near.value();
     return std::nullopt;
   }
-  check(rc, "read");
-  return checked_value(t, key, to_view(v), env.name_entry());
+  return checked_in(env, t, key, to_view(v));
 }
 
 class writing_cursor;
@@ -304,7 +319,11 @@ class lmdb_store final : public store {
   scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override {
     const auto of = env();
     const lmdb_snapshot now(of);  // its pages stay as they are
-    return scrub_pages({of->file(), of->page_bytes(), [&](table t) { return now.tree_of(t); }, of->name_entry()}, from, bytes);
+    auto found = reporting_damage(*of, [&] {
+      return scrub_pages({of->file(), of->page_bytes(), [&](table t) { return now.tree_of(t); }, of->name_entry()}, from, bytes);
+    });
+    if (!found.damaged.empty()) of->report_damage();
+    return found;
   }
   void trim() noexcept override { env()->trim(); }
 

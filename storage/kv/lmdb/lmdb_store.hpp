@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 
 #include "storage/store.hpp"
@@ -28,6 +29,7 @@ struct lmdb_options {
   bool must_exist = false;                         ///< fail instead of creating a store
   std::uint64_t map_reserve_bytes = 32ULL << 20U;  ///< part of map_bytes_max kept for work in progress; at most a quarter
   entry_namer name_entry = name_by_table;
+  std::function<void()> on_damage = [] {};  ///< a read or a scrub has found some; called on its thread
 };
 
 /// Opens or creates the store in `directory`. store::integrity_warning reports data that may be inconsistent. Throws storage_error: locked

@@ -384,7 +384,7 @@ class segmented_log final : public write_ahead_log {
 
   void make_durable() {
     if (durable_ == end_) return;
-    file_->sync();
+    options_.run_sync([this] { file_->sync(); });
     const std::lock_guard guard(mutex_);
     durable_ = end_;
   }

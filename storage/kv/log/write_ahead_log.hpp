@@ -41,6 +41,9 @@ struct log_entry {
   entry_kind kind = entry_kind::changes;
 };
 
+/// Calls `sync` once, and may measure or delay it.
+using sync_runner = std::function<void(const std::function<void()>& sync)>;
+
 struct log_options {
   std::uint64_t segment_bytes = 16ULL << 20U;   ///< an entry that is longer gets a segment of its own
   std::uint64_t reserve_bytes = 0;              ///< free disk space that a new segment must leave
@@ -49,6 +52,7 @@ struct log_options {
   std::size_t compress_from_bytes = 4U << 10U;  ///< a disk writes whole pages, so less would gain little; ~0: never
   bool read_only = false;                       ///< nothing is made or written
   bool ahead = true;                            ///< the next segment is made ready by a thread of its own; false: when it is needed
+  sync_runner run_sync = [](const std::function<void()>& sync) { sync(); };
 };
 
 struct log_usage {

@@ -1,7 +1,6 @@
 #include "storage/kv/logged/logged_store.hpp"
 
 #include <array>
-#include <map>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -12,6 +11,7 @@
 #include "core/wire.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/logged/commit_buffer.hpp"
 #include "storage/kv/logged/flusher.hpp"
 #include "storage/kv/logged/purge_mark.hpp"
 #include "storage/kv/memtable/memtable.hpp"
@@ -23,7 +23,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view place_key = "place", term_start_prefix = "replica.term.";  // FROZEN
+constexpr std::string_view place_key = "place";  // FROZEN
 
 // Limits a snapshot's lifetime. A snapshot pins memtables and state store pages, so its age is measured in flushed bytes, not time.
 struct snapshot_age {
@@ -101,8 +101,12 @@ class merged_snapshot final : public snapshot {
 // The commit order of a standalone node: every log entry is committed.
 class own_order final : public commit_order {
  public:
-  own_order(write_ahead_log& log, flusher& memory, bool skips_log)
-      : log_(log), memory_(memory), skips_log_(skips_log), index_(memory.now()->active->published()) {}
+  own_order(write_ahead_log& log, flusher& memory, const logged_options& options)
+      : log_(log),
+        memory_(memory),
+        skips_log_(options.skips_log),
+        recent_(options.recent_commits),
+        index_(memory.now()->active->published()) {}
 
   void commit(std::string_view changes) override {
     memory_.wait_for_memory();
@@ -117,6 +121,7 @@ class own_order final : public commit_order {
     }
     noted_ = true;
     memory_.take(++index_, changes);
+    if (recent_) recent_->add(changes);
     broken_ = false;
     memory_.look();
   }
@@ -128,6 +133,7 @@ class own_order final : public commit_order {
   write_ahead_log& log_;
   flusher& memory_;
   const bool skips_log_;
+  const std::shared_ptr<commit_buffer> recent_;
   std::uint64_t index_;  // of the last commit
   bool noted_ = false;
   bool broken_ = false;  // one failed on its way to the log
@@ -246,62 +252,6 @@ void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
   tx->commit();
 }
 
-[[noreturn]] void refuse_copy(const std::string& why, const std::string& and_do = {}) {
-  throw storage_error(storage_errc::outdated, why + "; make a full backup into a new directory" + and_do + ".");
-}
-[[noreturn]] void refuse_other_past() { refuse_copy("This backup is ahead of the node: the node's data was reverted to an earlier state"); }
-
-// Data that were rolled back keep their log id, but may have diverged. So check that the copy has exactly the changes of this commit, which
-// must be its last.
-bool has_same_past(const snapshot& copy, const layer& last) {
-  for (std::size_t i = 0; i < table_count; ++i) {
-    const auto t = static_cast<table>(i);
-    memtable_walk at(last.changes->of(t), last.number);
-    for (at.seek({}); at.there(); at.next())
-      if (copy.get(t, at.key()) != at.value()) return false;
-  }
-  return true;
-}
-
-// The index of a term's first entry, and that term.
-std::map<std::uint64_t, std::uint64_t> read_term_starts(const snapshot& state) {
-  std::map<std::uint64_t, std::uint64_t> starts{{0, 0}};
-  const auto at = state.open(table::applied);
-  for (bool there = at->seek(term_start_prefix); there && at->key().starts_with(term_start_prefix); there = at->next())
-    starts[wire::reader(at->key().substr(term_start_prefix.size())).fixed64()] = wire::reader(at->value()).fixed64();
-  return starts;
-}
-
-// Applies newer durable commits to a copy, about `step_bytes` per transaction. Each transaction ends at a commit boundary.
-void bring_forward(store& copy, const write_ahead_log& log, std::uint64_t log_id, std::uint64_t step_bytes, const std::stop_token& stop) {
-  const auto place = read_state_position(*copy.read());
-  if (!place || place->copy_of != log_id) refuse_copy("This backup was served or changed since it was made, or belongs to other data");
-  auto step = std::make_unique<memtable>(place->index);
-  const auto end_step = [&] {
-    if (step->empty()) return;
-    flush_to_store(copy, {step.get(), step->published()}, place_of_copy(log_id, step->published()));
-    step = std::make_unique<memtable>(step->published());
-  };
-  bool is_of_this_past = false;
-  const bool all = log.read(standalone_shard, place->index, [&](const log_entry& e) {
-    if (stop.stop_requested())
-      throw storage_error(storage_errc::stopped, "The backup was stopped; it is consistent as of an earlier point in time.");
-    visit_changes(e.payload, [&](const change& c) { step->insert(c.where, c.key, c.value, e.index); });
-    step->publish(e.index);
-    if (e.index == place->index) {
-      if (!has_same_past(*copy.read(), {step.get(), e.index})) refuse_other_past();
-      is_of_this_past = true;
-      step = std::make_unique<memtable>(e.index);
-    } else if (step->bytes() >= step_bytes) {
-      end_step();
-    }
-  });
-  if (!all)
-    refuse_copy("The log does not reach back to the last commit in this backup", ", and raise data.logKeptBytes to retain more of the log");
-  if (!is_of_this_past) refuse_other_past();
-  end_step();
-}
-
 class logged_store final : public replica_store {
  public:
   /// `order`: of a replica's commits; null: a standalone node.
@@ -312,7 +262,7 @@ class logged_store final : public replica_store {
         log_id_(log_id),
         options_(options),
         memory_(state_, log_, log_id, std::move(active), options),
-        own_order_(*log_, memory_, options.skips_log),
+        own_order_(*log_, memory_, options),
         is_standalone_(order == nullptr),
         committing_{is_standalone_ ? own_order_ : *order, memory_},
         purger_({*this, *state_, *log_, [this] { memory_.look(true); }, options.flush_in_background},
@@ -336,43 +286,35 @@ class logged_store final : public replica_store {
   void apply(std::uint64_t index, std::string_view changes) override {
     memory_.wait_for_memory();
     memory_.take(index, changes);
+    if (options_.recent_commits) options_.recent_commits->add(changes);
     memory_.look();
   }
 
+  // Copies the state store, then the memtables. The copy gets its final name only when it is complete.
   void copy_to(const fs::path& directory, const std::stop_token& stop) const override {
     make_empty_directory(directory);
-    write_copy(directory, stop);
-  }
-  void update_copy(const fs::path& directory, const std::stop_token& stop) const override {
-    if (!is_standalone_)
-      throw storage_error(storage_errc::unsupported, "The log of a replica can contain uncommitted entries; make a full copy.");
+    const auto purged = purger_.purged();
     std::error_code error;
-    if (!fs::exists(directory, error) || fs::is_empty(directory, error))
-      throw_format_error("There is no backup in " + directory.string() + " yet; make a full backup first, without --incremental.");
-    if (!is_own_unpurged_copy(directory)) return bring_forward(*options_.open_copy(directory), *log_, log_id_, options_.flush_bytes, stop);
-    const directory_lock lock(directory);
-    fs::remove_all(directory / unfinished_copy_name, error);
-    write_copy(directory, stop);
-  }
-  // Index and term identify an entry (Raft's Log Matching Property).
-  std::vector<std::string> read_commits(std::uint64_t from, std::uint64_t bytes_max) const override {
-    const auto applied = memory_.now()->active->published();
-    if (from == 0 || from > applied) return {};
-    const auto terms = read_term_starts(*read());
-    struct enough {};
-    std::vector<std::string> commits;
-    std::uint64_t bytes = 0;
+    const auto unfinished = directory / unfinished_copy_name;
     try {
-      (void)log_->read(standalone_shard, from, [&](const log_entry& e) {
-        if (e.index != from + commits.size()) return;
-        if (e.term != std::prev(terms.upper_bound(e.index))->second) return;
-        commits.emplace_back(e.kind == entry_kind::changes ? e.payload : std::string_view());
-        if (e.index > from) bytes += commits.back().size();
-        if (e.index == applied || bytes >= bytes_max) throw enough{};
-      });
-    } catch (const enough&) { return commits; }
-    return {};
+      const auto memory = memory_.now();
+      const auto over = memory->as_published();
+      state_->copy_to(unfinished, stop);
+      complete_copy(*options_.open_copy(unfinished), over, log_id_);
+      rename_durably(unfinished / data_file_name, directory / data_file_name);
+      fs::remove_all(unfinished, error);
+      if (error)
+        throw storage_error(storage_errc::io,
+                            "The copy is complete, but " + unfinished.string() + " cannot be removed: " + error.message() + ".");
+      sync_path(directory);
+    } catch (...) {
+      fs::remove_all(unfinished, error);
+      throw;
+    }
+    write_purge_mark(directory, purged);
+    purger_.note_backup(directory);
   }
+
   // Retained log segments are deleted when the state needs their space.
   store_usage usage() const override {
     auto all = state_->usage();
@@ -403,38 +345,6 @@ class logged_store final : public replica_store {
   }
 
  private:
-  // Copies the state store, then the memtables. The copy gets its final name only when it is complete.
-  void write_copy(const fs::path& directory, const std::stop_token& stop) const {
-    const auto purged = purger_.purged();
-    std::error_code error;
-    const auto unfinished = directory / unfinished_copy_name;
-    try {
-      const auto memory = memory_.now();
-      const auto over = memory->as_published();
-      state_->copy_to(unfinished, stop);
-      complete_copy(*options_.open_copy(unfinished), over, log_id_);
-      rename_durably(unfinished / data_file_name, directory / data_file_name);
-      fs::remove_all(unfinished, error);
-      if (error)
-        throw storage_error(storage_errc::io,
-                            "The copy is complete, but " + unfinished.string() + " cannot be removed: " + error.message() + ".");
-      sync_path(directory);
-    } catch (...) {
-      fs::remove_all(unfinished, error);
-      throw;
-    }
-    write_purge_mark(directory, purged);
-    purger_.note_backup(directory);
-  }
-
-  // A purge has deleted the log that would update such a backup, and the backup's pages have the erased data.
-  bool is_own_unpurged_copy(const fs::path& directory) const {
-    if (read_purge_mark(directory) >= requested_purge(*read())) return false;
-    const auto copy = options_.open_copy(directory);
-    const auto place = read_state_position(*copy->read());
-    return place && place->copy_of == log_id_ && place->index <= memory_.now()->active->published();
-  }
-
   const std::shared_ptr<store> state_;
   const std::shared_ptr<write_ahead_log> log_;
   const std::uint64_t log_id_;
@@ -455,7 +365,9 @@ void require_nothing(const snapshot& state) {
 // Replays the entries that the state lacks into a memtable.
 class log_replay {
  public:
-  log_replay(const state_position& place, memtable& into) : place_(place), into_(into) {}
+  log_replay(const state_position& place, memtable& into, commit_buffer* recent = nullptr) : place_(place), into_(into), recent_(recent) {
+    if (recent_ != nullptr) recent_->restart(place.index);
+  }
 
   void take(const log_entry& entry) {
     if (entry.shard != standalone_shard) return;
@@ -474,6 +386,7 @@ class log_replay {
                           "Entry " + std::to_string(entry.index) + " of the log cannot be read: " + e.what() + "; restore a backup.");
     }
     into_.publish(entry.index);
+    if (recent_ != nullptr) recent_->add(entry.payload);
   }
   // A flush follows a sync of what it writes, so the log never ends before the state.
   void finish() const {
@@ -485,6 +398,7 @@ class log_replay {
  private:
   const state_position place_;
   memtable& into_;
+  commit_buffer* const recent_;
   std::uint64_t last_ = 0;
 };
 
@@ -497,7 +411,7 @@ struct opened_log {
 
 opened_log open_behind(const state_position& place, const fs::path& directory, const logged_options& options) {
   opened_log opened{place.log_id, std::make_shared<memtable>(place.index), nullptr};
-  log_replay missing(place, *opened.missing);
+  log_replay missing(place, *opened.missing, options.recent_commits.get());
   opened.log = open_log(directory, options.log, [&](const log_entry& e) { missing.take(e); }, {{standalone_shard, place.index}});
   missing.finish();
   return opened;
@@ -548,30 +462,20 @@ std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const fs:
   return std::make_unique<logged_store>(std::move(state), std::move(opened.log), opened.id, std::move(opened.missing), options, nullptr);
 }
 
-void append_term_start(std::string& changes, std::uint64_t index, std::uint64_t term) {
-  std::string key(term_start_prefix), value;
-  wire::put_fixed64(key, index);
-  wire::put_fixed64(value, term);
-  append_change(changes, {table::applied, key, value});
-}
-
-bool apply_commits(store& copy, const std::vector<std::string>& commits) {
-  const auto place = read_state_position(*copy.read());
-  if (!place || commits.empty()) return false;
-  memtable step(place->index - 1);
+void apply_commits(store& copy, const std::vector<std::string>& commits) {
+  const auto place = read_state_position(*copy.read()).value();
+  memtable step(place.index);
   for (const auto& changes : commits) {
-    const auto index = step.published() + 1;
-    step.insert_all(changes, index);
-    step.publish(index);
-    if (index == place->index && !has_same_past(*copy.read(), {&step, index})) return false;
+    step.insert_all(changes, step.published() + 1);
+    step.publish(step.published() + 1);
   }
-  flush_to_store(copy, {&step, step.published()}, place_of_copy(place->copy_of, step.published()));
-  return true;
+  flush_to_store(copy, {&step, step.published()}, place_of_copy(place.copy_of, step.published()));
 }
 
 std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_position& place,
                                                   std::shared_ptr<write_ahead_log> log, const logged_options& options,
                                                   commit_order& order) {
+  if (options.recent_commits) options.recent_commits->restart(place.index);
   return std::make_unique<logged_store>(std::move(state), std::move(log), place.log_id, std::make_shared<memtable>(place.index), options,
                                         &order);
 }

@@ -10,7 +10,7 @@
 // (storage_errc::expired) once `snapshot_bytes_max` have been flushed since it began.
 // If flushes fall behind, commits are delayed more as memory fills (flusher.hpp). At `memory_bytes_max` they wait for a flush.
 // Opening replays the log after the state's position into memory. Closing flushes everything.
-// A backup is a copy of the state store plus the memtables. It can be updated from the log later (copy_to, update_copy).
+// A backup is a copy of the state store plus the memtables.
 //
 // Threads: see storage/store.hpp. One commit at a time.
 // In a cluster, the same store follows a replicated log: see replica_store.
@@ -39,12 +39,14 @@ struct state_position {
   std::uint64_t log_id = 0;
   std::uint64_t index = 0;    ///< entries up to this one are in the state
   bool closed = false;        ///< and there were no others when it was closed
-  std::uint64_t copy_of = 0;  ///< in an unmodified copy: the id of the log that can update it
+  std::uint64_t copy_of = 0;  ///< in an unmodified copy: the id of its source's log
 };
 
 /// Nothing where none was ever written. Throws storage_error (corrupt).
 std::optional<state_position> read_state_position(const snapshot& state);
 void put_state_position(transaction& state, const state_position& place);
+
+class commit_buffer;
 
 struct logged_options {
   log_options log;
@@ -62,6 +64,7 @@ struct logged_options {
   /// Opens what copy_to of the state store made, to write to it.
   std::function<std::shared_ptr<store>(const std::filesystem::path&)> open_copy;
   purge_options purge;
+  std::shared_ptr<commit_buffer> recent_commits;  ///< gets each commit, also those that are replayed; may be null
 };
 
 /// Gives commits their numbers and makes them durable.
@@ -79,10 +82,8 @@ class replica_store : public store {
   virtual void apply(std::uint64_t index, std::string_view changes) = 0;
 };
 
-/// Adds to the changes of a term's first entry. By these rows, read_commits() tells committed entries from those that were replaced.
-void append_term_start(std::string& changes, std::uint64_t index, std::uint64_t term);
-/// Writes what read_commits() gave from the copy's own index on, in one transaction. False: the first is not the copy's last commit.
-[[nodiscard]] bool apply_commits(store& copy, const std::vector<std::string>& commits);
+/// Writes the next commits of its source to a copy, in one transaction.
+void apply_commits(store& copy, const std::vector<std::string>& commits);
 
 /// `place`: the log position of `state`. The caller applies the committed entries after it. Throws storage_error.
 std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_position& place,

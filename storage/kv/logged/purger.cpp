@@ -58,6 +58,8 @@ std::uint64_t requested_purge(const snapshot& now) {
   return bytes ? wire::reader(*bytes).varint() : 0;
 }
 
+std::string stored_erasure_list(const snapshot& now) { return std::string(now.get(table::applied, erasure_list_key).value_or("")); }
+
 void register_backup(const fs::path& directory, const fs::path& backup) {
   add_lines(directory / backup_list_file_name, {fs::absolute(backup).string()});
 }
@@ -130,7 +132,7 @@ purger::progress purger::advance(const std::stop_token& stop) try {
 
 // A backup may be read-only, which must not keep the purge from completing.
 void purger::write_erasure_lists() const {
-  const auto lines = read_lines(std::istringstream(std::string(of_.whole.read()->get(table::applied, erasure_list_key).value_or(""))));
+  const auto lines = read_lines(std::istringstream(stored_erasure_list(*of_.whole.read())));
   add_lines(options_.directory / erasure_list_file_name, lines);
   for (const auto& backup : read_lines(std::ifstream(options_.directory / backup_list_file_name))) try {
       if (fs::is_directory(backup) && !fs::is_empty(backup)) add_lines(fs::path(backup) / erasure_list_file_name, lines);

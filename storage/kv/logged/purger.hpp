@@ -28,6 +28,8 @@ std::string purge_request(std::uint64_t number, std::string_view erasure_list);
 std::string repeated_purge_request(const snapshot& now);
 /// The number of the last request; 0: there was none.
 std::uint64_t requested_purge(const snapshot& now);
+/// The list of the last request.
+std::string stored_erasure_list(const snapshot& now);
 
 /// Makes a backup known to the data in `directory`. Throws storage_error.
 void register_backup(const std::filesystem::path& directory, const std::filesystem::path& backup);

@@ -2,9 +2,11 @@
 
 #include <utility>
 
+#include "cluster/transport/name_guard.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/log/segment.hpp"
+#include "storage/store.hpp"
 
 namespace crema::sim {
 
@@ -23,6 +25,7 @@ class network::port final : public cluster::peer_transport {
   void set_cluster(std::uint64_t id) override { cluster_ = id; }
   void set_peer(const std::string& node, const std::string& address) override {
     const auto [at, is_new] = peers_.try_emplace(node, peer{node_of(address), all_.now_});
+    at->second.node = node_of(address);
     at->second.state.node = node;
     at->second.state.address = address;
   }
@@ -30,7 +33,7 @@ class network::port final : public cluster::peer_transport {
   void fire_fault(const std::string& /*node*/, const cluster::connection_fault& /*fault*/) override {
   }  // faults are injected into the network
   void reload_certificates() override {}
-  cluster::refusals refused() const override { return {}; }
+  cluster::refusals refused() const override { return {0, {}, guard_.duplicates(time())}; }
 
   bool send(const std::string& node, std::uint32_t channel, std::string message) override {
     const auto p = peers_.find(node);
@@ -54,7 +57,7 @@ class network::port final : public cluster::peer_transport {
   }
 
   void run_briefly() {
-    for (auto& d : std::exchange(inbox, {})) events.message(name_of_node(d.from), d.channel, std::move(d.payload));
+    for (auto& d : std::exchange(inbox, {})) events.message(all_.names_[d.from], d.channel, std::move(d.payload));
     for (auto& [name, p] : peers_) watch(p);
   }
 
@@ -70,10 +73,18 @@ class network::port final : public cluster::peer_transport {
     cluster::peer_status state = {};
   };
 
+  cluster::name_guard::time time() const { return cluster::name_guard::time(moment * static_cast<std::int64_t>(all_.now_)); }
+
+  std::string_view objection_to(const std::string& name, std::uint64_t life) {
+    std::optional<std::uint64_t> holder;
+    if (const auto p = peers_.find(name); p != peers_.end() && p->second.state.up) holder = p->second.life;
+    return guard_.objection_to(name, life, name == all_.names_[node_] ? life_ : holder, time());
+  }
+
   void watch(peer& p) {
     static const auto silence_max = static_cast<std::uint64_t>(cluster::transport_settings().silence_max / moment);
     constexpr std::uint64_t redial_min = 5, redial_max = 100;
-    const auto* const other = all_.ports_[p.node];
+    auto* const other = all_.ports_[p.node];
     const auto now = all_.now_;
     const bool is_cut = all_.is_cut(node_, p.node), answers = other != nullptr && !is_cut && !other->is_paused();
     if (answers) p.heard_at = now;
@@ -86,8 +97,10 @@ class network::port final : public cluster::peer_transport {
     if (now < p.dials_at) return;
     p.dials_at = now + all_.random_.below(std::clamp(now - p.changed_at, redial_min, redial_max));
     if (!answers || (cluster_ != 0 && other->cluster_ != 0 && cluster_ != other->cluster_)) return;
+    p.state.last_error = other->objection_to(all_.names_[node_], life_);
+    if (!p.state.last_error.empty()) return;
     p.state.up = true;
-    p.state.reported_name = name_of_node(p.node);
+    p.state.reported_name = all_.names_[p.node];
     p.state.cluster_id = other->cluster_;
     p.life = other->life_;
     p.changed_at = now;
@@ -98,11 +111,13 @@ class network::port final : public cluster::peer_transport {
   const std::uint64_t life_;
   std::uint64_t cluster_ = 0;
   std::map<std::string, peer> peers_;
+  cluster::name_guard guard_{cluster::transport_settings().silence_max};
 };
 
-std::unique_ptr<cluster::peer_transport> network::attach(std::size_t node, std::filesystem::path directory,
+std::unique_ptr<cluster::peer_transport> network::attach(std::size_t node, const cluster::local_peer& owner,
                                                          cluster::transport_events events, std::function<bool()> is_paused) {
-  auto made = std::make_unique<port>(*this, node, std::move(directory), std::move(events), std::move(is_paused));
+  auto made = std::make_unique<port>(*this, node, owner.directory, std::move(events), std::move(is_paused));
+  names_[node] = owner.node;
   ports_[node] = made.get();
   return made;
 }
@@ -128,7 +143,7 @@ std::string network::deliver(const transfer& t) try {
   if (to == nullptr || to->is_paused() || is_cut(t.from, t.to) || (!is_reliable_ && random_.one_in(4))) return "the connection broke";
   storage::make_private_directories(to->directory);
   storage::replace_file(to->directory / t.name, t.bytes);
-  to->events.file(name_of_node(t.from), to->directory / t.name);
+  to->events.file(names_[t.from], to->directory / t.name);
   return {};
 } catch (const std::runtime_error& e) { return e.what(); }
 

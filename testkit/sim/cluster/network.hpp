@@ -24,10 +24,9 @@ inline std::size_t node_of(const std::string& text) { return std::stoul(text.sub
 
 class network {
  public:
-  network(std::size_t nodes, testing::rng& random) : random_(random), wires_(random), ports_(nodes) {}
+  network(std::size_t nodes, testing::rng& random) : random_(random), wires_(random), ports_(nodes), names_(nodes) {}
 
-  /// `directory`: where files arrive.
-  std::unique_ptr<cluster::peer_transport> attach(std::size_t node, std::filesystem::path directory, cluster::transport_events events,
+  std::unique_ptr<cluster::peer_transport> attach(std::size_t node, const cluster::local_peer& owner, cluster::transport_events events,
                                                   std::function<bool()> is_paused);
   /// The node is killed: it sends and receives nothing any more.
   void detach(std::size_t node);
@@ -61,6 +60,7 @@ class network {
   testing::rng& random_;
   testing::simulated_network wires_;
   std::vector<port*> ports_;  // null: the node is down
+  std::vector<std::string> names_;
   std::map<std::pair<std::size_t, std::size_t>, std::uint64_t> delays_;
   std::list<transfer> transfers_;
   std::uint64_t now_ = 0, lives_ = 0;

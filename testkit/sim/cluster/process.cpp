@@ -26,7 +26,7 @@ class process::loop final : public cluster::event_loop {
       is_woken_ = false;
       if (!owner_.is_killed_) due_ = step_();
     };
-    if (kind_ == cluster::blocking::no) return step();
+    if (kind_ == cluster::blocking::no && !owner_.do_all_loops_wait_) return step();
     stepping_ = is_woken_ ? owner_.spawn(step) : owner_.start_task(step);
   }
 

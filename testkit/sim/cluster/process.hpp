@@ -20,6 +20,8 @@ class process final : public cluster::environment {
   void advance(std::chrono::microseconds d) { now_ += d; }
   bool is_paused() const noexcept { return now_ < paused_until_; }
   void resume() noexcept { paused_until_ = {}; }
+  /// From now on any loop may wait, as it does for a slow disk. That costs a thread for each step.
+  void let_all_loops_wait() noexcept { do_all_loops_wait_ = true; }
   /// Steps one loop or resumes one task. Returns false if none can run.
   bool run_one();
   /// As spawn(), after this delay.
@@ -34,7 +36,7 @@ class process final : public cluster::environment {
   cluster::resource_usage usage(const std::filesystem::path& /*directory*/) override { return {0, 1ULL << 40U}; }
   std::unique_ptr<cluster::peer_transport> connect(const cluster::transport_settings& /*settings*/, const cluster::local_peer& owner,
                                                    cluster::transport_events events) override {
-    return network_.attach(node_, owner.directory, std::move(events), [this] { return is_paused(); });
+    return network_.attach(node_, owner, std::move(events), [this] { return is_paused(); });
   }
   std::unique_ptr<cluster::event_loop> make_loop(cluster::blocking kind, cluster::event_loop::step_function step) override;
   std::shared_future<void> spawn(std::function<void()> work) override { return start_task(std::move(work), lag()); }
@@ -61,7 +63,7 @@ class process final : public cluster::environment {
   std::vector<loop*> loops_;
   std::list<task> tasks_;
   task* running_ = nullptr;
-  bool is_killed_ = false;
+  bool is_killed_ = false, do_all_loops_wait_ = false;
 };
 
 /// Also true if there is no task.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
+#include "base/tls/certificate_expiries.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/tables/stored_schema.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
@@ -42,13 +43,17 @@ simulated_cluster::simulated_cluster(plan p, violations& found)
       declaration_(storage::declaration_digest(*plan_.system)),
       found_(found),
       random_(plan_.seed),
-      network_(plan_.nodes, random_),
-      machines_(plan_.nodes) {
-  for (std::size_t index = 0; auto& m : machines_) {
-    m.index = index++;
-    m.commits = std::make_shared<storage::fault_plan>(index, [](std::chrono::milliseconds) {});
-    for (shard_id shard = 0; shard < plan_.shards; ++shard) m.seats.emplace_back(plan_.system).actors.sink = sink_;
-  }
+      network_(plan_.nodes + 1, random_) {
+  for (std::size_t index = 0; index < plan_.nodes; ++index) add_machine(name_of_node(index));
+}
+
+simulated_cluster::machine& simulated_cluster::add_machine(std::string name) {
+  auto& m = machines_.emplace_back();
+  m.index = machines_.size() - 1;
+  m.name = std::move(name);
+  m.commits = std::make_shared<storage::fault_plan>(machines_.size(), [](std::chrono::milliseconds) {});
+  for (shard_id shard = 0; shard < plan_.shards; ++shard) m.seats.emplace_back(plan_.system).actors.sink = sink_;
+  return m;
 }
 
 simulated_cluster::~simulated_cluster() {
@@ -74,11 +79,12 @@ storage::node_store_options simulated_cluster::store_options() {
 cluster::member_dependencies simulated_cluster::parts_of(machine& m) {
   cluster::member_dependencies p;
   p.env = m.life;
-  p.cluster.node = name_of_node(m.index);
+  p.cluster.node = m.name;
   p.cluster.shards = plan_.shards;
   p.cluster.replicas = plan_.replicas;
   p.cluster.peer_connections.listen = address_of_node(m.index);
-  for (const auto& other : machines_) p.cluster.join.push_back(address_of_node(other.index));
+  p.cluster.peer_connections.expiries = std::make_shared<tls::certificate_expiries>(*m.metrics);
+  for (std::size_t other = 0; other < plan_.nodes; ++other) p.cluster.join.push_back(address_of_node(other));
   p.directory = directory_of(m);
   p.store = store_options();
   p.runtime = plan_.actors;

@@ -29,6 +29,7 @@ class simulated_cluster {
   };
   struct machine {
     std::size_t index = 0;
+    std::string name;
     std::deque<seat> seats;  ///< by shard. The first has the wall clock of all
     std::shared_ptr<storage::fault_plan> commits;
     std::int64_t speed_percent = 100;               ///< of the clock that steers the cluster
@@ -87,6 +88,8 @@ class simulated_cluster {
   void kill(machine& m);
   /// As by SIGTERM.
   static void stop(machine& m);
+  /// One more machine, which cluster.join does not list. It starts with the next moment.
+  machine& add_machine(std::string name);
   /// Stops message loss and thread delays.
   void calm();
 

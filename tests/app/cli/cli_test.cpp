@@ -368,7 +368,6 @@ TEST_CASE("cli: stop, start, dead letters and backup call the actuator endpoints
   CHECK_THAT(request_of({"deadletters", "replay", "3"}), Contains("POST /prefix/actuator/deadletters/3/replay HTTP/1.1"));
   CHECK_THAT(request_of({"deadletters", "drop", "3"}), Contains("DELETE /prefix/actuator/deadletters/3 HTTP/1.1"));
   CHECK_THAT(request_of({"backup", "/var/x"}), Contains("POST /prefix/actuator/backup HTTP/1.1") && Contains(R"({"directory":"/var/x"})"));
-  CHECK_THAT(request_of({"backup", "/var/x", "--incremental"}), Contains(R"({"directory":"/var/x","incremental":true})"));
   canned_node copied("200 OK", "{}");
   CHECK(crema({"backup", "/var/x", "--url", copied.url()}).out ==
         "The backup is in /var/x. Restore it with: crema restore /var/x --data NEW_DIRECTORY\n");

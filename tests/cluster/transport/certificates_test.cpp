@@ -5,6 +5,7 @@
 #include <boost/asio/ssl/stream.hpp>
 #include <fstream>
 
+#include "base/tls/certificate_expiries.hpp"
 #include "tests/cluster/transport/connected_node.hpp"
 #include "tests/support/certificates.hpp"
 
@@ -133,6 +134,16 @@ TEST_CASE("transport: given no certificate, then the node does not listen, and s
   auto s = in_plain_text();
   s.tls = true;
   CHECK_THROWS_WITH(connected_node("n1", s), Catch::Contains("cluster.authorityFile is not set") && Catch::Contains("cluster.tls=false"));
+}
+
+TEST_CASE("certificates: the warning begins three weeks before the expiry") {
+  const telemetry::metrics metrics;
+  tls::certificate_expiries expiries(metrics);
+  constexpr std::int64_t end_ms = 21 * 24h / 1ms;
+  expiries.set("cluster.certificateFile", end_ms);
+  CHECK(expiries.warnings(-1).empty());
+  CHECK_THAT(expiries.warnings(0).at(0), Catch::Contains("cluster.certificateFile expires within 21 days"));
+  CHECK_THAT(expiries.warnings(end_ms).at(0), Catch::Contains("has expired"));
 }
 
 }  // namespace crema::cluster::certificates_test

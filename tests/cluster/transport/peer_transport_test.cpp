@@ -1,6 +1,7 @@
 // Nodes on loopback, without TLS: messages, and misbehaving peers.
 #include <memory>
 
+#include "cluster/transport/name_guard.hpp"
 #include "tests/cluster/transport/connected_node.hpp"
 
 namespace crema::cluster::peer_transport_test {
@@ -247,6 +248,28 @@ TEST_CASE("transport: given injected loss or delay, then some messages never arr
   const auto came = n2.messages(21);
   REQUIRE(came.size() == 21);
   for (int i = 0; i <= 20; ++i) CHECK(came[static_cast<std::size_t>(i)].text == std::to_string(i));
+}
+
+TEST_CASE("transport: given a second process of a running node's name, then it is refused until the first has ended") {
+  connected_node n2("n2"), second("n1");
+  std::optional<connected_node> first("n1");
+  n2.dial("n1", first->on.address());
+  REQUIRE(n2.up("n1"));
+  second.dial("n2", n2.on.address());
+  CHECK(second.fails("n2", "under this name"));
+  first.reset();
+  CHECK(second.up("n2"));
+}
+
+TEST_CASE("transport: a process is a duplicate once it was refused for twice the peer timeout") {
+  name_guard guard(2s);
+  const name_guard::time start;
+  for (const auto after : {0ms, 3999ms}) CHECK(guard.objection_to("n1", 8, 7, start + after) != name_guard::name_is_taken);
+  CHECK(guard.duplicates(start + 4s).empty());
+  CHECK(guard.objection_to("n1", 8, 7, start + 4s) == name_guard::name_is_taken);
+  CHECK(guard.objection_to("n1", 9, 7, start + 4s) != name_guard::name_is_taken);
+  CHECK(guard.duplicates(start + 5min).size() == 1);
+  CHECK(guard.duplicates(start + 5min + 4s).empty());
 }
 
 }  // namespace crema::cluster::peer_transport_test

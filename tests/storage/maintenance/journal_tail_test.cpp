@@ -20,6 +20,12 @@ namespace fs = std::filesystem;
 
 namespace {
 
+bool has_record(const snapshot& data, const chain_end& wanted) {
+  for (journal_reader journal(data, wanted.sequence); const auto r = journal.next();)
+    if (r->sequence == wanted.sequence) return r->checksum == wanted.checksum;
+  return wanted.sequence == 0;
+}
+
 using stores = std::vector<std::unique_ptr<store>>;
 const job_options job{[](const std::string&, std::uint64_t) {}, 2};
 constexpr shard_id shards = 3;
@@ -90,7 +96,7 @@ struct busy_backup {
       auto then = in_memory();
       then[s] = open_node_store(node.path, options());
       restore(data_source(live), data_target(then), the_system(), the_history, {r->sequence * shards + s, {}}, job);
-      if (!continues(*now, *then[s]->read())) continue;  // the restore has added a record
+      if (!has_record(*now, read_chain_end(*then[s]->read()))) continue;  // the restore has added a record
       commit_group_offsets(*then.front());
       end = std::max(end, next_sequence(*then[s]->read()));
       then[s]->copy_to(node.path / "copy", {});
@@ -142,6 +148,7 @@ void catch_up_views(store& s) {
 auto comparable(store& s) {
   catch_up_views(s);
   auto all = by_record(s);
+  all.erase({table::meta, "history.ancestors"});  // busy_backup makes its copies by a restore
   std::erase_if(all, [](const auto& e) { return e.first.first == table::applied || e.first.second.starts_with("history/"); });
   for (auto& [key, bytes] : all)
     if (key.first == table::views) bytes.clear();
@@ -226,8 +233,6 @@ TEST_CASE("journal tail: given a tail of several blocks, then each record is fou
 
 TEST_CASE("journal tail: given one that is damaged, cut, missing or of another backup, then the backup is refused") {
   const busy_backup b({6, 2, 4}), later({9, 2, 4});
-  const bool is_updating = GENERATE(false, true);
-  if (is_updating) replace_file(b.directory.path / updating_file_name, {});
   const auto file = b.path_of(1) / tail_file_name;
   const auto whole = bytes_of(file);
   const auto open_with = [&](const std::string& bytes) {
@@ -242,26 +247,10 @@ TEST_CASE("journal tail: given one that is damaged, cut, missing or of another b
   }
   for (const shard_id other : {0U, 2U})
     CHECK_THROWS_WITH(open_with(bytes_of(b.path_of(other) / tail_file_name)), Contains("shard-1/tail is from another backup"));
-  if (!is_updating)
-    CHECK_THROWS_WITH(open_with(bytes_of(later.path_of(1) / tail_file_name)), Contains("shard-1/tail is from another backup"));
+  CHECK_THROWS_WITH(open_with(bytes_of(later.path_of(1) / tail_file_name)), Contains("shard-1/tail is from another backup"));
   fs::remove(file);
   CHECK_THROWS_WITH(b.open(), Contains("shard-1/tail is missing"));
   CHECK_NOTHROW(open_with(whole));
-}
-
-TEST_CASE("journal tail: given an incremental backup that ends at any step, then the backup has at least what it had") {
-  busy_backup b({9, 2, 4});
-  const auto before = replayed(b.open());
-  replace_file(b.directory.path / updating_file_name, {});
-  b.copy_shard(1, 5);  // into its tail
-  CHECK(differences(replayed(b.open()), before) == none);
-  b.copy_shard(2, 15);  // beyond it
-  CHECK(differences(replayed(b.open()), before) == none);
-  const auto old_tail = bytes_of(b.path_of(1) / tail_file_name);
-  b.add_tails();
-  CHECK(differences(replayed(b.open()), replayed(b.live, {b.end * shards - 1, {}})) == none);
-  replace_file(b.path_of(1) / tail_file_name, old_tail);
-  CHECK(differences(replayed(b.open()), before) == none);
 }
 
 TEST_CASE("journal tail: given a shard whose history has changed since it was copied, then the backup fails") {

@@ -675,6 +675,7 @@ TEST_CASE("restore: given any last offset, then the result is what was there at 
     });
     rebuild_views(*copy, the_system(), quiet);
     moments.push_back(by_record(*copy));
+    moments.back()[{table::meta, "history.ancestors"}] = history_of(*disk);
     ends.push_back(h.next_sequence() - 1);
   });
 
@@ -750,9 +751,11 @@ TEST_CASE("cores: replay, rebuild and verify give the same results on any number
   const auto disk = long_journal(), to = make_memory_store();
   const job_options job{quiet, GENERATE(1U, 2U, 7U)};
   CHECK(restore(*disk, *to, the_system(), the_history, {}, job).records == 6000);
-  CHECK((by_record(*to) == by_record(*disk)));
+  auto expected = by_record(*disk);
+  expected[{table::meta, "history.ancestors"}] = history_of(*disk);
+  CHECK((by_record(*to) == expected));
   CHECK(all_of(rebuild_and_verify(*to, the_system(), job)).empty());
-  CHECK((by_record(*to) == by_record(*disk)));
+  CHECK((by_record(*to) == expected));
 }
 
 TEST_CASE("cores: given a failure on another thread, then the caller gets it") {

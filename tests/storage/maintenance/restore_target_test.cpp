@@ -63,6 +63,13 @@ TEST_CASE("restore target: given a time after the last record, then it is refuse
   CHECK(end_of(*journal_of({10'000, 20'500, 20'000}), 20'200) == 3);  // the last two changed places
 }
 
+TEST_CASE("restore target: given a backup that is complete up to a time after its last record, then that time keeps everything") {
+  const auto disk = journal_of({10'000, 20'000});
+  const timestamp complete{25'000};
+  CHECK(resolve_target(*disk, the_system(), {{}, complete}, long_after, complete).sequence == 2U);
+  CHECK_THROWS_WITH(resolve_target(*disk, the_system(), {{}, timestamp{25'001}}, long_after, complete), Catch::Contains("after the last"));
+}
+
 TEST_CASE("restore target: given a time in the future or before the first record, then it is refused with the range") {
   const auto disk = journal_of({10'000, 20'000});
   const auto range = Catch::Contains("the records are from 1970-01-01T00:00:10.000+0000 to 1970-01-01T00:00:20");

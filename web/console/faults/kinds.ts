@@ -19,19 +19,21 @@ type Place =
 interface Kind {
   readonly name: string;
   readonly on: readonly Place[];
-  readonly delay?: true;
+  readonly delay?: "range" | "fixed";
   readonly by?: true;
   /** The fault always fires, so rate and count do not apply. */
   readonly always?: true;
+  /** It fires once, so it has no duration either. */
+  readonly once?: true;
 }
 
 /** Grouped by target kind. A fault kind may appear in several groups. */
-export const groups = ["handler", "link", "service", "actor", "journal", "node", "nodes"] as const;
+export const groups = ["handler", "link", "service", "actor", "journal", "node", "nodes", "member"] as const;
 export type Group = (typeof groups)[number];
 
 export const kinds: Readonly<Record<Group, readonly Kind[]>> = {
   handler: [
-    { name: "slow", on: ["handler"], delay: true },
+    { name: "slow", on: ["handler"], delay: "range" },
     { name: "throw", on: ["handler"] },
     { name: "crash", on: ["handler"] },
     { name: "hang", on: ["handler"] },
@@ -39,13 +41,13 @@ export const kinds: Readonly<Record<Group, readonly Kind[]>> = {
   ],
   link: [
     { name: "drop", on: ["link"] },
-    { name: "delay", on: ["link"], delay: true },
+    { name: "delay", on: ["link"], delay: "range" },
     { name: "repeat", on: ["link"] },
-    { name: "reorder", on: ["link"], delay: true },
+    { name: "reorder", on: ["link"], delay: "range" },
   ],
   service: [
     { name: "drop", on: ["responses", "requests"] },
-    { name: "delay", on: ["responses", "requests"], delay: true },
+    { name: "delay", on: ["responses", "requests"], delay: "range" },
     { name: "repeat", on: ["requests"] },
   ],
   actor: [
@@ -53,7 +55,7 @@ export const kinds: Readonly<Record<Group, readonly Kind[]>> = {
     { name: "stall", on: ["projector"], always: true },
   ],
   journal: [
-    { name: "slow", on: ["journal"], delay: true },
+    { name: "slow", on: ["journal"], delay: "range" },
     { name: "full", on: ["journal"] },
     { name: "fail", on: ["journal"] },
     { name: "torn", on: ["journal"] },
@@ -66,15 +68,25 @@ export const kinds: Readonly<Record<Group, readonly Kind[]>> = {
   nodes: [
     { name: "cut", on: ["nodes"], always: true },
     { name: "drop", on: ["nodes"] },
-    { name: "delay", on: ["nodes"], delay: true },
+    { name: "delay", on: ["nodes"], delay: "range" },
+    { name: "step-down", on: ["shard"], once: true },
+  ],
+  member: [
     { name: "pause", on: ["member"], always: true },
-    { name: "step-down", on: ["shard"], always: true },
+    { name: "slow-disk", on: ["member"], delay: "fixed", always: true },
+    { name: "hung-disk", on: ["member"], always: true },
+    { name: "wrong-clock", on: ["member"], by: true, always: true },
+    { name: "damage", on: ["member"], once: true },
+    { name: "expired-certificate", on: ["member"], always: true },
+    { name: "duplicate", on: ["member"], always: true },
   ],
 };
 
 /** These faults end the process, which must then be restarted. */
 export const endsTheNode = (group: Group, kind: string) =>
   (group === "journal" && kind !== "slow") || (group === "node" && kind === "kill");
+
+export const needsCluster = (group: Group) => group === "nodes" || group === "member";
 
 export interface Parts {
   readonly contexts: readonly string[];
@@ -131,18 +143,25 @@ export function fieldsOf(group: Group, kind: Kind, parts: Parts): Field[] {
     fields.push({ name: "shard", label: say("shard"), kind: "choice", choices, hint: say("shardHint") });
   const addNumber = (name: string, label: Parameters<typeof say>[0], more: Partial<Field>) =>
     fields.push({ name, label: say(label), kind: "number", ...more });
-  if (kind.delay) {
+  if (kind.delay === "fixed") addNumber("delayMaxMs", "delay", { min: 1, value: 350, required: true });
+  if (kind.delay === "range") {
     addNumber("delayMinMs", "delayMin", { min: 0, value: 400, required: true });
     addNumber("delayMaxMs", "delayMax", { min: 1, value: 620, required: true });
   }
   if (kind.by) addNumber("byMs", "by", { value: 3_600_000, required: true, hint: say("byHint") });
-  const isOnce = endsTheNode(group, kind.name) || kind.name === "step-down";
+  const isOnce = endsTheNode(group, kind.name) || kind.once;
   if (!isOnce && !kind.always) {
     addNumber("rate", "rate", { min: 0.001, max: 1, step: "any", hint: say("rateHint") });
     addNumber("count", "count", { min: 1, hint: say("countHint") });
   }
-  const required = group === "nodes";
+  const required = needsCluster(group);
   if (!isOnce)
-    addNumber("durationMs", "lasts", { min: 1, max: DAY_MS, value: LASTS_MS, required, hint: say("lastsHint") });
+    addNumber("durationMs", "lasts", {
+      min: 1,
+      max: DAY_MS,
+      value: LASTS_MS,
+      required,
+      hint: required ? undefined : say("lastsHint"),
+    });
   return [...fields, { name: "note", label: say("note"), kind: "text", maxLength: 200 }];
 }

@@ -14,14 +14,17 @@ import { Badge } from "../../parts/values";
 import { actorsIn, type ClusterState, type ContextState, type Fault, type Supervised } from "../answers";
 import { keyOf, ofShard, shardsOf } from "../shards";
 import { say as title } from "../texts";
-import { endsTheNode, fieldsOf, type Group, groups, kinds, type Parts } from "./kinds";
+import { endsTheNode, fieldsOf, type Group, groups, kinds, needsCluster, type Parts } from "./kinds";
 import { say } from "./texts";
 import "./faults.css";
 
 function Manner({ delayMaxMs, delayMinMs = 0, byMs, rate, count, durationMs, note, shard }: Fault) {
   const parts = [
     shard !== undefined && say("inShard", { shard }),
-    delayMaxMs !== undefined && say("delayOf", { from: duration(delayMinMs), to: duration(delayMaxMs) }),
+    delayMaxMs !== undefined &&
+      (delayMinMs === delayMaxMs
+        ? duration(delayMaxMs)
+        : say("delayOf", { from: duration(delayMinMs), to: duration(delayMaxMs) })),
     byMs !== undefined && say("byOf", { time: duration(byMs) }),
     rate !== undefined && say("rateOf", { percent: number(rate * 100, 1) }),
     count !== undefined && say("countOf", { count }),
@@ -91,7 +94,7 @@ function BreakSomething({ onChange }: { onChange: () => void }) {
   const parts = useParts();
   const [chosen, setChosen] = useState("handler.slow");
   const there = groups.filter(
-    group => (group !== "nodes" || parts.nodes.length > 0) && (group !== "service" || parts.services.length > 0),
+    group => (!needsCluster(group) || parts.nodes.length > 0) && (group !== "service" || parts.services.length > 0),
   );
   const [group, name] = chosen.split(".") as [Group, string];
   const kind = kinds[group].find(one => one.name === name);

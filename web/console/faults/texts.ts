@@ -31,6 +31,7 @@ export const say = texts({
   send: ["Start this fault", "장애 시작"],
   started: ["It is on.", "장애가 시작되었습니다."],
   sure: ["This terminates the node. I will restart it myself.", "노드가 종료됩니다. 제가 직접 다시 시작하겠습니다."],
+  delay: ["Delay (ms)", "지연 (ms)"],
   delayMin: ["Minimum delay (ms)", "최소 지연 (ms)"],
   delayMax: ["Maximum delay (ms)", "최대 지연 (ms)"],
   by: ["Clock offset (ms)", "시계가 어긋나는 정도 (ms)"],
@@ -54,6 +55,7 @@ export const say = texts({
   journal: ["The journal", "저널"],
   node: ["The node", "노드"],
   nodes: ["Between nodes", "노드 사이"],
+  member: ["One node of the cluster", "클러스터의 노드 하나"],
   "handler.slow": [
     "The handler takes longer. Time-outs, limits and the circuit breaker react.",
     "처리가 느려집니다. 타임아웃, 한도, 서킷 브레이커가 반응합니다.",
@@ -141,9 +143,33 @@ export const say = texts({
     "두 노드 사이의 메시지가 사라지고, 다시 보내집니다.",
   ],
   "nodes.delay": ["Messages between two nodes take longer.", "두 노드 사이의 메시지가 느려집니다."],
-  "nodes.pause": [
+  "nodes.step-down": ["The leader transfers leadership once.", "리더가 한 번 자리를 넘깁니다."],
+  "member.pause": [
     "A node freezes, like a virtual machine during migration.",
     "옮겨지는 가상 머신처럼 노드가 잠시 멈춥니다.",
   ],
-  "nodes.step-down": ["The leader transfers leadership once.", "리더가 한 번 자리를 넘깁니다."],
+  "member.slow-disk": [
+    "A node's disk is slow. Other nodes take over.",
+    "노드의 디스크가 느려집니다. 다른 노드가 넘겨받습니다.",
+  ],
+  "member.hung-disk": [
+    "A node's disk stops responding. Other nodes take over.",
+    "노드의 디스크가 응답하지 않습니다. 다른 노드가 넘겨받습니다.",
+  ],
+  "member.wrong-clock": [
+    "A node's clock differs from the others, so it stops leading.",
+    "노드의 시계가 다른 노드와 달라져 리더에서 물러납니다.",
+  ],
+  "member.damage": [
+    "A node's replicas count as damaged. Rebuilding them needs at least three replicas.",
+    "노드의 복제본을 손상된 것으로 간주합니다. 다시 만들려면 복제본이 세 개 이상 필요합니다.",
+  ],
+  "member.expired-certificate": [
+    "A node reports an expired certificate, and keeps working.",
+    "노드가 인증서 만료를 알리고, 계속 동작합니다.",
+  ],
+  "member.duplicate": [
+    "A second process connects under a node's name, and is refused.",
+    "두 번째 프로세스가 같은 노드 이름으로 접속하고, 거부됩니다.",
+  ],
 });

@@ -27,11 +27,15 @@ const bad = (text: string, page: Wrong["page"]): Wrong => ({ tone: "bad", text, 
 const busy = (text: string, page: Wrong["page"]): Wrong => ({ tone: "busy", text, page });
 
 /** Explains each DOWN component. There is no entry if its details are unavailable, or it is from a newer version. */
-function meaningOf({ storage, undos, outbox, recovery }: Components): Readonly<Record<string, Wrong | undefined>> {
+function meaningOf(components: Components): Readonly<Record<string, Wrong | undefined>> {
+  const { storage, journal, undos, outbox, recovery } = components;
   const chains = recovery?.pendingUndos;
   return {
     storage: storage?.shortage && bad(say(storage.shortage === "disk" ? "diskFull" : "mapFull"), "settings"),
-    journal: bad(say("journalFailed"), "settings"),
+    journal:
+      journal?.queue === undefined
+        ? undefined
+        : bad(say(journal.problems ? "commitBlocked" : "journalFailed"), "settings"),
     undos: undos?.failing === undefined ? undefined : bad(say("undosFail", { count: number(undos.failing) }), "stuck"),
     outbox: outbox?.full && bad(say("outboxFull", { contexts: outbox.full.join(", ") }), "stuck"),
     recovery: chains === undefined ? undefined : busy(say("recovering", { count: number(chains) }), "stuck"),
@@ -39,7 +43,7 @@ function meaningOf({ storage, undos, outbox, recovery }: Components): Readonly<R
 }
 
 function ofComponents(components: Components): Wrong[] {
-  const { storage, notifications, viewCopy, clock } = components;
+  const { storage, notifications, viewCopy, clock, backup, certificates, cluster } = components;
   const meanings = meaningOf(components);
   const found = Object.entries(components)
     .filter(([name]) => name !== "builds") // each context names its own
@@ -54,7 +58,8 @@ function ofComponents(components: Components): Wrong[] {
   for (const [name, address] of Object.entries(components.budgets?.details ?? {}))
     found.push(busy(say("overBudget", { name, address }), "settings"));
   if (viewCopy?.connected === false) found.push(busy(say("viewsNotCopied"), "settings"));
-  return found;
+  const expiring = cluster ? [] : (certificates?.problems ?? []); // a cluster lists those of all its nodes
+  return [...found, ...[...expiring, ...(backup?.problems ?? [])].map(text => busy(text, "settings"))];
 }
 
 function ofCluster(cluster: Components["cluster"]): Wrong[] {

@@ -50,6 +50,10 @@ export const say = texts({
     "The system clock is or was wrong, so orders may have wrong dates. Check time synchronisation.",
     "서버의 시계가 맞지 않거나 맞지 않은 적이 있어 주문 날짜가 틀릴 수 있습니다. 시간 동기화를 확인하세요.",
   ],
+  commitBlocked: [
+    "A commit is blocked, and all changes wait for it. Check the disk.",
+    "커밋이 멈춰 모든 변경이 대기 중입니다. 디스크를 확인하세요.",
+  ],
   journalFailed: [
     "A write to the journal failed: the node exits, and recovers at its next start.",
     "저널 쓰기에 실패했습니다. 노드가 종료되며, 다음에 시작할 때 복구됩니다.",

@@ -1,17 +1,27 @@
-// An incremental backup updates a copy from the log. It is rejected if the result would differ from the store.
+// Copies of a store: a single one, and the continuous backup.
 #include <catch2/catch.hpp>
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
+#include "storage/backup/backup_writer.hpp"
+#include "storage/backup/directory_store.hpp"
+#include "storage/backup/download.hpp"
+#include "storage/backup/interruptible_store.hpp"
 #include "storage/node_store.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/history.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::state_copy_test {
 
 namespace fs = std::filesystem;
+using namespace std::chrono_literals;
+using Catch::Contains;
 
 namespace {
 
@@ -25,7 +35,6 @@ node_store_options small_store() {
   o.log.flush_bytes = 100'000;
   o.log.flush_in_background = o.log.log.ahead = false;
   o.log.log.segment_bytes = 4096;
-  o.log.log.kept_bytes = 1ULL << 20U;
   return o;
 }
 
@@ -65,112 +74,325 @@ struct bed {
   }
 };
 
-std::string refusal_of(const store& s, const fs::path& copy) {
-  try {
-    s.update_copy(copy, {});
-  } catch (const storage_error& e) {
-    CHECK(e.code() == storage_errc::outdated);
-    CHECK(std::string(e.what()).find("make a full backup into a new directory") != std::string::npos);
-    return e.what();
+// A directory that checks that no key is written twice. A failure comes after the object is stored, as when an answer is lost.
+struct watched_store final : object_store {
+  explicit watched_store(const fs::path& root) : below(root, 0) {}
+  void put(const std::string& key, std::string bytes) override {
+    CHECK(written.insert(key).second);
+    below.put(key, std::move(bytes));
+    if (failures-- > 0) throw std::runtime_error("no answer");
   }
-  return {};
-}
+  std::string get(const std::string& key) override { return below.get(key); }
+  std::vector<std::string> list(const std::string& folder, const std::string& after) override { return below.list(folder, after); }
+  void remove(const std::string& key) override { below.remove(key); }
+
+  directory_store below;
+  std::set<std::string> written;
+  int failures = 0;
+};
+
+// A store with a continuous backup, which has its first base backup. Time advances by 1 ms with each use.
+struct backed_up : bed {
+  explicit backed_up(std::uint64_t buffer_bytes = 25'000) {
+    fs::create_directory(place);
+    options.log.recent_commits = std::make_shared<commit_buffer>(buffer_bytes);
+    live = open(data);
+    put(table::meta, "history", "0000000000000001");
+    lead(data);
+    commit(*live, 3);
+    CHECK_FALSE(send(1));
+    take_base();
+  }
+  void put(table t, std::string_view key, std::string_view value) {
+    const auto tx = live->write();
+    tx->put(t, key, value);
+    tx->commit();
+  }
+  void begin_next_history() {
+    const auto tx = live->write();
+    begin_history(*tx, 2);
+    tx->commit();
+    lead(data);
+    CHECK_FALSE(send(1));
+  }
+  void start(const fs::path& directory) {
+    live.reset();
+    live = open(directory);
+    lead(directory);
+  }
+  void lead(const fs::path& directory) {
+    writer.emplace(backup_writer::parts{objects, "", history_of(*live), 0, *live, *options.log.recent_commits, directory, options,
+                                        [this] { return ++ids; }, ++writers});
+  }
+  bool send(int commits) {
+    commit(*live, commits);
+    return writer->send_commits(++now);
+  }
+  void take_base() {
+    commit(*live, 1);
+    writer->send_base(++now, {});
+    CHECK(send(1));
+  }
+  rows restored(std::optional<timestamp> needed = {}) {
+    fs::remove_all(copy);
+    until = static_cast<std::uint64_t>(download_backup(objects, copy, small_store(), needed).until.ms);
+    return all_of(*open_state_store(copy, small_store()));
+  }
+  void remove_writer(std::string_view id) {
+    for (const auto& key : objects.list({}, {}))
+      if (key.find(id) != std::string::npos) objects.remove(key);
+  }
+  bool is_complete() { return restored() == all_of(*live); }
+  std::string newest(const std::string& folder) { return std::ranges::max(objects.list("0000000000000001/shard-0/" + folder, {})); }
+  std::size_t bases() { return objects.list("0000000000000001/shard-0/bases/", {}).size(); }
+
+  const fs::path place = above.path / "place";
+  watched_store objects{place};
+  std::unique_ptr<store> live;
+  std::optional<backup_writer> writer;
+  std::uint64_t now = 1000, ids = 0, until = 0, writers = 0xa0000;
+};
+
+// A copy of the data directory that runs beside its original. Both start at the backup's end.
+struct cloned_node : bed {
+  explicit cloned_node(backed_up& original) {
+    original.live.reset();
+    fs::copy(original.data, data, fs::copy_options::recursive);
+    original.start(original.data);
+    options.log.recent_commits = std::make_shared<commit_buffer>(25'000);
+    live = open(data);
+    writer.emplace(backup_writer::parts{original.objects, "", history_of(*live), 0, *live, *options.log.recent_commits, data, options,
+                                        [&original] { return ++original.ids; }, 0xb0000});
+  }
+  std::unique_ptr<store> live;
+  std::optional<backup_writer> writer;
+};
 
 }  // namespace
 
-TEST_CASE("incremental backup: given commits, flushes and restarts between them, then each leaves the copy as the store is") {
-  bed b;
-  auto s = b.open(b.data);
-  b.commit(*s, 30);
-  s->copy_to(b.copy, {});
-  for (const int commits : {1, 0, 200, 3, 700}) {
-    CAPTURE(commits);
-    b.commit(*s, commits);
-    if (commits == 3) {
-      s.reset();
-      s = b.open(b.data);
+TEST_CASE("continuous backup: a restart or another leader continues the chain without a new base backup") {
+  backed_up b;
+  SECTION("restart") { b.start(b.data); }
+  SECTION("another leader") { b.lead(b.above.path); }
+  CHECK(b.send(5));
+  CHECK(b.is_complete());
+  CHECK_FALSE(b.writer->needs_base(1002 + 999, 1s));
+  CHECK(b.writer->needs_base(1002 + 1000, 1s));
+}
+
+TEST_CASE("continuous backup: an outage that overflows the buffer needs a new base backup, and the earlier state stays restorable") {
+  backed_up b;
+  const auto outage = [&](int commits) {
+    fs::rename(b.place, b.above.path / "gone");
+    CHECK_THROWS_WITH(b.send(commits), Contains("create or mount it"));
+    fs::rename(b.above.path / "gone", b.place);
+    return b.send(0);
+  };
+  CHECK(outage(40));
+  const auto before = bed::all_of(*b.live);
+  CHECK_FALSE(outage(50));
+  CHECK(b.restored() == before);
+  b.take_base();
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: a damaged object or a gap is refused, and the writer repairs a gap") {
+  backed_up b;
+  const auto before = bed::all_of(*b.live);
+  const timestamp then{static_cast<std::int64_t>(b.now)};
+  b.send(2);
+  const auto lost = b.newest("commits/");
+  b.send(2);
+  std::ofstream(b.place / lost) << b.objects.get(b.newest("commits/"));
+  CHECK_THROWS_WITH(b.restored(), Contains("is damaged"));
+  b.objects.remove(lost);
+  CHECK_THROWS_WITH(b.restored(), Contains("has a gap"));
+  CHECK_THROWS_WITH(b.restored(timestamp{then.ms + 1}), Contains("has a gap"));
+  CHECK(b.restored(then) == before);
+  b.writer->expire(b.now, 1h);
+  CHECK_FALSE(b.send(1));
+  b.take_base();
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: the previous base backup serves as a fallback until its retention ends") {
+  backed_up b;
+  b.take_base();
+  const auto replaced_at = b.now - 1;
+  b.writer->expire(replaced_at + 999, 1s);
+  REQUIRE(b.bases() == 2);
+  SECTION("fallback") { b.objects.remove(b.newest("bases/")); }
+  SECTION("expiry") { b.writer->expire(replaced_at + 1000, 1s); }
+  CHECK(b.bases() == 1);
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: a copy of the data directory that writes to the same place is refused, and mixes nothing in") {
+  backed_up b;
+  b.live.reset();
+  fs::copy(b.data, b.above.path / "clone", fs::copy_options::recursive);
+  b.start(b.data);
+  b.send(2);
+  b.send(20);
+  const auto original = bed::all_of(*b.live);
+  b.start(b.above.path / "clone");
+  CHECK_THROWS_WITH(b.send(GENERATE(3, 30)), Contains("copied or reverted"));
+  b.commit(*b.live, 30);
+  b.start(b.above.path / "clone");
+  CHECK_THROWS_WITH(b.send(1), Contains("copied or reverted"));
+  CHECK_THROWS_WITH(b.writer->expire(b.now, 0s), Contains("copied or reverted"));
+  CHECK_THROWS_WITH(b.restored(), Contains("00000a0003  was refused"));
+  for (const auto* const clone : {"00000a0003", "00000a0004"}) b.remove_writer(clone);
+  CHECK(b.restored() == original);
+  fs::remove_all(b.place / history_of(*b.live));  // like another backup.url
+  b.start(b.above.path / "clone");
+  CHECK_FALSE(b.send(1));
+  b.take_base();
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: two copies that both write say so, and only the operator chooses between them") {
+  backed_up b;
+  cloned_node clone(b);
+  CHECK(clone.writer->send_commits(b.now));
+  for (int checks = 0; checks < 3; ++checks, b.now += backup_writer::check_interval.count()) CHECK(b.send(5));
+  clone.commit(*clone.live, GENERATE(1, 15, 20));
+  CHECK_THROWS(clone.writer->send_commits(b.now));
+  CHECK_THROWS_WITH(b.restored(), Contains("00000a0002  sent 15 commits") && Contains("00000b0000  sent"));
+  b.now += backup_writer::check_interval.count();
+  CHECK_THROWS_WITH(clone.writer->send_commits(b.now), Contains("is the writer 00000000000b0000"));
+  CHECK_THROWS_WITH(b.send(1), Contains("is the writer 00000000000a0002"));
+  CHECK_THROWS_WITH(b.writer->expire(b.now, 0s), Contains("Two writers"));
+  const bool keeps_clone = GENERATE(false, true);
+  b.remove_writer(keeps_clone ? "00000a0002" : "00000b0000");
+  CHECK(b.restored() == bed::all_of(keeps_clone ? *clone.live : *b.live));
+  CHECK((keeps_clone ? clone.writer : b.writer)->send_commits(b.now + 2 * backup_writer::check_interval.count()));
+}
+
+TEST_CASE("continuous backup: two leaders that send the same commits have no conflict") {
+  backed_up b;
+  cloned_node deposed(b);
+  CHECK(deposed.writer->send_commits(b.now));
+  deposed.made = b.made;
+  CHECK(b.send(5));
+  deposed.commit(*deposed.live, 3);
+  CHECK(deposed.writer->send_commits(b.now));
+  CHECK(b.writer->expire(b.now, 1h));
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: an equal last commit does not let a copy continue the chain") {
+  backed_up b;
+  cloned_node clone(b);
+  b.commit(*b.live, 1);
+  if (GENERATE(false, true)) b.send(0);
+  clone.commit(*clone.live, 1);
+  clone.made = b.made;
+  b.send(1);
+  clone.commit(*clone.live, 2);
+  CHECK_THROWS_WITH(clone.writer->send_commits(b.now), Contains("copied or reverted"));
+  CHECK_THROWS_WITH(b.restored(), Contains("00000b0000  was refused"));
+}
+
+TEST_CASE("continuous backup: the buffer counts the overhead of each commit") {
+  const auto missing = GENERATE(0U, 1U);
+  commit_buffer buffer(3 * (1 + commit_buffer::overhead_bytes) - missing);
+  for (int i = 0; i < 10; ++i) buffer.add("x");
+  CHECK(buffer.held().start == 7 + missing);
+}
+
+TEST_CASE("continuous backup: a part of a backlog does not claim the time at which it was sent") {
+  backed_up b(16U << 20U);
+  const auto before = b.now;
+  b.put(table::meta, "large", std::string(8U << 20U, 'x'));
+  b.objects.failures = 1;
+  CHECK_THROWS(b.send(1));
+  CHECK_FALSE(b.is_complete());
+  CHECK(b.until == before);
+  CHECK(b.send(0));
+  CHECK(b.is_complete());
+  CHECK(b.until == b.now);
+}
+
+TEST_CASE("continuous backup: a failed part is sent again, and the next writer removes a failed base backup before it writes") {
+  backed_up b;
+  b.objects.failures = 2;
+  b.take_base();
+  const auto kept = b.bases();
+  b.objects.failures = 3;
+  CHECK_THROWS(b.writer->send_base(b.now, {}));
+  fs::copy(b.place / b.newest("bases/"), b.place / (b.newest("bases/") + ".new"));
+  b.lead(b.data);
+  CHECK(b.writer->expire(b.now + 5, 1h) == b.now);
+  CHECK(b.bases() == kept);
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: an idle writer advances the restorable time, and notices an emptied store") {
+  backed_up b;
+  b.now += backup_writer::check_interval.count();
+  CHECK(b.send(0));
+  CHECK(b.is_complete());
+  CHECK(b.until == b.now);
+  fs::remove_all(b.place / history_of(*b.live));
+  b.now += backup_writer::check_interval.count();
+  CHECK_FALSE(b.send(0));
+  CHECK_FALSE(b.writer->expire(b.now, 1h));
+  b.take_base();
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: a new history replaces its ancestor once it has a base backup, and removes it after the retention") {
+  backed_up b;
+  b.begin_next_history();
+  b.writer->expire(b.now, 0s);
+  CHECK_THROWS_WITH(b.restored(), Contains("several histories") && Contains("2/  has no complete base backup"));
+  b.take_base();
+  CHECK(b.is_complete());
+  b.writer->expire(b.now + 999, 1s);
+  CHECK(b.bases() == 1);
+  b.writer->expire(b.now + 1000, 1s);
+  CHECK_FALSE(fs::exists(b.place / "0000000000000001"));
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: an ancestor that is still written is neither replaced nor removed") {
+  backed_up b;
+  b.begin_next_history();
+  b.take_base();
+  b.objects.put("0000000000000001/shard-0/" + commit_batch{.at_ms = b.now}.key(), {});
+  b.writer->expire(b.now, 0s);
+  CHECK(b.bases() == 1);
+  CHECK_THROWS_WITH(b.restored(), Contains("several histories"));
+}
+
+TEST_CASE("continuous backup: a stop ends the wait for a directory that hangs") {
+  struct hanging_store final : object_store {
+    void put(const std::string&, std::string) override {
+      stop.request_stop();
+      released.get_future().wait();
     }
-    s->update_copy(b.copy, {});
-    REQUIRE(b.in(b.copy) == bed::all_of(*s));
-  }
-  b.commit(*s, 5);
-  CHECK(b.in(b.copy) != bed::all_of(*s));
+    std::string get(const std::string&) override { return {}; }
+    std::vector<std::string> list(const std::string&, const std::string&) override { return {}; }
+    void remove(const std::string&) override {}
+    std::stop_source stop;
+    std::promise<void> released;
+  };
+  const auto below = std::make_shared<hanging_store>();
+  CHECK_THROWS_WITH(interruptible_store(below, below->stop.get_token()).put("a", "b"), Contains("stopped before"));
+  below->released.set_value();
 }
 
-TEST_CASE("incremental backup: given no backup yet, then the error asks for a full backup first") {
-  bed b;
-  const auto s = b.open(b.data);
-  const auto first = Catch::Contains("make a full backup first, without --incremental");
-  CHECK_THROWS_WITH(s->update_copy(b.copy, {}), first);
-  fs::create_directory(b.copy);
-  CHECK_THROWS_WITH(s->update_copy(b.copy, {}), first);
+TEST_CASE("continuous backup: a directory does not take the disk's reserve") {
+  const bed b;
+  CHECK_THROWS_WITH(directory_store(b.above.path, 1ULL << 60U).put("a", "b"), Contains("free disk space"));
 }
 
-TEST_CASE("incremental backup: given a log that does not reach back, then it is rejected, and says which setting helps") {
-  bed b;
-  b.options.log.log.kept_bytes = 0;
-  const auto s = b.open(b.data);
-  b.commit(*s, 10);
-  s->copy_to(b.copy, {});
-  const auto before = b.in(b.copy);
-  b.commit(*s, 1000);
-  CHECK(refusal_of(*s, b.copy).find("data.logKeptBytes") != std::string::npos);
-  CHECK(b.in(b.copy) == before);
-}
-
-TEST_CASE("incremental backup: given a directory that is no backup of this node any more, then it is refused and stays as it is") {
+TEST_CASE("backup: a copy keeps its point in time, even when placed next to its source's log") {
   bed b;
   auto s = b.open(b.data);
   b.commit(*s, 10);
   s->copy_to(b.copy, {});
-  SECTION("somebody committed to it") {
-    b.commit(*b.open(b.copy), 1);
-    CHECK(refusal_of(*s, b.copy).find("served or changed") != std::string::npos);
-  }
-  SECTION("another node's") {
-    bed other;
-    other.options.log.new_log_id = 8;
-    const auto another = other.open(other.data);
-    other.commit(*another, 10);
-    CHECK(refusal_of(*another, b.copy).find("other data") != std::string::npos);
-  }
-  SECTION("the node's data were put back to an earlier state, and went on") {
-    for (const int more : {2, 20}) {
-      CAPTURE(more);
-      s.reset();
-      fs::remove_all(b.above.path / "earlier");
-      fs::copy(b.data, b.above.path / "earlier", fs::copy_options::recursive);
-      s = b.open(b.data);
-      b.commit(*s, 10);
-      s->update_copy(b.copy, {});
-      s.reset();
-      fs::remove_all(b.data);
-      fs::copy(b.above.path / "earlier", b.data, fs::copy_options::recursive);
-      s = b.open(b.data);
-      s->accept();
-      const auto before = b.in(b.copy);
-      b.commit(*s, more);
-      CHECK(refusal_of(*s, b.copy).find("was reverted to an earlier state") != std::string::npos);
-      CHECK(b.in(b.copy) == before);
-      fs::remove_all(b.copy);
-      s->copy_to(b.copy, {});
-    }
-  }
-  SECTION("the node's own") {
-    try {
-      s->update_copy(b.data, {});
-      FAIL("it was taken");
-    } catch (const storage_error& e) { CHECK(e.code() == storage_errc::locked); }
-  }
-}
-
-TEST_CASE("incremental backup: a copy keeps its point in time, even when placed next to its source's log") {
-  bed b;
-  auto s = b.open(b.data);
-  b.commit(*s, 10);
-  s->copy_to(b.copy, {});
-  b.commit(*s, 10);
-  s->update_copy(b.copy, {});
   const auto then = bed::all_of(*s);
   b.commit(*s, 10);
   fs::copy(b.data / "log", b.copy / "log", fs::copy_options::recursive);

@@ -1,0 +1,103 @@
+#include "cluster/fitness/fitness_monitor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/process/wake_batch.hpp"
+#include "base/telemetry/log.hpp"
+#include "base/tls/certificate_expiries.hpp"
+
+namespace crema::cluster {
+
+fitness_monitor::fitness_monitor(const node_settings& settings, std::shared_ptr<environment> env, const actors::clock& machine,
+                                 telemetry::metrics& metrics)
+    : settings_(settings),
+      env_(std::move(env)),
+      machine_(machine),
+      replicas_(settings.shards),
+      clock_offset_(metrics.make_gauge("crema_cluster_clock_offset_seconds", "How far this node's clock is ahead of most other nodes")),
+      duplicates_(metrics.make_gauge("crema_cluster_duplicate_names", "Node names under which a second process was refused recently")),
+      detector_(settings.node, settings.fitness),
+      view_(std::make_shared<fitness_view>(fitness_view{settings.node})),
+      loop_(env_->make_loop(blocking::no, [this] { return step(); })) {
+  for (std::size_t d = 1; d < defect_names.size(); ++d)
+    unfit_[static_cast<defect>(d)] =
+        metrics.make_gauge("crema_cluster_unfit", "1 while this node is unfit for this reason", {{"reason", std::string(defect_names[d])}});
+}
+
+void fitness_monitor::start(ports p) {
+  ports_ = std::move(p);
+  loop_->wake();
+}
+
+void fitness_monitor::measure(const std::function<void()>& sync) {
+  const auto began = env_->now();
+  sync();
+  const auto took = env_->now() - began;
+  const std::lock_guard lock(mutex_);
+  sync_time_ += took;
+  ++syncs_;
+}
+
+void fitness_monitor::receive(const std::string& node, std::string_view report) {
+  const auto wall_ms = machine_.wall().ms;
+  const std::lock_guard lock(mutex_);
+  detector_.receive(node, decode<fitness_report>(report), wall_ms, env_->now());
+}
+
+std::shared_ptr<const fitness_view> fitness_monitor::view() const {
+  const std::lock_guard lock(mutex_);
+  return view_;
+}
+
+bool fitness_monitor::claim_balancing(instant now) {
+  const std::lock_guard lock(mutex_);
+  if (now < balances_at_) return false;
+  balances_at_ = now + report_age_max;
+  return true;
+}
+
+instant fitness_monitor::step() {
+  constexpr std::chrono::milliseconds interval{250};
+  const auto now = env_->now();
+  auto seen = observe(now);
+  std::unique_lock lock(mutex_);
+  if (syncs_ > 0)
+    seen.sync = std::chrono::duration_cast<std::chrono::microseconds>(std::exchange(sync_time_, {}) / std::exchange(syncs_, 0));
+  const auto after = std::make_shared<const fitness_view>(detector_.step(seen, now));
+  const auto before = std::exchange(view_, after);
+  lock.unlock();
+  const process::wake_batch together;
+  const auto report = encode(after->reports.at(settings_.node));
+  for (const auto& node : seen.reachable) ports_.send(node, report);
+  show(*before, *after);
+  return now + interval;
+}
+
+defect_detector::observation fitness_monitor::observe(instant now) const {
+  defect_detector::observation seen{machine_.wall().ms, ports_.nodes(), ports_.reachable(), ports_.is_ready()};
+  for (shard_bits bit = 1; const auto& r : replicas_) {
+    if (r.is_stalled(now)) seen.stalled |= bit;
+    if (r.is_full) seen.full |= bit;
+    if (r.is_damaged) seen.damaged |= bit;
+    if (r.leads) seen.leads |= bit;
+    bit <<= 1U;
+  }
+  for (const auto& name : ports_.duplicates())
+    seen.warnings.push_back("A second node with the name " + name + " was refused. Give it another cluster.node.");
+  if (const auto& expiries = settings_.peer_connections.expiries)
+    for (const auto& warning : expiries->warnings(seen.wall_ms)) seen.warnings.push_back(settings_.node + ": " + warning);
+  return seen;
+}
+
+void fitness_monitor::show(const fitness_view& before, const fitness_view& after) const {
+  const auto& findings = after.reports.at(settings_.node).findings;
+  for (const auto& [kind, gauge] : unfit_) gauge.set(static_cast<double>(std::ranges::count(findings, kind, &finding::is)));
+  clock_offset_.set(static_cast<double>(after.clock_offset_ms) / 1000);
+  duplicates_.set(static_cast<double>(ports_.duplicates().size()));
+  if (before.defect_of(settings_.node, every_shard).value_or(defect::none) == after.defect_of(settings_.node, every_shard)) return;
+  if (findings.empty()) return telemetry::log(telemetry::level::info, "this node is fit again");
+  telemetry::log(telemetry::level::warn, "this node is unfit, and gives way to fitter nodes", {{"reason", findings.front().reason}});
+}
+
+}  // namespace crema::cluster

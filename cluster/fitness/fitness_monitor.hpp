@@ -1,0 +1,79 @@
+// A node's fitness, for all its shards: collects the measurements, exchanges reports with the other nodes, and publishes the view.
+//
+// It has a loop of its own, which never waits for the disk. So a node whose replicas hang can still say so. Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "actors/runtime/clock.hpp"
+#include "base/telemetry/metrics.hpp"
+#include "cluster/fitness/defect_detector.hpp"
+
+namespace crema::cluster {
+
+class fitness_monitor {
+ public:
+  /// Written by a replica's loop.
+  struct replica_signs {
+    static constexpr instant idle = instant::max();
+    std::atomic<instant> busy_since{idle};  ///< the start of its present step
+    std::atomic<bool> is_full{false}, is_damaged{false}, leads{false};
+
+    bool is_stalled(instant now) const noexcept { return busy_since.load() < now - report_age_max; }
+  };
+  struct ports {
+    std::function<std::size_t()> nodes;
+    std::function<std::vector<std::string>()> reachable;
+    std::function<std::vector<std::string>()> duplicates;  ///< as in `refusals`
+    std::function<bool()> is_ready;
+    std::function<void(const std::string& node, const std::string& report)> send;
+  };
+
+  /// `machine`: the machine's clock, with its jumps.
+  fitness_monitor(const node_settings& settings, std::shared_ptr<environment> env, const actors::clock& machine,
+                  telemetry::metrics& metrics);
+
+  /// The ports are in use until stop().
+  void start(ports p);
+  void stop() { loop_->stop(); }
+
+  replica_signs& signs_of(shard_id shard) { return replicas_.at(shard); }
+  /// Runs a log sync, and notes its duration.
+  void measure(const std::function<void()>& sync);
+  /// Call it at the report's arrival. Throws decode_error.
+  void receive(const std::string& node, std::string_view report);
+
+  std::shared_ptr<const fitness_view> view() const;
+  bool is_clock_confirmed() const { return view()->confirms_time(machine_.wall().ms); }
+  /// Lets one shard at a time move for the sake of balance, so that the next one sees the result.
+  bool claim_balancing(instant now);
+
+ private:
+  instant step();
+  defect_detector::observation observe(instant now) const;
+  void show(const fitness_view& before, const fitness_view& after) const;
+
+  const node_settings settings_;
+  const std::shared_ptr<environment> env_;
+  const actors::clock& machine_;
+  ports ports_;
+  std::vector<replica_signs> replicas_;  // by shard
+  std::map<defect, telemetry::gauge> unfit_;
+  const telemetry::gauge clock_offset_, duplicates_;
+
+  mutable std::mutex mutex_;  // guards the next five; no callbacks under it
+  defect_detector detector_;
+  std::shared_ptr<const fitness_view> view_;
+  instant::duration sync_time_{0};  // since the last step
+  std::int64_t syncs_ = 0;
+  instant balances_at_;
+
+  const std::unique_ptr<event_loop> loop_;
+};
+
+}  // namespace crema::cluster

@@ -1,0 +1,52 @@
+// What a node tells all others about its fitness, four times a second. FROZEN: docs/formats/peer-protocol.md.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/byte_layout.hpp"
+
+namespace crema::cluster {
+
+/// No report is trusted for longer: neither another node's, nor the status that a replica here has published.
+inline constexpr std::chrono::seconds report_age_max{3};
+
+/// Why a node is unfit, from the mildest to the worst. The order decides which node serves if none is fit.
+enum class defect : std::uint8_t { none, slow_disk, wrong_clock, damaged, full_disk, stalled };
+/// As metric labels.
+inline constexpr std::array<std::string_view, 6> defect_names{"none", "slow_disk", "wrong_clock", "damaged", "full_disk", "stalled"};
+
+/// Bit k stands for shard k.
+using shard_bits = std::uint64_t;
+inline constexpr shard_bits every_shard = ~shard_bits{0};
+
+struct finding {
+  defect is = defect::none;
+  shard_bits shards = every_shard;  ///< that the node should not lead
+  std::string reason = {};          ///< completes "n2 is unfit: "
+};
+void layout(auto& io, is<finding> auto& f) { io(f.is, f.shards, f.reason); }
+
+/// The time in a node's report, minus the time of its arrival. Delays only lower it, so that node's clock is ahead by at least this much.
+struct clock_reading {
+  std::string node;
+  std::int64_t ahead_ms = 0;
+};
+void layout(auto& io, is<clock_reading> auto& r) { io(r.node, r.ahead_ms); }
+
+struct fitness_report {
+  std::int64_t wall_ms = 0;
+  std::vector<clock_reading> clocks = {};
+  std::uint64_t sync_us = 0;  ///< the median of its recent log syncs; 0: too few
+  std::vector<finding> findings = {};
+  shard_bits leads = 0;
+  bool is_ready = false;
+  std::vector<std::string> warnings = {};  ///< sentences for the status, about problems that leave the node fit
+};
+void layout(auto& io, is<fitness_report> auto& r) { io(r.wall_ms, r.clocks, r.sync_us, r.findings, r.leads, r.is_ready, r.warnings); }
+
+}  // namespace crema::cluster

@@ -1,0 +1,316 @@
+#include "storage/backup/backup_writer.hpp"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <fstream>
+#include <numeric>
+
+#include "base/text/text.hpp"
+#include "storage/backup/scratch_directory.hpp"
+#include "storage/backup/writer_conflict.hpp"
+#include "storage/journal/record.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/history.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+constexpr std::uint64_t object_bytes = 8U << 20U;  // before compression
+// The key of the last batch that was sent from this directory. After a restart, no commit in the buffer may overlap with it.
+constexpr auto last_batch_file_name = "last-batch";
+// Where the backup ended when this node found it foreign. Otherwise a copy of the data would take it over once it had more commits.
+constexpr auto foreign_end_file_name = "foreign-backup";
+
+std::optional<std::uint64_t> read_foreign_end(const std::filesystem::path& directory) {
+  std::uint64_t index = 0;
+  return std::ifstream(directory / foreign_end_file_name) >> index ? std::optional(index) : std::nullopt;
+}
+
+// The clock may have been set back.
+bool are_apart(std::uint64_t a_ms, std::uint64_t b_ms, std::chrono::milliseconds interval) {
+  return std::chrono::abs(std::chrono::milliseconds(a_ms) - std::chrono::milliseconds(b_ms)) >= interval;
+}
+
+[[noreturn]] void refuse_foreign_backup() {
+  throw storage_error(storage_errc::outdated,
+                      "The backup has commits that this node lacks. Unless its shard has a new leader, a data directory was copied or "
+                      "reverted; restore the backup, or choose another backup.url.");
+}
+
+[[noreturn]] void report_conflict(std::uint64_t writer) {
+  throw storage_error(storage_errc::outdated,
+                      "Two writers have sent different commits, because a data directory was copied or reverted. This node is the writer " +
+                          to_hex(number_key(writer)) +
+                          ". Stop the wrong node, and move away the objects that have its writer in their names.");
+}
+
+std::string batch_content(const commit_buffer::write_sets& commits) {
+  std::string content;
+  content.reserve(std::accumulate(commits.begin(), commits.end(), std::size_t{0},
+                                  [](auto sum, const auto& c) { return sum + c->size() + sizeof sum; }));
+  for (const auto& changes : commits) wire::put_bytes(content, *changes);
+  return content;
+}
+
+}  // namespace
+
+backup_writer::chain_state backup_writer::chain() const {
+  const std::lock_guard lock(mutex_);
+  return chain_;
+}
+
+void backup_writer::break_chain(std::uint64_t number) {
+  const std::lock_guard lock(mutex_);
+  if (chain_.number == number) chain_.is_broken = true;
+}
+
+backup_catalog backup_writer::list(const std::string& shard_folder, std::string_view kind, const std::string& after) const {
+  const auto folder = shard_folder + std::string(kind);
+  return {parts_.objects.list(folder, after.empty() ? after : folder + after), shard_folder};
+}
+
+std::optional<std::uint64_t> backup_writer::own_digest(std::uint64_t index) const {
+  const auto own = parts_.commits.after(index - 1, 1);
+  return own && !own->empty() ? std::optional(checksum(*own->front(), 0)) : std::nullopt;
+}
+
+// The last commit alone proves little: copies can make the same one, for example after an election.
+bool backup_writer::contradicts_buffer(const backup_catalog& stored, const commit_batch& tip) const {
+  constexpr int reads_max = 30;
+  const auto start = parts_.commits.held().start;
+  int reads = 0;
+  for (const auto* batch = &tip; batch != nullptr && batch->end > start && batch->writer != parts_.id; batch = stored.parent_of(*batch)) {
+    if (batch->digest != 0 && own_digest(batch->end).value_or(batch->digest) != batch->digest) return true;
+    if (batch->start == batch->end || ++reads > reads_max) continue;
+    for (const auto& [index, changes] : read_commits(parts_.objects, folder_, *batch))
+      if (const auto own = own_digest(index); own && *own != checksum(changes, 0)) return true;
+  }
+  return false;
+}
+
+bool backup_writer::has_foreign_end(const backup_catalog& stored) const {
+  const auto tips = stored.tips();
+  if (tips.empty()) return false;
+  const auto& last = tips.front();
+  if (own_digest(last.end) && last.digest != 0) return contradicts_buffer(stored, last);
+  return last.end > parts_.commits.held().end || read_foreign_end(parts_.directory);
+}
+
+std::optional<commit_batch> backup_writer::find_own_tip(const backup_catalog& stored) const {
+  std::string last_sent;
+  std::ifstream(parts_.directory / last_batch_file_name) >> last_sent;
+  for (const auto& tip : stored.tips())
+    if (own_digest(tip.end) == tip.digest ? !contradicts_buffer(stored, tip)
+                                          : tip.end == parts_.commits.held().start && tip.key() == last_sent)
+      return tip;
+  return std::nullopt;
+}
+
+// The writer that is ahead does not list the other's batches, so a mark tells it.
+bool backup_writer::check_conflict(const backup_catalog& stored) {
+  if (!parts_.objects.list(folder_ + std::string(conflicts_folder), {}).empty()) return true;
+  const auto found = find_conflict(parts_.objects, folder_, stored);
+  if (found) put(key_of_conflict(found->first.writer, found->second.writer, parts_.random()), {});
+  return found.has_value();
+}
+
+// Without it, two copies of a cluster could each win some shards, and a restore would see no conflict.
+void backup_writer::send_sample(std::uint64_t now_ms) {
+  const auto start = std::max(sampled_end_, parts_.commits.held().start);
+  const auto commits = parts_.commits.after(start, object_bytes);
+  if (start >= foreign_end_ || !commits || commits->empty()) return;
+  const commit_batch sample{.end = start + commits->size(), .start = start, .at_ms = now_ms, .id = parts_.random(), .writer = parts_.id};
+  put(sample.key(), batch_content(*commits));
+  sampled_end_ = sample.end;
+}
+
+// It lists only what follows the previous check. expire() checks the whole chain.
+void backup_writer::check_store(std::uint64_t now_ms) {
+  const auto start = parts_.commits.held().start;
+  const auto from = std::min(checked_start_.value_or(start), read_foreign_end(parts_.directory).value_or(start));
+  const auto stored = list(folder_, batches_folder, to_hex(number_key(from)));
+  has_conflict_ = check_conflict(stored);
+  foreign_end_ = has_foreign_end(stored) ? std::optional(stored.tips().front().end) : std::nullopt;
+  if (!chain().tip) {
+    if (const auto tip = find_own_tip(stored); foreign_end_ && !tip) {
+      replace_file(parts_.directory / foreign_end_file_name, std::to_string(*foreign_end_));
+    } else {
+      remove_file(parts_.directory / foreign_end_file_name);
+      send_ancestors(now_ms);
+      const std::lock_guard lock(mutex_);
+      chain_.tip = tip;
+    }
+  }
+  if (const auto own = chain(); own.tip && own.tip->base != 0 && list(folder_, bases_folder).complete_base(own.tip->base) == nullptr)
+    break_chain(own.number);
+  checked_at_ms_ = now_ms;
+  checked_start_ = start;
+}
+
+void backup_writer::begin_chain(std::uint64_t now_ms) {
+  const auto end = parts_.commits.held().end;
+  const commit_batch first{end, end, now_ms, parts_.random(), 0, own_digest(end).value_or(0), 0, 0, parts_.id};
+  put(first.key(), {});
+  sent_erasures_.clear();  // the store may have lost them, too
+  const std::lock_guard lock(mutex_);
+  chain_ = {chain_.number + 1, first};
+}
+
+bool backup_writer::send_commits(std::uint64_t now_ms) {
+  if (!checked_at_ms_ || are_apart(*checked_at_ms_, now_ms, check_interval)) check_store(now_ms);
+  const bool is_refused = foreign_end_ && !chain().tip;
+  if (is_refused && !has_conflict_) send_sample(now_ms);
+  const bool is_restorable = !is_refused && extend_chain(now_ms);
+  if (has_conflict_) report_conflict(parts_.id);
+  if (foreign_end_) refuse_foreign_backup();
+  return is_restorable;
+}
+
+bool backup_writer::extend_chain(std::uint64_t now_ms) {
+  const auto end = parts_.commits.held().end;
+  send_erasures();
+  for (;;) {
+    const auto to = chain();
+    const auto commits = to.tip && !to.is_broken ? parts_.commits.after(to.tip->end, object_bytes) : std::nullopt;
+    if (!commits) {
+      begin_chain(now_ms);
+      return false;
+    }
+    const bool is_last = commits->empty() || to.tip->end + commits->size() >= end;
+    if (!commits->empty() || to.next_base || are_apart(to.tip->at_ms, now_ms, check_interval))
+      append(to, *commits, is_last ? now_ms : to.tip->at_ms);
+    if (is_last) return chain().tip->base != 0;
+  }
+}
+
+// Each attempt has a new key. One that was stored although it failed is a branch that nothing continues.
+void backup_writer::append(const chain_state& to, const commit_buffer::write_sets& commits, std::uint64_t complete_at_ms) {
+  const auto& tip = *to.tip;
+  const auto digest = commits.empty() ? tip.digest : checksum(*commits.back(), 0);
+  commit_batch next{tip.end + commits.size(), tip.end,  complete_at_ms, parts_.random(), tip.id, digest, tip.base,
+                    tip.base_at_ms,           parts_.id};
+  const bool reaches_base = to.next_base && to.next_base->index <= next.end;
+  if (reaches_base) std::tie(next.base, next.base_at_ms) = std::pair(to.next_base->id, to.next_base->at_ms);
+  put(next.key(), batch_content(commits));
+  std::ofstream(parts_.directory / last_batch_file_name) << next.key();  // its loss costs only a base backup
+  parts_.commits.drop_before(next.end);
+  const std::lock_guard lock(mutex_);
+  chain_.tip = next;
+  if (reaches_base) chain_.next_base.reset();
+}
+
+// The first shard looks after them.
+std::vector<std::uint64_t> backup_writer::ancestors() const {
+  return parts_.shard == 0 ? read_ancestors(*parts_.data.read()) : std::vector<std::uint64_t>();
+}
+
+void backup_writer::send_ancestors(std::uint64_t now_ms) {
+  auto missing = ancestors();
+  if (missing.empty()) return;
+  const auto stored = list(folder_, ancestors_folder);
+  for (const auto& mark : stored.ancestors()) std::erase(missing, mark.ancestor);
+  const auto shards = read_shard_position(*parts_.data.read()).shards;
+  for (const auto ancestor : missing) put(ancestor_mark{ancestor, shards, now_ms, parts_.random()}.key(), {});
+}
+
+// Apart from the chain, so that a restore that ends before an erasure repeats it, too. So does a restore of an ancestor.
+void backup_writer::send_erasures() {
+  auto erasures = stored_erasure_list(*parts_.data.read());
+  if (erasures == sent_erasures_) return;
+  std::vector folders{folder_};
+  for (const auto ancestor : ancestors())
+    if (auto folder = folder_of_shard(parts_.system_folder + folder_of_history(ancestor), 0);
+        !parts_.objects.list(folder + std::string(bases_folder), {}).empty())
+      folders.push_back(std::move(folder));
+  const auto digest = checksum(erasures, 0);
+  const auto key = key_of_erasure_list(digest, parts_.random());
+  for (const auto& folder : folders)
+    if (!list(folder, erasures_folder).erasure_lists().contains(digest)) parts_.objects.put(folder + key, seal_object(key, erasures));
+  sent_erasures_ = std::move(erasures);
+}
+
+bool backup_writer::needs_base(std::uint64_t now_ms, std::chrono::milliseconds interval) const {
+  const auto now = chain();
+  if (!now.tip || now.next_base || now.is_broken) return false;
+  return now.tip->base == 0 || are_apart(now.tip->base_at_ms, now_ms, interval);
+}
+
+void backup_writer::send_base(std::uint64_t now_ms, const std::stop_token& stop) {
+  const auto number = chain().number;
+  const scratch_directory copy(parts_.directory / base_backup_directory_name);
+  const auto base = copy_data(copy.path, now_ms, stop);
+  for (std::uint64_t part = 0; part < base.parts; ++part) send_part(copy.path / data_file_name, base, part, stop);
+  if (list(folder_, bases_folder).complete_base(base.id) == nullptr)
+    throw storage_error(storage_errc::io, "The store does not list the base backup that it has accepted; check the store.");
+  const std::lock_guard lock(mutex_);
+  if (chain_.number != number)
+    throw storage_error(storage_errc::outdated,
+                        "The store does not keep up with the commits; use a faster one, or raise backup.bufferBytes.");
+  chain_.next_base = base;
+}
+
+base_backup backup_writer::copy_data(const std::filesystem::path& copy, std::uint64_t now_ms, const std::stop_token& stop) const {
+  parts_.data.copy_to(copy, stop);
+  auto to_read = parts_.options;
+  to_read.state.read_only = true;
+  const auto copied = open_state_store(copy, to_read);
+  if (const auto damage = find_damage(*copied, stop); !damage.empty()) throw storage_error(storage_errc::corrupt, damage);
+  const auto parts = (std::filesystem::file_size(copy / data_file_name) + object_bytes - 1) / object_bytes;
+  return {read_state_position(*copied->read()).value().index, now_ms, parts_.random(), parts};
+}
+
+// The file is closed during the upload, so that deleting it frees its space at once.
+void backup_writer::send_part(const std::filesystem::path& file, const base_backup& base, std::uint64_t part, const std::stop_token& stop) {
+  constexpr std::uint64_t attempts_max = 3;
+  std::string content;
+  if (const file_descriptor from(open_private(file, O_RDONLY));
+      from.get() < 0 || !read_at(from.get(), part * object_bytes, object_bytes, content)) {
+    if (errno != ENOENT) throw_file_error("read", file, errno);
+    throw storage_error(storage_errc::full,
+                        "The base backup gave way to an erasure, or the node needs its disk space; check the free space.");
+  }
+  for (std::uint64_t attempt = 1; !stop.stop_requested(); ++attempt) try {
+      return put(base.key_of(part, attempt), content);
+    } catch (const std::runtime_error&) {
+      if (attempt == attempts_max) throw;
+    }
+  throw storage_error(storage_errc::stopped, "The base backup was stopped.");
+}
+
+// It needs no chain of its own, because a full store accepts none.
+std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::chrono::milliseconds retention) {
+  const auto own = chain();
+  const auto stored = list(folder_, {});
+  if (check_conflict(stored)) report_conflict(parts_.id);
+  if (has_foreign_end(stored)) refuse_foreign_backup();
+  if (own.tip && own.tip->base != 0 && !stored.chain_to(*own.tip)) break_chain(own.number);
+  for (const auto& key : stored.abandoned(own.next_base ? own.next_base->id : 0)) parts_.objects.remove(folder_ + key);
+  const auto needed = stored.best_chain();
+  if (!needed) return std::nullopt;
+  const auto keep_from_ms = now_ms - std::min(now_ms, static_cast<std::uint64_t>(retention.count()));
+  for (const auto& key : stored.expired(needed->base, keep_from_ms)) parts_.objects.remove(folder_ + key);
+  expire_ancestors(keep_from_ms);
+  return needed->batches.back().at_ms;
+}
+
+void backup_writer::expire_ancestors(std::uint64_t keep_from_ms) {
+  for (const auto ancestor : ancestors()) {
+    const auto folder = parts_.system_folder + folder_of_history(ancestor);
+    const auto keys = parts_.objects.list(folder, {});
+    if (keys.empty()) continue;
+    const stored_history own(parts_.objects.list(history_folder_, {}), history_folder_);
+    const auto since = own.restorable_since_ms();
+    if (!since || *since > keep_from_ms || !std::ranges::all_of(own.shards(), [](const auto& s) { return s.best_chain().has_value(); }))
+      return;
+    if (own.succeeds({keys, folder}))
+      for (const auto& key : keys) parts_.objects.remove(key);
+  }
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,89 @@
+// Writes one shard's continuous backup, for as long as this node leads the shard.
+//
+// It continues the stored chain if that agrees with its buffer. Otherwise it begins a new chain, which needs a new base backup.
+// It begins none while the backup ends with commits that this node does not have. After a conflict, it sends on, but removes nothing.
+// One thread calls send_commits(), and another one the rest. They block, and throw std::runtime_error; a later call tries again.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <mutex>
+
+#include "storage/backup/object_store.hpp"
+#include "storage/backup/stored_history.hpp"
+#include "storage/kv/logged/commit_buffer.hpp"
+#include "storage/node_store.hpp"
+
+namespace crema::storage {
+
+class backup_writer {
+ public:
+  struct parts {
+    object_store& objects;
+    std::string system_folder;  ///< empty, or "hotel/"
+    std::string history;
+    std::size_t shard;
+    const store& data;
+    commit_buffer& commits;           ///< of `data`
+    std::filesystem::path directory;  ///< of `data`
+    node_store_options options;
+    std::function<std::uint64_t()> random;
+    std::uint64_t id;  ///< of this process
+  };
+  /// How often it compares the backup with its own state, and how often it writes without any commit.
+  static constexpr std::chrono::milliseconds check_interval{30'000};
+
+  explicit backup_writer(parts p) : parts_(std::move(p)) {}
+
+  /// Sends all commits so far. Returns whether they can be restored, which needs a base backup.
+  bool send_commits(std::uint64_t now_ms);
+
+  bool needs_base(std::uint64_t now_ms, std::chrono::milliseconds interval) const;
+  /// It counts from the next send_commits() on.
+  void send_base(std::uint64_t now_ms, const std::stop_token& stop);
+  /// Removes expired objects, and those of failed base backups. If the store has lost a needed one, it begins a new chain. Returns up to
+  /// when the stored objects can be restored.
+  std::optional<std::uint64_t> expire(std::uint64_t now_ms, std::chrono::milliseconds retention);
+
+ private:
+  struct chain_state {
+    std::uint64_t number = 0;  // counts this writer's chains
+    std::optional<commit_batch> tip = {};
+    std::optional<base_backup> next_base = {};  // stored, and not named by a batch yet
+    bool is_broken = false;
+  };
+
+  chain_state chain() const;
+  void break_chain(std::uint64_t number);
+  backup_catalog list(const std::string& shard_folder, std::string_view kind, const std::string& after = {}) const;
+  std::optional<std::uint64_t> own_digest(std::uint64_t index) const;
+  bool contradicts_buffer(const backup_catalog& stored, const commit_batch& tip) const;
+  bool has_foreign_end(const backup_catalog& stored) const;
+  std::optional<commit_batch> find_own_tip(const backup_catalog& stored) const;
+  bool check_conflict(const backup_catalog& stored);
+  void send_sample(std::uint64_t now_ms);
+  bool extend_chain(std::uint64_t now_ms);
+  void check_store(std::uint64_t now_ms);
+  void begin_chain(std::uint64_t now_ms);
+  void append(const chain_state& to, const commit_buffer::write_sets& commits, std::uint64_t complete_at_ms);
+  std::vector<std::uint64_t> ancestors() const;
+  void send_ancestors(std::uint64_t now_ms);
+  void send_erasures();
+  void expire_ancestors(std::uint64_t keep_from_ms);
+  base_backup copy_data(const std::filesystem::path& copy, std::uint64_t now_ms, const std::stop_token& stop) const;
+  void send_part(const std::filesystem::path& file, const base_backup& base, std::uint64_t part, const std::stop_token& stop);
+  void put(const std::string& key, std::string_view content) { parts_.objects.put(folder_ + key, seal_object(key, content)); }
+
+  const parts parts_;
+  const std::string history_folder_ = parts_.system_folder + parts_.history + "/", folder_ = folder_of_shard(history_folder_, parts_.shard);
+  std::string sent_erasures_;
+  std::optional<std::uint64_t> checked_at_ms_;
+  std::optional<std::uint64_t> checked_start_;  // of the buffer, at that check
+  std::optional<std::uint64_t> foreign_end_;    // of the backup, at that check
+  bool has_conflict_ = false;
+  std::uint64_t sampled_end_ = 0;
+  mutable std::mutex mutex_;
+  chain_state chain_;
+};
+
+}  // namespace crema::storage

@@ -1,0 +1,73 @@
+// A store's latest commits in memory, for continuous backup. It never delays a commit: when it is full, it drops the oldest. Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace crema::storage {
+
+class commit_buffer {
+ public:
+  using write_sets = std::vector<std::shared_ptr<const std::string>>;
+  /// Log indexes. The buffer has the commits after `start`, up to `end`.
+  struct range {
+    std::uint64_t start = 0, end = 0;
+  };
+
+  /// Counted for each commit: its pointer, control block and string, and the allocator's headers and padding.
+  static constexpr std::uint64_t overhead_bytes = 112;
+
+  explicit commit_buffer(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
+
+  /// The store was opened with the commits up to this index.
+  void restart(std::uint64_t index) {
+    const std::lock_guard lock(mutex_);
+    while (!commits_.empty()) drop_oldest();
+    start_ = index;
+  }
+  /// Adds the next commit.
+  void add(std::string_view changes) {
+    auto copy = std::make_shared<const std::string>(changes);
+    const std::lock_guard lock(mutex_);
+    commits_.push_back(std::move(copy));
+    for (bytes_ += changes.size() + overhead_bytes; bytes_ > bytes_max_;) drop_oldest();
+  }
+  void drop_before(std::uint64_t index) {
+    const std::lock_guard lock(mutex_);
+    while (!commits_.empty() && start_ + 1 < index) drop_oldest();
+  }
+
+  range held() const {
+    const std::lock_guard lock(mutex_);
+    return {start_, start_ + commits_.size()};
+  }
+  /// The commits after `index`, until they have `bytes`. Nothing: the index is outside held().
+  std::optional<write_sets> after(std::uint64_t index, std::uint64_t bytes) const {
+    const std::lock_guard lock(mutex_);
+    if (index < start_ || index > start_ + commits_.size()) return std::nullopt;
+    write_sets found;
+    for (std::uint64_t i = index - start_, taken = 0; i < commits_.size() && taken < bytes; ++i)
+      taken += found.emplace_back(commits_[i])->size();
+    return found;
+  }
+
+ private:
+  void drop_oldest() {
+    bytes_ -= commits_.front()->size() + overhead_bytes;
+    commits_.pop_front();
+    ++start_;
+  }
+
+  const std::uint64_t bytes_max_;
+  mutable std::mutex mutex_;
+  std::deque<std::shared_ptr<const std::string>> commits_;
+  std::uint64_t start_ = 0, bytes_ = 0;
+};
+
+}  // namespace crema::storage

@@ -1,0 +1,110 @@
+// A replica with damaged data is not copied, and is removed only if its shard can do without it.
+#include <unistd.h>
+
+#include <catch2/catch.hpp>
+#include <fstream>
+
+#include "cluster/member/member.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/write_set.hpp"
+#include "testkit/disk/faulty_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "tests/cluster/small_store.hpp"
+
+namespace crema::cluster::damaged_replica_test {
+
+namespace {
+
+/// Replicas 1 to 3, of the nodes n1 to n3. Replica 1 leads. Snapshots are counted, and not delivered.
+struct three_replicas {
+  explicit three_replicas(const members& who) {
+    auto rows = put_node("n1", {1, ""}) + put_node("n2", {2, ""}) + put_node("n3", {3, ""});
+    storage::append_change(rows, {storage::table::state, "a", "precious"});
+    for (const replica_id id : {1U, 2U, 3U}) {
+      auto p = replica_dependencies_of(directory.path / std::to_string(id), testing::small_store());
+      p.consensus.id = id;
+      p.copy_in_background = false;
+      p.send = [this](const outgoing& o) { o.state.empty() ? sent.push_back(o.what) : void(++snapshots); };
+      make_replica(p, has(who.voters, id) ? who : members{}, rows);
+      all.try_emplace(id, p);
+    }
+    leader().agreement().campaign();
+    run();
+  }
+  replica& leader() { return all.at(1); }
+  void run() {
+    for (int round = 0; round < 20; ++round) {
+      for (auto& [id, r] : all) r.advance();
+      for (const auto& m : std::exchange(sent, {})) all.at(m.to).receive(m.payload);
+    }
+  }
+  /// Flips a bit of a value, or of the number in its page's header.
+  void damage_leader(bool in_header = false) const {
+    const auto file = directory.path / "1" / storage::data_file_name;
+    std::ifstream in(file, std::ios::binary);
+    const auto at = std::string(std::istreambuf_iterator<char>(in), {}).find("precious");
+    testing::faulty_disk::flip_bit(file, in_header ? at - at % static_cast<std::size_t>(getpagesize()) : at, 0);
+  }
+  bool removes(replica_id damaged, const std::vector<replica_id>& answering) {
+    membership m;
+    for (const auto id : answering) m.hear(id, {});
+    m.remove_damaged(leader(), damaged, {});
+    run();
+    return !is_member(leader().who(), damaged);
+  }
+
+  const tests::temporary_directory directory;
+  std::vector<message> sent;
+  int snapshots = 0;
+  std::map<replica_id, replica> all;
+};
+
+}  // namespace
+
+TEST_CASE("damage: a snapshot is verified before it is sent") {
+  three_replicas t({{1, 2}});
+  const bool is_damaged = GENERATE(false, true);
+  if (is_damaged) t.damage_leader();
+  REQUIRE(t.leader().agreement().change_members({1, 2}, {3}));
+  t.run();
+  CHECK(t.snapshots == (is_damaged ? 0 : 1));
+  CHECK(t.leader().is_damaged() == is_damaged);
+}
+
+TEST_CASE("damage: a replica is copied after all if its shard cannot commit otherwise") {
+  three_replicas t({{1}});
+  t.damage_leader();
+  REQUIRE(t.leader().agreement().change_members({1, 2}, {}));
+  int ticks = 0;
+  for (t.run(); t.snapshots == 0 && ticks < 1000; ++ticks, t.run()) t.leader().tick();
+  CHECK(ticks == 200);
+}
+
+TEST_CASE("damage: a read or a scrub marks the replica, which then has no other one rebuilt") {
+  three_replicas t({{1, 2, 3}});
+  t.damage_leader();
+  storage::scrub_position start;
+  SECTION("read") { CHECK_THROWS(t.leader().state().read()->get(storage::table::state, "a")); }
+  SECTION("scrub") { t.leader().state().scrub(start, 1U << 20U); }
+  CHECK(t.leader().is_damaged());
+  CHECK_FALSE(t.removes(2, {2, 3}));
+}
+
+TEST_CASE("damage: a replica is removed only if the leader's state has just been verified") {
+  three_replicas t({{1, 2, 3}});
+  REQUIRE(t.leader().verify());
+  for (int ticks = 0; ticks <= 40; ++ticks, t.run()) t.leader().tick();
+  t.damage_leader(GENERATE(false, true));
+  REQUIRE_FALSE(t.leader().is_damaged());
+  CHECK_FALSE(t.removes(2, {2, 3}));
+  CHECK(t.leader().is_damaged());
+}
+
+TEST_CASE("damage: a replica keeps its vote while the majority needs it") {
+  three_replicas t({{1, 2, 3}});
+  CHECK_FALSE(t.removes(2, {2}));
+  CHECK(t.removes(2, {2, 3}));
+  CHECK_FALSE(t.removes(3, {2, 3}));
+}
+
+}  // namespace crema::cluster::damaged_replica_test

@@ -1,0 +1,163 @@
+"""Continuous backup to a directory and to a bucket: a restore needs nothing else, and a failing store stops no order."""
+
+import datetime
+import re
+import shutil
+import signal
+
+import pytest
+
+from cluster import Cluster, place_with_key
+from crema import all_rows, await_backup, backup_health, books_balance, nothing_under_way, place, run, wait_until
+from erasure import SMALL_FILES, files_with, forget
+from s3 import put, s3_server
+
+
+@pytest.fixture
+def directory(tmp_path_factory):
+    return tmp_path_factory.mktemp("backup")
+
+
+@pytest.fixture
+def restored_orders(make_node):
+    def restore(url, *options):
+        node = make_node(started=False)
+        said = run("restore", url, "--data", node.data, *options)
+        assert said.returncode == 0 and "the backup has the changes up to 20" in said.stdout, said.stdout + said.stderr
+        assert run("verify", "--data", node.data).returncode == 0
+        books_balance(node.start())
+        return {number for number, _ in all_rows(node, "orders")}
+    return restore
+
+
+def test_one_base_backup_lasts_through_restarts_and_restores_any_time(make_node, directory, restored_orders):
+    node = make_node({"backup.url": directory})
+    first = place(node)
+    nothing_under_way(node)
+    await_backup(node)
+    then = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
+    node.restart()
+    second = place(node)
+    node.kill9()
+    third = place(node.start())
+    node.stop()
+    shutil.rmtree(node.data)
+    assert len(list(directory.glob("*/shard-0/bases/*"))) == 1
+    assert restored_orders(directory) == {first, second, third}
+    assert restored_orders(directory, "--to", then) == {first}
+    assert "restore --dry-run" in run("verify", "--data", directory).stderr
+    end = re.search(r"changes up to (\S+)", run("restore", directory, "--dry-run").stdout)[1]
+    assert restored_orders(directory, "--to", end) == {first, second, third}
+
+
+def test_a_node_that_starts_without_its_store_claims_no_age(make_node, directory):
+    node = make_node({"backup.url": directory / "unmounted"})
+    place(node)
+    wait_until(lambda: "create or mount it" in str(backup_health(node)["problems"]), 30, "the error")
+    assert "ageMs" not in backup_health(node)
+    assert {"crema_backup_age_seconds +Inf", "crema_backup_failing 1"} <= set(node.get("/actuator/prometheus").text.splitlines())
+    (directory / "unmounted").mkdir()
+    await_backup(node)
+
+
+@pytest.mark.parametrize("options", [(), ("--replay",)], ids=["copy", "replay"])
+def test_a_restored_node_takes_over_the_place_and_its_ancestor_gets_its_erasures(make_node, directory, restored_orders, options):
+    node = make_node({"backup.url": directory, **SMALL_FILES})
+    first = place(node, "01098765432")
+    await_backup(node)
+    node.kill9()
+    [ancestor] = directory.iterdir()
+    assert "not empty" in run("restore", directory, "--data", node.data).stderr
+    shutil.rmtree(node.data)
+    assert run("restore", directory, "--data", node.data, *options).returncode == 0
+    second = place(node.start())
+    await_backup(node)
+    forget(node, "phoneNumber=01098765432")
+    node.stop()
+    assert restored_orders(directory) == {first, second}
+    assert "erasures to repeat: 1" in run("restore", ancestor, "--dry-run").stdout
+
+
+def test_two_nodes_at_one_place_keep_their_backups_apart(make_node, directory, restored_orders):
+    for count in (1, 2):
+        node = make_node({"backup.url": directory})
+        for _ in range(count):
+            place(node)
+        await_backup(node)
+    assert "several histories" in run("restore", directory, "--dry-run").stderr
+    assert sorted(len(restored_orders(history)) for history in directory.iterdir()) == [1, 2]
+
+
+def test_a_restore_does_not_choose_between_copies_of_a_data_directory(make_node, directory, restored_orders):
+    def writers():
+        return {path.name[-16:] for path in directory.glob("*/*/commits/*")}
+
+    node, clone = make_node({"backup.url": directory}), make_node({"backup.url": directory}, started=False)
+    await_backup(node)
+    node.stop()
+    shutil.copytree(node.data, clone.data, dirs_exist_ok=True)
+    orders = {place(node.start()), place(node)}
+    node.stop()
+    original = writers()
+    place(clone.start())
+    wait_until(lambda: "copied or reverted" in str(backup_health(clone)["problems"]), 30, "the error")
+    clone.stop()
+    [wrong] = writers() - original
+    assert wrong in run("restore", directory, "--dry-run").stderr
+    for path in list(directory.rglob(f"*{wrong}*")):
+        path.unlink()
+    assert restored_orders(directory) == orders
+
+
+def test_an_erasure_makes_no_gap_and_every_restore_forgets(make_node, directory, tmp_path):
+    node = make_node({"backup.url": directory, **SMALL_FILES})
+    place(node, "01098765432")
+    nothing_under_way(node)
+    await_backup(node)
+    before = set(directory.glob("*/*/commits/*"))
+    forget(node, "phoneNumber=01098765432")
+    place(node, "01011112222")
+    node.stop()
+    assert len(list(directory.glob("*/shard-0/bases/*"))) == 1
+    for name in ("whole", "truncated"):
+        said = run("restore", directory, "--data", tmp_path / name, "--set", f"data.logSegmentBytes={1 << 20}")
+        assert said.returncode == 0, said.stderr
+        assert not files_with(tmp_path / name, "98765432") and bool(files_with(tmp_path / name, "11112222")) == (name == "whole")
+        for later in set(directory.glob("*/*/commits/*")) - before:
+            later.unlink()
+
+
+def test_shards_continue_their_backups_after_a_failover(tmp_path, directory, restored_orders):
+    cluster = Cluster(tmp_path / "cluster", settings={"cluster.shards": 3, "backup.url": directory})
+    try:
+        n1, n2, _ = cluster.start().nodes.values()
+        orders = {place_with_key(n2, f"010{n:08}") for n in range(6)}
+        for node in cluster.running():
+            await_backup(node)
+        n1.kill9()
+        orders |= {place_with_key(n2, f"010{n:08}") for n in range(6)}
+        nothing_under_way(n2)
+        for node in 2 * cluster.running():  # first all shards reach the last order's offset, then they send that
+            await_backup(node)
+    finally:
+        cluster.end()
+    assert restored_orders(directory, "--shards", 1) == orders
+
+
+def test_a_bucket_that_hangs_or_refuses_stops_no_order(make_node, directory, restored_orders):
+    with s3_server(directory) as (server, settings):
+        node = make_node({**settings, "backup.url": "s3://bucket/a/b"})
+        orders = {place(node)}
+        await_backup(node)
+        server.send_signal(signal.SIGSTOP)
+        wait_until(lambda: orders.add(place(node)) or backup_health(node)["ageMs"] > 2000, 30, "a growing age")
+        server.send_signal(signal.SIGCONT)
+        key = (directory / "key").read_text()
+        (directory / "key").write_text("tester:wrong")
+        wait_until(lambda: orders.add(place(node)) or "check the key" in str(backup_health(node)["problems"]), 30, "a refusal")
+        (directory / "key").write_text(key)
+        node.kill9()
+        await_backup(node.start())
+        assert put(settings["backup.s3.endpoint"] + "/bucket/a/b/-[1-1000]")  # fills the first page of a listing
+        assert restored_orders("s3://bucket/a/b", *(f"--set={name}={value}" for name, value in settings.items())) == orders
+        assert "backup.url" in run("backup", "s3://bucket/x", "--url", node.base).stderr

@@ -1,0 +1,81 @@
+"""Nodes that run, but are unfit: what `crema fault` injects, the status names, and the metrics count."""
+
+import re
+import ssl
+import subprocess
+
+import pytest
+import requests
+
+from cluster import Cluster, answered
+from crema import order_body, run, wait_until
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    made = Cluster(tmp_path_factory.mktemp("fitness"), settings={"faults.enabled": "true"})
+    yield made.start()
+    made.end()
+
+
+def operate(node, *words):
+    wait_until(lambda: run(*words, "--url", node.base).returncode == 0, 30, words)
+
+
+def await_report(cluster, node, problem):
+    """Orders meanwhile, so that the disks are measured often."""
+    def is_reported():
+        node.post("/orders", json=order_body())
+        return problem in str(cluster.status(node))
+    wait_until(is_reported, 60, problem, pause_s=0.1)
+
+
+def test_a_standalone_node_with_a_blocked_commit_says_so_and_serves_reads(make_node):
+    node = make_node({"faults.enabled": "true"})
+    operate(node, "fault", "add", "journal", "--kind", "slow", "--delay", "60000")
+    with pytest.raises(requests.Timeout):
+        requests.post(node.base + "/orders", json=order_body(), timeout=1)
+    wait_until(lambda: node.get("/actuator/health").status_code == 503, 30, "DOWN", pause_s=0.2)
+    assert "A commit has been blocked" in run("health", "--url", node.base).stdout
+    assert node.is_ready() and node.get("/actuator/health/liveness").ok and node.get("/orders").ok
+    node.kill9()
+
+
+@pytest.mark.parametrize("reason, fault", [
+    ("wrong_clock", ["wrong-clock", "--by", "720h"]),
+    ("stalled", ["hung-disk"]),
+    ("slow_disk", ["slow-disk", "--delay", "350"]),
+])
+def test_an_unfit_leader_gives_way_until_it_is_fit_again(cluster, reason, fault):
+    unfit, (other, _) = cluster.leader_and_followers()
+    name = cluster.name_of(unfit)
+    operate(other, "fault", "add", f"node/{name}", "--for", "5m", "--kind", *fault)
+    await_report(cluster, other, f"{name} is unfit")
+    shown = {f'crema_cluster_unfit{{reason="{reason}"}} 1', "crema_cluster_leads 0"}
+    wait_until(lambda: shown <= set(unfit.get("/actuator/prometheus").text.splitlines()) and not unfit.is_ready(), 30, "it gives way")
+    assert answered(lambda: other.post("/orders", json=order_body())).status_code == 201
+    assert run("cluster", "lead", name, "--url", other.base).returncode == 1
+    operate(other, "fault", "clear")
+    wait_until(unfit.is_ready, 60, "readiness")
+
+
+def test_a_damaged_leader_is_rebuilt(cluster):
+    damaged = cluster.leader()
+    operate(damaged, "fault", "add", "node", "--kind", "damage")
+    wait_until(lambda: (damaged.data / "differing").exists() and damaged.is_ready(), 60, "a new replica")
+    cluster.wait_for_members(cluster.nodes)
+
+
+def test_certificates_and_duplicates_are_reported_and_leave_the_node_ready(cluster):
+    n1, n2, _ = cluster.nodes.values()
+    end = subprocess.check_output(["openssl", "x509", "-noout", "-enddate", "-in", n1.settings["cluster.certificateFile"]], text=True)
+    shown = re.search(r'{source="cluster.certificateFile"} (.+)', n1.get("/actuator/prometheus").text)[1]
+    assert float(shown) == ssl.cert_time_to_seconds(end.strip().removeprefix("notAfter="))
+    assert "certificates" not in n1.get("/actuator/health").json()["components"]
+    for kind in ("expired-certificate", "duplicate"):
+        operate(n1, "fault", "add", "node", "--kind", kind)
+    await_report(cluster, n2, "n1: A certificate of an injected fault has expired")
+    await_report(cluster, n2, "A second node with the name n1 was refused")
+    assert n1.get("/actuator/health").json()["components"]["certificates"]["status"] == "DEGRADED"
+    wait_until(n1.is_ready, 30, "readiness")
+    operate(n1, "fault", "clear")
