@@ -112,7 +112,7 @@ TEST_CASE(
 
     CHECK(succeeds([&](auto done) { facade(3).backup({root.path / "backup"}, done); }));
     nodes[1].emplace(system, 1, join, root.path);
-    CHECK(succeeds([&](auto done) { host(0, 0).change_node("n3", node_change::drain, done); }));
+    CHECK(succeeds([&](auto done) { host(2, 0).change_node("n3", node_change::drain, done); }));  // it still leads
     CHECK(at_last([&] { return host(3, 0).has_replica() && !host(2, 0).has_replica(); }));
     CHECK(orders_go_on());
   }

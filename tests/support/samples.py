@@ -15,6 +15,7 @@ class System:
     settings: dict = field(default_factory=dict)
     rules: list = field(default_factory=list)  # operations with a rule that no schema can express, so a valid body may get 422
     changes: list = field(default_factory=list)  # (method, path, change): the whole resource is read and sent back
+    unused_views: set = field(default_factory=set)  # of contexts that the settings leave unused
     then: object = lambda node: None  # runs after `requests`, for steps that depend on responses
 
 
@@ -50,14 +51,16 @@ def a_day_in_the_cafe(node):
     create(node, "/pictures", {"dataUrl": "data:image/png;base64,iVBORw0KGgo="})
     day = node.get(f"/orders/{sell(node, coffees, phoneNumber='01012345678')}").json()["day"]
     create(node, "/orders", coffees, GUEST)  # stays unpaid
+    assert node.post(f"/orders/{sell(node, coffees)}/void", json={"reason": "Wrong order"}).ok
+    assert node.post("/tills/1/count", json={"cashCounted": won(900)}).ok
     assert node.post("/tills/1/close", json={"day": day, "cashCounted": won(900)}).ok
 
 
 SYSTEMS_AND_CAFE = SYSTEMS | {"cafe": System(
-    [], then=a_day_in_the_cafe,
-    # Rules about the menu, the order's lines, the shop's currency, and valid phone numbers and time zones.
+    [], then=a_day_in_the_cafe, unused_views={"openItems"},
+    # Rules about the menu, the order's lines, the shop's currency, its past providers, and valid phone numbers and time zones.
     rules=["postOrders", "postShops", "postProducts", "patchProductsById", "postOrdersByIdPay", "postOrdersByIdAmend", "postOrdersByIdRefund",
-           "postTillsByIdClose"],
+           "postTillsByIdClose", "postTillsByIdCount", "postReconciliations"],
     changes=[("PATCH", "/drinks/1", {"status": "Receipted"}), ("PATCH", "/products/1", {"position": 3})])}
 
 
@@ -68,7 +71,7 @@ class Sample:
         for method, path, body in system.requests:
             wait_until(lambda: self._done(method, path, body), what=f"{method} {path}")
         system.then(node)
-        self.unused = unused_collections(node)
+        self.unused = unused_collections(node) | system.unused_views
         self.document = node.get("/openapi.json").json()
         self.collections = sorted(node.get("/profile").json()["_links"].keys() - {"self"} - self.unused)
         for name in self.collections:

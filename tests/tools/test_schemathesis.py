@@ -30,7 +30,8 @@ def own(make_sample, sample):
 
 def schemathesis(node, document, tmp_path, *arguments):
     config = tmp_path / "schemathesis.toml"
-    rules = [*SYSTEMS_AND_CAFE[node.system].rules, "postEventsAcknowledgements"]  # only the node makes receipts
+    # Only the node makes receipts, and the subject of an erasure must be a valid value of a personal field.
+    rules = [*SYSTEMS_AND_CAFE[node.system].rules, "postEventsAcknowledgements", "postActuatorErasures"]
     config.write_text(CONFIGURATION + "".join(RULE.format(operation) for operation in rules))
     run_tool(
         TOOLS / "python" / "bin" / "schemathesis", "--config-file", config, "run", document, "--url", node.base, "--checks", "all", "--seed", "1",
