@@ -523,7 +523,6 @@ void bind_system(const binder& bind, const system_declaration& system, const std
 node_settings settings_of(const values& v) {
   node_settings n;
   bind_settings(binder(v), n);
-  if (auto& log = n.store.log.log; log.kept_bytes > 0) log.compress_from_bytes = 512;  // retains about twice as many commits
   return n;
 }
 

@@ -19,10 +19,16 @@ enum wire_kind : unsigned { wire_varint = 0, wire_literal = 1, wire_bytes = 2, w
 
 std::uint64_t little_endian(std::uint64_t v) noexcept { return std::endian::native == std::endian::little ? v : __builtin_bswap64(v); }
 
-[[gnu::always_inline]] inline void put_fixed16(wire::writer& out, unsigned v) {
-  char* const to = out.extend(2);
+char* write_fixed16(char* to, unsigned v) {
   to[0] = static_cast<char>(v);
   to[1] = static_cast<char>(v >> 8U);
+  return to + 2;
+}
+
+char* write_bytes(char* to, std::string_view bytes) {
+  to = wire::write_varint(to, bytes.size());
+  copy_short(to, bytes);
+  return to + bytes.size();
 }
 
 unsigned read_fixed16(wire::reader& in) {
@@ -33,7 +39,8 @@ unsigned read_fixed16(wire::reader& in) {
 // An item of a list has no id.
 enum class written_as : std::uint8_t { field, item };
 
-[[gnu::noinline]] void put_nested(wire::writer& out, const nested& value);
+[[gnu::noinline]] void put_items(wire::writer& out, const nested& list);
+[[gnu::noinline]] void put_fields(wire::writer& out, const field_list& fields, const void* object);
 
 template <class T>
 bool is_default(const field_spec& f, const T& v) {
@@ -42,51 +49,54 @@ bool is_default(const field_spec& f, const T& v) {
 }
 
 void put_field(wire::writer& out, const field_spec& f, const scalar& s, written_as at) {
-  // Writes the head, unless the field is left out.
-  const auto begins = [&](const auto& v, wire_kind kind) {
+  // Writes the head, and what write(char*) adds to it. Returns false if the field is left out.
+  const auto put = [&](const auto& v, wire_kind kind, std::size_t text_bytes, auto write) {
     if (at == written_as::field && is_default(f, v)) return false;
-    at == written_as::field ? put_fixed16(out, unsigned{to_number(f.id)} << 2U | kind) : out.byte(unsigned{kind});
+    out.write(2 + wire::varint_bytes_max + text_bytes, [&](char* to) {
+      return write(at == written_as::field ? write_fixed16(to, unsigned{to_number(f.id)} << 2U | kind) : wire::write_varint(to, kind));
+    });
     return true;
   };
-  switch (s.index()) {
-    case 1:
-      if (const auto i = *std::get_if<std::int64_t>(&s); f.kind != field_kind::literal) {
-        if (begins(i, wire_varint)) out.varint(wire::zigzag(i));
-      } else if (begins(i, wire_literal)) {
-        put_fixed16(out, to_number(stored_id_of(f, i)));
-      }
-      break;
-    case 2:
-      if (const auto d = *std::get_if<decimal>(&s); begins(d, wire_bytes))
-        out.delimited([&] {
-          out.varint(wire::zigzag(d.whole));
-          out.varint(d.millionths);
-        });
-      break;
-    case 3:
-      if (const auto b = *std::get_if<bool>(&s); begins(b, wire_varint)) out.byte(b ? 2 : 0);
-      break;
-    case 4:
-      if (const auto text = *std::get_if<std::string_view>(&s); begins(text, wire_bytes)) out.bytes(text);
-      break;
-    case 5:
-      if (const auto& n = *std::get_if<nested>(&s); begins(n, wire_bytes)) put_nested(out, n);
-      break;
-    default: begins(std::monostate{}, wire_null);
+  const auto put_head = [&](const auto& v, wire_kind kind) { return put(v, kind, 0, [](char* to) { return to; }); };
+  if (const auto* const text = std::get_if<std::string_view>(&s)) {
+    put(*text, wire_bytes, text->size(), [text](char* to) { return write_bytes(to, *text); });
+  } else if (const auto* const i = std::get_if<std::int64_t>(&s)) {
+    if (f.kind == field_kind::literal)
+      put(*i, wire_literal, 0, [&](char* to) { return write_fixed16(to, to_number(stored_id_of(f, *i))); });
+    else
+      put(*i, wire_varint, 0, [i](char* to) { return wire::write_varint(to, wire::zigzag(*i)); });
+  } else if (const auto* const n = std::get_if<nested>(&s)) {
+    if (put_head(*n, wire_bytes))
+      out.delimited([&] { f.kind == field_kind::list ? put_items(out, *n) : put_fields(out, f.parts, n->object); });
+  } else if (const auto* const b = std::get_if<bool>(&s)) {
+    if (put_head(*b, wire_varint)) out.byte(*b ? 2 : 0);
+  } else if (const auto* const d = std::get_if<decimal>(&s)) {
+    if (put_head(*d, wire_bytes))
+      out.delimited([&] {
+        out.varint(wire::zigzag(d->whole));
+        out.varint(d->millionths);
+      });
+  } else {
+    put_head(std::monostate{}, wire_null);
   }
 }
 static_assert(std::is_same_v<scalar, std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view, nested>>);
 
-void put_nested(wire::writer& out, const nested& value) {
-  const auto& parts = value.field->parts;
-  out.delimited([&] {
-    if (const auto* const list = value.field->vector) {
-      for (std::size_t i = 0, size = list->size(value.object); i < size; ++i)
-        put_field(out, parts.front(), parts.front().get(list->at(value.object, i)), written_as::item);
-    } else {
-      for (const auto& part : parts) put_field(out, part, part.get(value.object), written_as::field);
-    }
-  });
+[[gnu::flatten]] void put_items(wire::writer& out, const nested& list) {
+  const auto& item = list.field->parts.front();
+  for (std::size_t i = 0, size = list.size(); i < size; ++i) put_field(out, item, item.get(list.holder_at(i)), written_as::item);
+}
+
+[[gnu::flatten]] void put_fields(wire::writer& out, const field_list& fields, const void* object) {
+  for (const auto& f : fields) put_field(out, f, f.get(object), written_as::field);
+}
+
+void require_texts(const field_spec& f, const void* holder) {
+  const auto s = f.get(holder);
+  if (const auto* const position = std::get_if<std::int64_t>(&s)) stored_id_of(f, *position);
+  if (const auto* const n = std::get_if<nested>(&s))
+    for (std::size_t i = 0, size = n->size(); i < size; ++i)
+      if (n->field_at(i).has_literal) require_texts(n->field_at(i), n->holder_at(i));
 }
 
 struct payload {
@@ -219,9 +229,7 @@ void writer::fixed64(std::uint64_t v) {
 void writer::raw(std::string_view piece) { copy_short(extend(piece.size()), piece); }
 
 void writer::bytes(std::string_view piece) {
-  char* const first = write_varint(reserve(varint_bytes_max + piece.size()), piece.size());
-  at_ = first + piece.size();
-  copy_short(first, piece);
+  write(varint_bytes_max + piece.size(), [piece](char* to) { return write_bytes(to, piece); });
 }
 
 [[gnu::noinline]] void writer::grow(std::size_t more) {
@@ -279,8 +287,20 @@ void encode_fields(const record_type& type, const void* object, std::string& out
   out.append(fields.view());
 }
 
-[[gnu::flatten]] void encode_fields(const record_type& type, const void* object, wire::writer& out) {
-  for (const auto& f : type.fields) put_field(out, f, f.get(object), written_as::field);
+void encode_fields(const record_type& type, const void* object, wire::writer& out) { put_fields(out, type.fields, object); }
+
+void require_encodable(const value& v) {
+  for (const auto& f : v.type().fields)
+    if (f.has_literal) require_texts(f, v.data());
+}
+
+// Here, because the encoder compares each nested value with its default.
+[[gnu::noinline]] bool operator==(const nested& a, const nested& b) {
+  const auto size = a.size();
+  if (size != b.size()) return false;
+  for (std::size_t i = 0; i < size; ++i)
+    if (a.field_at(i).get(a.holder_at(i)) != b.field_at(i).get(b.holder_at(i))) return false;
+  return true;
 }
 
 stored_id stored_id_of(const field_spec& f, std::int64_t position) {
@@ -325,7 +345,7 @@ void decode_some_fields(const record_type& type, std::uint16_t version, std::str
   }
 }
 
-void encode_value(const value& v, wire::writer& out) {
+[[gnu::flatten]] void encode_value(const value& v, wire::writer& out) {
   out.bytes(v.type().stored_name);
   out.varint(v.type().version);
   out.delimited([&] { encode_fields(v.type(), v.data(), out); });

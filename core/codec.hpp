@@ -19,6 +19,9 @@ namespace crema {
 void encode_fields(const record_type& type, const void* object, wire::writer& out);
 void encode_fields(const record_type& type, const void* object, std::string& out);
 
+/// Throws std::logic_error if encode_fields() would: for a value of an enumeration that has no text.
+void require_encodable(const value& v);
+
 /// Reads `bytes`, written by version `version` of the type, into a new object. Throws decode_error.
 value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes);
 /// Likewise for the fields `wanted`, into an existing object. For scans: the other fields are neither checked nor changed.

@@ -52,7 +52,7 @@ void set_sample(const field_spec& f, void* object, bool other, std::size_t items
 }
 
 // An evolve may rely on list items that its decision saw, so no list is empty. A state's lists have an item at every sample index.
-std::shared_ptr<void> with_samples_in_lists(const record_type& type, std::size_t items) {
+object_ptr with_samples_in_lists(const record_type& type, std::size_t items) {
   auto object = type.make();
   for (const auto& f : type.fields)
     if (f.has_parts()) set_sample(f, object.get(), false, items);
@@ -353,7 +353,7 @@ class declaration_check {
   // lost silently.
   void check_evolve(const context_declaration& c, const event_handler& h) {
     const auto is_lost = [&](const field_spec& kept, const field_spec& told, bool is_new) {
-      std::shared_ptr<void> events[2], states[2];
+      object_ptr events[2], states[2];
       for (const std::size_t i : {0U, 1U}) {
         events[i] = with_samples_in_lists(*h.type, 1);
         states[i] = is_new ? c.state->make() : with_samples_in_lists(*c.state, 3);

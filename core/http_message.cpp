@@ -48,7 +48,9 @@ std::optional<std::string> http_request::query(std::string_view name) const {
   return std::nullopt;
 }
 
-std::string percent_encoded(std::string_view text) { return percent_encoded(text, is_unreserved); }
+std::string percent_encoded(std::string_view text) {
+  return percent_encoded(text, [](unsigned char c) { return is_unreserved(c); });
+}
 
 std::string form_encoded(const std::vector<std::pair<std::string, std::string>>& fields) {
   std::string out;

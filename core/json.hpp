@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <nlohmann/json_fwd.hpp>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,16 +15,9 @@
 #include <crema/record.hpp>
 #include <crema/result.hpp>
 #include "base/text/text.hpp"
+#include "core/parsed_json.hpp"
 
 namespace crema {
-
-/// Parses untrusted JSON strictly. The parser does not recurse, so `depth_max` only bounds memory. Invalid JSON or UTF-8, deeper nesting
-/// and duplicate member names are rejected as malformed. A number other than a 64-bit integer keeps its characters in a binary value,
-/// because a double would round it: see number_text().
-result<nlohmann::json> parse_json(std::string_view text, std::size_t depth_max);
-
-/// The characters of a number that parse_json kept; empty for anything else.
-std::string_view number_text(const nlohmann::json& j);
 
 /// Parse JSON written by a program. On invalid input, the document is_discarded(), or the library's parse_error is thrown.
 nlohmann::json json_or_discarded(std::string_view text);
@@ -71,12 +65,13 @@ void append_json_fields(text_appender& out, const record_type& type, const void*
 /// path, "lines[2].qty". Omitted parts of a nested value get their defaults. `ignored` lists members to skip, such as the status that
 /// selected a PATCH's command. `shown` is the aggregate as the client sees it. The client may send back its read-only fields: nulls are
 /// ignored, and other values are returned in `as_read`.
-result<value> read_record(const record_type& type, const nlohmann::json& object, const std::vector<std::string_view>& ignored = {});
-result<std::pair<value, as_read>> read_record(const record_type& type, const record_type& shown, const nlohmann::json& object,
-                                              const std::vector<std::string_view>& ignored);
+result<std::pair<value, as_read>> read_record(const record_type& type, const record_type& shown, const json_node& object,
+                                              std::span<const std::string_view> ignored);
+/// The same for an object that a program has made.
+result<value> read_record(const record_type& type, const nlohmann::json& object);
 
 /// Reads what append_json_fields() wrote, and checks no limits. Rejects, by its path, a field that is unknown, missing or of another type.
-result<value> read_answered_row(const record_type& type, const nlohmann::json& object);
+result<value> read_answered_row(const record_type& type, const json_node& object);
 
 /// Parses a query parameter or other text as a value of field `f`. The result may view `text`. Checks the syntax and the limits of a key
 /// (maximum length, no control characters), not the field's other limits: a search for a value that cannot be there finds nothing.

@@ -30,69 +30,6 @@ constexpr auto highest = std::numeric_limits<std::int64_t>::max();
 
 rejection malformed(std::string why, std::string field = {}) { return {rejection_kind::malformed, std::move(why), std::move(field)}; }
 
-// Each callback returns false, with `fault_` set, to stop the parser.
-class document : public nlohmann::json_sax<json> {
- public:
-  explicit document(std::size_t depth_max) : depth_max_(depth_max) {}
-
-  bool null() override { return add(nullptr); }
-  bool boolean(bool v) override { return add(v); }
-  bool number_integer(number_integer_t v) override { return add(v); }
-  bool number_unsigned(number_unsigned_t v) override { return add(v); }
-  bool number_float(number_float_t, const string_t& text) override { return add(json::binary({text.begin(), text.end()})); }
-  bool string(string_t& v) override { return add(std::move(v)); }
-  bool binary(binary_t&) override { return false; }  // JSON has none
-
-  bool start_object(std::size_t) override { return open(json::object()); }
-  bool start_array(std::size_t) override { return open(json::array()); }
-  bool key(string_t& k) override {
-    const auto [at, fresh] = open_.back()->get_ref<json::object_t&>().emplace(k, nullptr);
-    if (!fresh) return stop(malformed("The body names " + in_quotes(k) + " twice; send it once.", k));
-    member_ = &at->second;
-    return true;
-  }
-  bool end_object() override { return close(); }
-  bool end_array() override { return close(); }
-  bool parse_error(std::size_t at, const std::string&, const nlohmann::detail::exception& e) override {
-    if (dynamic_cast<const json::out_of_range*>(&e) != nullptr) return stop(malformed("The body holds a number that is out of range."));
-    return stop(malformed("The body is not JSON in UTF-8: error at byte " + std::to_string(at) + "."));
-  }
-
-  json& root() { return root_; }
-  rejection& fault() { return *fault_; }
-
- private:
-  // The returned reference is stable: an array grows only while none of its items is open.
-  json& place(json v) {
-    if (open_.empty()) return root_ = std::move(v);
-    if (open_.back()->is_array()) return open_.back()->emplace_back(std::move(v));
-    return *member_ = std::move(v);
-  }
-  bool add(json v) {
-    place(std::move(v));
-    return true;
-  }
-  bool open(json empty) {
-    if (open_.size() >= depth_max_) return stop(malformed("The body is nested more than " + std::to_string(depth_max_) + " deep."));
-    open_.push_back(&place(std::move(empty)));
-    return true;
-  }
-  bool close() {
-    open_.pop_back();
-    return true;
-  }
-  bool stop(rejection why) {
-    fault_ = std::move(why);
-    return false;
-  }
-
-  std::size_t depth_max_;
-  json root_;
-  std::vector<json*> open_;
-  json* member_ = nullptr;  // of the innermost object, whose key came last
-  std::optional<rejection> fault_;
-};
-
 std::string listed(const std::vector<std::string_view>& names) {
   std::string text;
   for (const auto n : names) text += (text.empty() ? "" : ", ") + in_quotes(n);
@@ -235,19 +172,14 @@ result<scalar> read_boolean(const field_spec& f, std::string_view text) {
 }
 
 // Converts a JSON value to the field's type. `scratch` holds the text of a number where the result views it.
-result<scalar> form_of(const field_spec& f, const json& j, std::string& scratch) {
-  if (j.is_string()) return from_text(f, j.get_ref<const std::string&>());
-  if (j.is_boolean() && f.kind == field_kind::boolean) return scalar(j.get<bool>());
-  if (j.is_number_integer()) {  // also the unsigned ones
-    if (f.kind == field_kind::boolean || f.kind == field_kind::literal) return misread(f);
-    scratch = j.is_number_unsigned() ? std::to_string(j.get<std::uint64_t>()) : std::to_string(j.get<std::int64_t>());
-    return from_text(f, scratch);
-  }
-  if (!j.is_binary() && !j.is_number_float()) return misread(f);
-  scratch = j.is_binary() ? std::string(number_text(j)) : dump_json(j);  // floats occur only in generated documents
-  if (f.kind == field_kind::decimal || f.kind == field_kind::integer) return from_text(f, scratch);
+result<scalar> form_of(const field_spec& f, const json_node& j, std::string& scratch) {
+  if (j.is(json_kind::string)) return from_text(f, j.text);
+  if (j.is(json_kind::boolean) && f.kind == field_kind::boolean) return from_text(f, j.text);
+  if (j.is(json_kind::integer) && f.kind != field_kind::boolean && f.kind != field_kind::literal) return from_text(f, j.text);
+  if (!j.is(json_kind::number)) return misread(f);
+  if (f.kind == field_kind::decimal || f.kind == field_kind::integer) return from_text(f, j.text);
   std::int64_t whole = 0;
-  if (f.kind != field_kind::text || parse_whole(scratch, whole) != numeral::ok) return misread(f);
+  if (f.kind != field_kind::text || parse_whole(j.text, whole) != numeral::ok) return misread(f);
   scratch = std::to_string(whole);  // 480.0 gives the same text as 480
   return from_text(f, scratch);
 }
@@ -271,11 +203,11 @@ enum class origin : std::uint8_t {
   answer,     // append_json_fields
 };
 
-std::optional<rejection> set_scalar(const field_spec& f, void* object, const json& sent, origin from) {
+std::optional<rejection> set_scalar(const field_spec& f, void* object, const json_node& sent, origin from) {
   const bool is_trusted =
       from == origin::stored || from == origin::answer || (from == origin::sent_back && f.format == &text_format::currency);
-  if (is_trusted && f.kind == field_kind::text && sent.is_string()) {
-    f.set(object, std::string_view(sent.get_ref<const std::string&>()));
+  if (is_trusted && f.kind == field_kind::text && sent.is(json_kind::string)) {
+    f.set(object, sent.text);
     return std::nullopt;
   }
   std::string scratch;
@@ -315,7 +247,7 @@ rejection wrong_count(const field_spec& f, std::size_t count) {
   return unacceptable(f, "have " + range + std::to_string(f.max_items) + " items; it has " + std::to_string(count));
 }
 
-std::optional<rejection> set_value(const field_place& at, void* object, const json& sent, origin from);
+std::optional<rejection> set_value(const field_place& at, void* object, const json_node& sent, origin from);
 
 // An unknown date is shown as null, even if the member is not a std::optional. Returns false if the field cannot be null.
 bool set_null(const field_spec& f, void* object, origin from) {
@@ -324,27 +256,27 @@ bool set_null(const field_spec& f, void* object, origin from) {
   return f.nullable || is_unknown_day;
 }
 
-std::optional<rejection> set_items(const field_place& at, void* list, const json& sent, origin from) {
+std::optional<rejection> set_items(const field_place& at, void* list, const json_node& sent, origin from) {
   const auto& f = at.field;
-  if (from == origin::request && (sent.size() < f.min_items || sent.size() > f.max_items))
-    return wrong_count(*named_by_path(at), sent.size());
-  for (std::size_t i = 0; i < sent.size(); ++i) {
+  const auto count = sent.items.size();
+  if (from == origin::request && (count < f.min_items || count > f.max_items)) return wrong_count(*named_by_path(at), count);
+  for (std::size_t i = 0; i < count; ++i) {
     void* const item = f.append(list);
-    if (sent[i].is_null() && set_null(f.parts.front(), item, from)) continue;
-    if (auto why = set_value({f.parts.front(), &at, i}, item, sent[i], from)) return why;
+    if (sent.items[i].is(json_kind::null) && set_null(f.parts.front(), item, from)) continue;
+    if (auto why = set_value({f.parts.front(), &at, i}, item, sent.items[i], from)) return why;
   }
   return std::nullopt;
 }
 
 // `outer`: the place of the record, or nullptr for a row.
-std::optional<rejection> set_members(const field_list& fields, const field_place* outer, void* record, const json& sent, origin from) {
+std::optional<rejection> set_members(const field_list& fields, const field_place* outer, void* record, const json_node& sent, origin from) {
   std::vector<bool> is_set(fields.size());
-  for (const auto& [name, j] : sent.get_ref<const json::object_t&>()) {
-    const auto* const f = find_field(fields, name);
+  for (const auto& j : sent.items) {
+    const auto* const f = find_field(fields, j.name);
     if (f == nullptr || (f->hidden && from != origin::stored))
-      return unknown_field(fields, outer == nullptr ? "" : outer->path() + ".", name);
+      return unknown_field(fields, outer == nullptr ? "" : outer->path() + ".", j.name);
     const field_place part{*f, outer, static_cast<std::size_t>(f - fields.data())};
-    if (j.is_null()) {
+    if (j.is(json_kind::null)) {
       if (f->omittable && from == origin::request) return null_refused(*named_by_path(part));
       set_null(*f, record, from);
       continue;
@@ -358,22 +290,22 @@ std::optional<rejection> set_members(const field_list& fields, const field_place
   for (std::size_t i = 0; i < fields.size() && from == origin::answer; ++i) {
     const auto& f = fields[i];
     if (f.hidden || is_set[i]) continue;
-    const bool is_null = f.sparse || sent.contains(std::string(f.name));
+    const bool is_null = f.sparse || sent.find(f.name) != nullptr;
     if (!is_null || !set_null(f, record, from)) return missing(*named_by_path({f, outer, i}));
   }
   return std::nullopt;
 }
 
-std::optional<rejection> set_value(const field_place& at, void* object, const json& sent, origin from) {
+std::optional<rejection> set_value(const field_place& at, void* object, const json_node& sent, origin from) {
   const auto& f = at.field;
-  if (f.kind == field_kind::list && sent.is_array()) return set_items(at, f.reset(object), sent, from);
-  if (f.kind == field_kind::record && sent.is_object()) return set_members(f.parts, &at, f.reset(object), sent, from);
+  if (f.kind == field_kind::list && sent.is(json_kind::array)) return set_items(at, f.reset(object), sent, from);
+  if (f.kind == field_kind::record && sent.is(json_kind::object)) return set_members(f.parts, &at, f.reset(object), sent, from);
   if (!set_scalar(f, object, sent, from)) return std::nullopt;
   return set_scalar(*named_by_path(at), object, sent, from);  // repeated, so that the path is built only on error
 }
 
 // Sets the field of `object` from `sent`, or returns a rejection. `parts_from` is the origin of a record's or list's parts.
-std::optional<rejection> set_field(const field_spec& f, void* object, const json& sent, origin parts_from) {
+std::optional<rejection> set_field(const field_spec& f, void* object, const json_node& sent, origin parts_from) {
   return f.has_parts() ? set_value({f}, object, sent, parts_from) : set_scalar(f, object, sent, origin::request);
 }
 
@@ -389,11 +321,12 @@ class sent_back {
     const auto* f = shown_ == nullptr ? nullptr : shown_->find(name);
     return f == nullptr || f->hidden ? nullptr : f;
   }
-  std::optional<rejection> add(const field_spec& f, const json& sent) {
-    if (row_ == nullptr) row_ = shown_->make();
-    if (sent.is_null())
+  std::optional<rejection> add(const field_spec& f, const json_node& sent) {
+    if (!row_) row_ = shown_->make();
+    if (sent.is(json_kind::null))
       f.set(row_.get(), scalar{});
-    else if (f.kind == field_kind::text && sent == "")  // a row may lack a text that a request must have
+    else if (f.kind == field_kind::text && sent.is(json_kind::string) &&
+             sent.text.empty())  // a row may lack a text that a request must have
       f.set(row_.get(), std::string_view());
     else if (auto why = set_field(f, row_.get(), sent, origin::sent_back))
       return why;
@@ -401,29 +334,30 @@ class sent_back {
     return std::nullopt;
   }
   as_read take() && {
-    if (row_ == nullptr) return {};
+    if (!row_) return {};
     return {value(*shown_, std::move(row_)), std::move(fields_)};
   }
 
  private:
   const record_type* shown_;
-  std::shared_ptr<void> row_;
+  object_ptr row_;
   std::vector<std::size_t> fields_;
 };
 
-result<value> read_fields(const record_type& type, sent_back& back, const json& object, const std::vector<std::string_view>& ignored) {
-  if (!object.is_object()) return malformed("The body must be a JSON object.");
+result<value> read_fields(const record_type& type, sent_back& back, const json_node& object, std::span<const std::string_view> ignored) {
+  if (!object.is(json_kind::object)) return malformed("The body must be a JSON object.");
   auto made = type.make_request();
   std::vector<bool> sent(type.fields.size());
-  for (const auto& [name, j] : object.get_ref<const json::object_t&>()) {
+  for (const auto& j : object.items) {
+    const auto name = j.name;
     if (std::find(ignored.begin(), ignored.end(), name) != ignored.end()) continue;
     const auto* f = type.find(name);
     if (f == nullptr || f->hidden) {
       const auto* read_only = back.shown(name);
       if (read_only == nullptr) return unknown_field(type.fields, {}, name);
-      if (j.is_null()) continue;
+      if (j.is(json_kind::null)) continue;
       if (auto why = back.add(*read_only, j)) return std::move(*why);
-    } else if (!j.is_null()) {
+    } else if (!j.is(json_kind::null)) {
       const auto at = static_cast<std::size_t>(f - type.fields.data());
       if (sent[at]) return sent_twice(*f);
       if (auto why = set_field(*f, made.get(), j, origin::request)) return std::move(*why);
@@ -454,18 +388,6 @@ json object_schema(const field_list& fields) {
 
 }  // namespace
 
-result<json> parse_json(std::string_view text, std::size_t depth_max) {
-  document made(depth_max);
-  if (!json::sax_parse(text.begin(), text.end(), &made)) return std::move(made.fault());
-  return std::move(made.root());
-}
-
-std::string_view number_text(const json& j) {
-  if (!j.is_binary()) return {};
-  const auto& bytes = j.get_binary();
-  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
-}
-
 json json_or_discarded(std::string_view text) { return json::parse(text.begin(), text.end(), nullptr, false); }
 json json_or_throw(std::string_view text) { return json::parse(text.begin(), text.end()); }
 
@@ -487,29 +409,31 @@ result<scalar> from_text(const field_spec& f, std::string_view text) {
   return misread(f);
 }
 
-result<value> read_record(const record_type& type, const json& object, const std::vector<std::string_view>& ignored) {
+result<value> read_record(const record_type& type, const json& object) {
+  const auto document = parse_json(dump_json(object));
+  if (!document) return document.why();
   sent_back none(nullptr);
-  return read_fields(type, none, object, ignored);
+  return read_fields(type, none, document->root, {});
 }
 
-result<std::pair<value, as_read>> read_record(const record_type& type, const record_type& shown, const json& object,
-                                              const std::vector<std::string_view>& ignored) {
+result<std::pair<value, as_read>> read_record(const record_type& type, const record_type& shown, const json_node& object,
+                                              std::span<const std::string_view> ignored) {
   sent_back back(&shown);
   auto made = read_fields(type, back, object, ignored);
   if (!made) return made.why();
   return std::pair(std::move(*made), std::move(back).take());
 }
 
-result<value> read_answered_row(const record_type& type, const json& object) {
-  if (!object.is_object()) return malformed("A row must be a JSON object.");
+result<value> read_answered_row(const record_type& type, const json_node& object) {
+  if (!object.is(json_kind::object)) return malformed("A row must be a JSON object.");
   auto made = type.make();
   if (auto why = set_members(type.fields, nullptr, made.get(), object, origin::answer)) return std::move(*why);
   return value(type, std::move(made));
 }
 
 void set_from_stored_json(const field_spec& f, void* object, std::string_view text) {
-  const auto document = parse_json(text, std::numeric_limits<std::size_t>::max());
-  const auto why = document ? set_value({f}, object, *document, origin::stored) : document.why();
+  const auto document = parse_json(text);
+  const auto why = document ? set_value({f}, object, document->root, origin::stored) : document.why();
   if (why) throw std::invalid_argument(why->detail);
 }
 

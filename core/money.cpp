@@ -9,15 +9,15 @@ namespace crema {
 
 namespace {
 
-bool has_code(std::string_view code, std::string_view codes) noexcept {
-  for (std::size_t at = 0; at < codes.size(); at += 4)
-    if (codes.substr(at, 3) == code) return true;
-  return false;
+bool has_code(std::string_view code, std::string_view codes) noexcept { return code.size() == 3 && codes.find(code) % 4 == 0; }
+
+// Null if they differ.
+const std::string* common_currency(const money& a, const money& b) {
+  if (a.currency == b.currency || b == money{}) return &a.currency;
+  return a == money{} ? &b.currency : nullptr;
 }
 
-result<std::string> common_currency(const money& a, const money& b) {
-  if (a.currency == b.currency || b == money{}) return a.currency;
-  if (a == money{}) return b.currency;
+rejection other_currency(const money& a, const money& b) {
   return rejection::invalid({}, "Amounts in " + a.currency + " and in " + b.currency + " cannot be combined; use one currency.");
 }
 
@@ -66,17 +66,17 @@ std::string to_text(const money& m) {
 }
 
 result<money> add(const money& a, const money& b) {
-  auto currency = common_currency(a, b);
-  if (!currency) return currency.why();
-  money sum{0, std::move(*currency)};
+  const auto* const currency = common_currency(a, b);
+  if (currency == nullptr) return other_currency(a, b);
+  money sum{0, *currency};
   if (__builtin_add_overflow(a.amount, b.amount, &sum.amount)) return amount_overflow();
   return sum;
 }
 
 result<money> subtract(const money& a, const money& b) {
-  auto currency = common_currency(a, b);
-  if (!currency) return currency.why();
-  money difference{0, std::move(*currency)};
+  const auto* const currency = common_currency(a, b);
+  if (currency == nullptr) return other_currency(a, b);
+  money difference{0, *currency};
   if (__builtin_sub_overflow(a.amount, b.amount, &difference.amount)) return amount_overflow();
   return difference;
 }
@@ -93,7 +93,7 @@ money operator-(const money& a) { return a * -1; }
 money operator*(const money& a, std::int64_t times) { return or_domain_error(multiply(a, times)); }
 
 std::weak_ordering operator<=>(const money& a, const money& b) {
-  or_domain_error(common_currency(a, b));
+  if (common_currency(a, b) == nullptr) throw std::domain_error(other_currency(a, b).detail);
   return a.amount <=> b.amount;
 }
 

@@ -28,8 +28,6 @@ struct excess {
   std::size_t bound = 0;
 };
 
-bool contains_list(const field_spec& f) { return f.kind == field_kind::list || std::ranges::any_of(f.parts, contains_list); }
-
 // Runs after each command, so it reads no value that cannot contain a list.
 void add_excess(const field_place& at, const void* holder, excess& found) {
   const auto s = at.field.get(holder);
@@ -38,15 +36,15 @@ void add_excess(const field_place& at, const void* holder, excess& found) {
   const auto size = parts->size();
   if (at.field.kind == field_kind::list && size > at.field.max_items)
     found = {found.items + size - at.field.max_items, at.path(), at.field.max_items};
-  if (std::ranges::none_of(at.field.parts, contains_list)) return;
+  if (std::ranges::none_of(at.field.parts, &field_spec::has_list)) return;
   for (std::size_t i = 0; i < size; ++i)
-    if (const auto& part = parts->field_at(i); contains_list(part)) add_excess({part, &at, i}, parts->holder_at(i), found);
+    if (const auto& part = parts->field_at(i); part.has_list) add_excess({part, &at, i}, parts->holder_at(i), found);
 }
 
 excess excess_of(const value& v) {
   excess found;
   for (const auto& f : v.type().fields)
-    if (contains_list(f)) add_excess({f}, v.data(), found);
+    if (f.has_list) add_excess({f}, v.data(), found);
   return found;
 }
 

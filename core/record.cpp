@@ -21,23 +21,11 @@ bool looks_the_same(const scalar& a, const scalar& b) {
 
 }  // namespace
 
-std::size_t nested::size() const noexcept { return field->vector != nullptr ? field->vector->size(object) : field->parts.size(); }
-const field_spec& nested::field_at(std::size_t i) const noexcept { return field->parts[field->vector != nullptr ? 0 : i]; }
-const void* nested::holder_at(std::size_t i) const noexcept { return field->vector != nullptr ? field->vector->at(object, i) : object; }
-
 std::strong_ordering operator<=>(const nested& a, const nested& b) {
   const auto shared = std::min(a.size(), b.size());
   for (std::size_t i = 0; i < shared; ++i)
     if (const auto order = a.field_at(i).get(a.holder_at(i)) <=> b.field_at(i).get(b.holder_at(i)); order != 0) return order;
   return a.size() <=> b.size();
-}
-
-bool operator==(const nested& a, const nested& b) {
-  const auto size = a.size();
-  if (size != b.size()) return false;
-  for (std::size_t i = 0; i < size; ++i)
-    if (a.field_at(i).get(a.holder_at(i)) != b.field_at(i).get(b.holder_at(i))) return false;
-  return true;
 }
 
 void field_spec::mark(bool field_spec::*flag) noexcept {
@@ -110,7 +98,7 @@ field_list detail::fields_of_nested(field_list (*fields)(), std::string_view nam
       throw std::logic_error("field '" + std::string(name) + "' is a record that contains itself: refer to the other one by a number");
   const call this_call{fields, innermost};
   const std::unique_ptr<const call, void (*)(const call*)> leave(innermost = &this_call, [](const call* c) { innermost = c->outer; });
-  return fields();
+  return fields();  // NOLINT(clang-analyzer-core.StackAddressEscape): `leave` resets it
 }
 
 void detail::copy_nested(const field_spec& f, void* member, const nested& from) {
@@ -197,6 +185,7 @@ std::vector<std::string_view> detail::take_removed(field_list& fields) {
 
 void detail::describe_literals(field_spec& spec, std::span<const literal> declared) {
   spec.kind = field_kind::literal;
+  spec.has_literal = true;
   for (const auto& l : declared) {
     spec.stored_literals.push_back({l.stored_name, stored_id_of(l.stored_name), std::ssize(spec.literals)});
     spec.literals.push_back(l.text);
@@ -206,6 +195,11 @@ void detail::describe_literals(field_spec& spec, std::span<const literal> declar
     for (const auto name : std::span(l.replaced).first(l.replaced_count)) spec.stored_literals.push_back({name, stored_id_of(name), value});
     ++value;
   }
+}
+
+void detail::summarize_parts(field_spec& spec) {
+  spec.has_list = spec.kind == field_kind::list || std::ranges::any_of(spec.parts, &field_spec::has_list);
+  spec.has_literal = std::ranges::any_of(spec.parts, &field_spec::has_literal);
 }
 
 void detail::describe_default(field_spec& spec, const field_spec& of_member, void* member, std::shared_ptr<const void> owner,
@@ -238,7 +232,9 @@ record_type::record_type(const record_traits& traits, field_list declared)
   defaults = object;
 }
 
-std::shared_ptr<void> record_type::own(void* object) const { return {object, destroy}; }
+object_ptr record_type::copy(const void* original) const {
+  return {size, [this, original](void* at) { construct(at, original); }, destroy};
+}
 
 const field_spec* record_type::find(std::string_view field_name) const noexcept { return find_field(fields, field_name); }
 

@@ -56,7 +56,7 @@ bool is_summed(const record_type& row, const finder_declaration& sum, std::size_
 result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum) {
   if (rows.empty()) return rows;
   const auto& type = rows.front().row.type();
-  std::map<std::vector<scalar>, std::shared_ptr<void>> groups;
+  std::map<std::vector<scalar>, object_ptr> groups;
   for (const auto& r : rows) {
     std::vector<scalar> key;
     for (const auto at : sum.group_by) key.push_back(type.fields[at].get(r.row.data()));

@@ -94,11 +94,7 @@ void system_builder::context(std::string name, std::string_view stored_as) { add
 void system_builder::removed_types(const std::vector<std::string>& stored_names) {
   struct stand_in {
     std::string name;
-    record_type type{{.name = name,
-                      .create = [](const void*) -> void* { return new char; },
-                      .destroy = [](void* p) { delete static_cast<char*>(p); },
-                      .is_removed = true},
-                     {}};
+    record_type type{{.name = name, .construct = [](void*, const void*) {}, .is_removed = true}, {}};
   };
   for (const auto& name : stored_names) {
     const std::shared_ptr<const stand_in> owner(new stand_in{name});

@@ -69,6 +69,11 @@ class writer {
     at_ = first + count;
     return first;
   }
+  /// Appends what write_at(char*) writes, which is at most `bytes_max` bytes. It returns their end.
+  template <class Write>
+  [[gnu::always_inline]] void write(std::size_t bytes_max, Write write_at) {
+    at_ = write_at(reserve(bytes_max));
+  }
   [[gnu::always_inline]] void byte(std::integral auto b) { *extend(1) = static_cast<char>(b); }
   [[gnu::always_inline]] void varint(std::uint64_t v) { at_ = write_varint(reserve(varint_bytes_max), v); }
   void fixed64(std::uint64_t v);

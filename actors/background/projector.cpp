@@ -31,15 +31,6 @@ struct resume_reading {};
 struct look_whether_over {};
 struct look_for_built_views {};
 
-// The records were written on another core.
-void prefetch_ahead(const std::vector<std::shared_ptr<const storage::journal_record>>& records, std::size_t at) {
-  if (at + 6 >= records.size()) return;
-  storage::prefetch(records[at + 6].get(), sizeof(storage::journal_record));
-  __builtin_prefetch(records[at + 4]->events.data());
-  __builtin_prefetch(records[at + 4]->confirmed.data());
-  for (const auto& e : records[at + 2]->events) storage::prefetch(e.data(), 192);
-}
-
 class projector : public base_actor {
  public:
   projector(caf::actor_config& cfg, const projector_dependencies& shared, const context_declaration& context, fence guard)
@@ -172,10 +163,7 @@ class projector : public base_actor {
     while (!pending_.empty() && n < records_per_write) {
       const auto batch = std::move(pending_.front());
       pending_.pop_front();
-      for (std::size_t i = 0; i < batch->records.size(); ++i) {
-        prefetch_ahead(batch->records, i);
-        apply(batch->records[i]);
-      }
+      for (const auto& r : batch->records) apply(r);
       n += batch->records.size();
     }
     return !pending_.empty();

@@ -369,14 +369,15 @@ class call_dispatcher : public base_actor {
     const auto& sent = start_request(std::move(c));
     const auto& m = *sent.message;
     const auto& id = m.external_id();
-    outgoing_notification out{*m.payload.as<notification>(), {}, sent.span};
-    text_appender name(out.id);
+    std::string external_id;
+    text_appender name(external_id);
     name.append(shared_.system.name).append("-");
     name.append(m.first_history != 0 ? to_hex(storage::number_key(m.first_history)) : histories_.of(id.sequence)).append("-");
     name.append_number(id.sequence).append("-").append_number(id.index).flush();
-    shared_.sink->deliver(std::move(out), [to = reply_to_, ref = sent.state->ref](delivery_report r) {
-      to->tell(notified{ref, std::move(r)});
-    });
+    shared_.sink->deliver({*m.payload.as<notification>(), std::move(external_id), sent.span},
+                          [to = reply_to_, ref = sent.state->ref](delivery_report r) {
+                            to->tell(notified{ref, std::move(r)});
+                          });
   }
 
   void on_report(call_attempt c, const delivery_report& report) {

@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "actors/calls/pending_call.hpp"
 
@@ -60,10 +61,10 @@ class failing_receivers {
     return std::pair(to, next);
   }
   /// Ends the backoff after a success or a final rejection. Returns the queued calls, in order.
-  std::deque<pending_call*> recovered(const std::string& to) {
+  std::vector<pending_call*> recovered(const std::string& to) {
     const auto at = all_.find(to);
     if (at == all_.end()) return {};
-    auto waiting = std::move(at->second.waiting);
+    std::vector waiting(at->second.waiting.begin(), at->second.waiting.end());
     waiting_ -= waiting.size();
     forget(to);
     return waiting;

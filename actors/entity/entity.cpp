@@ -301,6 +301,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
   const bool continues_work = !d->is<delivery::request>() || !c.replies.empty();
   c.replies.resize(c.replies.size() + o.asks.size());
   c.questions.clear();
+  c.questions.reserve(o.asks.size());
   c.open = o.asks.size();
   for (auto& request : o.asks) {
     const auto command = request.command.type().name;
@@ -370,7 +371,7 @@ void entity::on_remote_state(const remote_state& seen) {
     r.refused = seen.row.why();
   } else {
     const auto& row = *seen.row;
-    const auto empty = row ? std::shared_ptr<void>() : context.state->make();
+    const auto empty = row ? object_ptr() : context.state->make();
     reference_data::reading references(*shared_.references, seen.synced ? &*seen.synced : nullptr);
     const auto g = decision_inputs(*chain_->cause, seen.partner.id, row.has_value(), {}, references);
     auto decided = context.handler_of(seen.command.type())->decide(row ? row->row.data() : empty.get(), seen.command.data(), g);

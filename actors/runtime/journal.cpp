@@ -32,10 +32,10 @@ journal::journal(storage::store& store, const system_declaration& system, const 
 
 journal::~journal() { stop(); }
 
-std::shared_ptr<const storage::journal_record> journal::append(append_request request) {
+std::shared_ptr<const storage::journal_record> journal::append(append_request&& request) {
   const bool has_record = request.record != nullptr;
   auto record = has_record ? std::move(request.record) : std::make_shared<storage::journal_record>();
-  if (has_record) request.derived.body = storage::encode_body(*record, log_.types());
+  if (has_record) storage::encode_body(*record, request.derived.body, log_.types());
   bool wake = false;
   {
     const std::lock_guard lock(mutex_);

@@ -62,7 +62,7 @@ class journal {
 
   /// Returns the appended record with its sequence, or null if the append was refused (stale epoch, or a failed or stopped journal) and has
   /// no effect. For a request without a record, the result carries the sequence of the preceding record.
-  std::shared_ptr<const storage::journal_record> append(append_request request);
+  std::shared_ptr<const storage::journal_record> append(append_request&& request);
 
   /// Sends `message` to `receiver` once `request` and all earlier appends are durable. If refused, returns null and sends nothing.
   template <class Message>

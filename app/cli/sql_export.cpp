@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <fstream>
-#include <limits>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <thread>
@@ -123,7 +122,7 @@ bool is_transient(const outbound::answer& a) {
 }
 
 // Unlike remote::fetch(), it keeps decimals exact, and retries.
-json fetch_exactly(const remote& node, const std::string& target) {
+parsed_json fetch_exactly(const remote& node, const std::string& target) {
   auto a = node.send(node.request("GET", target));
   for (int retries = 0; retries < page_retries_max && is_transient(a); ++retries) {
     std::this_thread::sleep_for(a.retry_after.value_or(std::chrono::milliseconds(0)));
@@ -134,46 +133,54 @@ json fetch_exactly(const remote& node, const std::string& target) {
                          "). Give a manager's token with --token or CREMA_TOKEN.");
   if (a.status != 200) node.fail(a);
   node.require_all_shards();
-  auto document = parse_json(a.body, std::numeric_limits<std::size_t>::max());
+  auto document = parse_json(a.body);
   if (!document) throw command_failed("The response to " + target + " is not JSON; is --url that of a Crema node?");
   return std::move(*document);
+}
+
+// Null if there is no such member.
+const json_node& member_of(const json_node& object, std::string_view name) {
+  static const json_node none;
+  const auto* const found = object.find(name);
+  return found != nullptr ? *found : none;
 }
 
 // Those of the system that has exactly the node's collections.
 std::vector<const resource_declaration*> served_collections(const remote& node, const std::vector<system_declaration>& systems) {
   const auto profiles = fetch_exactly(node, "/profile");
-  const auto& links = member_at(profiles, "_links");
+  const auto& links = member_of(profiles.root, "_links");
   for (const auto& system : systems) {
     std::vector<const resource_declaration*> all;
     for (const auto& context : system.contexts)
       if (context.resource) all.push_back(&*context.resource);
     for (const auto& view : system.views) all.push_back(&view.resource);
-    const auto is_served = [&](const auto* one) { return links.contains(one->collection); };
-    if (links.size() == all.size() + links.count("self") && std::ranges::all_of(all, is_served)) return all;
+    const auto is_served = [&](const auto* one) { return links.find(one->collection) != nullptr; };
+    if (links.items.size() == all.size() + (links.find("self") != nullptr ? 1 : 0) && std::ranges::all_of(all, is_served)) return all;
   }
   fail_as_other_program("The node's collections differ from those of this program.");
 }
 
 // Empty if there is no such link.
-std::string href_of(const json& resource, const char* relation) {
-  const auto& href = member_at(member_at(member_at(resource, "_links"), relation), "href");
-  return href.is_string() ? href.get<std::string>() : std::string();
+std::string href_of(const json_node& resource, const char* relation) {
+  return std::string(member_of(member_of(member_of(resource, "_links"), relation), "href").text);
 }
 
 // Each row is read once for all tables, so it agrees with its items. Of a link, only the query is used: the token goes to --url alone.
 void copy_rows(const remote& node, const resource_declaration& from, std::vector<sql_table>& tables, output_directory& to) {
   for (std::string next = first_page_query; !next.empty();) {
-    auto listed = fetch_exactly(node, "/" + from.collection + next.substr(next.find('?')));
-    for (auto& resource : listed.at("_embedded").at(from.collection)) {
+    const auto listed = fetch_exactly(node, "/" + from.collection + next.substr(next.find('?')));
+    const auto& rows = member_of(member_of(listed.root, "_embedded"), from.collection);
+    if (!rows.is(json_kind::array)) fail_as_other_program("The response to /" + from.collection + " has no rows.");
+    for (auto resource : rows.items) {
       const auto self = href_of(resource, "self");
       const auto id = std::stoull(self.substr(self.rfind('/') + 1));
-      resource.erase("_links");
+      std::erase_if(resource.items, [](const json_node& member) { return member.name == "_links"; });
       const auto row = read_answered_row(*from.row, resource);
       if (!row) fail_as_other_program("The field '" + row.why().field + "' of /" + from.collection + " differs from this program's.");
       for (auto& table : tables) table.add(id, *row);
     }
     for (auto& table : tables) table.flush(to);
-    next = href_of(listed, "next");
+    next = href_of(listed.root, "next");
   }
 }
 

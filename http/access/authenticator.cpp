@@ -69,7 +69,7 @@ bool is_loopback_host(std::string_view authority) noexcept {
   if (authority.starts_with("[::1]")) return authority.size() == 5 || authority[5] == ':';
   const auto name = authority.substr(0, authority.find(':'));
   if (equal_ignoring_case(name, "localhost")) return true;
-  return name.starts_with("127.") && name.find_first_not_of("0123456789.") == std::string_view::npos;
+  return name.starts_with("127.") && std::ranges::all_of(name, [](char c) { return c == '.' || (c >= '0' && c <= '9'); });
 }
 
 bool matches_host(std::string_view pattern, std::string_view host) noexcept {

@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <boost/container/static_vector.hpp>
 #include <chrono>
 #include <limits>
 #include <nlohmann/json.hpp>
@@ -19,8 +20,6 @@
 namespace crema::http {
 
 namespace {
-
-using nlohmann::json;
 
 // No aggregate has this version, so a command that expects it is rejected as stale. With an idempotency key, the aggregate makes that
 // decision, so a retry of a completed request gets its original response although the version has changed.
@@ -52,14 +51,14 @@ problem unknown_status(const resource_entry& entry, const std::string& status) {
 }
 
 // Which command a PATCH body stands for.
-std::variant<const verb_declaration*, problem> choose_patch(const resource_entry& entry, const json& body) {
+std::variant<const verb_declaration*, problem> choose_patch(const resource_entry& entry, const json_node& body) {
   const auto* plain = entry.find(verb::patch);
   const bool has_transitions =
       std::ranges::any_of(entry.declared->verbs, [](const auto& v) { return v.on == verb::patch && !v.status.empty(); });
-  const auto status = body.find("status");
-  if (status != body.end() && !status->is_null() && has_transitions) {
-    if (!status->is_string()) return problem{problem_code::malformed_body, "status: a string is expected.", "status"};
-    const auto& wanted = status->get_ref<const std::string&>();
+  const auto* const status = body.find("status");
+  if (status != nullptr && !status->is(json_kind::null) && has_transitions) {
+    if (!status->is(json_kind::string)) return problem{problem_code::malformed_body, "status: a string is expected.", "status"};
+    const std::string wanted(status->text);
     if (const auto* found = wanted.empty() ? nullptr : entry.find(verb::patch, wanted)) return found;
     if (plain == nullptr) return unknown_status(entry, wanted);
   }
@@ -109,28 +108,28 @@ void add_value(std::string& asked, const field_spec& f, const scalar& s) {
   for (std::size_t i = 0; i < inner->size(); ++i) add_value(asked, f.parts.front(), f.parts.front().get(inner->holder_at(i)));
 }
 
-void add_unkept_texts(std::string& asked, const field_list& fields, const json& object);
+void add_unkept_texts(std::string& asked, const field_list& fields, const json_node& object);
 
-void add_unkept_texts(std::string& asked, const field_spec& f, const json& sent) {
-  if (f.keep != nullptr) wire::put_bytes(asked, sent.is_string() ? sent.get_ref<const std::string&>() : dump_json(sent));
+void add_unkept_texts(std::string& asked, const field_spec& f, const json_node& sent) {
+  if (f.keep != nullptr) wire::put_bytes(asked, sent.text);
   if (f.kind == field_kind::record) add_unkept_texts(asked, f.parts, sent);
   if (f.kind == field_kind::list)
-    for (const auto& item : sent) add_unkept_texts(asked, f.parts.front(), item);
+    for (const auto& item : sent.items) add_unkept_texts(asked, f.parts.front(), item);
 }
 
-void add_unkept_texts(std::string& asked, const field_list& fields, const json& object) {
+void add_unkept_texts(std::string& asked, const field_list& fields, const json_node& object) {
   for (const auto* const f : by_stored_name(fields)) {
     if (f->keep == nullptr && !f->has_parts()) continue;
     auto names = f->aliases;
     names.push_back(f->name);
     for (const auto name : names)
-      if (const auto at = object.find(name); at != object.end()) add_unkept_texts(asked, *f, *at);
+      if (const auto* const at = object.find(name)) add_unkept_texts(asked, *f, *at);
   }
 }
 
 // A canonical form of the command, independent of member order, number formatting and explicit defaults. For a string that is not stored as
 // sent, it also includes the original.
-std::string what_is_asked(const command_request& command, const json& body) {
+std::string what_is_asked(const command_request& command, const json_node& body) {
   std::string asked;
   const auto& type = command.command.type();
   wire::put_bytes(asked, type.stored_name);
@@ -152,7 +151,7 @@ decltype(idempotency_key::key) digest_of(std::string_view text, std::uint64_t se
   return digest;
 }
 
-std::optional<problem> take_idempotency_key(const request& r, const json& body, command_request& command) {
+std::optional<problem> take_idempotency_key(const request& r, const json_node& body, command_request& command) {
   if (!r.has_idempotency_key) return std::nullopt;
   if (r.idempotency_key_repeats) return bad_parameter("Idempotency-Key", "one header is expected, and there are several.");
   if (!is_usable_key(r.idempotency_key)) return bad_parameter("Idempotency-Key", "1 to 255 printable ASCII characters are expected.");
@@ -191,15 +190,13 @@ std::optional<problem> take_if_none_match(const site& s, const resource_entry& e
 }
 
 // The id is in the path. A body that was read as an element of a plain array carries it, and entities of JPA do as well.
-std::optional<problem> check_id(const record_type& command, const resource_entry& entry, const json& body,
+std::optional<problem> check_id(const record_type& command, const resource_entry& entry, const json_node& body,
                                 std::optional<std::uint64_t> id) {
-  const auto sent = body.find("id");
-  if (sent == body.end() || sent->is_null() || command.find("id") != nullptr || entry.declared->row->find("id") != nullptr)
+  const auto* const sent = body.find("id");
+  if (sent == nullptr || sent->is(json_kind::null) || command.find("id") != nullptr || entry.declared->row->find("id") != nullptr)
     return std::nullopt;
   if (!id) return invalid_field("id", "the server assigns the id; leave it out, or send null.");
-  const bool same = sent->is_string() ? parse_id(sent->get_ref<const std::string&>()) == id
-                                      : sent->is_number_integer() && *sent > 0 && sent->get<std::uint64_t>() == *id;
-  if (same) return std::nullopt;
+  if (parse_id(sent->text) == id) return std::nullopt;
   return invalid_field("id", "the path says " + std::to_string(*id) + ", and an id never changes.");
 }
 
@@ -208,11 +205,11 @@ std::optional<problem> take_body(const site& s, const resource_entry& entry, con
   // An action needs no body. A browser, which names its origin, must send the media type all the same: another site cannot.
   const bool has_no_body = chosen != nullptr && r.body.empty();
   if (auto p = has_no_body && !r.origin.empty() ? reject_form(r) : std::nullopt) return p;
-  auto parsed = has_no_body ? json::object() : parse_body(r, s.settings.json_depth_max);
+  auto parsed = has_no_body ? parsed_json{{json_kind::object}} : parse_object(r, s.settings.json_depth_max);
   if (auto* p = std::get_if<problem>(&parsed)) return std::move(*p);
-  const auto& body = std::get<json>(parsed);
+  const auto& body = std::get<parsed_json>(parsed).root;
   if (chosen == nullptr) chosen = entry.find(verb_of(r.verb));
-  std::vector<std::string_view> ignored{"_links", "_embedded"};  // what was read can be written back
+  boost::container::static_vector<std::string_view, 4> ignored{"_links", "_embedded"};  // what was read can be written back
   if (r.verb == method::patch) {
     auto choice = choose_patch(entry, body);
     if (auto* p = std::get_if<problem>(&choice)) return std::move(*p);
@@ -222,7 +219,7 @@ std::optional<problem> take_body(const site& s, const resource_entry& entry, con
   const auto& row = *entry.declared->row;
   if (auto p = check_id(*chosen->command, entry, body, command.id)) return p;
   if (chosen->command->find("id") == nullptr && row.find("id") == nullptr) ignored.emplace_back("id");
-  auto made = read_record(*chosen->command, row, body, ignored);
+  auto made = read_record(*chosen->command, row, body, {ignored.data(), ignored.size()});
   if (!made) return to_problem(made.why());
   command.command = std::move(made->first);
   command.read_only = std::move(made->second);
@@ -251,7 +248,7 @@ std::optional<problem> take_request(const site& s, const resource_entry& entry, 
     chosen = entry.find(verb::remove);
     const auto& type = *chosen->command;
     command.command = value(type, type.make_request());
-    if (auto refused = take_idempotency_key(r, json::object(), command)) return refused;
+    if (auto refused = take_idempotency_key(r, {}, command)) return refused;
   } else if (auto p = take_body(s, entry, chosen, r, command)) {
     return p;
   }
@@ -298,13 +295,19 @@ problem why_refused(const site& s, const request& r, const ask_plan& plan, const
 
 }  // namespace
 
-std::variant<json, problem> parse_body(const request& r, std::size_t depth_max) {
+std::variant<parsed_json, problem> parse_object(const request& r, std::size_t depth_max) {
   if (r.body.empty()) return problem{problem_code::malformed_body, "The body is empty; a JSON object is expected."};
   if (auto p = refuse_media(r)) return std::move(*p);
   auto body = parse_json(r.body, depth_max);
   if (!body) return to_problem(body.why());
-  if (!body->is_object()) return problem{problem_code::malformed_body, "The body is JSON, but not an object."};
+  if (!body->root.is(json_kind::object)) return problem{problem_code::malformed_body, "The body is JSON, but not an object."};
   return std::move(*body);
+}
+
+std::variant<nlohmann::json, problem> parse_body(const request& r, std::size_t depth_max) {
+  auto checked = parse_object(r, depth_max);
+  if (auto* const p = std::get_if<problem>(&checked)) return std::move(*p);
+  return json_or_throw(r.body);
 }
 
 // A retry with the same idempotency key gets the original response, even if that request removed the resource, or the client may no longer

@@ -95,6 +95,8 @@ action handle_erasures(const site& s, const call_ptr& c);
 action plan_command(const site& s, const call& c, const resource_entry& entry, std::optional<std::uint64_t> id,
                     const verb_declaration* named = nullptr);
 /// The body as a JSON object: content type, depth, UTF-8 and form are checked. `discarded` JSON is never returned.
+std::variant<parsed_json, problem> parse_object(const request& r, std::size_t depth_max);
+/// The same as a document that can be changed, for operators' requests. Its numbers are doubles, so no command is read from it.
 std::variant<nlohmann::json, problem> parse_body(const request& r, std::size_t depth_max);
 
 // queries.cpp

@@ -145,7 +145,7 @@ result<json> add_where_this_node_leads(system_facade& facade, const json& fields
 action add_cluster_fault(const site& s, const call_ptr& c, const fixed_path& path) {
   const auto parsed = parse_body(c->r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
-  auto fields = json_or_throw(c->r.body);  // they go to other nodes, and the decimals of parse_body() cannot be written again
+  auto fields = std::get<json>(parsed);
   const auto target = fields.value("target", json());
   auto& of_nodes = *s.facade.faults_of_nodes();
   if (target != "shard" && of_nodes.is_between_nodes(fields)) return show_fault(s, c->r, of_nodes.add(fields));

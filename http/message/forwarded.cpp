@@ -23,7 +23,7 @@ bool is_port(std::string_view text) noexcept {
 
 // Where the port begins (its colon), or the size.
 std::size_t end_of_host(std::string_view authority) noexcept {
-  const auto bracket = authority.rfind(']');
+  const auto bracket = authority.starts_with('[') ? authority.rfind(']') : 0;
   const auto colon = authority.find(':', bracket == std::string_view::npos ? 0 : bracket);
   return colon == std::string_view::npos ? authority.size() : colon;
 }

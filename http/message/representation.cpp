@@ -181,12 +181,11 @@ std::string_view rows_media(std::string_view accept) {
 bool is_json_patch(std::string_view content_type) { return equal_ignoring_case(take(content_type, ';'), "application/json-patch+json"); }
 
 bool is_json(std::string_view content_type) {
-  if (is_json_patch(content_type)) return false;
   auto name = take(content_type, ';');
   const auto type = take(name, '/');
   const bool json = equal_ignoring_case(type, "application") &&
                     (equal_ignoring_case(name, "json") || (name.size() > 5 && equal_ignoring_case(name.substr(name.size() - 5), "+json")));
-  if (!json) return false;
+  if (!json || equal_ignoring_case(name, "json-patch+json")) return false;
   while (!content_type.empty()) {
     auto parameter = take(content_type, ';');
     if (!equal_ignoring_case(take(parameter, '='), "charset")) continue;
@@ -218,11 +217,13 @@ coding preferred_coding(std::string_view accept_encoding, bool has_zstd) {
 std::string make_tag(std::optional<std::uint64_t> version, std::string_view media_type, std::string_view body, std::string_view history) {
   auto hash = XXH3_64bits_withSeed(body.data(), body.size(), XXH3_64bits(media_type.data(), media_type.size()));
   std::string tag;
-  if (version) tag.append(std::to_string(*version)).append("-");
-  if (version && !history.empty()) tag.append(history).append("-");
-  tag += 'h';  // a hash of digits only must not look like a version
+  text_appender out(tag);
+  if (version) out.append_number(*version).append("-");
+  if (version && !history.empty()) out.append(history).append("-");
+  out.push_back('h');  // a hash of digits only must not look like a version
   constexpr std::string_view digits = "0123456789abcdef";
-  for (int i = 0; i < 15; ++i, hash >>= 4) tag += digits[hash & 15];
+  for (int i = 0; i < 15; ++i, hash >>= 4) out.push_back(digits[hash & 15]);
+  out.flush();
   return tag;
 }
 

@@ -139,7 +139,7 @@ value value_of(From&&... from) {
   if constexpr (std::is_void_v<T>)
     return value::of(std::forward<From>(from)...);
   else
-    return value::of(compose<T>(from...));
+    return value::of_result<T>([&] { return compose<T>(from...); });
 }
 }  // namespace detail
 
@@ -203,7 +203,7 @@ struct outcome {
 template <bool HasUndo = false, bool HasReceiver = false>
 class ask_builder {
  public:
-  explicit ask_builder(outcome so_far) : so_far_(std::move(so_far)) {}
+  explicit ask_builder(outcome&& so_far) : so_far_(std::move(so_far)) {}
 
   template <class Command = void, class... From>
   requires(!HasUndo) ask_builder<true, HasReceiver> undone_by(From&&... from) && {
@@ -236,7 +236,9 @@ class ask_builder {
 /// Records one event (or more, by .also).
 template <class Event = void, class... From>
 outcome record_event(From&&... from) {
-  return outcome{}.also<Event>(std::forward<From>(from)...);
+  outcome o;
+  o.events.push_back(detail::value_of<Event>(std::forward<From>(from)...));
+  return o;
 }
 
 /// Succeeds without a change, for example for a duplicate command. Steps that partners took for this decision are undone.
@@ -282,7 +284,7 @@ ask_builder<true, true> ask_each(const Range& items, MakeAsk make_ask) {
 /// The default evolve: copies the event's fields into the state. Write an overload for an event that needs more than that, or that shares
 /// no field with the state.
 template <record State, record Event>
-requires(State::parts::template any_in<Event>) void evolve(State& s, const Event& e) { s = compose<State>(s, e); }
+requires(State::parts::template any_in<Event>) void evolve(State& s, const Event& e) { State::parts::copy_parts(s, s, e); }
 
 namespace detail {
 /// Converts to the event's parts, but not to the event itself. Detects an evolve overload that takes only a part.

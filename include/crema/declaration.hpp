@@ -253,7 +253,8 @@ class rows {
  public:
   explicit rows(row_store& store) : store_(&store) {}
   std::optional<Row> get(std::integral auto id) const { return row_in(store_->get(number(id))); }
-  void put(std::integral auto id, Row row) { store_->put(number(id), value::of(std::move(row))); }
+  void put(std::integral auto id, const Row& row) { store_->put(number(id), value::of(row)); }
+  void put(std::integral auto id, Row&& row) { store_->put(number(id), value::of(std::move(row))); }
   /// Allocates a row number that was never used.
   std::int64_t next_id() { return static_cast<std::int64_t>(store_->next_id()); }
   void append(Row row) { put(next_id(), std::move(row)); }

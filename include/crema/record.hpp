@@ -32,6 +32,7 @@
 #include <functional>
 #include <limits>
 #include <memory>
+#include <new>
 #include <optional>
 #include <span>
 #include <string>
@@ -45,6 +46,7 @@
 #include <crema/builder_log.hpp>
 #include <crema/decimal.hpp>
 #include <crema/literal.hpp>
+#include <crema/object_ptr.hpp>
 #include <crema/stored_id.hpp>
 #include <crema/text_format.hpp>
 #include <crema/time.hpp>
@@ -102,6 +104,8 @@ struct field_spec {
   scalar stored_default;
   stored_id id{};  ///< of stored_key()
   field_kind kind = field_kind::integer;
+  bool has_list = false;     ///< it is a list, or contains one at any depth
+  bool has_literal = false;  ///< likewise
   const text_format* format = nullptr;
   bool nullable = false;   ///< null is a value (std::optional member)
   bool required = false;   ///< must be sent by the caller
@@ -213,6 +217,12 @@ struct field_spec {
   }
 };
 
+inline std::size_t nested::size() const noexcept { return field->vector != nullptr ? field->vector->size(object) : field->parts.size(); }
+inline const field_spec& nested::field_at(std::size_t i) const noexcept { return field->parts[field->vector != nullptr ? 0 : i]; }
+inline const void* nested::holder_at(std::size_t i) const noexcept {
+  return field->vector != nullptr ? field->vector->at(object, i) : object;
+}
+
 /// A type that a field had (field_spec::upcast_from).
 struct former_type {
   field_spec field;  ///< describes the old value as a standalone object
@@ -261,6 +271,8 @@ void copy_nested(const field_spec& f, void* member, const nested& from);
 /// Removes the removed_field() entries from the list, and returns their keys.
 std::vector<std::string_view> take_removed(field_list& fields);
 void describe_literals(field_spec& spec, std::span<const literal> declared);
+/// Sets has_list and has_literal of a record or a list.
+void summarize_parts(field_spec& spec);
 /// Sets the stored default from `member`, which has the member's default and belongs to `owner`.
 void describe_default(field_spec& spec, const field_spec& of_member, void* member, std::shared_ptr<const void> owner,
                       std::span<const literal> declared);
@@ -278,11 +290,13 @@ void describe_type(field_spec& spec) {
     spec.kind = field_kind::list;
     spec.vector = &traits_of_vector<T>;
     spec.parts.push_back(describe<typename T::value_type>(spec.name));
+    summarize_parts(spec);
   } else if constexpr (has_fields<T>) {
     spec.kind = field_kind::record;
     spec.is_money = std::is_same_v<T, money>;
     spec.parts = fields_of_nested(&T::fields, spec.name);
     spec.removed_parts = take_removed(spec.parts);
+    summarize_parts(spec);
   } else if constexpr (std::is_same_v<T, bool>) {
     spec.kind = field_kind::boolean;
   } else if constexpr (std::is_enum_v<T>) {
@@ -446,12 +460,13 @@ concept record = requires {
   { T::fields() } -> std::same_as<field_list>;
 };
 
-/// The only code instantiated per record type. A typed shared_ptr would add about a hundred functions for each.
+/// The only code instantiated per record type.
 struct record_traits {
   std::string_view name;
   std::uint16_t version = 1;  ///< T::version where it has one; raise it when the meaning of a field changes, and give T an upcast
   field_list (*list_fields)() = nullptr;
-  void* (*create)(const void* original) = nullptr;  ///< null: with each field at its default
+  std::size_t size = 0;                                         ///< of the struct, in bytes
+  void (*construct)(void* at, const void* original) = nullptr;  ///< without an original: each field at its default
   void (*destroy)(void*) = nullptr;
   void (*upcast)(std::uint16_t from_version, void* object) = nullptr;  ///< static void T::upcast(uint16_t, T&), optional
   std::string_view stored_name{};                                      ///< T::stored_as; record_type sets an empty one to the name
@@ -464,28 +479,27 @@ struct record_type : record_traits {
 
   field_list fields;
   std::vector<std::string_view> removed_keys;  ///< of the fields that it no longer has
-  std::shared_ptr<const void> defaults;        ///< the prototype for make()
+  object_ptr defaults;                         ///< the prototype for make()
   bool is_flat;                                ///< no field is a record or a list
   bool has_former_default = false;             ///< of any field
 
   /// Creates a record with the stored defaults: a state before its first event.
-  std::shared_ptr<void> make() const { return copy(has_former_default ? defaults.get() : nullptr); }
+  object_ptr make() const { return copy(has_former_default ? defaults.get() : nullptr); }
   /// Creates a record with the members' current defaults: a request without fields.
-  std::shared_ptr<void> make_request() const { return copy(nullptr); }
-  std::shared_ptr<void> copy(const void* original) const { return own(create(original)); }
-  /// `object` is of this type, and comes from `new`.
-  std::shared_ptr<void> own(void* object) const;
+  object_ptr make_request() const { return copy(nullptr); }
+  object_ptr copy(const void* original) const;
   const field_spec* find(std::string_view field_name) const noexcept;
 };
 
 template <record T>
 const record_type& type_of() {
   static constexpr auto traits = [] {
-    record_traits t{T::type_name, 1, &T::fields};
+    static_assert(alignof(T) <= alignof(std::max_align_t), "a record has no extended alignment");
+    record_traits t{T::type_name, 1, &T::fields, sizeof(T)};
     if constexpr (requires { T::version; }) t.version = T::version;
     if constexpr (requires { T::stored_as; }) t.stored_name = T::stored_as;
-    t.create = [](const void* p) -> void* { return p != nullptr ? new T(*static_cast<const T*>(p)) : new T(); };
-    t.destroy = [](void* p) { delete static_cast<T*>(p); };
+    t.construct = [](void* at, const void* p) { p != nullptr ? new (at) T(*static_cast<const T*>(p)) : new (at) T(); };
+    t.destroy = [](void* p) { static_cast<T*>(p)->~T(); };
     if constexpr (requires(T & v) { T::upcast(std::uint16_t{}, v); })
       t.upcast = [](std::uint16_t from, void* p) { T::upcast(from, *static_cast<T*>(p)); };
     return t;
@@ -497,18 +511,27 @@ const record_type& type_of() {
 class value {
  public:
   value() = default;
-  value(const record_type& type, std::shared_ptr<const void> data) : type_(&type), data_(std::move(data)) {}
+  value(const record_type& type, object_ptr data) : type_(&type), data_(std::move(data)) {}
 
   template <record T>
-  static value of(T object) {
+  static value of(const T& object) {
+    return of_result<T>([&object] { return object; });
+  }
+  template <record T>
+  requires(!std::is_const_v<T> && !std::is_reference_v<T>) static value of(T&& object) {
+    return of_result<T>([&object] { return std::move(object); });
+  }
+  /// The record that make() returns, which is constructed in its final place.
+  template <record T, class Make>
+  static value of_result(Make make) {
     const auto& type = type_of<T>();
-    return {type, type.own(new T(std::move(object)))};
+    return {type, object_ptr(
+                      sizeof(T), [&make](void* at) { new (at) T(make()); }, type.destroy)};
   }
 
-  /// A record with default values. It lives as long as its type, so it needs no reference counting.
-  static value defaults_of(const record_type& type) { return {type, {std::shared_ptr<void>(), type.defaults.get()}}; }
+  static value defaults_of(const record_type& type) { return {type, type.defaults}; }
 
-  explicit operator bool() const noexcept { return data_ != nullptr; }
+  explicit operator bool() const noexcept { return static_cast<bool>(data_); }
   const record_type& type() const noexcept { return *type_; }
   const void* data() const noexcept { return data_.get(); }
 
@@ -527,7 +550,7 @@ class value {
 
  private:
   const record_type* type_ = nullptr;
-  std::shared_ptr<const void> data_;
+  object_ptr data_;
 };
 
 /// Translates between stored names and ids and a declaration (system_declaration::catalog).
@@ -563,11 +586,11 @@ const Part& last_with(const From& from, const More&... more) {
 }
 
 template <class Part, class... From>
-Part part_of(const From&... from) {
+void copy_part(Part& to, const From&... from) {
   if constexpr (requires { typename Part::parts; })
-    return Part::parts::of(from...);
+    Part::parts::copy_parts(to, from...);
   else
-    return last_with<Part>(from...);
+    to = last_with<Part>(from...);
 }
 
 /// Whether From has a field of Part.
@@ -587,8 +610,15 @@ struct facts : Part... {
   using parts = facts;
 
   template <class... From>
-  static facts of([[maybe_unused]] const From&... from) {
-    return {detail::part_of<Part>(from...)...};
+  static void copy_parts([[maybe_unused]] facts& to, [[maybe_unused]] const From&... from) {
+    (detail::copy_part<Part>(to, from...), ...);
+  }
+  /// As compose().
+  template <class... From>
+  static facts of(const From&... from) {
+    facts made{};
+    copy_parts(made, from...);
+    return made;
   }
   template <class From>
   static constexpr bool any_in = (detail::has_part<Part, From>() || ...);
@@ -605,8 +635,8 @@ struct hidden : Field {
   using parts = hidden;
 
   template <class... From>
-  static hidden of(const From&... from) {
-    return {detail::part_of<Field>(from...)};
+  static void copy_parts(hidden& to, const From&... from) {
+    detail::copy_part<Field>(to, from...);
   }
   template <class From>
   static constexpr bool any_in = detail::has_part<Field, From>();
@@ -624,8 +654,8 @@ struct or_default : Field {
   using parts = or_default;
 
   template <class... From>
-  static or_default of([[maybe_unused]] const From&... from) {
-    return {detail::part_of<Field>(Field{}, from...)};
+  static void copy_parts(or_default& to, const From&... from) {
+    detail::copy_part<Field>(to, to, from...);
   }
   template <class From>
   static constexpr bool any_in = detail::has_part<Field, From>();
@@ -643,7 +673,7 @@ template <fixed_string... StoredKey>
 struct removed_fields {
   using parts = removed_fields;
 
-  static removed_fields of(const auto&...) { return {}; }
+  static void copy_parts(const auto&...) {}
   template <class From>
   static constexpr bool any_in = false;
 
@@ -670,7 +700,9 @@ using call = named<Name, Part...>;
 /// Builds a record from others. Each field comes from the last source that has it. A missing field is a compile error.
 template <record Record, class... From>
 Record compose(const From&... from) {
-  return {Record::parts::of(from...)};
+  Record made{};
+  Record::parts::copy_parts(made, from...);
+  return made;
 }
 
 /// The status field of an aggregate.

@@ -66,8 +66,9 @@ struct rejection {
 template <class T>
 class [[nodiscard]] result {
  public:
-  result(T v) : value_(std::in_place, std::move(v)) {}  // NOLINT(google-explicit-constructor): reads as a return value
-  result(rejection r) : why_(std::move(r)) {}           // NOLINT(google-explicit-constructor)
+  result(T&& v) : value_(std::in_place, std::move(v)) {}  // NOLINT(google-explicit-constructor): reads as a return value
+  result(const T& v) : value_(std::in_place, v) {}        // NOLINT(google-explicit-constructor)
+  result(rejection r) : why_(std::move(r)) {}             // NOLINT(google-explicit-constructor)
 
   bool ok() const noexcept { return value_.has_value(); }
   explicit operator bool() const noexcept { return ok(); }

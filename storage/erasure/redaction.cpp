@@ -164,7 +164,7 @@ class redaction_planner {
     replace_entry(table::idempotency, key, idempotency_value(r.idempotency->fingerprint, entry.at, entry.context, entry.id, row));
   }
 
-  void replace_state(const context_declaration& context, std::uint64_t id, const std::shared_ptr<void>& state) {
+  void replace_state(const context_declaration& context, std::uint64_t id, const object_ptr& state) {
     for (const auto where : {context.resource->id, archive_of(context.id)})
       replace_row(*context.resource, where, id, value(*context.state, state));
   }
@@ -226,7 +226,7 @@ class redaction_planner {
   const system_declaration& system_;
   const personal_data& data_;
   const type_catalog types_ = system_.catalog();
-  std::map<aggregate_number, std::shared_ptr<void>> states_;
+  std::map<aggregate_number, object_ptr> states_;
   std::map<std::uint16_t, projection_probe> probes_;  // by view
   std::vector<replaced_entry> entries_;
   redaction plan_;

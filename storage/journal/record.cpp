@@ -2,7 +2,9 @@
 
 #include <xxhash.h>
 
+#include <algorithm>
 #include <cstring>
+
 #include "core/codec.hpp"
 #include "core/principal_codec.hpp"
 
@@ -31,9 +33,11 @@ void put_context(wire::writer& out, std::uint16_t context, const type_catalog& t
 std::uint16_t read_context(wire::reader& in, const type_catalog& types) { return index_of_context(types, in.varint()); }
 
 void put_address(wire::writer& out, const address& a, const type_catalog& types) {
-  put_context(out, a.context, types);
-  out.varint(a.id);
-  out.bytes(a.key);
+  const auto context = to_number(types.contexts.at(a.context));
+  out.write(3 * wire::varint_bytes_max + a.key.size(), [&](char* to) {
+    to = wire::write_varint(wire::write_varint(wire::write_varint(to, context), a.id), a.key.size());
+    return std::copy(a.key.begin(), a.key.end(), to);
+  });
 }
 
 template <class Address>
@@ -155,11 +159,17 @@ void read_id(wire::reader& in, std::array<std::uint8_t, N>& id) {
   std::memcpy(id.data(), in.take(N).data(), N);
 }
 
+// With a constant size, this is inlined, unlike operator==.
+template <std::size_t N>
+bool differ(const std::array<std::uint8_t, N>& a, const std::array<std::uint8_t, N>& b) {
+  return std::memcmp(a.data(), b.data(), N) != 0;
+}
+
 unsigned differences(const bearer& own, const bearer& by) {
   unsigned flags = 0;
   if (own.trace.sampled) flags |= is_sampled;
-  if (own.trace.trace_id != by.trace.trace_id) flags |= other_trace_id;
-  if (own.trace.span_id != by.trace.span_id) flags |= other_span_id;
+  if (differ(own.trace.trace_id, by.trace.trace_id)) flags |= other_trace_id;
+  if (differ(own.trace.span_id, by.trace.span_id)) flags |= other_span_id;
   if (&own.subject != &by.subject && own.subject != by.subject) flags |= other_subject;
   if (own.correlation != by.correlation) flags |= other_correlation;
   if (own.trace.state != by.trace.state && state_of(own.trace) != state_of(by.trace)) flags |= other_trace_state;
@@ -359,9 +369,11 @@ stored_message decode_message(wire::reader& in, const type_catalog& types) {
   return m;
 }
 
+void encode_hold(const hold& h, wire::writer& out, const type_catalog& types) { put_hold(out, h, alone, types); }
+
 std::string encode_hold(const hold& h, const type_catalog& types) {
   wire::writer out;
-  put_hold(out, h, alone, types);
+  encode_hold(h, out, types);
   return out.str();
 }
 
@@ -395,8 +407,7 @@ dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types
   return d;
 }
 
-std::string encode_body(const journal_record& r, const type_catalog& types) {
-  wire::writer out;
+void encode_body(const journal_record& r, wire::writer& out, const type_catalog& types) {
   out.reserve(512);
   const auto own = bearer_of(r);
   unsigned flags = differences(own, {r.subject, r.subject, no_trace, no_principal});
@@ -435,6 +446,11 @@ std::string encode_body(const journal_record& r, const type_catalog& types) {
     out.varint(static_cast<std::uint64_t>(r.scheduled->due.ms));
   }
   tagged(part_end);
+}
+
+std::string encode_body(const journal_record& r, const type_catalog& types) {
+  wire::writer out;
+  encode_body(r, out, types);
   return out.str();
 }
 

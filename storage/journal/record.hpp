@@ -202,11 +202,6 @@ std::string_view as_bytes(const std::array<std::uint8_t, N>& id) noexcept {
   return {reinterpret_cast<const char*>(id.data()), N};
 }
 
-/// Prefetches these bytes into the CPU cache. The address need not be valid.
-inline void prefetch(const void* first, std::size_t bytes) noexcept {
-  for (std::size_t at = 0; at < bytes; at += 64) __builtin_prefetch(static_cast<const char*>(first) + at);
-}
-
 /// Visits the record's messages, including those in its hold and its dead letter.
 template <class Record, class Visit>
 void for_each_message(Record& r, Visit visit) {
@@ -228,6 +223,7 @@ void for_each_address(journal_record& r, Visit visit) {
 }
 
 /// Encodes a record without its sequence, partition and checksums, which the enclosing block supplies.
+void encode_body(const journal_record& r, wire::writer& out, const type_catalog& types);
 std::string encode_body(const journal_record& r, const type_catalog& types);
 /// Throws decode_error. Sets the refs of the messages.
 journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std::string_view body, const type_catalog& types);
@@ -240,6 +236,7 @@ void encode_message(const stored_message& m, wire::writer& out, const type_catal
 void encode_message(const stored_message& m, std::string& out, const type_catalog& types);
 stored_message decode_message(wire::reader& in, const type_catalog& types);
 
+void encode_hold(const hold& h, wire::writer& out, const type_catalog& types);
 std::string encode_hold(const hold& h, const type_catalog& types);
 hold decode_hold(std::string_view bytes, const type_catalog& types);
 

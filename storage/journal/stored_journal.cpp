@@ -60,27 +60,38 @@ bool seek_block(cursor& at, std::uint64_t offset) {
   return at.prev() || at.seek(key);
 }
 
+void encode_subject_row(const commit_item& step, wire::writer& out) {
+  encode_row({step.record->sequence, step.row.header.version, step.row.header.created}, step.row.state, out);
+}
+
 // The last change of each key, in key order, which is fastest for the store. The changes' bytes must outlive this object.
 class sorted_changes {
  public:
   explicit sorted_changes(std::size_t expected) { all_.reserve(expected); }
 
-  void add(const change& c) {
+  /// `row_of`: the step whose subject row is the value.
+  void add(const change& c, const commit_item* row_of = nullptr) {
     auto& places = by_table_[static_cast<std::size_t>(c.where)];
     if (places.empty()) places.reserve(all_.capacity() / 2);
     places.push_back({key_prefix::of(c.key), all_.size()});
-    all_.push_back(c);
+    all_.push_back({c, row_of});
   }
   void write_to(transaction& tx) {
     const auto is_before = [this](const place& a, const place& b) {
-      return a.prefix != b.prefix ? a.prefix < b.prefix : all_[a.at].key < all_[b.at].key;
+      return a.prefix != b.prefix ? a.prefix < b.prefix : all_[a.at].what.key < all_[b.at].what.key;
     };
+    wire::writer row;
     for (auto& places : by_table_) {
       if (!std::is_sorted(places.begin(), places.end(), is_before)) std::stable_sort(places.begin(), places.end(), is_before);
       for (auto p = places.begin(); p != places.end(); ++p) {
         if (p + 1 != places.end() && !is_before(p[0], p[1])) continue;
-        const auto& c = all_[p->at];
-        c.value ? tx.put(c.where, c.key, *c.value) : tx.erase(c.where, c.key);
+        auto [c, row_of] = all_[p->at];
+        if (row_of != nullptr) {
+          row.clear();
+          encode_subject_row(*row_of, row);
+          c.value = row.view();
+        }
+        apply_change(tx, c);
       }
     }
   }
@@ -90,7 +101,11 @@ class sorted_changes {
     key_prefix prefix;
     std::size_t at;
   };
-  std::vector<change> all_;
+  struct entry {
+    change what;
+    const commit_item* row_of;
+  };
+  std::vector<entry> all_;
   std::array<std::vector<place>, table_count> by_table_;
 };
 
@@ -247,19 +262,16 @@ journal_writer::journal_writer(store& s, const system_declaration& system)
 // The combined changes of several steps, which must outlive the batch.
 class journal_writer::batch {
  public:
-  batch(journal_writer& log, std::size_t steps) : log_(log), tx_(log.store_.write()), sorted_(8 * steps), counters_before_(log.counters_) {
+  batch(journal_writer& log, std::size_t steps) : log_(log), tx_(log.store_.write()), sorted_(5 * steps), counters_before_(log.counters_) {
     fresh_.reserve(steps);
+    row_keys_.reserve(steps);
+    own_.reserve(64 * steps);
   }
 
-  void add(commit_item& step) {
-    std::optional<std::string_view> own_row;
-    visit_changes(step.changes.view(), [&](const change& c) {
-      sorted_.add(c);
-      if (c.where != table::state || !c.value || !step.record || own_row) return;
-      stamp_row(step.changes.data() + (c.value->data() - step.changes.data()), step.record->sequence);
-      own_row = c.value;
-    });
-    if (step.record) add_record(*step.record, step.body, own_row);
+  void add(const commit_item& step) {
+    if (step.row.state) sorted_.add({table::state, row_keys_.emplace_back(row_key(step.row.where, step.record->subject.id)), {}}, &step);
+    visit_changes(step.changes.view(), [this](const change& c) { sorted_.add(c); });
+    if (step.record) add_record(step);
     for (const auto& [collection, more] : step.row_delta) rows_added_[collection] += more;
     forgotten_.insert(forgotten_.end(), step.idempotency_erase.begin(), step.idempotency_erase.end());
     for (const auto& [k, v] : step.meta) v.empty() ? erase(table::meta, k) : put(table::meta, k, v);
@@ -291,7 +303,9 @@ class journal_writer::batch {
   void put(table t, std::string_view key, std::string_view value) { append_change(own_, {t, key, value}); }
   void erase(table t, std::string_view key) { append_change(own_, {t, key, std::nullopt}); }
 
-  void add_record(const journal_record& r, std::string_view body, std::optional<std::string_view> own_row) {
+  void add_record(const commit_item& step) {
+    const auto& r = *step.record;
+    const auto body = step.body.view();
     const auto sum = seal(body, log_.chain_.checksum, r.partition, r.sequence);
     block_.add({r.partition, r.sequence, log_.chain_.checksum, sum, body});
     if (block_.full()) close_block();
@@ -314,9 +328,12 @@ class journal_writer::batch {
         due_ms > 0 ? erase(table::timers, timer_key(due_ms, ref.id)) : erase(table::outbox, outbox_key(ref, log_.types_));
     if (r.scheduled) put(table::meta, schedule_key(r.scheduled->name), schedule_mark{r.scheduled->due, true}.encode());
     const auto context = log_.types_.contexts.at(r.subject.context);
-    if (r.idempotency && own_row)
+    if (r.idempotency && step.row.state) {
+      wire::writer row;
+      encode_subject_row(step, row);
       put(table::idempotency, as_bytes(r.idempotency->key),
-          idempotency_value(r.idempotency->fingerprint, r.at, context, r.subject.id, *own_row));
+          idempotency_value(r.idempotency->fingerprint, r.at, context, r.subject.id, row.view()));
+    }
     if (r.dead_lettered) put(table::deadletters, number_key(r.sequence), encode_dead_letter(*r.dead_lettered, log_.types_));
     for (const auto id : r.dead_letters_removed) erase(table::deadletters, number_key(id));
     if (r.arrived_from) put(table::meta, arrivals_key(*r.arrived_from, context), arrivals_value(r.messages.back().first_id));
@@ -335,8 +352,8 @@ class journal_writer::batch {
     append_head(own_, is_timer ? table::timers : table::outbox, false);
     own_.bytes(is_timer ? timer_key(e.message->due_ms, ref.id) : outbox_key(ref, log_.types_));
     own_.delimited([&] {
-      own_.byte(e.held != nullptr);
-      e.held != nullptr ? own_.raw(encode_hold(*e.held, log_.types_)) : encode_message(*e.message, own_, log_.types_);
+      own_.byte(e.message == nullptr);
+      e.message != nullptr ? encode_message(*e.message, own_, log_.types_) : encode_hold(*e.held, own_, log_.types_);
     });
   }
 
@@ -360,8 +377,9 @@ class journal_writer::batch {
   journal_writer& log_;
   const std::unique_ptr<transaction> tx_;
   sorted_changes sorted_;
-  wire::writer own_;  // changes that follow from the records
-  block_builder block_;
+  std::vector<std::string> row_keys_;  // never reallocated: sorted_ refers to them
+  wire::writer own_;                   // changes that follow from the records
+  block_builder& block_ = log_.block_;
   boost::unordered_flat_map<outbox_ref, outbox_entry> fresh_;
   const std::vector<std::uint64_t> counters_before_;
   std::map<collection_id, std::int64_t> rows_added_;
@@ -370,17 +388,9 @@ class journal_writer::batch {
   bool has_records_ = false;
 };
 
-void journal_writer::write(std::span<commit_item> steps) {
+void journal_writer::write(std::span<const commit_item> steps) {
   batch all(*this, steps.size());
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    if (i + 2 < steps.size() && steps[i + 2].record) {  // another core has made it
-      auto& soon = steps[i + 2];
-      prefetch(soon.record.get(), sizeof(journal_record));
-      prefetch(soon.body.data(), soon.body.size());
-      prefetch(soon.changes.data(), soon.changes.size());
-    }
-    all.add(steps[i]);
-  }
+  for (const auto& step : steps) all.add(step);
   all.commit();
 }
 

@@ -120,7 +120,7 @@ class journal_writer {
 
   /// Writes the steps in log order, in one transaction; the last change to a key wins. Throws storage_error; then no step may be treated as
   /// committed, and the writer must not be used again.
-  void write(std::span<commit_item> steps);
+  void write(std::span<const commit_item> steps);
 
  private:
   class batch;
@@ -128,6 +128,7 @@ class journal_writer {
   store& store_;
   const type_catalog types_;
   chain_end chain_;
+  block_builder block_;                  ///< empty between commits
   std::vector<std::uint64_t> counters_;  ///< highest number allocated, by context
   std::map<collection_id, std::uint64_t> row_counts_;
   std::uint64_t next_sequence_ = 1;

@@ -43,15 +43,15 @@ void replay::pass_on() {
   taken_.reserve(record_batch_size);
   if (views_) views_->take(records);
   deriver_.post([this, records] {
-    for (auto& r : *records) add(r.record, std::move(r.body));
+    for (auto& r : *records) add(r.record, r.body);
   });
 }
 
-void replay::add(const std::shared_ptr<journal_record>& r, std::string stored_body) {
+void replay::add(const std::shared_ptr<journal_record>& r, std::string_view stored_body) {
   constexpr std::size_t records_per_commit = 2048;
   auto& item = open_.items.emplace_back();
   item.record = r;
-  item.body = stored_body.empty() ? encode_body(*r, journal_.types()) : std::move(stored_body);
+  stored_body.empty() ? encode_body(*r, item.body, journal_.types()) : item.body.raw(stored_body);
   if ((!r->events.empty() || r->idempotency) && !system_.contexts[r->subject.context].is_removed) derive(item, *r);
   if (open_.items.size() == records_per_commit) flush();
 }

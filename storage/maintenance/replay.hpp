@@ -40,7 +40,7 @@ class replay {
   };
 
   void pass_on();
-  void add(const std::shared_ptr<journal_record>& r, std::string stored_body);
+  void add(const std::shared_ptr<journal_record>& r, std::string_view stored_body);
   void flush();
   aggregate& find(const context_declaration& context, std::uint64_t id);
   void derive(commit_item& item, const journal_record& r);

@@ -60,7 +60,7 @@ class aggregates_check final : public rows_check {
 
  private:
   struct aggregate {
-    std::shared_ptr<void> state;
+    object_ptr state;
     std::string key;
     std::uint64_t version = 0;
     std::uint64_t last = 0;       // sequence of the record that wrote its row

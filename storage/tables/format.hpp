@@ -13,7 +13,7 @@
 
 namespace crema::storage {
 
-inline constexpr std::uint64_t format_version = 10;
+inline constexpr std::uint64_t format_version = 11;
 
 /// Operations that span several commits. The first commit sets a mark and the last clears it, so partial results are recognized.
 enum class initialization : std::uint8_t { restored, views };

@@ -69,10 +69,13 @@ void put_index_value(wire::writer& out, const scalar& s) {
   out.raw(ordered_key(b != nullptr ? std::int64_t{*b} : s));
 }
 
+constexpr std::size_t owner_length = 5;
+
 void put_owner(wire::writer& out, const index_owner& o) {
-  out.byte(o.kind);
-  put_big_endian(out, to_number(o.collection));
-  put_big_endian(out, to_number(o.finder));
+  char* const to = out.extend(owner_length);
+  to[0] = o.kind;
+  write_big_endian(to + 1, to_number(o.collection));
+  write_big_endian(to + 3, to_number(o.finder));
 }
 
 // The value precedes the owner, so all collections' entries for one customer share a page. An order then touches one page of this table
@@ -99,8 +102,6 @@ void put_index_values(wire::writer& out, const resource_declaration& resource, c
     if (i == 0 && !range) put_owner(out, owner);
   }
 }
-
-constexpr std::size_t owner_length = 5;
 
 // Bytes of a text in a key, with what ends it: `cut` of it are kept.
 constexpr std::size_t text_length(std::size_t cut) noexcept { return cut + 1 + (cut == index_text_max ? 8 : 0); }
@@ -174,11 +175,6 @@ std::string encode_row(const row_header& header, const value& row) {
   wire::writer out;
   encode_row(header, row, out);
   return out.str();
-}
-
-void stamp_row(char* row, std::uint64_t sequence) noexcept {
-  while (static_cast<std::uint8_t>(*row) >= 0x80) ++row;
-  write_big_endian(row + 1, __builtin_bswap64(sequence));
 }
 
 row_header decode_row_header(std::string_view bytes) {
@@ -361,8 +357,7 @@ idempotency_entry decode_idempotency(std::string_view bytes) {
 void put_row(commit_item& item, collection_id where, std::uint64_t id, std::uint64_t version, const value& row, timestamp created) {
   append_head(item.changes, table_of(where), !row);
   item.changes.bytes(row_key(where, id));
-  const std::uint64_t sequence = where.view ? 0 : 1;  // room for stamp_row()
-  if (row) item.changes.delimited([&] { encode_row({sequence, version, created}, row, item.changes); });
+  if (row) item.changes.delimited([&] { encode_row({0, version, created}, row, item.changes); });
 }
 
 bool has_same_finder_values(const resource_declaration& resource, std::size_t finder, const value& a, const value& b) {
@@ -400,7 +395,8 @@ void derive_rows(commit_item& item, const aggregate_before& before, const value&
   const bool is_archived = context.archived && context.archived(after.data());
 
   const value none;
-  put_row(item, is_archived ? archive : here, before.id, version, after, before.created);
+  require_encodable(after);
+  item.row = {is_archived ? archive : here, {0, version, before.created}, after};
   if (is_archived && was_there) put_row(item, here, before.id, 0, none);
   if (!is_archived && before.archived) put_row(item, archive, before.id, 0, none);
   if (was_there == is_archived) item.row_delta.emplace_back(here, is_archived ? -1 : 1);
@@ -412,7 +408,7 @@ void derive_rows(commit_item& item, const aggregate_before& before, const value&
 
 void derive_same_row(commit_item& item, const aggregate_before& before) {
   const auto where = before.archived ? archive_of(before.context.id) : collection_id{false, before.context.id};
-  put_row(item, where, before.id, before.version, before.state, before.created);
+  item.row = {where, {0, before.version, before.created}, before.state};
 }
 
 void fold(const context_declaration& context, void* state, const std::vector<value>& events) {

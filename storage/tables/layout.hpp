@@ -45,8 +45,6 @@ struct row_header {
 };
 void encode_row(const row_header& header, const value& row, wire::writer& out);
 std::string encode_row(const row_header& header, const value& row);
-/// Sets the sequence in a row that was encoded before its record got one.
-void stamp_row(char* row, std::uint64_t sequence) noexcept;
 row_header decode_row_header(std::string_view bytes);
 stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes);
 /// See decode_some_fields().
@@ -123,11 +121,19 @@ struct idempotency_entry {
 };
 idempotency_entry decode_idempotency(std::string_view bytes);
 
+/// The state row of a record's subject. The commit encodes it, and only if no later step of that commit replaces it.
+struct subject_row {
+  collection_id where{};
+  row_header header{};  ///< its sequence is that of the record
+  value state{};        ///< empty: the step writes no such row; else it has a record
+};
+
 /// What one step changes on disk. A step without a record (a view's progress) is derived data.
 struct commit_item {
   std::shared_ptr<const journal_record> record;  ///< with its sequence
-  std::string body;                              ///< encode_body() of the record
-  wire::writer changes;  ///< of rows and index, as a write set; the subject's own row first, without its sequence yet
+  wire::writer body;                             ///< encode_body() of the record
+  subject_row row;
+  wire::writer changes;                                                  ///< of other rows and the index, as a write set
   std::vector<std::pair<collection_id, int>> row_delta;                  ///< rows more or fewer in a collection
   std::vector<std::pair<std::string, std::uint64_t>> idempotency_erase;  ///< keys whose time is over, and the record each answers for
   std::vector<std::pair<std::string, std::string>> meta;                 ///< an empty value erases the key
@@ -148,7 +154,7 @@ struct aggregate_before {
   bool in_collection() const noexcept { return version > 0 && !archived; }
 };
 
-/// Adds what a step to state `after` with `version` changes. The aggregate's own row comes first; its sequence is set by stamp_row.
+/// Adds what a step to state `after` with `version` changes. Throws std::logic_error if that state cannot be stored.
 void derive_rows(commit_item& item, const aggregate_before& before, const value& after, std::uint64_t version);
 
 /// Adds the unchanged row of an aggregate whose record has no events but keeps an answer (an idempotency key).

@@ -45,7 +45,7 @@ class row_probe {
   const stored_row& last() const { return row_; }
 
  private:
-  std::shared_ptr<void> object_;
+  object_ptr object_;
   stored_row row_;
   std::vector<const field_spec*> fields_;
 };

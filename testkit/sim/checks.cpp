@@ -128,7 +128,7 @@ void check_reads(const final_state& end, violations& found) {
              });
     };
     const auto state = context->state->make();
-    std::shared_ptr<void> first;
+    object_ptr first;
     bool has_changed = false;
     for (const auto* r : records[{context->index, number_at_end(a.missed->location)}]) {
       if (r->events.empty()) continue;

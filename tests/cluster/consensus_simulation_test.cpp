@@ -1,8 +1,8 @@
 // Replicas agree despite failures of connections, disks and processes.
 #include <catch2/catch.hpp>
 
-#include "tests/cluster/simulated_shard.hpp"
 #include "testkit/seeds.hpp"
+#include "tests/cluster/simulated_shard.hpp"
 
 namespace crema::consensus_simulation_test {
 

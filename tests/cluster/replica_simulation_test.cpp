@@ -1,8 +1,8 @@
 // Replicas with real logs and states, under failures of connections, processes and power.
 #include <catch2/catch.hpp>
 
-#include "tests/cluster/simulated_replicas.hpp"
 #include "testkit/seeds.hpp"
+#include "tests/cluster/simulated_replicas.hpp"
 
 namespace crema::replica_simulation_test {
 

@@ -293,7 +293,8 @@ TEST_CASE("json: an unknown field is named with the nearest known one") {
   CHECK(bad(with("colour", 1)).detail.find("; the fields are 'phoneNumber', 'qty'") != std::string::npos);
   CHECK(bad(with("colour", 1)).detail.find("secret") == std::string::npos);
   CHECK(bad(with(std::string(70000, 'x').c_str(), 1)).detail.size() < 400);
-  CHECK(read_record(type_of<cup>(), with("colour", 1), {"colour"}).ok());
+  const std::string_view ignored[] = {"colour"};
+  CHECK(read_record(type_of<cup>(), type_of<cup>(), parse_json(with("colour", 1).dump())->root, ignored).ok());
   CHECK(read_record(type_of<empty_record>(), json{{"a", 1}}).why().detail == "There is no field 'a'; leave it out.");
 }
 

@@ -1,13 +1,10 @@
 // Parsing of a caller's JSON, before its fields are known.
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 #include <string>
 
-#include "core/json.hpp"
+#include "core/parsed_json.hpp"
 
 namespace crema::json_text_test {
-
-using nlohmann::json;
 
 namespace {
 
@@ -19,21 +16,29 @@ rejection refused(std::string_view text) {
 
 }  // namespace
 
-TEST_CASE("json text: a valid document is parsed to its value") {
-  const std::string_view text = R"({"a":[1,-2,18446744073709551615,"x",null,true,{"b":{}}],"c":{"a":"é"}})";
-  CHECK(*parse_json(text, 8) == json::parse(text));
-  CHECK(*parse_json("[]", 8) == json::array());
-  CHECK(*parse_json("7", 8) == 7);
+TEST_CASE("json text: a valid document is parsed to its values, and members are sorted by name") {
+  const auto read = parse_json(R"({"c":{"a":"\u00e9\n"},"a":[1,-2,18446744073709551615,"x",null,true,{"b":{}},[]]})", 8);
+  const auto& items = read->root.items.at(0).items;
+  const std::vector<std::pair<json_kind, std::string_view>> expected{
+      {json_kind::integer, "1"}, {json_kind::integer, "-2"}, {json_kind::integer, "18446744073709551615"},
+      {json_kind::string, "x"},  {json_kind::null, ""},      {json_kind::boolean, "true"},
+      {json_kind::object, ""},   {json_kind::array, ""}};
+  REQUIRE(items.size() == expected.size());
+  for (std::size_t i = 0; i < items.size(); ++i) CHECK(std::pair(items[i].kind, items[i].text) == expected[i]);
+  CHECK(items[6].find("b")->is(json_kind::object));
+  CHECK(read->root.find("c")->find("a")->text == "é\n");
+  CHECK(read->root.find("b") == nullptr);
+  CHECK(read->root.find("a")->find("") == nullptr);  // items of an array have no names
+  CHECK(parse_json("7", 8)->root.text == "7");
 }
 
 TEST_CASE("json text: a number that a double would round keeps its characters") {
-  const auto read = *parse_json(R"({"a":9007199254740993.0,"b":[0.10,1e3],"c":123456789012345678901234567890,"d":-0})", 8);
-  CHECK(number_text(read["a"]) == "9007199254740993.0");
-  CHECK(number_text(read["b"][0]) == "0.10");
-  CHECK(number_text(read["b"][1]) == "1e3");
-  CHECK(number_text(read["c"]) == "123456789012345678901234567890");
-  CHECK(read["d"] == 0);
-  CHECK(number_text(read["d"]).empty());
+  for (const std::string_view text : {"9007199254740993.0", "0.10", "1e3", "123456789012345678901234567890"}) {
+    const auto read = parse_json(text, 8);
+    CHECK(read->root.is(json_kind::number));
+    CHECK(read->root.text == text);
+  }
+  CHECK(parse_json("-0", 8)->root.text == "0");
 }
 
 TEST_CASE("json text: a member that is named twice is refused by its name, at any depth") {

@@ -38,7 +38,11 @@ bool equal(const value& a, const value& b) {
 
 const std::string tea = R"({"name":"tea","price":{"amount":1,"currency":"EUR"}})";
 
-result<value> read(const std::string& members) { return read_record(type_of<open_basket>(), *parse_json("{" + members + "}", 32)); }
+result<value> read(const std::string& members) {
+  const auto sent = read_record(type_of<open_basket>(), type_of<open_basket>(), parse_json("{" + members + "}")->root, {});
+  if (!sent) return sent.why();
+  return sent->first;
+}
 
 struct unbounded {
   std::vector<std::vector<int>> rows;
@@ -154,7 +158,7 @@ TEST_CASE("nested: given a mistake in a request, then the rejection names its pa
 TEST_CASE("nested: given a row that is sent back as it was read, then only a visible part that differs is a change") {
   auto present = full();
   const auto sent =
-      read_record(type_of<add_seat>(), type_of<basket>(), *parse_json(json_of(value::of(present)).replace(0, 1, R"({"seat":1,)"), 32), {});
+      read_record(type_of<add_seat>(), type_of<basket>(), parse_json(json_of(value::of(present)).replace(0, 1, R"({"seat":1,)"))->root, {});
   REQUIRE(sent.ok());
   CHECK(changed_since(sent->second, &present) == nullptr);
   present.lines[1].price.amount = 1;
@@ -251,12 +255,12 @@ TEST_CASE("nested: a declaration that cannot work is rejected with the fix") {
 
 TEST_CASE("nested: an answered row is read back without limits, and that of another version is refused") {
   const auto text = json_of(value::of(full()));
-  const auto row = read_answered_row(type_of<basket>(), *parse_json(text, 32));
+  const auto row = read_answered_row(type_of<basket>(), parse_json(text)->root);
   REQUIRE(row);
   CHECK(json_of(*row) == text);
   const auto refused_field = [&](const std::string& part, const std::string& instead) {
     const auto other =
-        read_answered_row(type_of<basket>(), *parse_json(std::string(text).replace(text.find(part), part.size(), instead), 32));
+        read_answered_row(type_of<basket>(), parse_json(std::string(text).replace(text.find(part), part.size(), instead))->root);
     return other ? std::string() : other.why().field;
   };
   CHECK(refused_field("seats", "chairs") == "chairs");

@@ -45,18 +45,18 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   http::request r;
   r.content_type = "application/json";
   r.body.assign(reinterpret_cast<const char*>(data) + 1, size - 1);
-  const auto body = http::parse_body(r, depth_max);
-  if (!std::holds_alternative<nlohmann::json>(body)) return 0;
-  const auto made = read_record(type, std::get<nlohmann::json>(body));
-  if (!made) {
-    fuzz::require(!made.why().detail.empty(), "a refusal says why");
+  const auto body = http::parse_object(r, depth_max);
+  if (!std::holds_alternative<parsed_json>(body)) return 0;
+  const auto sent = read_record(type, type, std::get<parsed_json>(body).root, {});
+  if (!sent) {
+    fuzz::require(!sent.why().detail.empty(), "a refusal says why");
     return 0;
   }
-  const auto bytes = fields_of(type, made->data());
+  const auto bytes = fields_of(type, sent->first.data());
   const auto again = decode_fields(type, type.version, bytes);
   fuzz::require(fields_of(type, again.data()) == bytes, "what is accepted is kept as it was");
   std::string text = "{";
-  append_json_fields(text, type, made->data());
+  append_json_fields(text, type, sent->first.data());
   fuzz::require(nlohmann::json::accept(text + "}"), "what is accepted is shown as JSON");
   return 0;
 }

@@ -44,7 +44,6 @@ std::unique_ptr<store> open_store(const fs::path& directory, const lmdb_options&
   o.state = options;
   o.filter_bytes = 0;
   o.log.log.segment_bytes = 1024;
-  o.log.log.compress_from_bytes = ~std::size_t{0};
   o.log.log.ahead = o.log.flush_in_background = false;
   o.log.new_log_id = 7;
   o.log.flush_bytes = 30'000;  // some commits are flushed, some are not

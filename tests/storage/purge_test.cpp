@@ -25,7 +25,7 @@ std::unique_ptr<store> open_store(const fs::path& directory) {
   node_store_options o;
   o.state = {.map_bytes_max = 64U << 20U, .reserve_bytes = 0, .preallocate_bytes = 0};
   o.filter_bytes = 0;
-  o.log.log = {.segment_bytes = 1024, .kept_bytes = 1024, .compress_from_bytes = ~std::size_t{0}, .ahead = false};
+  o.log.log = {.segment_bytes = 1024, .kept_bytes = 1024, .ahead = false};
   o.log.flush_in_background = false;
   o.log.new_log_id = 7;
   return open_node_store(directory, o);

@@ -180,7 +180,7 @@ class hand {
     } else if (r.idempotency) {
       derive_same_row(item, before);
     }
-    item.body = encode_body(r, the_types());
+    encode_body(r, item.body, the_types());
     r.sequence = next_;
     next_ += r.width();
     if (!r.events.empty() || r.idempotency) a.last = r.sequence;

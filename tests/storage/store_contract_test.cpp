@@ -41,7 +41,6 @@ struct faulty_bed {
 logged_options small_log() {
   logged_options o;
   o.log.segment_bytes = 4096;
-  o.log.compress_from_bytes = ~std::size_t{0};  // so that usage matches the written bytes
   o.log.ahead = false;
   o.new_log_id = 7;
   o.flush_in_background = false;

@@ -200,7 +200,6 @@ std::string corruption_message(table t, const std::string& what, const std::stri
 
 void append_check(table t, std::string_view key, std::string_view value, std::string& out) {
   const auto check = check_of(t, key, value);
-  out.reserve(value.size() + check_bytes);
   out.assign(value).append(check.data(), check.size());
 }
 

@@ -1,7 +1,5 @@
 #include "storage/kv/log/log_recovery.hpp"
 
-#include <zstd.h>
-
 #include <algorithm>
 #include <string_view>
 #include <utility>
@@ -18,20 +16,10 @@ namespace fs = std::filesystem;
 
 struct stored_entry {
   entry_head head;
-  std::string_view stored;  ///< its payload as it stands in the file
-};
+  std::string_view payload;
 
-// Nothing where its payload cannot be decompressed. One that was compressed lies in `buffer`.
-std::optional<log_entry> unpack(const stored_entry& entry, std::string& buffer) {
-  constexpr unsigned long long payload_bytes_max = 1ULL << 31U;
-  const auto& [head, stored] = entry;
-  if (!head.compressed) return log_entry{head.shard, head.term, head.index, stored, head.kind};
-  const auto size = ZSTD_getFrameContentSize(stored.data(), stored.size());
-  if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN || size > payload_bytes_max) return std::nullopt;
-  buffer.resize(static_cast<std::size_t>(size));
-  if (ZSTD_decompress(buffer.data(), buffer.size(), stored.data(), stored.size()) != buffer.size()) return std::nullopt;
-  return log_entry{head.shard, head.term, head.index, buffer, head.kind};
-}
+  log_entry entry() const { return {head.shard, head.term, head.index, payload, head.kind}; }
+};
 
 // A segment's entries, read some megabytes at a time.
 class segment_bytes {
@@ -41,8 +29,8 @@ class segment_bytes {
   /// Returns nullopt unless a complete entry starts at this offset. The payload is valid until the next call.
   std::optional<stored_entry> whole_entry(const segment_head& in, std::uint64_t at) {
     const auto head = decode_entry_head(bytes_at(at, entry_head_bytes), in, at);
-    if (!head || at + entry_head_bytes + head->stored_bytes > size) return std::nullopt;
-    const auto stored = bytes_at(at + entry_head_bytes, head->stored_bytes);
+    if (!head || at + entry_head_bytes + head->payload_bytes > size) return std::nullopt;
+    const auto stored = bytes_at(at + entry_head_bytes, head->payload_bytes);
     if (payload_check_of(stored) != head->payload_check) return std::nullopt;
     return stored_entry{*head, stored};
   }
@@ -72,7 +60,7 @@ std::optional<entry_head> first_entry_of(const found_segment& segment) try {
   const auto in = decode_segment_head(bytes);
   if (!in || in->number != segment.number) return std::nullopt;
   const auto head = decode_entry_head(std::string_view(bytes).substr(segment_head_bytes), *in, segment_head_bytes);
-  if (!head || payload_check_of(file.read(bytes.size(), head->stored_bytes)) != head->payload_check) return std::nullopt;
+  if (!head || payload_check_of(file.read(bytes.size(), head->payload_bytes)) != head->payload_check) return std::nullopt;
   return head;
 } catch (const storage_error&) { return std::nullopt; }
 
@@ -180,16 +168,14 @@ class recovery {
     const auto& head = next->head;
     if (found.number != log_.end.segment && head.synced != log_.end) return false;
     check_index(found, at, head);
-    std::string unpacked;
-    const auto entry = unpack(*next, unpacked);
-    if (!entry) damaged(found.path, {found.number, at}, "where entry " + std::to_string(head.index) + " cannot be decompressed");
+    const auto entry = next->entry();
     if (head.kind == entry_kind::note)
       last_index_[head.shard] = head.index - 1;
     else
       log_.segments.back().last[head.shard] = last_index_[head.shard] = head.index;
-    remember(log_.notes, *entry);
-    visit_(*entry);
-    at += entry_bytes(head.stored_bytes);
+    remember(log_.notes, entry);
+    visit_(entry);
+    at += entry_bytes(head.payload_bytes);
     log_.end = {found.number, at};
     log_.known_durable = head.synced;
     log_.segments.back().end = at;
@@ -242,10 +228,8 @@ class entry_reader {
   std::optional<log_entry> next() {
     const auto found = find_next();
     if (!found) return std::nullopt;
-    const auto entry = unpack(*found, unpacked_);
-    if (!entry) refuse();
-    at_.offset += entry_bytes(found->head.stored_bytes);
-    return entry;
+    at_.offset += entry_bytes(found->head.payload_bytes);
+    return found->entry();
   }
   /// The segment that next() reads, or that was at fault where it has thrown.
   std::uint64_t segment() const noexcept { return at_.segment; }
@@ -288,7 +272,6 @@ class entry_reader {
   log_position at_;
   segment_head head_;
   std::optional<segment_bytes> bytes_;
-  std::string unpacked_;
 };
 
 // Entries from a place on that are whole, whatever lies between them.
@@ -301,9 +284,8 @@ void visit_whole_entries(const fs::path& directory, const log_position& from, co
     auto at = found.number == from.segment ? std::max<std::uint64_t>(from.offset, segment_head_bytes) : segment_head_bytes;
     while (at + entry_head_bytes <= bytes.size) {
       const auto stored = bytes.whole_entry(*head, at);
-      std::string unpacked;
-      if (const auto entry = stored ? unpack(*stored, unpacked) : std::nullopt) visit(*entry);
-      at += stored ? entry_bytes(stored->head.stored_bytes) : entry_alignment;
+      if (stored) visit(stored->entry());
+      at += stored ? entry_bytes(stored->head.payload_bytes) : entry_alignment;
     }
   }
 }

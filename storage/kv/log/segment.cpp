@@ -20,9 +20,8 @@ namespace {
 constexpr std::string_view extension = ".log";
 constexpr std::size_t name_digits = 16;
 constexpr std::string_view magic = "CREMALOG";
-constexpr std::uint64_t version = 1;
-// The bits above the lowest hold the entry kind.
-constexpr std::uint16_t compressed_flag = 1, flags_end = 6;
+constexpr std::uint64_t version = 2;
+constexpr std::uint16_t kinds_end = 3;
 
 // Little endian, as every machine that we build for is.
 template <class... Int>
@@ -65,8 +64,8 @@ std::optional<segment_head> decode_segment_head(std::string_view bytes) {
 
 std::array<char, entry_head_bytes> encode_entry_head(const entry_head& head, const segment_head& in, std::uint64_t offset) noexcept {
   std::array<char, entry_head_bytes> bytes;
-  const auto flags = static_cast<std::uint16_t>(static_cast<unsigned>(head.kind) << 1U | (head.compressed ? compressed_flag : 0U));
-  put(bytes.data(), head.stored_bytes, head.shard, flags, head.term, head.index, head.synced.segment, head.synced.offset,
+  const auto kind = static_cast<std::uint16_t>(head.kind);
+  put(bytes.data(), head.payload_bytes, head.shard, kind, head.term, head.index, head.synced.segment, head.synced.offset,
       head.payload_check);
   put(bytes.data() + entry_head_bytes - 8, check_of_entry(bytes.data(), in, offset));
   return bytes;
@@ -75,14 +74,13 @@ std::array<char, entry_head_bytes> encode_entry_head(const entry_head& head, con
 std::optional<entry_head> decode_entry_head(std::string_view bytes, const segment_head& in, std::uint64_t offset) noexcept {
   if (bytes.size() < entry_head_bytes) return std::nullopt;
   entry_head head;
-  std::uint16_t flags = 0;
+  std::uint16_t kind = 0;
   std::uint64_t check = 0;
-  take(bytes.data(), head.stored_bytes, head.shard, flags, head.term, head.index, head.synced.segment, head.synced.offset,
+  take(bytes.data(), head.payload_bytes, head.shard, kind, head.term, head.index, head.synced.segment, head.synced.offset,
        head.payload_check, check);
-  if (head.index == 0 || flags >= flags_end) return std::nullopt;  // rejects most garbage without the checksum
+  if (head.index == 0 || kind >= kinds_end) return std::nullopt;  // rejects most garbage without the checksum
   if (check != check_of_entry(bytes.data(), in, offset)) return std::nullopt;
-  head.compressed = (flags & compressed_flag) != 0;
-  head.kind = static_cast<entry_kind>(flags >> 1U);
+  head.kind = static_cast<entry_kind>(kind);
   return head;
 }
 

@@ -37,9 +37,8 @@ std::array<char, segment_head_bytes> encode_segment_head(const segment_head& hea
 std::optional<segment_head> decode_segment_head(std::string_view bytes);
 
 struct entry_head {
-  std::uint32_t stored_bytes = 0;  ///< of the payload as it stands in the file
+  std::uint32_t payload_bytes = 0;
   std::uint16_t shard = 0;
-  bool compressed = false;
   std::uint64_t term = 0;
   std::uint64_t index = 0;          ///< of its shard, without gaps
   log_position synced;              ///< the log was durable up to here when this was written
@@ -55,8 +54,8 @@ std::optional<entry_head> decode_entry_head(std::string_view bytes, const segmen
 std::uint64_t payload_check_of(std::string_view stored) noexcept;
 
 /// The size of an entry in the file, including padding.
-constexpr std::uint64_t entry_bytes(std::uint64_t stored_bytes) noexcept {
-  return (entry_head_bytes + stored_bytes + entry_alignment - 1) / entry_alignment * entry_alignment;
+constexpr std::uint64_t entry_bytes(std::uint64_t payload_bytes) noexcept {
+  return (entry_head_bytes + payload_bytes + entry_alignment - 1) / entry_alignment * entry_alignment;
 }
 
 /// Each segment repeats the latest note of every shard that has one, with the index of the entry that comes next.

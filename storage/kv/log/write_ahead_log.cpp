@@ -1,7 +1,6 @@
 #include "storage/kv/log/write_ahead_log.hpp"
 
 #include <sys/statvfs.h>
-#include <zstd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -9,7 +8,6 @@
 #include <deque>
 #include <exception>
 #include <mutex>
-#include <new>
 #include <numeric>
 #include <string>
 #include <thread>
@@ -17,7 +15,6 @@
 #include <vector>
 
 #include "base/process/assertion.hpp"
-#include "base/process/c_deleter.hpp"
 #include "base/process/process.hpp"
 #include "base/text/program_name.hpp"
 #include "storage/kv/directory/durable_file.hpp"
@@ -237,24 +234,21 @@ class segmented_log final : public write_ahead_log {
         end_(recovered.end),
         durable_(end_),
         released_(std::move(applied)) {
-    if (!zstd_) throw std::bad_alloc();
     if (!options_.read_only) continue_from_end(recovered.known_durable, recovered.stale_after_end);
   }
 
   void append(const log_entry& entry) override {
     require_usable();
-    auto stored = entry.payload;
-    const bool compressed = stored.size() >= options_.compress_from_bytes && compress(stored);
-    if (compressed) stored = packed_;
-    if (stored.size() > stored_bytes_max)
-      throw storage_error(storage_errc::unsupported, "A commit of " + std::to_string(stored.size()) + " bytes is too large for the log.");
+    const auto bytes = entry.payload.size();
+    if (bytes > payload_bytes_max)
+      throw storage_error(storage_errc::unsupported, "A commit of " + std::to_string(bytes) + " bytes is too large for the log.");
     or_break([&] {
-      const bool is_full = end_.offset + entry_bytes(stored.size()) > options_.segment_bytes;
+      const bool is_full = end_.offset + entry_bytes(bytes) > options_.segment_bytes;
       if (end_.offset > segment_head_bytes && (is_full || (end_.segment < purged_below_ && supply_->is_ready()))) {
         go_to_next_segment();
-        for (const auto& [shard, n] : notes_) write({shard, 0, n.next_index, n.payload, entry_kind::note}, n.payload, false);
+        for (const auto& [shard, n] : notes_) write({shard, 0, n.next_index, n.payload, entry_kind::note});
       }
-      write(entry, stored, compressed);
+      write(entry);
     });
     remember(notes_, entry);
   }
@@ -316,7 +310,7 @@ class segmented_log final : public write_ahead_log {
   }
 
  private:
-  static constexpr std::uint64_t stored_bytes_max = 1ULL << 31U;
+  static constexpr std::uint64_t payload_bytes_max = 1ULL << 31U;
   static constexpr std::string_view fill{"\0\0\0\0\0\0\0", entry_alignment - 1};
 
   void continue_from_end(const log_position& known_durable, bool stale_after_end) {
@@ -372,16 +366,6 @@ class segmented_log final : public write_ahead_log {
     return std::any_of(segments_.begin(), segments_.end(), [&](const auto& s) { return s.number == number; });
   }
 
-  // Into packed_. False: it would not become shorter.
-  bool compress(std::string_view bytes) {
-    constexpr int level = -1;  // hardly slower than those below it, and as small as the one above
-    packed_.resize(ZSTD_compressBound(bytes.size()));
-    const auto n = ZSTD_compressCCtx(zstd_.get(), packed_.data(), packed_.size(), bytes.data(), bytes.size(), level);
-    if (ZSTD_isError(n) != 0 || n >= bytes.size()) return false;
-    packed_.resize(n);
-    return true;
-  }
-
   void make_durable() {
     if (durable_ == end_) return;
     options_.run_sync([this] { file_->sync(); });
@@ -389,11 +373,12 @@ class segmented_log final : public write_ahead_log {
     durable_ = end_;
   }
 
-  void write(const log_entry& entry, std::string_view stored, bool compressed) {
+  void write(const log_entry& entry) {
+    const auto stored = entry.payload;
     const auto bytes = entry_bytes(stored.size());
-    const auto head = encode_entry_head({static_cast<std::uint32_t>(stored.size()), entry.shard, compressed, entry.term, entry.index,
-                                         durable_, payload_check_of(stored), entry.kind},
-                                        {id_, end_.segment}, end_.offset);
+    const auto head = encode_entry_head(
+        {static_cast<std::uint32_t>(stored.size()), entry.shard, entry.term, entry.index, durable_, payload_check_of(stored), entry.kind},
+        {id_, end_.segment}, end_.offset);
     file_->write(end_.offset, {{head.data(), head.size()}, stored, fill.substr(0, bytes - entry_head_bytes - stored.size())});
     const std::lock_guard guard(mutex_);
     assert_that(segments_.back().number == end_.segment, "entries are appended only to the last segment");
@@ -467,8 +452,6 @@ class segmented_log final : public write_ahead_log {
   const std::uint64_t id_;
   std::optional<segment_supply> supply_;  // of a log that is written to
   std::unique_ptr<segment_file> file_;    // that of the end
-  const std::unique_ptr<ZSTD_CCtx, process::c_deleter<ZSTD_freeCCtx>> zstd_{ZSTD_createCCtx()};
-  std::string packed_;
   bool broken_ = false;
   latest_notes notes_;
   std::atomic<std::uint64_t> purged_below_{0};  // a segment number

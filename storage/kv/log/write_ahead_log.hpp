@@ -45,13 +45,12 @@ struct log_entry {
 using sync_runner = std::function<void(const std::function<void()>& sync)>;
 
 struct log_options {
-  std::uint64_t segment_bytes = 16ULL << 20U;   ///< an entry that is longer gets a segment of its own
-  std::uint64_t reserve_bytes = 0;              ///< free disk space that a new segment must leave
-  std::uint64_t kept_bytes = 0;                 ///< maximum size of retained, released segments
-  std::uint64_t retention_free_bytes_min = 0;   ///< they are deleted below this much free disk space
-  std::size_t compress_from_bytes = 4U << 10U;  ///< a disk writes whole pages, so less would gain little; ~0: never
-  bool read_only = false;                       ///< nothing is made or written
-  bool ahead = true;                            ///< the next segment is made ready by a thread of its own; false: when it is needed
+  std::uint64_t segment_bytes = 16ULL << 20U;  ///< an entry that is longer gets a segment of its own
+  std::uint64_t reserve_bytes = 0;             ///< free disk space that a new segment must leave
+  std::uint64_t kept_bytes = 0;                ///< maximum size of retained, released segments
+  std::uint64_t retention_free_bytes_min = 0;  ///< they are deleted below this much free disk space
+  bool read_only = false;                      ///< nothing is made or written
+  bool ahead = true;                           ///< the next segment is made ready by a thread of its own; false: when it is needed
   sync_runner run_sync = [](const std::function<void()>& sync) { sync(); };
 };
 

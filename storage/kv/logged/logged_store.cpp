@@ -143,13 +143,15 @@ class own_order final : public commit_order {
 struct committing {
   commit_order& order;
   const flusher& memory;
-  bool open = false;  // there is a transaction
+  bool open = false;      // there is a transaction
+  std::size_t bytes = 0;  // of the last one's changes: an estimate for the next
 };
 
 class logged_transaction final : public transaction {
  public:
   logged_transaction(committing& into, const store& state) : into_(into), state_(state) {
     if (std::exchange(into_.open, true)) throw std::logic_error("a write transaction is open already");
+    changes_.reserve(into_.bytes + into_.bytes / 2);
   }
   ~logged_transaction() override { end(); }
   logged_transaction(const logged_transaction&) = delete;
@@ -181,6 +183,7 @@ class logged_transaction final : public transaction {
 
   void commit() override {
     require_open();
+    into_.bytes = changes_.size();
     if (!changes_.empty()) into_.order.commit(changes_.view());
     end();
   }

@@ -194,29 +194,6 @@ skip_list::node* skip_list::find(std::string_view key, key_prefix wanted) {
   return found != nullptr && before_[0]->prefix_behind(0) == wanted && found->key() == key ? found : nullptr;
 }
 
-// A search waits for memory at each node. Here all keys go down together, breadth first, so their waits overlap.
-void skip_list::prefetch(std::span<const key_prefix> keys) const {
-  if (keys.size() < 16 || !std::is_sorted(keys.begin(), keys.end())) return;
-  struct search {
-    node* at;
-    std::size_t levels;
-    std::span<const key_prefix> keys;
-  };
-  std::vector<search> all{{head_, height_max, keys}};
-  all.reserve(2 * keys.size());
-  for (std::size_t i = 0; i < all.size(); ++i)
-    for (auto s = all[i]; s.levels > 0 && !s.keys.empty(); --s.levels) {
-      auto* const next = s.at->link(s.levels - 1).load(std::memory_order_relaxed);
-      if (next == nullptr) continue;
-      const auto beyond = std::upper_bound(s.keys.begin(), s.keys.end(), s.at->prefix_behind(s.levels - 1));
-      if (beyond == s.keys.end() && s.levels > 1) continue;
-      __builtin_prefetch(next);
-      __builtin_prefetch(next->links() + s.levels);
-      if (beyond != s.keys.end()) all.push_back({next, s.levels, {beyond, s.keys.end()}});
-      s.keys = {s.keys.begin(), beyond};
-    }
-}
-
 // One in four is a level higher than the others.
 std::size_t skip_list::random_height() noexcept {
   random_ ^= random_ << 13U;
@@ -252,23 +229,7 @@ const skip_list::node* skip_list::first_from(std::string_view key) const noexcep
 }
 
 void memtable::insert_all(std::string_view changes, std::uint64_t number) {
-  std::vector<change> of_one_table;
-  std::vector<key_prefix> prefixes;
-  of_one_table.reserve(changes.size() / 128);
-  prefixes.reserve(of_one_table.capacity());
-  const auto insert_these = [&] {
-    if (of_one_table.empty()) return;
-    of(of_one_table.front().where).prefetch(prefixes);
-    for (const auto& c : of_one_table) insert(c.where, c.key, c.value, number);
-    of_one_table.clear();
-    prefixes.clear();
-  };
-  visit_changes(changes, [&](const change& c) {
-    if (!of_one_table.empty() && of_one_table.front().where != c.where) insert_these();
-    of_one_table.push_back(c);
-    prefixes.push_back(key_prefix::of(c.key));
-  });
-  insert_these();
+  visit_changes(changes, [&](const change& c) { insert(c.where, c.key, c.value, number); });
 }
 
 const skip_list::version* find_in(const layers& over, table t, std::string_view key) noexcept {

@@ -13,7 +13,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -157,8 +156,6 @@ class skip_list {
 
   /// `value`: nullopt erases the key. `number` must not decrease. For ascending keys, the search resumes at the previous position.
   void insert(std::string_view key, std::optional<std::string_view> value, std::uint64_t number);
-  /// Writer only: prefetches the search paths of these keys, if they are many and sorted.
-  void prefetch(std::span<const key_prefix> keys) const;
 
   // What the writer adds meanwhile may be missed: its versions are newer than any that were there when the reader began.
   const node* first() const noexcept { return head_->next(); }

@@ -456,6 +456,7 @@ class packed_store final : public wrapping_store {
 void entry_block::clear() noexcept {
   text_.clear();
   entries_.clear();
+  last_put_ = 0;
 }
 
 entry_block::piece entry_block::keep(std::string_view bytes) {
@@ -474,14 +475,16 @@ entry_block::piece entry_block::keep(std::string_view bytes) {
   }
 }
 
-std::size_t entry_block::lower_bound(std::string_view key) const noexcept {
-  const auto at =
-      std::lower_bound(entries_.begin(), entries_.end(), key, [this](const entry& e, std::string_view k) { return view(e.key) < k; });
-  return static_cast<std::size_t>(at - entries_.begin());
+std::size_t entry_block::lower_bound(std::string_view key, std::size_t first, std::size_t end) const noexcept {
+  const auto is_before = [this](const entry& e, std::string_view k) { return view(e.key) < k; };
+  return static_cast<std::size_t>(std::lower_bound(entries_.data() + first, entries_.data() + end, key, is_before) - entries_.data());
 }
 
+// Keys mostly come in order, so this is an exponential search from the last one.
 void entry_block::put(std::string_view key, std::string_view value) {
-  const auto i = empty() || this->key(size() - 1) < key ? size() : lower_bound(key);
+  std::size_t first = 0, step = 1;
+  for (auto at = last_put_; at < size() && this->key(at) < key; at += step, step *= 2) first = at + 1;
+  const auto i = last_put_ = lower_bound(key, first, std::min(size(), last_put_ + step - 1));
   if (i < size()) entries_[i].continues = false;
   if (i < size() && this->key(i) == key) {
     entries_[i].value = keep(value);

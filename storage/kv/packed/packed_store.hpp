@@ -38,7 +38,8 @@ class entry_block {
   std::size_t size() const noexcept { return entries_.size(); }
   std::string_view key(std::size_t i) const noexcept { return view(entries_[i].key); }
   std::string_view value(std::size_t i) const noexcept { return view(entries_[i].value); }
-  std::size_t lower_bound(std::string_view key) const noexcept;  ///< the first entry with a key ≥ `key`
+  /// The first entry with a key ≥ `key`.
+  std::size_t lower_bound(std::string_view key) const noexcept { return lower_bound(key, 0, size()); }
 
   void put(std::string_view key, std::string_view value);
   bool erase(std::string_view key);  ///< false: it was not there
@@ -56,9 +57,11 @@ class entry_block {
   };
   std::string_view view(piece p) const noexcept { return {text_.view().data() + p.at, p.size}; }
   piece keep(std::string_view bytes);
+  std::size_t lower_bound(std::string_view key, std::size_t first, std::size_t end) const noexcept;
 
   wire::writer text_;
   std::vector<entry> entries_;
+  std::size_t last_put_ = 0;  // only a hint
 };
 
 /// Encodes entries as they come, sorted by key.

@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "storage/tables/queries.hpp"
+#include "tests/nested/baskets.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::journal_test {
@@ -129,7 +130,7 @@ TEST_CASE("log: given a reopened store, then the chain and the numbers continue 
   auto r = std::make_shared<journal_record>(hand::step(cups, 4, {filled(1)}));
   r->sequence = 4;
   commit_item item;
-  item.body = encode_body(*r, the_types());
+  encode_body(*r, item.body, the_types());
   item.record = r;
   again.write({&item, 1});
 
@@ -235,12 +236,22 @@ TEST_CASE("log: given changes of one row in one batch, then the last one and its
   CHECK(count(*disk, table::index) == cup_context().resource->finders.size());
 }
 
+TEST_CASE("log: given a state that cannot be encoded, then its step fails, and not the commit") {
+  const auto system = baskets::declaration();
+  baskets::basket after;
+  after.status = static_cast<baskets::basket_status>(9);
+  commit_item item;
+  const auto before = value::of(baskets::basket{});
+  CHECK_THROWS_WITH(derive_rows(item, {system.contexts.front(), 1, {}, before, 0, false}, value::of(after), 1),
+                    Catch::Contains("'status'"));
+}
+
 TEST_CASE("log: given an idempotency key, then the answer is kept with it, also of a step without events") {
   auto disk = make_memory_store();
   hand h(*disk);
   auto first = hand::step(cups, 1, {made("010", 1)});
   first.idempotency = key_of(1);
-  h.write(std::move(first));
+  h.add(std::move(first));  // its row is replaced in the same commit
   h.write(hand::step(cups, 1, {filled(1)}));
   auto unchanged = hand::step(cups, 1, {});
   unchanged.idempotency = key_of(2);

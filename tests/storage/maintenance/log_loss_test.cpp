@@ -32,7 +32,6 @@ struct killed {
   static logged_options options() {
     logged_options o;
     o.log.segment_bytes = 1024;
-    o.log.compress_from_bytes = ~std::size_t{0};
     o.log.ahead = o.flush_in_background = false;
     o.new_log_id = 7;
     return o;

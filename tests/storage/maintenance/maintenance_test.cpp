@@ -304,7 +304,7 @@ const std::vector<corruption> corruptions{
 // Writes a record verbatim, regardless of its reference to the previous record. This must be the last write to the journal.
 void write_as_it_is(hand& h, journal_record r) {
   commit_item item;
-  item.body = encode_body(r, the_types());
+  encode_body(r, item.body, the_types());
   r.sequence = h.log().next_sequence();
   item.record = std::make_shared<journal_record>(std::move(r));
   h.log().write({&item, 1});

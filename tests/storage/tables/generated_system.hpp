@@ -240,8 +240,9 @@ class declared_system {
     const auto type = [&](const std::string& name, const std::string& stored_as = {}) {
       const record_traits traits{
           .name = kept(name),
-          .create = [](const void* p) -> void* { return p != nullptr ? new outer(*static_cast<const outer*>(p)) : new outer(); },
-          .destroy = [](void* p) { delete static_cast<outer*>(p); },
+          .size = sizeof(outer),
+          .construct = [](void* at, const void* p) { p != nullptr ? new (at) outer(*static_cast<const outer*>(p)) : new (at) outer(); },
+          .destroy = [](void* p) { static_cast<outer*>(p)->~outer(); },
           .stored_name = kept(stored_as)};
       return &record_types_.emplace_back(traits, fields);
     };

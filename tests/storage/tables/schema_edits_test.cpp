@@ -365,7 +365,7 @@ void write(store& disk, const declared_system& d, stored_thing& t) {
   if (t.has_messages) r.dead_lettered = dead_letter{r.messages.front(), "it failed"};
   commit_item item;
   derive_rows(item, {c, t.id, {}, value::defaults_of(*c.state)}, as(c.state), 1);
-  item.body = encode_body(r, d.types);
+  encode_body(r, item.body, d.types);
   const auto record = item.record = std::make_shared<journal_record>(std::move(r));
   log.write({&item, 1});
   projection views(views_of(d.system, c.index), disk, d.types);

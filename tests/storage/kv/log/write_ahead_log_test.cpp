@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <fstream>
 #include <map>
-#include <random>
 #include <string>
 #include <thread>
 #include <utility>
@@ -126,32 +125,23 @@ TEST_CASE("log: entries come back in their order with shard, term and index, fro
   CHECK(b.open()->usage().bytes > 20'00);
 }
 
-TEST_CASE("log: payloads of any size are kept, compressed where that helps") {
+TEST_CASE("log: payloads of any size are kept") {
   bed b;
-  b.options.compress_from_bytes = 100;
-  std::mt19937 random(3);
-  std::string noise(5000, '\0');
-  for (auto& c : noise) c = static_cast<char>(random());
   entry_list expected;
   {
     const auto log = b.open();
     std::uint64_t index = 0;
-    for (const auto& payload : {std::string(), std::string("x"), std::string(99, 'a'), std::string(100, 'a'), std::string(100'000, 'b'),
-                                noise, std::string("y")}) {
+    for (const auto& payload : {std::string(), std::string("x"), std::string(100'000, 'b'), std::string("y")}) {
       log->append({0, 1, ++index, payload});
       log->sync();
       expected.push_back({0, 1, index, payload});
     }
   }
   CHECK(b.all() == expected);
-  std::uint64_t bytes = 0;
-  for (const auto& f : b.files()) bytes += fs::file_size(f);
-  CHECK(bytes < 20'000);  // of 105,301 mostly redundant bytes
 }
 
 TEST_CASE("log: an entry that is longer than a segment has one of its own") {
   bed b;
-  b.options.compress_from_bytes = ~std::size_t{0};
   const std::string longer(5000, 'z');
   {
     const auto log = b.open();
@@ -410,7 +400,6 @@ std::pair<std::vector<std::string>, bool> read_from(const write_ahead_log& log, 
 
 TEST_CASE("log: it can be read from any entry on, by shard, up to what is durable") {
   bed b;
-  b.options.compress_from_bytes = 100;
   const auto log = b.open();
   constexpr std::uint64_t entries = 40;
   for (std::uint64_t n = 1; n <= entries; ++n) {
@@ -550,9 +539,9 @@ TEST_CASE("log: a reader during commits and releases gets unchanged entries with
 
 TEST_CASE("log: the bytes of a segment and an entry are frozen") {
   const auto head = encode_segment_head({0x0102030405060708, 2});
-  CHECK(std::string_view(head.data(), 32) == std::string_view("CREMALOG\1\0\0\0\0\0\0\0\x8\7\6\5\4\3\2\1\2\0\0\0\0\0\0\0", 32));
+  CHECK(std::string_view(head.data(), 32) == std::string_view("CREMALOG\2\0\0\0\0\0\0\0\x8\7\6\5\4\3\2\1\2\0\0\0\0\0\0\0", 32));
   CHECK(decode_segment_head({head.data(), head.size()})->number == 2);
-  const entry_head e{3, 4, true, 5, 6, {7, 8}, payload_check_of("abc")};
+  const entry_head e{3, 4, 5, 6, {7, 8}, payload_check_of("abc"), entry_kind::members};
   const auto bytes = encode_entry_head(e, {1, 2}, 40);
   CHECK(std::string_view(bytes.data(), 40) ==
         std::string_view("\3\0\0\0\4\0\1\0\5\0\0\0\0\0\0\0\6\0\0\0\0\0\0\0\7\0\0\0\0\0\0\0\x8\0\0\0\0\0\0\0", 40));

@@ -419,7 +419,6 @@ TEST_CASE("logged: given low disk space, then retained log segments are deleted,
   o.log.memory_bytes_max = 4ULL << 20U;
   o.log.log.segment_bytes = 1ULL << 20U;
   o.log.log.kept_bytes = 1ULL << 40U;
-  o.log.log.compress_from_bytes = ~std::size_t{0};
   o.state.map_bytes_max = 256ULL << 20U;
   o.state.reserve_bytes = 8ULL << 20U;
   o.state.preallocate_bytes = 1ULL << 20U;

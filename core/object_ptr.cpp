@@ -1,0 +1,16 @@
+#include <crema/object_ptr.hpp>
+
+#include <new>
+
+namespace crema {
+
+object_ptr::object_ptr(std::size_t bytes) : object_(new (::operator new(sizeof(header) + bytes)) header + 1) {}
+
+void object_ptr::release(void* object) noexcept {
+  auto& h = header_of(object);
+  if (h.owners.load(std::memory_order_acquire) != 1 && h.owners.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+  if (h.destroy != nullptr) h.destroy(object);
+  ::operator delete(&h);
+}
+
+}  // namespace crema

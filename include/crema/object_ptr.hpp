@@ -1,0 +1,47 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <utility>
+
+namespace crema {
+
+/// Shared ownership of a record's struct, like std::shared_ptr<void>. The reference count and the struct share one allocation, without the
+/// hundred functions that std::make_shared instantiates for each type. Copies may be used and destroyed by any thread.
+class object_ptr {
+ public:
+  object_ptr() = default;
+  /// Calls construct(void*) on `bytes` of memory, which is aligned like that of `new`. The last owner calls `destroy` on it.
+  template <class Construct>
+  object_ptr(std::size_t bytes, Construct construct, void (*destroy)(void*)) : object_ptr(bytes) {
+    construct(object_);
+    header_of(object_).destroy = destroy;
+  }
+  object_ptr(const object_ptr& other) noexcept : object_(other.object_) {
+    if (object_ != nullptr) header_of(object_).owners.fetch_add(1, std::memory_order_relaxed);
+  }
+  object_ptr(object_ptr&& other) noexcept : object_(std::exchange(other.object_, nullptr)) {}
+  object_ptr& operator=(object_ptr other) noexcept {
+    std::swap(object_, other.object_);
+    return *this;
+  }
+  ~object_ptr() {
+    if (object_ != nullptr) release(object_);
+  }
+
+  void* get() const noexcept { return object_; }
+  explicit operator bool() const noexcept { return object_ != nullptr; }
+
+ private:
+  struct alignas(std::max_align_t) header {
+    std::atomic<std::size_t> owners{1};
+    void (*destroy)(void*) = nullptr;  // null until the struct is constructed
+  };
+  explicit object_ptr(std::size_t bytes);
+  static header& header_of(void* object) noexcept { return static_cast<header*>(object)[-1]; }
+  static void release(void* object) noexcept;
+
+  void* object_ = nullptr;
+};
+
+}  // namespace crema
