@@ -4,7 +4,8 @@
 #   ./test.sh -R storage                  in any mode, ctest's arguments select among that mode's tests
 #   ./test.sh --all                       what CI runs: also the other unit tests and suites, the browser, third-party tools and sanitizers
 #   ./test.sh --soak                      every test, as each night: also thousands of seeds, many crashes, a million events for each of Kafka's
-#                                         clients, 10,000 paid orders, fuzzers, mutants, every page, containers, the installed package and Kubernetes
+#                                         clients, 10,000 paid orders, fuzzers, mutants, instruction counts, every page, containers, the installed package
+#                                         and Kubernetes
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -104,6 +105,7 @@ for sanitizer in "${sanitizers[@]}"; do
     -R "^($(IFS='|'; echo "${selected[*]}")):"
 done
 [[ -z $soak ]] || add_run fuzz ctest --test-dir "$build/asan" --output-on-failure --no-tests=error -R '^fuzz: ' -j 2
+[[ -z $soak ]] || add_run count "$source_dir/bench/run.sh" count --check
 [[ -z $soak ]] || limit_s=7200 add_run mutants "$source_dir/tests/mutants/run.py"
 
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}

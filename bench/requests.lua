@@ -5,7 +5,7 @@
 --   path PATH           GET PATH
 --   book                a stay in a hotel's room with a random even number, for a random guest and host
 --   finder PHONES       the page of a random phone number among those that bulk_load generates
---   orders PATH COUNT   COUNT orders at PATH
+--   orders PATH COUNT [PHONES]   COUNT orders at PATH; with PHONES, that many customers take turns in a fixed, scattered order
 --   paid PATH SECONDS   orders at PATH for SECONDS; each waits for its payment page
 --   session PATH        the request for a Checkout Session that such an order causes
 -- AUTHORIZATION in the environment is sent with each order. ORDER replaces the body of the cafeteria's order.
@@ -13,7 +13,7 @@
 -- failed connections.
 local headers = { ["Content-Type"] = "application/json", ["Authorization"] = os.getenv("AUTHORIZATION") }
 local body = os.getenv("ORDER") or '{"phoneNumber":"010%08d","productName":"coffee","qty":2,"amt":1000}'
-local highest, path = 1, nil
+local highest, path, phones = 1, nil, nil
 local form = "mode=payment&client_reference_id=KEY&metadata[crema_reference]=KEY&payment_intent_data[metadata][crema_reference]=KEY" ..
   "&managed_payments[enabled]=false&payment_method_types[0]=card" ..
   "&line_items[0][quantity]=1&line_items[0][price_data][currency]=krw&line_items[0][price_data][unit_amount]=1000" ..
@@ -44,7 +44,7 @@ local function counted_order()
     return ""
   end
   sent = sent + 1
-  return wrk.format("POST", path, headers, string.format(body, math.random(0, 99999999)))
+  return wrk.format("POST", path, headers, string.format(body, phones and sent * 7919 % phones or math.random(0, 99999999)))
 end
 
 local function count_answer(status, _, answer)
@@ -94,6 +94,7 @@ function init(arguments)
     local last_order_at = now_s() + tonumber(arguments[4])
     headers["Prefer"], response, is_over = "wait=10", count_answer, function() return now_s() >= last_order_at end
   elseif arguments[2] == "orders" then
+    phones = tonumber(arguments[5])
     response, is_over = count_answer, function() return sent >= tonumber(arguments[4]) end
   end
 end

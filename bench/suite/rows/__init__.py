@@ -1,7 +1,8 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import (access, again, author, backup, before, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances,
-                        kafka, messages, outage, overload, pages, paid, post, profile, query, reconcile, restore, rival, scale, scan, single, stored, strangers, waiting)
+from suite.rows import (access, again, author, backup, before, build, busy, cluster, connections, copy, count, cpu, curve, finder, get, growth, inflight,
+                        instances, kafka, messages, outage, overload, pages, paid, post, profile, query, reconcile, restore, rival, scale, scan, single,
+                        stored, strangers, waiting)
 
 ROWS = {
     "post": post.measure,
@@ -10,6 +11,7 @@ ROWS = {
     "single": single.measure,
     "rival": rival.measure,
     "cpu": cpu.measure,
+    "count": count.measure,
     "paid": paid.measure,
     "waiting": waiting.measure,
     "reconcile": reconcile.measure,

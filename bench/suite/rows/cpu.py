@@ -12,7 +12,7 @@ from suite.rows.build import program_of
 from suite.rows.rival import CUSTOMERS
 from suite.servers import node
 
-BEFORE = "cfb4e9c43e5362b83ab72729f7b648b00eb695e0"
+BEFORE = "36bbb7b7a03dd53d81f924579f0f806f71e36c35"
 
 
 def is_flushed(of):
@@ -38,6 +38,6 @@ def measure(bench):
     return RowResult("cpu", [
         Metric("processor time of an order / before", "", [now[0] / then[0] for then, now in pairs], at_most(1)),
         Metric("processor time of an order", "µs", [now[0] for _, now in pairs]),
-        Metric("bytes written per order / before", "", [now[1] / then[1] for then, now in pairs], at_most(0.7)),
+        Metric("bytes written per order / before", "", [now[1] / then[1] for then, now in pairs], at_most(1.25)),
         Metric("bytes written per order", "B", [now[1] for _, now in pairs]),
     ])

@@ -60,7 +60,7 @@ def measure(bench):
         orders(own.port, 100)(0, bench.seconds)
         quiet_minute = orders(own.port, 1)(0, bench.scaled(60))
     return RowResult("rival", [
-        Metric("100 at a time, orders / PostgreSQL's", "", ratios(many), at_least(1)),
+        Metric("100 at a time, orders / PostgreSQL's", "", ratios(many), at_least(1.15)),
         Metric("1 at a time, orders / PostgreSQL's", "", ratios(one), at_least(1.2)),
         Metric("100 at a time, p99 / p50", "", [ours.p99_ms / ours.p50_ms for _, ours in many], at_most(3)),
         Metric("1 at a time after a burst, maximum latency", "ms", [quiet_minute.max_ms], at_most(20)),
