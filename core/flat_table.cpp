@@ -88,7 +88,7 @@ std::optional<std::string> flat_table::line::text(const column& c) const {
     const auto& m = *static_cast<const money*>(std::get<nested>(s).object);
     return c.is == role::amount ? in_major_units(m) : m.currency;
   }
-  auto plain = to_text(*c.path.back(), holder_of(c.path, levels[c.depth].object), time_format::rfc3339);
+  auto plain = to_text(*c.path.back(), holder_of(c.path, levels[c.depth].object));
   if (plain.empty() && c.holds(field_kind::date)) return std::nullopt;  // not known yet
   return plain;
 }

@@ -7,6 +7,7 @@
 #include <array>
 #include <chrono>
 
+#include <crema/declaration.hpp>
 #include "base/text/text.hpp"
 
 namespace crema {
@@ -163,16 +164,20 @@ bool has_iso_layout(std::string_view text) {
 
 }  // namespace
 
-std::string to_text(const field_spec& f, const void* object, time_format times) {
+time_format time_format_of(const system_declaration& system) noexcept {
+  return system.is_spring_compatible ? time_format::spring : time_format::rfc3339;
+}
+
+std::string to_text(const field_spec& f, const void* object) {
   const auto s = f.get(object);
   if (const auto* text = std::get_if<std::string_view>(&s)) return std::string(*text);
-  const auto json = to_json_text(f, s, times);
+  const auto json = to_json_text(f, s);
   if (json == "null") return {};
   return json.front() == '"' ? json.substr(1, json.size() - 2) : json;
 }
 
-std::string to_json_text(const field_spec& f, const scalar& s, time_format times) {
-  return text_by([&](text_appender& out) { put_scalar(out, f, s, times); });
+std::string to_json_text(const field_spec& f, const scalar& s) {
+  return text_by([&](text_appender& out) { put_scalar(out, f, s, time_format::rfc3339); });
 }
 
 std::string to_stored_json(const nested& value) {

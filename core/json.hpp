@@ -32,31 +32,35 @@ std::string dump_ascii_json(const nlohmann::json& document);
 /// it (only in corrupt data) is clamped on output.
 inline constexpr std::int64_t first_timestamp_ms = -62167219200000, last_timestamp_ms = 253402300799999;
 
-/// The UTC suffix of a formatted time: "+0000", or "Z" as in RFC 3339. Input may use either.
-enum class time_format : std::uint8_t { basic, rfc3339 };
+/// The UTC suffix of a formatted time: "Z" as in RFC 3339, or Spring's "+0000". Input may use either.
+enum class time_format : std::uint8_t { rfc3339, spring };
 
-/// "2021-02-25T04:28:24.716+0000" (UTC, milliseconds).
-std::string to_iso_text(timestamp t, time_format form = time_format::basic);
-/// "20210119130159" (UTC): how the event feed writes times.
+class system_declaration;
+/// The format of the times in a system's rows, events and errors.
+time_format time_format_of(const system_declaration& system) noexcept;
+
+/// "2021-02-25T04:28:24.716Z" (UTC, milliseconds).
+std::string to_iso_text(timestamp t, time_format form = time_format::rfc3339);
+/// "20210119130159" (UTC): the time of an event in a Spring-compatible system.
 std::string to_compact_text(timestamp t);
-/// Reads what to_iso_text writes, also with "Z", a ±hh:mm offset, or no milliseconds. False if it is not such a text.
+/// Reads what to_iso_text writes, also with a ±hh:mm offset, or without milliseconds. False if it is not such a text.
 bool parse_iso_text(std::string_view text, timestamp& out);
 
 /// Appends a JSON string, quoted and escaped. `text` is UTF-8.
 void append_json_text(std::string& out, std::string_view text);
 
 /// A field's value as plain text: "Made", "2021-05-05", "2.5"; JSON for a record or a list; empty where it is null.
-std::string to_text(const field_spec& f, const void* object, time_format times = time_format::basic);
+std::string to_text(const field_spec& f, const void* object);
 
 /// A value of the field `f` as JSON text.
-std::string to_json_text(const field_spec& f, const scalar& s, time_format times = time_format::basic);
+std::string to_json_text(const field_spec& f, const scalar& s);
 /// A record or a list with its hidden parts, for a copy that the node reads back.
 std::string to_stored_json(const nested& value);
 /// Reads such a text into the field `f` of `object`, and checks no limits. Throws std::invalid_argument if it is of another type.
 void set_from_stored_json(const field_spec& f, void* object, std::string_view text);
 
 /// Appends `"orderId":1,"status":"Made"` — the visible fields in order, without braces; nothing for a type without fields.
-void append_json_fields(std::string& out, const record_type& type, const void* object, time_format times = time_format::basic);
+void append_json_fields(std::string& out, const record_type& type, const void* object, time_format times = time_format::rfc3339);
 /// If `is_first` is false, the fields follow other members.
 void append_json_fields(text_appender& out, const record_type& type, const void* object, time_format times, bool is_first);
 

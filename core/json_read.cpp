@@ -43,7 +43,7 @@ std::string wanted(const field_spec& f) {
     case field_kind::decimal: return "a number, such as 1000.0";
     case field_kind::boolean: return "true or false";
     case field_kind::text: return "a text";
-    case field_kind::time: return "a time, such as \"2021-02-25T04:28:24.716+0000\"";
+    case field_kind::time: return "a time, such as \"2021-02-25T04:28:24.716Z\"";
     case field_kind::date: return "a date, such as \"2021-05-05\"";
     case field_kind::literal: return "one of " + listed(f.literals);
     case field_kind::record:
@@ -444,8 +444,7 @@ json json_schema(const field_spec& f) {
     case field_kind::decimal: schema = {{"type", "number"}, {"format", "double"}}; break;
     case field_kind::boolean: schema = {{"type", "boolean"}}; break;
     case field_kind::text: schema = {{"type", "string"}, {"maxLength", f.max_length}}; break;
-    // Not "format": "date-time", which wants a colon in the offset.
-    case field_kind::time: schema = {{"type", "string"}, {"examples", json::array({"2021-02-25T04:28:24.716+0000"})}}; break;
+    case field_kind::time: schema = {{"type", "string"}, {"format", "date-time"}}; break;
     case field_kind::date: schema = {{"type", "string"}, {"format", "date"}}; break;
     case field_kind::literal: schema = {{"type", "string"}, {"enum", f.literals}}; break;
     case field_kind::record: schema = object_schema(f.parts); break;

@@ -230,6 +230,7 @@ void engine::refuse(tcp_socket socket) {
   request r;
   r.target = "/";
   r.now = wall_clock();
+  r.times = systems.time_format_at(r.target);
   auto id_state = next_seed();
   r.trace = new_trace(id_state);
   const auto answer = render(problem{problem_code::overloaded, "Too many connections are open.", {}, 1000}, r);

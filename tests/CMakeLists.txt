@@ -244,9 +244,10 @@ if(CREMA_WEB)
 endif()
 # Third-party tools, run against each system separately.
 foreach(system none cafe ${systems})
-  crema_pytest(tools:${system} 300 --system ${system} -k "not test_schemathesis_finds")
+  crema_pytest(tools:${system} 300 --system ${system} -k "not test_schemathesis_finds and not test_every_operation")
 endforeach()
 crema_pytest(tools:schemathesis 1200 -k test_schemathesis_finds)
+crema_pytest(tools:clients 600 ONLY tests/tools/test_every_operation.py)
 
 crema_pytest(readme 300)
 crema_pytest(library:everyday 60 -m "not builds and not long")

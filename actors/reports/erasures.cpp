@@ -14,7 +14,7 @@ nlohmann::json erasure_report(const storage::erasure& e) {
   for (const auto& s : e.shards)
     if (!s.obstacle.empty()) obstacles.insert(s.obstacle);
   return {{"id", e.id},
-          {"requestedAt", to_iso_text(e.requested_at, time_format::rfc3339)},
+          {"requestedAt", to_iso_text(e.requested_at)},
           {"state", name_of(e.phase())},
           {"aggregates", aggregates.size()},
           {"waitsFor", obstacles}};

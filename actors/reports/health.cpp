@@ -112,7 +112,7 @@ json json_of(const book_declaration& book, const book_sums::summary& s, const st
     differences.push_back({{"of", aggregate_name(context, d.number)},
                            {"left", d.left},
                            {"right", d.right},
-                           {"since", to_iso_text(d.since, time_format::rfc3339)},
+                           {"since", to_iso_text(d.since)},
                            {"status", status_of(false, d.since.ms < broken_before.ms)}});
   json j{{"name", book.name},
          {"says", book.invariant_text},
@@ -274,7 +274,7 @@ json books_report(services& shared) {
   const auto position = shared.system.books.empty() ? std::max(committed, seen.position) : seen.position;  // nothing to count
   return {{"status", status_of(balanced, broken)},
           {"upTo", position - 1},
-          {"at", seen.at.ms == 0 ? json() : json(to_iso_text(seen.at, time_format::rfc3339))},
+          {"at", seen.at.ms == 0 ? json() : json(to_iso_text(seen.at))},
           {"behind", committed - std::min(committed, position)},
           {"pendingSeconds", shared.settings.books_pending.count()},
           {"books", std::move(books)}};

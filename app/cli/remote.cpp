@@ -35,8 +35,10 @@ std::string events_target(const event_options& o) {
   return "/events" + query;
 }
 
-// "20210119130159" → "2021-01-19 13:01:59"
-std::string readable_time(const std::string& compact) {
+// "2021-01-19T13:01:59.000Z" or "20210119130159" → "2021-01-19 13:01:59"
+std::string readable_time(const std::string& sent) {
+  timestamp at;
+  auto compact = parse_iso_text(sent, at) ? to_compact_text(at) : sent;
   if (compact.size() != 14) return compact;
   return compact.substr(0, 4) + '-' + compact.substr(4, 2) + '-' + compact.substr(6, 2) + ' ' + compact.substr(8, 2) + ':' +
          compact.substr(10, 2) + ':' + compact.substr(12, 2);

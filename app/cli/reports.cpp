@@ -24,7 +24,7 @@ std::uint64_t number_at(const json& j, const char* key) {
   return number.is_number_unsigned() ? number.get<std::uint64_t>() : 0;
 }
 
-// "2021-02-25T04:28:24.716+0000" → "2021-02-25 04:28:24", as `crema events` prints times.
+// "2021-02-25T04:28:24.716Z" → "2021-02-25 04:28:24", as `crema events` prints times.
 std::string time_at(const json& item, const char* key) {
   auto text = text_at(item, key).substr(0, 19);
   std::replace(text.begin(), text.end(), 'T', ' ');

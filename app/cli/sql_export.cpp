@@ -174,7 +174,7 @@ void copy_rows(const remote& node, const resource_declaration& from, std::vector
     for (auto resource : rows.items) {
       const auto self = href_of(resource, "self");
       const auto id = std::stoull(self.substr(self.rfind('/') + 1));
-      std::erase_if(resource.items, [](const json_node& member) { return member.name == "_links"; });
+      std::erase_if(resource.items, [](const json_node& member) { return member.name == "id" || member.name == "_links"; });
       const auto row = read_answered_row(*from.row, resource);
       if (!row) fail_as_other_program("The field '" + row.why().field + "' of /" + from.collection + " differs from this program's.");
       for (auto& table : tables) table.add(id, *row);

@@ -27,6 +27,7 @@ auto say(const char* new_status, const char* text) {
 
 system_declaration cafeteria() {
   system_builder s("cafeteria");
+  s.spring_compatible();
 
   s.context<order>("order", "order", "orders")
       .handles<place_order, cancel_order, revert_cancel>()

@@ -56,6 +56,17 @@ result<outcome> decide(const book&, const place_booking& c, const given& g) {
   return record_event<booked>(c, called, host, *due, status{book_status::booked}, reserved);
 }
 
+result<outcome> decide(const book& s, const shorten_booking& c, const given& g) {
+  if (!g.exists) return rejection::no_such("booking");
+  if (s.status == book_status::canceled) return rejection::conflict("This booking has been canceled.");
+  if (c.end_date == s.end_date) return nothing();
+  if (c.end_date <= s.start_date) return rejection::invalid("endDate", "Field 'endDate' must be after 'startDate'.");
+  if (s.end_date < c.end_date)
+    return rejection::invalid("endDate", "Field 'endDate' can only become earlier; book further nights separately.");
+  if (!c.is_trusted() && is_over(c.end_date, g)) return rejection::invalid("endDate", "Field 'endDate' must be today or later.");
+  return record_event<book_shortened>(s, end_date{c.end_date});
+}
+
 result<outcome> decide(const book& s, const cancel_booking& c, const given& g) {
   if (!g.exists) return rejection::no_such("booking");
   const bool has_begun = s.status == book_status::booked && s.start_date <= day_of(g.local);

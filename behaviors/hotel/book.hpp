@@ -21,14 +21,18 @@ struct in_calendar {
 using book_facts = facts<book_id, room_id, price, host_id, guest_id, start_date, end_date, status<book_status>, in_calendar>;
 
 struct booked : event<"Booked", book_facts> {};
+struct book_shortened : event<"BookShortened", book_facts> {};
 struct book_canceled : event<"BookCanceled", book_facts> {};
 
 struct book : state<"book", book_facts> {};
 
 struct place_booking : command<"place_booking", book_id_if_any, room_id, price, host_id, guest_id, start_date, end_date, sender> {};
+/// The guest leaves early. The remaining nights become free, and are not refunded.
+struct shorten_booking : command<"shorten_booking", end_date, sender> {};
 struct cancel_booking : command<"cancel_booking", sender> {};
 
-result<outcome> decide(const book&, const place_booking&, const given&);   // nothing → asks room, calendar, pay → booked
-result<outcome> decide(const book&, const cancel_booking&, const given&);  // Booked → book_canceled
+result<outcome> decide(const book&, const place_booking&, const given&);    // nothing → asks room, calendar, pay → booked
+result<outcome> decide(const book&, const shorten_booking&, const given&);  // Booked → book_shortened
+result<outcome> decide(const book&, const cancel_booking&, const given&);   // Booked → book_canceled
 
 }  // namespace crema::hotel

@@ -29,6 +29,13 @@ result<outcome> decide(const calendar& s, const reserve_stay& c, const given& g)
   return record_event<stay_reserved>(c, today);
 }
 
+// A replayed dead letter may arrive late. It must not extend the stay again, because those nights may be booked by now.
+result<outcome> decide(const calendar& s, const shorten_stay& c, const given&) {
+  if (std::ranges::none_of(s.stays, [&](const stay& one) { return one.booking == c.booking && c.end_date < one.end_date; }))
+    return nothing();
+  return record_event<stay_shortened>(c);
+}
+
 result<outcome> decide(const calendar& s, const release_stay& c, const given& g) {
   const bool may_be_forgotten = c.end_date != calendar_date{} && is_over(c.end_date, g);  // the books still count its release
   if (!has(s, c.booking) && !may_be_forgotten) return nothing();
@@ -40,6 +47,12 @@ void evolve(calendar& s, const stay_reserved& e) {
   std::erase_if(s.stays, [&](const stay& one) { return one.end_date < e.reserved_on; });
   const auto later = std::ranges::find_if(s.stays, [&](const stay& one) { return e.start_date < one.start_date; });
   s.stays.insert(later, stay{stay::of(e)});
+}
+
+void evolve(calendar& s, const stay_shortened& e) {
+  s.room_id = e.room_id;
+  for (auto& one : s.stays)
+    if (one.booking == e.booking) one.end_date = e.end_date;
 }
 
 void evolve(calendar& s, const stay_released& e) {

@@ -31,22 +31,26 @@ struct reserved_on {
 };
 
 struct stay_reserved : event<"StayReserved", room_id, booking, start_date, end_date, reserved_on> {};
+struct stay_shortened : event<"StayShortened", room_id, booking, end_date> {};
 struct stay_released : event<"StayReleased", room_id, booking> {};
 
 struct calendar : state<"calendar", room_id, stays> {};
 
 void evolve(calendar&, const stay_reserved&);
+void evolve(calendar&, const stay_shortened&);
 void evolve(calendar&, const stay_released&);
 
 std::string calendar_key(std::int64_t room_id);
 
 struct reserve_stay : command<"reserve_stay", room_id, booking, start_date, end_date> {};
+struct shorten_stay : command<"shorten_stay", room_id, booking, end_date> {};
 struct release_stay : command<"release_stay", room_id, booking, end_date> {};
 
 /// Whether the day of departure has passed.
 bool is_over(calendar_date end, const given& g);
 
 result<outcome> decide(const calendar&, const reserve_stay&, const given&);  // free → stay_reserved; taken: refused
+result<outcome> decide(const calendar&, const shorten_stay&, const given&);  // reserved for longer → stay_shortened
 result<outcome> decide(const calendar&, const release_stay&, const given&);  // reserved, or over → stay_released
 
 }  // namespace crema::hotel

@@ -31,6 +31,7 @@ auto tell_host(booking_step step) { return tell("host", &host_id::host_id, step)
 
 system_declaration hotel() {
   system_builder s("hotel");
+  s.spring_compatible();
   s.setting({"requireRoom", false,
              "Allows bookings only for registered rooms. This always applies to guest tokens. Removed rooms can never be booked."});
   s.setting(
@@ -43,23 +44,25 @@ system_declaration hotel() {
       .records<room_registered, room_removed>()
       .on_create<register_room>()
       .on_remove<remove_room>()
-      .finder_up_to("findByPriceLessThanEqual", &room::price)
+      .finder_up_to("findByPriceLessThanEqual", &room::price, &room::status, "Registered")
       .finder("findByHostId", &room::host_id)
+      .index(&room::price)
       .permits("guest", {"read"})
       .permits_own("host", &room::host_id, {"read", "create", "remove"});
 
   s.context<book>("book", "book", "books")
-      .handles<place_booking, cancel_booking>()
-      .records<booked, book_canceled>()
+      .handles<place_booking, shorten_booking, cancel_booking>()
+      .records<booked, book_shortened, book_canceled>()
       .on_create<place_booking>()
       .lives_with<place_booking>(&place_booking::room_id)
       .asks<reserve_stay, approve_payment>()
       .only_reads<check_room>()
+      .on_patch<shorten_booking>()
       .on_remove<cancel_booking>()
       .finder("findByRoomId", &book::room_id)
       .index(&book::start_date)
-      .permits_own("guest", &book::guest_id, {"read", "create", "remove"})
-      .permits_own("host", &book::host_id, {"read", "remove"});
+      .permits_own("guest", &book::guest_id, {"read", "create", "change", "remove"})
+      .permits_own("host", &book::host_id, {"read", "change", "remove"});
 
   s.context<payment>("pay", "payment", "payments")
       .handles<approve_payment, void_payment, cancel_payment>()
@@ -77,15 +80,16 @@ system_declaration hotel() {
       .placed_by<send_alarm>(&message_to::to);
 
   s.context<calendar>("calendar", "calendar", "calendars")
-      .handles<reserve_stay, release_stay>()
-      .records<stay_reserved, stay_released>()
-      .keyed_by<reserve_stay, release_stay>([](const auto& c) { return calendar_key(c.room_id); })
-      .lives_with<reserve_stay, release_stay>(&room_id::room_id)
+      .handles<reserve_stay, shorten_stay, release_stay>()
+      .records<stay_reserved, stay_shortened, stay_released>()
+      .keyed_by<reserve_stay, shorten_stay, release_stay>([](const auto& c) { return calendar_key(c.room_id); })
+      .lives_with<reserve_stay, shorten_stay, release_stay>(&room_id::room_id)
       .finder("findByRoomId", &calendar::room_id)
       .permits("guest", {"read"})
       .permits("host", {"read"});
 
   // Policies.
+  s.whenever<book_shortened>().when(&book_shortened::in_calendar).tell<shorten_stay>(number_as<booking>);
   s.whenever<book_canceled>().tell<cancel_payment>();
   s.whenever<book_canceled>().when(&book_canceled::in_calendar).tell<release_stay>(number_as<booking>);
 
@@ -116,7 +120,7 @@ system_declaration hotel() {
   // Views.
   s.view<mypage>("mypage", "mypage", "mypages")
       .per_aggregate()
-      .projects<booked, book_canceled, payment_approved, payment_canceled>()
+      .projects<booked, book_shortened, book_canceled, payment_approved, payment_canceled>()
       .finder("findByGuestId", &mypage::guest_id)
       .finder("findByHostId", &mypage::host_id)
       .permits_own("guest", &mypage::guest_id, {"read"})

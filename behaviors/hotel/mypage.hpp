@@ -17,6 +17,7 @@ struct progress {
 struct mypage : row<"mypage", paid_stay, progress> {};
 
 void apply(rows<mypage>&, const booked&, const event_meta&);
+void apply(rows<mypage>&, const book_shortened&, const event_meta&);
 void apply(rows<mypage>&, const book_canceled&, const event_meta&);
 void apply(rows<mypage>&, const payment_approved&, const event_meta&);
 void apply(rows<mypage>&, const payment_canceled&, const event_meta&);

@@ -12,6 +12,7 @@ namespace crema::preorder {
 
 system_declaration preorder() {
   system_builder s("preorder");
+  s.spring_compatible();
 
   s.context<reservation>("prereservation", "preReservation", "preReservations")
       .handles<reserve, cancel_reservation>()

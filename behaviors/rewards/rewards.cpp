@@ -13,6 +13,7 @@ namespace crema::rewards {
 
 system_declaration rewards() {
   system_builder s("rewards");
+  s.spring_compatible();
 
   s.context<mission>("mission", "mission", "missions")
       .handles<achieve_mission, reward_mission>()

@@ -17,7 +17,7 @@ void render_order(benchmark::State& state) {
   std::string text;
   while (state.KeepRunning()) {
     text.clear();
-    http::append_resource(text, orders, "http://127.0.0.1:8080", row, time_format::basic);
+    http::append_resource(text, orders, "http://127.0.0.1:8080", row);
     benchmark::DoNotOptimize(text.data());
   }
   state.counters["bytes"] = static_cast<double>(text.size());

@@ -273,6 +273,7 @@ void session::begin_request() {
   reads_ = 0;
   local_read_lag_ms_.reset();
   request_.now = wall_clock();
+  request_.times = engine_->systems.time_format_at(request_.target);
   request_.ticks_ms = std::chrono::duration_cast<std::chrono::milliseconds>(started_.time_since_epoch()).count();
   read_forwarded(request_, engine_->trusted);
   caller_span_ = engine_->recorder.begin_trace(request_, id_state_);

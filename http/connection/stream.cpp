@@ -48,9 +48,7 @@ bool session::begin_stream(const response& head, bool ends_connection) {
 }
 
 void session::start_stream(stream_plan plan) {
-  const bool rfc3339 = plan.times == time_format::rfc3339;
-  const auto media = plan.sse ? (rfc3339 ? content::sse_rfc3339 : content::sse) : rfc3339 ? content::ndjson_rfc3339 : content::ndjson;
-  response head{200, media, {}, std::string(stream_lines)};
+  response head{200, plan.sse ? content::sse : content::ndjson, {}, std::string(stream_lines)};
   head.header("Crema-History", std::string(at_->facade.history()));
   if (plan.sends_start_position) head.header("Crema-From", place_of(at_->facade, plan.query.from));
   if (!begin_stream(head, plan.follow)) return;
@@ -168,8 +166,7 @@ void session::stream_page(std::optional<stream_update> next_update) {
   if (next_update->ends) return stream_->plan.follow ? write_chunk(true) : hard_close();
   if (next_update->row != stream_->row) body_ += stream_->row = std::move(next_update->row);
   auto* const found = &next_update->page;
-  for (const auto& e : found->events)
-    append_feed_entry(body_, at_->facade, e, stream_->plan.sse, stream_->plan.times, stream_->plan.shows_principals);
+  for (const auto& e : found->events) append_feed_entry(body_, at_->facade, e, stream_->plan.sse, stream_->plan.shows_principals);
   stream_->plan.query.from = found->next;
   stream_->plan.query.trail = std::move(found->trail);
   stream_->behind = !found->at_end;

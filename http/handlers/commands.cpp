@@ -189,7 +189,7 @@ std::optional<problem> take_if_none_match(const site& s, const resource_entry& e
   return std::nullopt;
 }
 
-// The id is in the path. A body that was read as an element of a plain array carries it, and entities of JPA do as well.
+// The id is in the path. A body that was read before carries it, too.
 std::optional<problem> check_id(const record_type& command, const resource_entry& entry, const json_node& body,
                                 std::optional<std::uint64_t> id) {
   const auto* const sent = body.find("id");
@@ -353,7 +353,7 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
       line.append_number(answer.resource.id).append("\r\n").flush();
     }
     result.body.reserve(500);
-    append_resource(result.body, *plan.entry, url_base, answer.resource, requested_time_format(r.accept));
+    append_resource(result.body, *plan.entry, url_base, answer.resource);
     note_applied_wait(result, plan.wait_s);
   }
   if (answer.replayed) result.header("Idempotency-Replayed", "true");

@@ -79,7 +79,6 @@ void remove_principals(json& step) {
 std::optional<problem> read_stream_form(const request& r, const uri& target, stream_plan& plan) {
   plan.sse = prefers_event_stream(r.accept);
   plan.follow = plan.sse;
-  plan.times = requested_time_format(r.accept);
   if (const auto* text = target.parameter("follow")) {
     if (*text != "true" && *text != "false") return bad_parameter("follow", "true or false is expected.");
     plan.follow = *text == "true";
@@ -241,22 +240,17 @@ action handle_batch(const site& s, const call_ptr& c) {
   if (const auto p = refuse_anonymous(s, *c)) return render(*p, c->r);
   feed::batch_request wanted;
   if (const auto p = read_batch_request(s, *c, wanted)) return render(*p, c->r);
-  // Between nodes a request has no headers, so what Accept says of times goes as a parameter.
-  const auto times =
-      c->r.from_node && c->target.parameter("rfc3339") != nullptr ? time_format::rfc3339 : requested_time_format(c->r.accept);
   auto passed_on = c->r;
-  if (times == time_format::rfc3339) passed_on.target += "&rfc3339=true";
   const bool with_principals = shows_principals(*c);
   if (with_principals) passed_on.target += "&principals=true";
-  const auto media = times == time_format::rfc3339 ? content::ndjson_rfc3339 : content::ndjson;
-  if (c->r.verb == method::head) return response{200, media};  // nobody would get the batch
-  wanted.append = [&facade = s.facade, times, with_principals](std::string& body, const stored_event& e) {
-    append_feed_entry(body, facade, e, false, times, with_principals);
+  if (c->r.verb == method::head) return response{200, content::ndjson};  // nobody would get the batch
+  wanted.append = [&facade = s.facade, with_principals](std::string& body, const stored_event& e) {
+    append_feed_entry(body, facade, e, false, with_principals);
   };
-  auto taking = at_coordinator(s, passed_on, [&from = *s.topics, &facade = s.facade, wanted, media](const feed_answer_ptr& answer) {
-    feed::take_batch(from, wanted, [&facade, answer, media](result<feed::batch> taken) {
+  auto taking = at_coordinator(s, passed_on, [&from = *s.topics, &facade = s.facade, wanted](const feed_answer_ptr& answer) {
+    feed::take_batch(from, wanted, [&facade, answer](result<feed::batch> taken) {
       if (!taken) return answer->refuse(taken.why());
-      response made{200, media, std::move(taken->body)};
+      response made{200, content::ndjson, std::move(taken->body)};
       made.header("Crema-History", facade.history());
       if (!taken->receipt_text.empty()) made.header("Crema-Receipt", taken->receipt_text);
       answer->give(std::move(made));
@@ -273,11 +267,11 @@ action follow_view_row(const site& s, const call_ptr& c, const resource_entry& e
   const auto& view = s.facade.system().views[entry.ref.index];
   plan.query.context = view.context;
   if (!view.chooses_numbers()) plan.query.id = id;  // one shard is enough
-  plan.read_row = [&s, c, &entry, id, sse = plan.sse, times = plan.times]() -> std::optional<std::string> {
+  plan.read_row = [&s, c, &entry, id, sse = plan.sse]() -> std::optional<std::string> {
     const auto row = visible_row(s, *c, entry, id);
     if (!row) return std::nullopt;
     std::string text = sse ? "data: " : "";
-    append_plain_row(text, *entry.declared->row, *row, times);
+    append_plain_row(text, entry, *row);
     return text + (sse ? "\n\n" : "\n");
   };
   return plan;

@@ -37,11 +37,6 @@ inline std::uint32_t wait_s_of(const site& s, const request& r, const resource_e
 inline void note_applied_wait(response& answer, std::uint32_t wait_s) {
   if (wait_s > 0) answer.header("Preference-Applied", "wait=" + std::to_string(wait_s));
 }
-/// "2026-12-21T11:00:00.000Z"
-inline std::string utc_text(timestamp t) {
-  auto text = to_iso_text(t);
-  return text.replace(text.rfind('+'), std::string::npos, "Z");
-}
 
 // Runs an operation of the system facade, which may be rejected. `answer`: the response on success.
 template <typename Start>

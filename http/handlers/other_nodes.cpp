@@ -25,7 +25,7 @@ using nlohmann::json;
 constexpr std::size_t spans_max = 1000;
 
 response as_it_came(const node_response& a) {
-  constexpr std::array known{content::json, content::problem, content::ndjson, content::ndjson_rfc3339};
+  constexpr std::array known{content::json, content::problem, content::ndjson};
   const auto at = std::find(known.begin(), known.end(), a.content_type);  // a response's is a constant
   return {a.status, at == known.end() ? std::string_view() : *at, a.body, a.headers};
 }
@@ -247,6 +247,7 @@ void handle_node(const site& s, const node_request& asked, const std::function<v
   r->base = asked.base;
   r->content_type = "application/json";  // or it would have been refused where it was asked
   r->from_node = true;
+  r->times = time_format_of(s.facade.system());
   const auto tell = [r, done](const response& a) { done({a.status, std::string(a.content_type), a.headers, a.body}); };
   try {
     const auto todo = route(s, *r);

@@ -25,15 +25,6 @@ namespace {
 using nlohmann::json;
 using telemetry::time_series;
 
-// Clients select the time format by Accept. A document's format is in its URL instead, since generators are given only a URL.
-std::optional<time_format> described_times(const uri& target) {
-  const auto* times = target.parameter("times");
-  if (times == nullptr) return time_format::basic;
-  return *times == "rfc3339" ? std::optional(time_format::rfc3339) : std::nullopt;
-}
-
-problem unknown_times() { return bad_parameter("times", "rfc3339 is expected."); }
-
 response links(const site& s, const request& r, std::string_view path) {
   return {200, rows_media(r.accept), links_body(s.table, s.base(r), path)};
 }
@@ -48,19 +39,15 @@ action handle_profiles(const site& s, const call_ptr& c) { return links(s, c->r,
 action handle_profile(const site& s, const call_ptr& c) {
   const auto* const entry = s.table.find((*c)[1]);
   if (entry == nullptr) return not_found(c->r, "There is no such collection.");
-  const auto times = described_times(c->target);
-  if (!times) return render(unknown_times(), c->r);
-  return response{200, content::schema, profile_of(*entry->declared, *times)};
+  return response{200, content::schema, profile_of(s.facade.system(), *entry->declared)};
 }
 
 action handle_openapi(const site& s, const call_ptr& c) {
-  const auto times = described_times(c->target);
-  if (!times) return render(unknown_times(), c->r);
-  return background_plan{[&s, ahead = std::string(forwarded_prefix(c->r)), times = *times] {
+  return background_plan{[&s, ahead = std::string(forwarded_prefix(c->r))] {
     const auto make = [&] {
-      return dump_json(openapi_document(s.paths, s.facade.system(), s.settings, ahead + s.prefix, times, &s.webhooks.settings()));
+      return dump_json(openapi_document(s.paths, s.facade.system(), s.settings, ahead + s.prefix, &s.webhooks.settings()));
     };
-    if (!ahead.empty() || times != time_format::basic) return json_response(200, make());
+    if (!ahead.empty()) return json_response(200, make());
     std::call_once(s.openapi_is_made, [&] { s.openapi = make(); });
     return json_response(200, s.openapi);
   }};
@@ -168,7 +155,7 @@ action handle_time_series(const site& s, const call_ptr& c) {
   if (s.recent_metrics == nullptr) return not_found(c->r, "This node records no time series.");
   return background_plan{[kept = s.recent_metrics, n = *last] {
     const auto h = kept->last(n);
-    return json_document({{"stepSeconds", time_series::step.count()}, {"to", utc_text(timestamp{h.to_ms})}, {"series", series_of(h)}});
+    return json_document({{"stepSeconds", time_series::step.count()}, {"to", to_iso_text(timestamp{h.to_ms})}, {"series", series_of(h)}});
   }};
 }
 

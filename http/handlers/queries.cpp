@@ -59,7 +59,7 @@ response show_item(const site& s, const request& r, const resource_entry& entry,
   response answer{200, rows_media(r.accept)};
   if (entry.context != nullptr) answer.version = row.version;  // a view's row versions do not outlive a rebuild
   if (answer.version) answer.history = s.history_for(row.id);
-  append_resource(answer.body, entry, s.base(r), row, requested_time_format(r.accept));
+  append_resource(answer.body, entry, s.base(r), row);
   note_applied_wait(answer, wait_s_of(s, r, entry));
   return answer;
 }
@@ -153,16 +153,14 @@ response list_answer(const list_call& l, const result<page>& found) {
   if (!found) return found.why().kind == rejection_kind::malformed ? render(as_parameter(found.why()), r) : render(found.why(), r);
   const auto base_here = l.s.base(r);
   const auto& query = l.c->target.query;
-  const auto times = requested_time_format(r.accept);
-  if (l.finder == nullptr) return {200, rows_media(r.accept), collection_body(l.entry, base_here, query, l.paged, *found, times)};
-  if (!l.finder->plain_array) return {200, rows_media(r.accept), finder_body(l.entry, base_here, *l.finder, query, l.paged, *found, times)};
+  if (l.finder == nullptr) return {200, rows_media(r.accept), collection_body(l.entry, base_here, query, l.paged, *found)};
+  if (!l.finder->plain_array) return {200, rows_media(r.accept), finder_body(l.entry, base_here, *l.finder, query, l.paged, *found)};
   std::string body = "[";
   for (const auto& row : found->rows) {
     if (body.size() > 1) body += ',';
-    append_plain_row(body, *l.entry.declared->row, row, times);
+    append_plain_row(body, l.entry, row);
   }
   auto answer = json_response(200, body.append("]"));
-  if (times == time_format::rfc3339) answer.content_type = content::json_rfc3339;
   const auto links = page_links(finder_url(l.entry, base_here, *l.finder), query_without_page(query), l.paged, *found);
   if (!links.empty()) answer.header("Link", link_header(links));
   return answer;
@@ -187,7 +185,7 @@ action read_list(list_call l) {
 
 action read_finder(const site& s, const call_ptr& c, const resource_entry& entry, const finder_declaration& finder) {
   const auto& type = *entry.declared->row;
-  for (std::size_t i = 0; i < finder.fields.size(); ++i) {
+  for (auto i = first_parameter(finder); i < finder.fields.size(); ++i) {
     const auto& name = finder.parameter(type, i).name;
     if (c->target.parameter(name) == nullptr) return render(bad_parameter(name, "this parameter is required."), c->r);
   }
@@ -196,10 +194,11 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
   auto paged = parse_paging(c->target, *entry.declared, &finder, size, size, [&] { return time_zone_of(s, c->r); });
   if (!paged) return render(as_parameter(paged.why()), c->r);
   list_call l{s, c, entry, std::move(*paged), &finder};
-  for (std::size_t i = 0; i < finder.fields.size(); ++i) {
+  if (first_parameter(finder) > 0) l.arguments.emplace_back(finder.among.front());
+  for (auto i = first_parameter(finder); i < finder.fields.size(); ++i) {
     const auto& field = finder.parameter(type, i);
     const auto argument = from_text(field, *c->target.parameter(field.name));
-    if (!finder.among.empty() && !(argument && finder.finds(*argument))) return render(not_among(field, finder), c->r);
+    if (i == 0 && !finder.among.empty() && !(argument && finder.finds(*argument))) return render(not_among(field, finder), c->r);
     if (!argument) return render(as_parameter(argument.why()), c->r);
     l.arguments.push_back(*argument);
   }

@@ -188,6 +188,11 @@ const site* router::find(std::string_view target) const noexcept {
   return at == all_.end() ? nullptr : &*at;
 }
 
+time_format router::time_format_at(std::string_view target) const noexcept {
+  const auto* const found = find(target);
+  return time_format_of((found != nullptr ? *found : all_.front()).facade.system());
+}
+
 void router::handle_other_nodes(const std::function<void(std::function<void()> work)>& run) {
   const auto answer = [&run](const site& s, other_nodes& others) {
     if (!run) return others.answer_by({});

@@ -79,7 +79,6 @@ struct stream_plan {
   event_query query;
   bool sse = false;
   bool follow = false;
-  time_format times = time_format::basic;
   bool shows_principals = false;
   bool sends_start_position = false;  ///< send the start position before the first event, so that the subscriber can resume there
   std::string lost;                   ///< SSE: why the subscriber's position is not in this history; nothing else is sent
@@ -202,6 +201,8 @@ class router {
 
   /// The system that the target belongs to. If nullptr, route_server_wide() serves it.
   const site* find(std::string_view target) const noexcept;
+  /// That system's time format, or the first system's if the target belongs to none.
+  time_format time_format_at(std::string_view target) const noexcept;
   /// The list of systems, health and metrics of all of them, the pages on problems. Numbers count from 0 in templates().
   action route_server_wide(const request& r) const;
 

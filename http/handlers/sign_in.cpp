@@ -127,7 +127,7 @@ json session_document(const site& s, const identity::principal* requester) {
                  {"name", shown_name(*requester)},
                  {"roles", requester->roles},
                  {"own", own_values(*requester, s.table.resources())}});
-    if (requester->until_s <= last_timestamp_ms / 1000) said["until"] = utc_text({requester->until_s * 1000});  // else: for ever
+    if (requester->until_s <= last_timestamp_ms / 1000) said["until"] = to_iso_text({requester->until_s * 1000});  // else: for ever
   } else if (s.auth.asks()) {
     said.update({{"signedIn", false}, {"issuer", s.auth.issuer() != nullptr}});
     if (s.settings.sessions) said["tokens"] = !s.settings.tokens.keys_file.empty() || !s.settings.machines_file.empty();

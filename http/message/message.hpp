@@ -13,6 +13,7 @@
 #include <crema/external/http_message.hpp>
 #include <crema/record.hpp>
 #include "base/telemetry/trace_context.hpp"
+#include "core/json.hpp"
 #include "core/stored.hpp"
 
 namespace crema::identity {
@@ -58,8 +59,9 @@ struct request {
   bool is_on_site = false;       ///< a stranger at an address that staff use
   trace_context trace;
   timestamp now;
-  std::int64_t ticks_ms = 0;  ///< monotonic, for time-based limits
-  std::uint64_t network = 0;  ///< only if it is anonymous: a hash of the client's address, as client_at() has it
+  time_format times = time_format::rfc3339;  ///< of `now` in an error
+  std::int64_t ticks_ms = 0;                 ///< monotonic, for time-based limits
+  std::uint64_t network = 0;                 ///< only if it is anonymous: a hash of the client's address, as client_at() has it
   std::shared_ptr<const identity::principal> session_principal;  ///< of a stored session; null: none, or invalid
   /// The row that a GET names, or that there is none, where the session has fetched it from another node.
   std::optional<std::optional<stored_row>> fetched;
@@ -114,11 +116,6 @@ inline constexpr std::string_view metrics = "text/plain; version=0.0.4; charset=
 inline constexpr std::string_view csv = "text/csv;charset=UTF-8;header=present";
 inline constexpr std::string_view ndjson = "application/x-ndjson";
 inline constexpr std::string_view sse = "text/event-stream";
-// With the parameter by which a client asks for RFC 3339 times: see requested_time_format() in representation.hpp.
-inline constexpr std::string_view hal_rfc3339 = "application/hal+json;charset=UTF-8;times=rfc3339";
-inline constexpr std::string_view json_rfc3339 = "application/json;charset=UTF-8;times=rfc3339";
-inline constexpr std::string_view ndjson_rfc3339 = "application/x-ndjson;times=rfc3339";
-inline constexpr std::string_view sse_rfc3339 = "text/event-stream;times=rfc3339";
 }  // namespace content
 
 inline response json_response(unsigned status, std::string body) { return {status, content::json, std::move(body)}; }

@@ -202,7 +202,7 @@ response render(const problem& p, const request& r) {
   append_member(out, "title", kind.title);
   append_member(out, "detail", detail);
   append_member(out, "instance", path);
-  append_member(out, "timestamp", to_iso_text(r.now));
+  append_member(out, "timestamp", to_iso_text(r.now, r.times));
   append_member(out, "error", reason_phrase(kind.status));
   append_member(out, "message", detail);
   append_member(out, "path", path);

@@ -167,16 +167,7 @@ std::optional<std::string_view> media_parameter(std::string_view accept, std::st
   return std::nullopt;
 }
 
-time_format requested_time_format(std::string_view accept) {
-  const auto times = media_parameter(accept, "times");
-  return times && equal_ignoring_case(*times, "rfc3339") ? time_format::rfc3339 : time_format::basic;
-}
-
-std::string_view rows_media(std::string_view accept) {
-  const bool plain = prefers_plain_json(accept);
-  if (requested_time_format(accept) == time_format::rfc3339) return plain ? content::json_rfc3339 : content::hal_rfc3339;
-  return plain ? content::json : content::hal;
-}
+std::string_view rows_media(std::string_view accept) { return prefers_plain_json(accept) ? content::json : content::hal; }
 
 bool is_json_patch(std::string_view content_type) { return equal_ignoring_case(take(content_type, ';'), "application/json-patch+json"); }
 

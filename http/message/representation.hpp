@@ -7,7 +7,6 @@
 #include <string_view>
 #include <vector>
 
-#include "core/json.hpp"
 #include "http/message/message.hpp"
 
 namespace crema::http {
@@ -22,9 +21,7 @@ bool prefers_event_stream(std::string_view accept);
 bool prefers_csv(std::string_view accept);
 /// The value of the first parameter with this name, in any media type of `accept`.
 std::optional<std::string_view> media_parameter(std::string_view accept, std::string_view name);
-/// Which times an answer has: RFC 3339 where a media type of `accept` has the parameter times=rfc3339.
-time_format requested_time_format(std::string_view accept);
-/// The constant media type for HAL or plain JSON, including the time format.
+/// The constant media type for HAL or plain JSON.
 std::string_view rows_media(std::string_view accept);
 /// application/json or anything +json that is a document, in UTF-8; a JSON Patch is a program.
 bool is_json(std::string_view content_type);

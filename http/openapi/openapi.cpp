@@ -40,7 +40,7 @@ json shared_headers() {
   add("Cache-Control", text, "The cache policy of this response.");
   add("Vary", text, "The request headers on which this response depends.");
   add("Location", formatted("uri"), "The URL of the new resource.");
-  add("Idempotency-Replayed", {{"const", "true"}}, "This is the stored response to an earlier request with the same Idempotency-Key.");
+  add("Idempotency-Replayed", one_of({"true"}), "This is the stored response to an earlier request with the same Idempotency-Key.");
   add("Crema-Pending-Shards", matching("^[0-9]+(, [0-9]+)*$"), "The shards that have not confirmed their copy of this change yet.");
   add("Preference-Applied", text, "`wait=` and the maximum wait that was applied, in seconds.");
   add("Link", text, "Other pages (RFC 8288): first, prev, next and last, if they exist.");
@@ -50,7 +50,7 @@ json shared_headers() {
   add("Crema-From", text, "The start of a stream requested with `from=end`. Use it as `from` to reconnect before the first event.");
   add("Allow", text, "The methods that this resource supports.");
   add("Retry-After", count, "Seconds to wait before retrying.");
-  add("WWW-Authenticate", {{"const", "Bearer"}}, "The required authentication scheme.");
+  add("WWW-Authenticate", text, "The required authentication scheme: `Bearer`.");
   return all;
 }
 
@@ -59,7 +59,7 @@ json shared_parameters(const server_settings& settings) {
   const auto how_many = "The page size. Values above " + most + " are reduced to " + most + ".";
   const auto tag_list = with_example(matching(R"(^(\*|[, ]*((W/)?"[!#-~]*" *,[, ]*)*(W/)?"[!#-~]*"[, ]*)?$)"), "*");
   const json key = {{"type", "string"}, {"minLength", 1}, {"maxLength", 255}, {"pattern", "^[!-~]([ -~]*[!-~])?$"}};
-  return {
+  const std::pair<const char*, json> all[] = {
       {"id", parameter("path", "id", true, positive, "The number of the resource.")},
       {"page", parameter("query", "page", false, with(between(0, std::int64_t{1} << 40), "default", 0), "The page number, from 0.")},
       {"size", parameter("query", "size", false, with(positive, "default", settings.page_size_default), how_many)},
@@ -75,14 +75,17 @@ json shared_parameters(const server_settings& settings) {
                            "`wait=5`: while the resource is pending, the response waits for up to 5 seconds (RFC 7240).")},
       {"Idempotency-Key", parameter("header", "Idempotency-Key", settings.require_idempotency_key, key,
                                     "A retry with the same key and content returns the first response, and is not executed again.")}};
+  json named;
+  for (const auto& [name, one] : all) named[parameter_component(name)] = one;
+  return named;
 }
 
-json shared_schemas() {
+json shared_schemas(time_format times) {
   auto problem = object({}, {{"type", described(formatted("uri-reference"), "A page that explains this kind of problem.")},
                              {"status", {{"type", "integer"}, {"minimum", 400}, {"maximum", 599}}},
                              {{"title", "detail", "path"}, text},
                              {"instance", formatted("uri-reference")},
-                             {"timestamp", with_example(text, "2021-02-25T04:28:24.716+0000")},
+                             {"timestamp", time_schema(times)},
                              {"error", described(text, "The reason phrase of the status.")},
                              {"message", described(text, "The same text as `detail`.")},
                              {"traceId", trace_id},
@@ -97,12 +100,12 @@ json shared_schemas() {
           {"linksOnly", object({{"_links", schema_ref("links")}})}};
 }
 
-json components(const server_settings& settings) {
+json components(const server_settings& settings, time_format times) {
   const auto bearer = described({{"type", "http"}, {"scheme", "bearer"}},
                                 "A user's token (security.keysFile) or, for management, the value of http.managementToken.");
   const auto cookie = described({{"type", "apiKey"}, {"in", "cookie"}, {"name", session_cookie}},
                                 "The cookie of a browser that has signed in at /session. A change needs the header `Crema-Page: 1`, too.");
-  return {{"schemas", shared_schemas()},
+  return {{"schemas", shared_schemas(times)},
           {"headers", shared_headers()},
           {"parameters", shared_parameters(settings)},
           {"responses", problem_responses()},
@@ -156,28 +159,6 @@ void let_answers_grow(json& document) {
   }
 }
 
-// A generated client takes the media types of its document for its Accept, and so asks for the times that the document speaks of.
-void ask_for_rfc3339(json& document) {
-  const auto rename = [](json& content, const std::string& type) {
-    if (!content.contains(type)) return;
-    content[type + ";times=rfc3339"] = std::move(content[type]);
-    content.erase(type);
-  };
-  for (auto& [path, item] : document["paths"].items()) {
-    for (auto& operation : item) {
-      if (!operation.is_object()) continue;  // the path's parameters
-      for (auto& response : operation["responses"]) {
-        if (!response.contains("content")) continue;
-        auto& content = response["content"];
-        const bool plain_rows = content.contains("application/hal+json") || path.find("/search/") != std::string::npos;
-        if (plain_rows) rename(content, "application/json");
-        for (const auto* type : {"application/hal+json", "application/x-ndjson", "text/event-stream"}) rename(content, type);
-      }
-    }
-  }
-  document["components"]["schemas"]["event"]["properties"]["timestamp"] = formatted("date-time");
-}
-
 }  // namespace
 
 }  // namespace crema::http::openapi
@@ -185,7 +166,7 @@ void ask_for_rfc3339(json& document) {
 namespace crema::http {
 
 nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_declaration& system, const server_settings& settings,
-                                const std::string& prefix, time_format times, const system_settings* own) {
+                                const std::string& prefix, const system_settings* own) {
   using nlohmann::json;
   const std::string about = "The " + system.name +
                             ": collections with their commands, finders and views, the stream of events, and management endpoints. Every "
@@ -196,20 +177,19 @@ nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_
                    {"security", json::array()},
                    {"tags", json::array()},
                    {"paths", json::object()},
-                   {"components", openapi::components(settings)}};
+                   {"components", openapi::components(settings, time_format_of(system))}};
   if (!settings.tokens.keys_file.empty() || settings.sessions)
     document["security"] = json::array({{{"bearer", json::array()}}, {{"cookie", json::array()}}});
   if (own != nullptr) openapi::add_webhooks(document, system, *own);
-  openapi::add_paths(document, paths, system, settings, times);
+  openapi::add_paths(document, paths, system, settings);
   for (const auto& extension : settings.extensions) extension->describe(document);
-  if (times == time_format::rfc3339) openapi::ask_for_rfc3339(document);
   openapi::drop_unused(document);
   openapi::let_answers_grow(document);
   return document;
 }
 
-std::string profile_of(const resource_declaration& resource, time_format times) {
-  auto schema = openapi::row_schema(resource, times);
+std::string profile_of(const system_declaration& system, const resource_declaration& resource) {
+  auto schema = openapi::row_schema(system, resource);
   openapi::allow_additions(schema);
   return dump_json(schema);
 }

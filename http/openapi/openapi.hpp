@@ -12,12 +12,12 @@
 
 namespace crema::http {
 
-/// `prefix`: the system prefix. `times`: the time format that generated clients request. `own`: the system's settings; the webhooks of the
+/// `prefix`: the system prefix. `own`: the system's settings; the webhooks of the
 /// services that they use are described. nullptr: no webhooks are.
 nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_declaration& system, const server_settings& settings,
-                                const std::string& prefix, time_format times = time_format::basic, const system_settings* own = nullptr);
+                                const std::string& prefix, const system_settings* own = nullptr);
 
 /// What GET /profile/{collection} answers: the JSON Schema of a resource.
-std::string profile_of(const resource_declaration& resource, time_format times);
+std::string profile_of(const system_declaration& system, const resource_declaration& resource);
 
 }  // namespace crema::http

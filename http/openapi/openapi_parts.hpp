@@ -16,7 +16,9 @@ namespace crema::http::openapi {
 using nlohmann::json;
 
 inline json schema_ref(const std::string& name) { return {{"$ref", "#/components/schemas/" + name}}; }
-inline json parameter_ref(const std::string& name) { return {{"$ref", "#/components/parameters/" + name}}; }
+/// Generators put schemas and parameters into one namespace, and a row may be called "size".
+inline std::string parameter_component(const std::string& name) { return name + "Parameter"; }
+inline json parameter_ref(const std::string& name) { return {{"$ref", "#/components/parameters/" + parameter_component(name)}}; }
 inline json header_ref(const std::string& name) { return {{"$ref", "#/components/headers/" + name}}; }
 
 /// The same object, with one more member.
@@ -57,11 +59,16 @@ json open_object(const std::vector<members>& required, const std::vector<members
 /// … and one that may not.
 json object(const std::vector<members>& required, const std::vector<members>& optional = {});
 json link_schema();
+json time_schema(time_format times);
 
-/// The response schema of a resource. Every field is required, except `_links` and `id`. Fields that no command accepts are read-only.
-json row_schema(const resource_declaration& resource, time_format times);
-/// The body of one command; a transition's carries the status that chooses it.
-json body_schema(const resource_declaration& resource, const verb_declaration& verb, time_format times);
+/// The response schema of a resource. Fields that no command accepts are read-only.
+json row_schema(const system_declaration& system, const resource_declaration& resource);
+/// The same row with a required `id`.
+json with_id(json row);
+/// The body of one command; a transition's carries the status that chooses it. `row`: the resource's schema.
+json body_schema(const json& row, const verb_declaration& verb);
+/// One object for the bodies of several commands, because generators handle alternatives badly. `x-crema-commands` keeps each of them.
+json merged_body_schema(const std::vector<json>& commands);
 /// The value of a finder's parameter.
 json parameter_schema(const field_spec& field);
 /// A well-formed body, built from the fields' examples. Null if a required field has none.
@@ -81,7 +88,6 @@ json answer(const std::string& description, json media = nullptr, std::initializ
 
 void add_webhooks(json& document, const system_declaration& system, const system_settings& settings);
 /// Every other path of the system, with its tag and the schemas that only it uses.
-void add_paths(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings,
-               time_format times);
+void add_paths(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings);
 
 }  // namespace crema::http::openapi

@@ -64,7 +64,8 @@ std::string operation_id(std::string method, const std::string& path) {
 }
 
 json as_json(const json& schema) { return content("application/json", schema); }
-json as_hal(const std::string& name) { return with(as_json(schema_ref(name)), "application/hal+json", {{"schema", schema_ref(name)}}); }
+// Only the default of the two JSON types. Given both, oapi-codegen compares the whole Content-Type, and the charset makes it match neither.
+json as_hal(const std::string& name) { return content("application/hal+json", schema_ref(name)); }
 json or_csv(json media) {
   constexpr auto options = "`text/csv;items=LIST` has a line for each item of a list. `text/csv;decimal=comma` has decimal commas.";
   return with(std::move(media), "text/csv", {{"schema", described(text, options)}});
@@ -156,21 +157,29 @@ json indexed_fields(const resource_declaration& r) {
   return names;
 }
 
-operation finder_operation(const resource_declaration& r, const finder_declaration& f) {
+// The schema of a row in a plain array or a stream. There it has an id in every system.
+std::string plain_row_name(const system_declaration& system, const resource_declaration& r) {
+  return r.singular + (system.is_spring_compatible ? "WithId" : "");
+}
+
+operation finder_operation(const system_declaration& system, const resource_declaration& r, const finder_declaration& f) {
   auto o = page_operation(r, f.name + " among /" + r.collection, "finderSize");
-  for (std::size_t i = 0; i < f.fields.size(); ++i) {
+  std::vector<std::string_view> among;
+  among.reserve(f.among.size());
+  for (const auto literal : f.among) among.push_back(f.parameter(*r.row, 0).literals[static_cast<std::size_t>(literal)]);
+  if (first_parameter(f) > 0) o.description = "Only rows whose `" + f.path(*r.row, 0) + "` is `" + std::string(among.front()) + "`.";
+  for (auto i = first_parameter(f); i < f.fields.size(); ++i) {
     const auto at = f.fields[i];
     auto field = f.parameter(*r.row, i);
-    if (!f.among.empty()) field.literals.clear();
-    for (const auto literal : f.among) field.literals.push_back(r.row->fields[at].literals[static_cast<std::size_t>(literal)]);
+    if (i == 0 && !among.empty()) field.literals.assign(among.begin(), among.end());
     const bool most = f.up_to && at == f.fields.back();
     const auto compared = r.row->fields[at].has_parts() ? "Any `" + f.path(*r.row, i) + "` equals this value." : "Equal to this value.";
     o.parameters.push_back(
         parameter("query", field.name, true, parameter_schema(field), most ? "Less than or equal to this value." : compared));
   }
   if (!f.plain_array) return o;
-  o.responses["200"] = answer("One page; the others are in the Link header.", or_csv(as_json(list_of(schema_ref(r.singular)))),
-                              {"Link", "Crema-Missing-Shards"});
+  o.responses["200"] = answer("One page; the others are in the Link header.",
+                              or_csv(as_json(list_of(schema_ref(plain_row_name(system, r))))), {"Link", "Crema-Missing-Shards"});
   o.description = "An array, oldest first. Without `sort`, pages count from the newest row.";
   if (!f.sum_of) return o;
   o.description = "An array: the numeric fields of the rows that " +
@@ -180,14 +189,29 @@ operation finder_operation(const resource_declaration& r, const finder_declarati
   return o;
 }
 
+// The commands of a PATCH share one schema. An action has a name of its own, as a PATCH may offer the same command with a status.
+std::string schema_name(const resource_declaration& r, const verb_declaration& v) {
+  if (v.on == verb::patch && std::ranges::count(r.verbs, verb::patch, &verb_declaration::on) > 1) return r.singular + "Patch";
+  return std::string(v.command->name) + (v.on == verb::action ? "Action" : "");
+}
+
+void add_body_schemas(json& schemas, const resource_declaration& r) {
+  std::vector<json> patches;
+  for (const auto& v : r.verbs) {
+    if (v.on == verb::remove) continue;
+    const auto body = body_schema(schemas[r.singular], v);
+    if (v.on == verb::patch) patches.push_back(body);
+    schemas[schema_name(r, v)] = v.on == verb::patch && patches.size() > 1 ? merged_body_schema(patches) : body;
+  }
+}
+
 json command_body(const resource_declaration& r, verb on) {
-  json choices = json::array(), examples = json::object();
+  auto media = as_json(schema_ref(schema_name(r, *std::ranges::find(r.verbs, on, &verb_declaration::on))));
+  auto examples = json::object();
   for (const auto& v : r.verbs) {
     if (v.on != on) continue;
-    choices.push_back(schema_ref(std::string(v.command->name)));
     if (auto body = example_body(v); !body.is_null()) examples[std::string(v.command->name)] = {{"value", std::move(body)}};
   }
-  auto media = as_json(choices.size() == 1 ? choices[0] : json{{"anyOf", choices}});
   if (!examples.empty()) media["application/json"]["examples"] = std::move(examples);
   return body_of(std::move(media));
 }
@@ -217,40 +241,38 @@ operation command_operation(const resource_declaration& r, verb on) {
   return o;
 }
 
-// Its schema has a name of its own: a PATCH may offer the same command, with a status.
-std::string schema_name(const verb_declaration& v) { return std::string(v.command->name) + (v.on == verb::action ? "Action" : ""); }
-
 operation action_operation(const resource_declaration& r, const verb_declaration& v) {
   operation o{
       r.collection, "Run the action " + v.action + " on a resource in /" + r.collection, json::object(), {404, 409, 412, 415, 422, 504}};
   o.description = o.summary + ". A resource has the link `" + v.action + "` while this is possible.";
   o.parameters = json::array({parameter_ref("If-Match"), parameter_ref("If-None-Match"), parameter_ref("Idempotency-Key")});
-  o.body = body_of(as_json(schema_ref(schema_name(v))));  // required, so that generated clients send its media type
+  o.body = body_of(as_json(schema_ref(schema_name(r, v))));  // required, so that generated clients send its media type
   o.responses["200"] = answer("The updated resource. The change is durable.", as_hal(r.singular), {"ETag", "Idempotency-Replayed"});
   return o;
 }
 
 // From what a POST made to what can be done with it. OpenAPI cannot take a number out of a URL by itself; tools that can, read the pattern.
-void add_links(json& document, json& created, const std::string& item) {
+void add_links(json& document, const system_declaration& system, json& created, const std::string& item) {
+  const auto* const number_at = system.is_spring_compatible ? "$response.header.Location#regex:/([0-9]+)$" : "$response.body#/id";
   for (const auto* method : {"get", "patch", "put", "delete"}) {
     if (!document["paths"][item].contains(method)) continue;
     const auto id = operation_id(method, item);
     created["links"][id] = {{"$ref", "#/components/links/" + id}};
-    document["components"]["links"][id] = {{"operationId", id},
-                                           {"description", "The created resource."},
-                                           {"parameters", {{"id", "$response.header.Location#regex:/([0-9]+)$"}}}};
+    document["components"]["links"][id] = {
+        {"operationId", id}, {"description", "The created resource."}, {"parameters", {{"id", number_at}}}};
   }
 }
 
-void add_collection(json& document, const resource_declaration& r, const char* description, time_format times) {
+void add_collection(json& document, const system_declaration& system, const resource_declaration& r, const char* description) {
   add_tag(document, r.collection, description);
   auto& schemas = document["components"]["schemas"];
-  schemas[r.singular] = row_schema(r, times);
+  schemas[r.singular] = row_schema(system, r);
   schemas[r.singular].erase("$schema");
+  if (const auto plain = plain_row_name(system, r); plain != r.singular)
+    schemas[plain] = with(with_id(schemas[r.singular]), "title", plain);
   const auto embedded = object({{r.collection, list_of(schema_ref(r.singular))}});
   schemas[r.collection + "Page"] = object({{"_embedded", embedded}, {"_links", schema_ref("links")}, {"page", schema_ref("page")}});
-  for (const auto& v : r.verbs)
-    if (v.on != verb::remove) schemas[schema_name(v)] = body_schema(r, v, times);
+  add_body_schemas(schemas, r);
 
   auto& paths = document["paths"];
   const auto all = "/" + r.collection, item = all + "/{id}";
@@ -266,11 +288,11 @@ void add_collection(json& document, const resource_declaration& r, const char* d
   for (const auto& v : r.verbs)
     if (v.on == verb::action)
       paths[item + "/" + v.action] = {{"parameters", json::array({parameter_ref("id")})}, {"post", action_operation(r, v)}};
-  if (offers(r, verb::create)) add_links(document, paths[all]["post"]["responses"]["201"], item);
+  if (offers(r, verb::create)) add_links(document, system, paths[all]["post"]["responses"]["201"], item);
   paths[all + "/search"]["get"] =
       conditional({r.collection, "The finders of " + all, ok("A link for each, as a URI template.", as_hal("linksOnly"))});
   for (const auto& f : r.finders)
-    if (!f.is_index) paths[all + "/search/" + f.name]["get"] = with_filters(conditional(finder_operation(r, f)), r, &f);
+    if (!f.is_index) paths[all + "/search/" + f.name]["get"] = with_filters(conditional(finder_operation(system, r, f)), r, &f);
 }
 
 // To each operation that changes the collection.
@@ -346,7 +368,7 @@ operation webhook_operation(const std::string& service, bool is_post) {
   o.responses["200"] = answer("It is durable, or nothing had to be done.");
   o.responses["303"] = answer("Redirects the browser.");
   o.responses["303"]["headers"]["Location"] = described({{"schema", formatted("uri-reference")}}, "The redirect target.");
-  if (is_post) o.body = body_of(content("*/*", json::object()));
+  if (is_post) o.body = body_of(content("application/octet-stream", formatted("binary")));
   o.security = json::array();
   return o;
 }
@@ -365,12 +387,13 @@ json event_names(const system_declaration& system) {
 }
 
 json event_schema(const system_declaration& system) {
-  auto schema = open_object({{"eventType", event_names(system)},
-                             {"timestamp", described(text, "UTC, as 20210119130159.")},
-                             {"id", described(number, "The number of the aggregate.")},
-                             {"offset", described(number, "Strictly increasing. Use it in `from` to resume reading.")},
-                             {"traceId", trace_id},
-                             {"context", context_names(system)}});
+  auto schema =
+      open_object({{"eventType", event_names(system)},
+                   {"timestamp", system.is_spring_compatible ? described(text, "UTC, as 20210119130159.") : formatted("date-time")},
+                   {"id", described(number, "The number of the aggregate.")},
+                   {"offset", described(number, "Strictly increasing. Use it in `from` to resume reading.")},
+                   {"traceId", trace_id},
+                   {"context", context_names(system)}});
   schema["properties"]["principal"] = schema_ref("recordedPrincipal");
   schema["required"] = {"eventType", "timestamp", "id", "offset", "traceId", "context"};
   return described(schema, "An event, with the aggregate's fields at that time.");
@@ -430,7 +453,8 @@ void add_events(json& document, const system_declaration& system, const server_s
   }
   for (const auto& v : system.views) {
     const auto& name = v.resource.collection;
-    const json lines = {{"type", "string"}, {"contentMediaType", "application/json"}, {"contentSchema", schema_ref(v.resource.singular)}};
+    const json lines = {
+        {"type", "string"}, {"contentMediaType", "application/json"}, {"contentSchema", schema_ref(plain_row_name(system, v.resource))}};
     const auto media = with(content("application/x-ndjson", lines), "text/event-stream", {{"schema", text}});
     const auto follow =
         query("follow", boolean_schema, "Whether changes follow; by default they do in server-sent events, and not in NDJSON.");
@@ -449,22 +473,19 @@ void add_documents(json& document, const system_declaration& system) {
   add("/", "Links to every collection", as_hal("linksOnly"))["responses"]["302"] =
       answer("Redirects to the web UI if `Accept` prefers HTML.", nullptr, {"Vary"});
   add("/profile", "Links to the JSON Schema of every collection", as_hal("linksOnly"));
-  const auto times =
-      query("times", one_of({"rfc3339"}),
-            "The document for clients that ask for RFC 3339 times, by `times=rfc3339` as a media type parameter in `Accept`.");
   const auto add_profile = [&](const std::string& name) {
-    add("/profile/" + name, "The JSON Schema of /" + name, content("application/schema+json", any_object))["parameters"].push_back(times);
+    add("/profile/" + name, "The JSON Schema of /" + name, content("application/schema+json", any_object));
   };
   for (const auto& c : system.contexts)
     if (c.resource) add_profile(c.resource->collection);
   for (const auto& v : system.views) add_profile(v.resource.collection);
-  add("/openapi.json", "This document", as_json(any_object))["parameters"].push_back(times);
+  add("/openapi.json", "This document", as_json(any_object));
   add("/problems", "The kinds of problems", as_text());
   add("/problems/{slug}", "The cause and remedy of a problem type", as_text())["responses"]["404"] = problem_ref(404);
 }
 
 json session_schema() {
-  const auto own = map_of({{"anyOf", json::array({text, number})}});
+  const auto own = map_of({{"oneOf", json::array({text, number})}});
   return object(
       {{"asks", described(boolean_schema, "Whether this node requires authentication. If false, the other fields are absent.")}},
       {{"signedIn", boolean_schema},
@@ -487,7 +508,7 @@ void add_session(json& document) {
   };
   const auto session = ok("The browser's session.", as_json(schema_ref("session")));
   const auto from_page = json::array({parameter(
-      "header", "Crema-Page", true, {{"const", "1"}},
+      "header", "Crema-Page", true, one_of({"1"}),
       "CSRF protection: a page of another origin cannot send this header. Required for every change that uses the session cookie.")});
   const auto token = open_object({{"token", matching("^[ \\t\\r\\n]*[!-~]+[ \\t\\r\\n]*$")}});
   add("/session", "get", "Get the browser's session", session, {}, json::array());
@@ -561,7 +582,8 @@ operation operator_report(const std::string& summary, json media) { return {"ope
 
 operation health_probe(const char* summary, const char* schema) {
   const auto media = as_json(schema_ref(schema));
-  const auto down = with(media, "application/problem+json", {{"schema", schema_ref("problem")}});  // refused before it was looked
+  // The request may also be refused before the probe runs. With two JSON types, each must be spelled as it is sent: see as_hal().
+  const json down = {{std::string(http::content::json), media.front()}, {"application/problem+json", {{"schema", schema_ref("problem")}}}};
   return {"operations", summary, with(ok("UP.", media), "503", answer("DOWN.", down))};
 }
 
@@ -631,10 +653,9 @@ void add_webhooks(json& document, const system_declaration& system, const system
   if (!document["paths"].empty()) add_tag(document, "webhooks", "Requests from external services.");
 }
 
-void add_paths(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings,
-               time_format times) {
+void add_paths(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings) {
   for (const auto& c : system.contexts)
-    if (c.resource) add_collection(document, *c.resource, "Resources and their commands.", times);
+    if (c.resource) add_collection(document, system, *c.resource, "Resources and their commands.");
   for (const auto& c : system.contexts)
     if (c.resource && c.is_pending) add_waiting(document["paths"], *c.resource);
   for (const auto& c : system.contexts)
@@ -642,7 +663,7 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
       add_pending_shards(document["paths"], *c.resource);
       add_stale_shards(document["paths"], *c.resource);
     }
-  for (const auto& v : system.views) add_collection(document, v.resource, "A view: read only.", times);
+  for (const auto& v : system.views) add_collection(document, system, v.resource, "A view: read only.");
   add_events(document, system, settings);
   for (const auto& c : system.contexts)
     if (c.resource) add_anonymous_access(document, *c.resource, settings);

@@ -142,8 +142,9 @@ void add_call_schemas(json& all) {
                               {{"lastError", text}, {{"tries", "nextTryInMs"}, number}});
   all["calls"] = object({{"services", several("externalService")}, {"calls", several("waitingCall")}, {"more", number}});
   const auto response = object({{"status", between(200, 599)}}, {{"body", text}, {"headers", map_of(text)}});
-  all["callResolution"] = with_example(
-      {{"oneOf", json::array({object({{"result", one_of({"unknown"})}}), object({{"response", response}})})}}, {{"result", "unknown"}});
+  auto resolution = described(object({}, {{"result", one_of({"unknown"})}, {"response", response}}), "Either `result` or `response`.");
+  resolution["minProperties"] = resolution["maxProperties"] = 1;
+  all["callResolution"] = with_example(resolution, {{"result", "unknown"}});
   all["schedule"] = object({{{"name", "cron", "timeZone"}, text}}, {{{"lastDue", "nextDue"}, text}});
 }
 
@@ -200,7 +201,7 @@ json time_series_schema() {
 }
 
 json setting_schema() {
-  const json value = {{"anyOf", json::array({boolean_schema, decimal, text, list_of(text)})}};
+  const json value = {{"oneOf", json::array({boolean_schema, decimal, text, list_of(text)})}};
   return object({{{"name", "meaning", "bounds", "origin", "environment"}, text},
                  {"type", one_of({"boolean", "integer", "decimal", "text", "list", "choice"})},
                  {"default", value},

@@ -1,10 +1,9 @@
 // JSON Schemas (2020-12) of requests and responses, generated from the field lists. Pure.
 //
-// Requests are lenient: a number as a string, a string as a number, null for an omitted field, and members read with the resource. Request
-// schemas list these forms, because they forbid everything else. Responses use the first listed form. Response schemas are open, so that
-// generated clients work with later releases.
+// Each field has one type, so that generated clients have plain fields. The server also accepts a number as a string and the reverse, but
+// the schemas do not offer that. Response schemas are open, so that generated clients work with later releases.
 #include <algorithm>
-#include <limits>
+#include <map>
 
 #include "http/openapi/openapi_parts.hpp"
 
@@ -16,7 +15,6 @@ namespace {
 constexpr std::string_view no_controls = "^[^\\u0000-\\u0008\\u000B-\\u001F]*$";
 
 void add_null(json& schema) {
-  if (schema.contains("anyOf")) return schema["anyOf"].push_back({{"type", "null"}});
   if (schema.contains("enum")) {
     auto& values = schema["enum"];
     if (std::find(values.begin(), values.end(), nullptr) == values.end()) values.push_back(nullptr);
@@ -34,55 +32,6 @@ void drop_null(json& schema) {
   if (schema.contains("enum")) std::erase(schema["enum"].get_ref<json::array_t&>(), json(nullptr));
 }
 
-// Not a list of types: generators of clients drop the format of those, and make an int32 of an int64.
-void add_form(json& schema, json other) {
-  json first = json::object();
-  for (const auto* rule : {"type", "format", "enum", "minimum", "maximum", "minLength", "maxLength", "pattern"}) {
-    if (!schema.contains(rule)) continue;
-    first[rule] = std::move(schema[rule]);
-    schema.erase(rule);
-  }
-  schema["anyOf"] = json::array({std::move(first), std::move(other)});
-}
-
-std::size_t digits_of(std::int64_t n) { return std::to_string(n).size(); }
-
-// Decimal texts that are surely within the limits: the last digit that would have to be compared is left out.
-std::string digits_form(const field_spec& f) {
-  if (f.max < 10) return "[" + std::to_string(std::max<std::int64_t>(f.min, 0)) + "-" + std::to_string(f.max) + "]";
-  const auto most = f.max == std::numeric_limits<std::int64_t>::max() ? 18 : digits_of(f.max) - 1;
-  const auto least = f.min <= 1 ? 1 : digits_of(f.min) + 1;
-  const auto count = "{" + std::to_string(least - 1) + "," + std::to_string(std::max(least, most) - 1) + "}";
-  return f.min <= 0 ? "[0-9][0-9]" + count : "0*[1-9][0-9]" + count;
-}
-
-// The integers that are texts of at most `length` characters, and that a reader of JSON holds.
-json integers_of_length(std::size_t length) {
-  constexpr std::size_t digits_max = std::numeric_limits<std::uint64_t>::digits10 + 1;
-  if (length >= digits_max) return with(at_least(INT64_MIN), "maximum", UINT64_MAX);
-  std::int64_t power = 1;  // of ten
-  for (std::size_t i = 1; i < length; ++i) power *= 10;
-  return with(at_least(1 - power), "maximum", (static_cast<std::uint64_t>(power) * 10) - 1);  // the sign is a character too
-}
-
-// A number may come as a text, an integer as the text of a field.
-void accept_other_forms(json& schema, const field_spec& f) {
-  switch (f.kind) {
-    case field_kind::integer: return add_form(schema, matching("^" + digits_form(f) + "$"));
-    case field_kind::decimal: return add_form(schema, matching("^" + digits_form(f) + "(\\.[0-9]{1,2})?$"));
-    case field_kind::boolean: return add_form(schema, one_of({"true", "false"}));
-    case field_kind::text:
-      schema["pattern"] = f.sanitized_pattern.empty() ? no_controls : f.sanitized_pattern;
-      if (f.keep == nullptr && f.min_length <= 1) add_form(schema, integers_of_length(f.max_length));
-      return;
-    case field_kind::record:
-    case field_kind::list:
-    case field_kind::time:
-    case field_kind::date:
-    case field_kind::literal: return;
-  }
-}
-
 void describe(json& schema, const std::string& more) {
   const auto before = schema.value("description", std::string());
   schema["description"] = before.empty() ? more : before + " " + more;
@@ -90,8 +39,10 @@ void describe(json& schema, const std::string& more) {
 
 json property_of(const field_spec& f, time_format times) {
   auto property = json_schema(f);
-  if (f.kind == field_kind::time && times == time_format::rfc3339)
-    property = with_example(with(property, "format", "date-time"), "2021-02-25T04:28:24.716Z");
+  if (f.kind == field_kind::time) {
+    property.erase("format");
+    property.update(with(time_schema(times), "type", property["type"]));
+  }
   return f.example.empty() ? property : with_example(property, json_or_throw(f.example));
 }
 
@@ -160,7 +111,7 @@ json example_of(const field_spec& f) {
 json sent_property(const field_spec& f, bool may_be_null) {
   auto property = property_of(f, time_format::rfc3339);  // it is accepted whichever form the answers have
   drop_null(property);
-  accept_other_forms(property, f);
+  if (f.kind == field_kind::text) property["pattern"] = f.sanitized_pattern.empty() ? no_controls : f.sanitized_pattern;
   if (f.kind == field_kind::record) add_sent(property, f.parts);
   if (f.kind == field_kind::list) property["items"] = sent_property(f.parts.front(), f.parts.front().nullable);
   if (may_be_null) add_null(property);
@@ -174,6 +125,22 @@ bool taken_by_a_command(const resource_declaration& r, std::string_view name) {
     const auto* f = v.command->find(name);
     return (f != nullptr && !f->hidden) || (name == "status" && !v.status.empty());
   });
+}
+
+// A schema that allows the values of both. What one command takes has precedence over what another one only ignores.
+json widened(const json& a, const json& b) {
+  if (a.contains("readOnly") != b.contains("readOnly")) return a.contains("readOnly") ? b : a;
+  auto common = json::object();
+  for (const auto& [rule, value] : a.items())
+    if (b.value(rule, json()) == value) common[rule] = value;
+  for (const auto* rule : {"type", "enum"}) {
+    if (common.contains(rule) || !a.contains(rule) || !b.contains(rule)) continue;
+    auto& values = common[rule] = json::array();
+    for (const auto* side : {&a, &b})
+      for (const auto& value : side->at(rule))
+        if (std::find(values.begin(), values.end(), value) == values.end()) values.push_back(value);
+  }
+  return common;
 }
 
 }  // namespace
@@ -196,15 +163,25 @@ json object(const std::vector<members>& required, const std::vector<members>& op
 
 json link_schema() { return object({{"href", text}}, {{"templated", boolean_schema}}); }
 
-json row_schema(const resource_declaration& r, time_format times) {
+json time_schema(time_format times) {
+  // Spring's offset has no colon, so it is not a date-time.
+  return with_example(times == time_format::rfc3339 ? formatted("date-time") : text, to_iso_text({1614227304716}, times));
+}
+
+json with_id(json row) {
+  row["properties"]["id"] = with(at_least(1), "readOnly", true);
+  row["required"].push_back("id");
+  return row;
+}
+
+json row_schema(const system_declaration& system, const resource_declaration& r) {
   auto schema = json_schema(*r.row);
   auto& properties = schema["properties"];
-  add_answered(schema, r.row->fields, times);
+  add_answered(schema, r.row->fields, time_format_of(system));
   for (const auto& f : r.row->fields)
     if (!f.hidden && !taken_by_a_command(r, f.name)) properties[std::string(f.name)]["readOnly"] = true;
-  if (!properties.contains("id")) properties["id"] = with(at_least(1), "readOnly", true);
   properties["_links"] = with(map_of(link_schema()), "readOnly", true);
-  return schema;
+  return system.is_spring_compatible ? schema : with_id(schema);
 }
 
 void allow_additions(json& schema) {
@@ -221,17 +198,18 @@ void allow_additions(json& schema) {
     if (schema.contains(inner) && schema[inner].is_object()) allow_additions(schema[inner]);
 }
 
-json body_schema(const resource_declaration& r, const verb_declaration& v, time_format times) {
+json body_schema(const json& row, const verb_declaration& v) {
   const auto& type = *v.command;
   json schema = {{"title", type.name}, {"type", "object"}};
   auto& properties = schema["properties"] = json::object();
   add_sent(schema, type.fields);
   if (!v.status.empty()) {
-    properties["status"] = {{"type", "string"}, {"const", v.status}};
+    properties["status"] = one_of({v.status});
+    schema["x-crema-status"] = v.status;
     schema["required"].push_back("status");
   }
-  const auto row = row_schema(r, times);
-  for (const auto& [name, shown] : row["properties"].items()) {
+  const auto sent_back = with_id(row);
+  for (const auto& [name, shown] : sent_back["properties"].items()) {
     if (properties.contains(name) || name == "_links") continue;
     auto& property = properties[name] = shown;
     add_null(property);
@@ -242,6 +220,22 @@ json body_schema(const resource_declaration& r, const verb_declaration& v, time_
     properties[name] = {{"type", {"object", "null"}}, {"readOnly", true}, {"description", "Ignored in requests."}};
   if (auto example = example_body(v); !example.is_null()) schema["examples"] = json::array({std::move(example)});
   return schema;
+}
+
+json merged_body_schema(const std::vector<json>& commands) {
+  auto schema = described(object({}), "`status` selects the command. Send only the fields of that command.");
+  auto& properties = schema["properties"];
+  std::map<std::string, std::size_t> required_by;
+  for (const auto& command : commands) {
+    for (const auto& [name, property] : command["properties"].items())
+      properties[name] = properties.contains(name) ? widened(properties[name], property) : property;
+    for (const auto& name : command.value("required", json::array()))
+      if (++required_by[name.get<std::string>()] == commands.size()) schema["required"].push_back(name);
+  }
+  // A Go client sends null for each nullable field that is not set, also to a command that does not know the field.
+  for (auto& property : properties)
+    if (!property.contains("readOnly")) drop_null(property);
+  return with(schema, "x-crema-commands", commands);
 }
 
 json parameter_schema(const field_spec& f) {

@@ -49,7 +49,7 @@ result<csv_format> csv_format::of(const record_type& row, std::string_view accep
   csv_format format;
   format.table_ = std::move(*table);
   format.time_zone_ = time_zone;
-  format.times_ = requested_time_format(accept);
+  format.has_local_times_ = !equal_ignoring_case(media_parameter(accept, "times").value_or(""), "rfc3339");
   format.has_decimal_comma_ = sign == "comma";
   return format;
 }
@@ -75,7 +75,7 @@ std::string csv_format::cell_of(const flat_table::line& line, const flat_table::
   auto cell = line.text(c);
   if (!cell) return {};
   if (c.holds(field_kind::text)) return text_cell(*c.path.back(), *cell);
-  if (c.holds(field_kind::time) && times_ == time_format::basic) return local_time_cell(std::get<std::int64_t>(line.get(c)), time_zone_);
+  if (c.holds(field_kind::time) && has_local_times_) return local_time_cell(std::get<std::int64_t>(line.get(c)), time_zone_);
   if (has_decimal_comma_ && (c.is == flat_table::role::amount || c.holds(field_kind::decimal))) std::ranges::replace(*cell, '.', ',');
   return std::move(*cell);
 }

@@ -29,7 +29,7 @@ class csv_format {
 
   flat_table table_;
   std::string time_zone_;
-  time_format times_ = time_format::basic;  // rfc3339: exact and in UTC, for programs
+  bool has_local_times_ = true;  // false: exact and in UTC, for programs
   bool has_decimal_comma_ = false;
 };
 

@@ -38,15 +38,15 @@ struct added_members {
 
 }  // namespace
 
-[[gnu::flatten]] void append_event(std::string& out, const system_declaration& system, const stored_event& e, time_format times,
-                                   bool shows_principal) {
+[[gnu::flatten]] void append_event(std::string& out, const system_declaration& system, const stored_event& e, bool shows_principal) {
   const auto& type = e.event.type();
   const added_members adds(type);
+  const auto times = time_format_of(system);
   text_appender line(out);
   line.append("{\"eventType\":\"").append(type.name).append("\"");
   if (adds.timestamp) {
     line.append(",\"timestamp\":\"");
-    times == time_format::rfc3339 ? line.append(to_iso_text(e.at, times)) : line.append(compact_text_of(e.at));
+    times == time_format::rfc3339 ? line.append(to_iso_text(e.at)) : line.append(compact_text_of(e.at));
     line.append("\"");
   }
   append_json_fields(line, type, e.event.data(), times, false);
@@ -62,10 +62,9 @@ struct added_members {
   out += '}';
 }
 
-void append_feed_entry(std::string& out, const query_port& facade, const stored_event& e, bool sse, time_format times,
-                       bool shows_principal) {
+void append_feed_entry(std::string& out, const query_port& facade, const stored_event& e, bool sse, bool shows_principal) {
   if (sse) out.append("id: ").append(place_of(facade, e.offset)).append("\ndata: ");
-  append_event(out, facade.system(), e, times, shows_principal);
+  append_event(out, facade.system(), e, shows_principal);
   out.append(sse ? "\n\n" : "\n");
 }
 

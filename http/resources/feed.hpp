@@ -9,15 +9,13 @@
 
 namespace crema::http {
 
-/// `{"eventType":"Ordered","timestamp":"20210119130159",…fields…,"id":…,"offset":…,"traceId":"…","context":"order"}`.
-/// A field of the event's own called like one of these wins. With RFC 3339 times, `timestamp` is one as well.
-void append_event(std::string& out, const system_declaration& system, const stored_event& e, time_format times = time_format::basic,
-                  bool shows_principal = false);
+/// `{"eventType":"Ordered","timestamp":"2021-01-19T13:01:59.000Z",…fields…,"id":…,"offset":…,"traceId":"…","context":"order"}`.
+/// A field of the event's own called like one of these wins. In a Spring-compatible system, `timestamp` is "20210119130159".
+void append_event(std::string& out, const system_declaration& system, const stored_event& e, bool shows_principal = false);
 
 /// A line of NDJSON, or an SSE event whose id is the history and the offset. It has no "event:" line, so that one onmessage handler sees
 /// every type.
-void append_feed_entry(std::string& out, const query_port& facade, const stored_event& e, bool sse, time_format times = time_format::basic,
-                       bool shows_principal = false);
+void append_feed_entry(std::string& out, const query_port& facade, const stored_event& e, bool sse, bool shows_principal = false);
 
 /// "0123456789abcdef-17": the history id and an offset.
 std::string place_of(const query_port& facade, std::uint64_t offset);

@@ -213,7 +213,8 @@ result<paging> parse_paging(const uri& target, const resource_declaration& resou
   const bool is_sum = finder != nullptr && finder->sum_of;
   paging p{.size = size_default, .has_cursors = !is_sum};
   std::vector<std::string_view> others(paging_names.begin(), paging_names.end() - (is_sum ? 1 : 0));
-  for (std::size_t i = 0; finder != nullptr && i < finder->fields.size(); ++i) others.push_back(finder->parameter(*resource.row, i).name);
+  if (finder != nullptr)
+    for (auto i = first_parameter(*finder); i < finder->fields.size(); ++i) others.push_back(finder->parameter(*resource.row, i).name);
   for (const auto& [name, text] : target.parameters) {
     if (name.empty() && text.empty()) continue;  // "?" or "&&"
     std::optional<rejection> why;

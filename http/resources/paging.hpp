@@ -64,4 +64,7 @@ inline const field_spec& operand_field(const field_spec& f) { return f.is_money 
 /// By the first indexed field that has a range. Empty: there is none.
 std::vector<sort_key> order_of_range(const resource_declaration& resource, const std::vector<row_filter>& filters);
 
+/// The position of the first field that a client supplies. A `finder_up_to` that is limited to one status supplies that status itself.
+inline std::size_t first_parameter(const finder_declaration& f) noexcept { return f.up_to && !f.among.empty() ? 1 : 0; }
+
 }  // namespace crema::http

@@ -44,8 +44,8 @@ bool resource_entry::takes(verb v) const noexcept {
 route_table::route_table(const system_declaration& system, std::span<const fixed_path> fixed) : fixed_(fixed) {
   for (const auto& f : fixed) templates_.emplace_back(f.path);
   for (const auto& c : system.contexts)
-    if (c.resource) add({false, c.index}, *c.resource, &c);
-  for (const auto& v : system.views) add({true, v.index}, v.resource, nullptr);
+    if (c.resource) add(system, {false, c.index}, *c.resource, &c);
+  for (const auto& v : system.views) add(system, {true, v.index}, v.resource, nullptr);
   for (std::size_t i = 0; i < resources_.size(); ++i) by_collection_.emplace(resources_[i].declared->collection, i);
   for (const auto& c : system.contexts) {
     if (!c.service) continue;
@@ -80,12 +80,13 @@ std::optional<bool> route_table::reads_data(std::string_view path) const noexcep
   return std::nullopt;
 }
 
-void route_table::add(collection_ref ref, const resource_declaration& declared, const context_declaration* context) {
+void route_table::add(const system_declaration& system, collection_ref ref, const resource_declaration& declared,
+                      const context_declaration* context) {
   const auto add_template = [this](std::string path) {
     templates_.push_back(std::move(path));
     return static_cast<route_id>(templates_.size() - 1);
   };
-  resource_entry e{ref, &declared, context};
+  resource_entry e{ref, &declared, context, &system};
   const std::string base = "/" + declared.collection;
   e.collection_route = add_template(base);
   e.item_route = add_template(base + "/{id}");

@@ -65,6 +65,7 @@ struct resource_entry {
   collection_ref ref;
   const resource_declaration* declared = nullptr;
   const context_declaration* context = nullptr;  ///< nullptr: a view
+  const system_declaration* system = nullptr;
   route_id collection_route = 0, item_route = 0, events_route = 0, trace_route = 0, search_route = 0;
   std::vector<route_id> finder_routes = {};  ///< as declared->finders
   struct named_action {
@@ -104,7 +105,7 @@ class route_table {
   path_trait traits_of(route_id route) const noexcept;
 
  private:
-  void add(collection_ref ref, const resource_declaration& declared, const context_declaration* context);
+  void add(const system_declaration& system, collection_ref ref, const resource_declaration& declared, const context_declaration* context);
 
   std::span<const fixed_path> fixed_;
   std::vector<resource_entry> resources_;

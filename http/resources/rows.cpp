@@ -24,15 +24,22 @@ std::string collection_url(const resource_entry& entry, std::string_view base) {
   return std::string(base) + "/" + entry.declared->collection;
 }
 
+void append_members(std::string& out, const resource_entry& entry, const stored_row& row, bool with_id) {
+  text_appender members(out);
+  if (with_id) members.append("\"id\":").append_number(row.id);
+  append_json_fields(members, row.row.type(), row.row.data(), time_format_of(*entry.system), !with_id);
+  members.flush();
+}
+
 // One page of rows. `more`: links behind those to other pages.
 std::string page_body(const resource_entry& entry, std::string_view base, std::string_view url, std::string_view query, const paging& p,
-                      const page& found, time_format times, std::string_view self, const std::vector<page_link>& more = {}) {
+                      const page& found, std::string_view self, const std::vector<page_link>& more = {}) {
   std::string out;
   out.reserve(512 + found.rows.size() * 320);
   out.append("{\"_embedded\":{\"").append(entry.declared->collection).append("\":[");
   for (const auto& row : found.rows) {
     if (&row != found.rows.data()) out += ',';
-    append_resource(out, entry, base, row, times);
+    append_resource(out, entry, base, row);
   }
   out.append("]},\"_links\":{");
   append_link(out, "self", self);
@@ -120,10 +127,10 @@ void append_page_member(std::string& out, const paging& p, const page& found) {
   out.append(",\"number\":").append(std::to_string(p.number)).append("}");
 }
 
-void append_resource(std::string& out, const resource_entry& entry, std::string_view base, const stored_row& row, time_format times) {
+void append_resource(std::string& out, const resource_entry& entry, std::string_view base, const stored_row& row) {
   out += '{';
   const auto before = out.size();
-  append_json_fields(out, row.row.type(), row.row.data(), times);
+  append_members(out, entry, row, !entry.system->is_spring_compatible);
   if (out.size() > before) out += ',';
   text_appender links(out);
   const auto href = [&] {
@@ -142,23 +149,17 @@ void append_resource(std::string& out, const resource_entry& entry, std::string_
   links.append("\"}}}").flush();
 }
 
-void append_plain_row(std::string& out, const record_type& type, const stored_row& row, time_format times) {
+void append_plain_row(std::string& out, const resource_entry& entry, const stored_row& row) {
   out += '{';
-  const bool has_id = std::any_of(type.fields.begin(), type.fields.end(), [](const auto& f) { return f.name == "id" && !f.hidden; });
-  if (!has_id) out.append("\"id\":").append(std::to_string(row.id));
-  const auto before = out.size();
-  append_json_fields(out, type, row.row.data(), times);
-  if (!has_id && out.size() > before) out.insert(before, 1, ',');
+  append_members(out, entry, row, true);
   out += '}';
 }
 
-std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p, const page& found,
-                            time_format times) {
+std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p,
+                            const page& found) {
   const auto url = collection_url(entry, base);
-  const auto profile =
-      std::string(base) + "/profile/" + entry.declared->collection + (times == time_format::rfc3339 ? "?times=rfc3339" : "");
-  return page_body(entry, base, url, query, p, found, times, collection_template(url, query),
-                   {{"profile", profile}, {"search", url + "/search"}});
+  const auto profile = std::string(base) + "/profile/" + entry.declared->collection;
+  return page_body(entry, base, url, query, p, found, collection_template(url, query), {{"profile", profile}, {"search", url + "/search"}});
 }
 
 std::string finder_url(const resource_entry& entry, std::string_view base, const finder_declaration& finder) {
@@ -166,10 +167,10 @@ std::string finder_url(const resource_entry& entry, std::string_view base, const
 }
 
 std::string finder_body(const resource_entry& entry, std::string_view base, const finder_declaration& finder, std::string_view query,
-                        const paging& p, const page& found, time_format times) {
+                        const paging& p, const page& found) {
   const auto url = finder_url(entry, base, finder);
   const auto self = url + (query.empty() ? "" : "?" + safe_in_json(query));
-  return page_body(entry, base, url, query, p, found, times, self);
+  return page_body(entry, base, url, query, p, found, self);
 }
 
 std::string search_body(const resource_entry& entry, std::string_view base) {
@@ -177,7 +178,7 @@ std::string search_body(const resource_entry& entry, std::string_view base) {
   for (const auto& f : entry.declared->finders) {
     if (f.is_index) continue;
     auto url = finder_url(entry, base, f).append("{?");
-    for (std::size_t i = 0; i < f.fields.size(); ++i) url.append(f.parameter(*entry.declared->row, i).name).append(",");
+    for (auto i = first_parameter(f); i < f.fields.size(); ++i) url.append(f.parameter(*entry.declared->row, i).name).append(",");
     append_link(out, f.name, url.append("page,size,sort}"));
     out += ',';
   }

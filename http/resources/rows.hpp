@@ -40,17 +40,16 @@ void append_link(std::string& out, std::string_view name, std::string_view url);
 /// Percent-encodes what is valid in a target but would break a JSON text or a URI (a quote, a backslash, non-ASCII bytes).
 std::string safe_in_json(std::string_view query);
 
-/// `{fields…,"_links":{"self":…,"<singular>":…}}`, with a link for each action that is possible.
-void append_resource(std::string& out, const resource_entry& entry, std::string_view base, const stored_row& row, time_format times);
+/// `{"id":1,fields…,"_links":{"self":…,"<singular>":…}}`, with a link for each action that is possible. Spring has no `id`.
+void append_resource(std::string& out, const resource_entry& entry, std::string_view base, const stored_row& row);
 /// `{"id":1,fields…}`: an element of a plain array.
-void append_plain_row(std::string& out, const record_type& type, const stored_row& row, time_format times);
+void append_plain_row(std::string& out, const resource_entry& entry, const stored_row& row);
 
 /// One page of a collection.
-std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p, const page& found,
-                            time_format times);
+std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p, const page& found);
 /// One page of what a finder found.
 std::string finder_body(const resource_entry& entry, std::string_view base, const finder_declaration& finder, std::string_view query,
-                        const paging& p, const page& found, time_format times);
+                        const paging& p, const page& found);
 /// Where a finder is, without query.
 std::string finder_url(const resource_entry& entry, std::string_view base, const finder_declaration& finder);
 /// GET /{collection}/search

@@ -364,6 +364,7 @@ class system_declaration {
   std::vector<book_declaration> books;
   std::vector<std::string> modules;                            ///< see system_builder::needs_module
   std::vector<std::pair<std::string, bool>> event_attributes;  ///< extra members of every object in the event feed
+  bool is_spring_compatible = false;                           ///< see system_builder::spring_compatible
   text_formats formats;                                        ///< set by the command that serves or restores the system
 
   std::vector<std::shared_ptr<const record_type>> removed_types;  ///< stand-ins without fields, so that the journal can be read

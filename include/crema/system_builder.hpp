@@ -128,6 +128,14 @@ class resource_builder : protected detail::builder_base {
   Self& finder_up_to(std::string finder_name, Member member) {
     return add({std::move(finder_name), {detail::position_of<Row>(member)}, true, false});
   }
+  /// The same among the rows that have this status. Other rows are not indexed.
+  template <class Member, class Status>
+  Self& finder_up_to(std::string finder_name, Member member, Status status_member, std::string_view literal) {
+    auto made = detail::among(type_of<Row>(), std::move(finder_name), detail::position_of<Row>(status_member), {literal}, system_->log);
+    made.fields.push_back(detail::position_of<Row>(member));
+    made.up_to = true;
+    return add(std::move(made));
+  }
   /// Equality on a status, restricted to these values, such as the open ones.
   template <class Member>
   Self& finder_among(std::string finder_name, Member member, std::initializer_list<std::string_view> literals) {
@@ -738,6 +746,8 @@ class system_builder {
   void needs_module(std::string name) { system_.modules.push_back(std::move(name)); }
   /// Adds a constant member to every object of the event feed, for consumers that expect it.
   void add_event_attribute(std::string member, bool is) { system_.event_attributes.emplace_back(std::move(member), is); }
+  /// Formats HTTP responses as Spring Data REST does, for a system that replaces such a service (docs/http.md).
+  void spring_compatible() { system_.is_spring_compatible = true; }
 
   /// Resolves receivers and checks the whole. Throws std::logic_error with one line for each mistake.
   system_declaration build() &&;

@@ -151,9 +151,9 @@ void device_sessions::describe(nlohmann::json& document) const {
   auto& operations = document["paths"]["/session"];
   operations["post"]["summary"] = "Sign in with a token or a link";
   operations["delete"]["summary"] = "Sign out, which revokes a device";
-  const auto link = http::openapi::open_object({{"link", described(text, "The part after # in a device's sign-in link.")}});
   auto& body = operations["post"]["requestBody"]["content"]["application/json"]["schema"];
-  body = {{"anyOf", nlohmann::json::array({body, link})}};
+  body["properties"]["link"] = described(text, "The part after # in a device's sign-in link, in place of `token`.");
+  body.erase("required");
 }
 
 void device_sessions::complete_command(const site& s, const http::call&, value& command) const {

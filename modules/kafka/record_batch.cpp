@@ -65,7 +65,7 @@ std::size_t record_batch::add(const system_declaration& system, const feed::part
     first_ms_ = stored.at.ms;
   }
   value_.clear();
-  http::append_event(value_, system, stored, time_format::basic, shows_principal);
+  http::append_event(value_, system, stored, shows_principal);
   const decimal_digits key(stored.id);
   set_offset(position_, stored.offset);
   set_offset(causation_, e.causation);

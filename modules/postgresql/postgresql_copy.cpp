@@ -310,7 +310,7 @@ std::vector<std::string> keys_of(const finder_declaration& finder, const value& 
 // What a jsonb column contains (@>) if the argument finds its row: [{"productName":"tea"}].
 std::string containing(const field_spec& f, std::span<const std::size_t> inner, const scalar& argument) {
   if (f.kind == field_kind::list) return "[" + containing(f.parts.front(), inner, argument) + "]";
-  if (f.kind != field_kind::record) return to_json_text(f, argument, time_format::rfc3339);
+  if (f.kind != field_kind::record) return to_json_text(f, argument);
   const auto& part = f.parts[inner.front()];
   return "{\"" + std::string(part.name) + "\":" + containing(part, inner.subspan(1), argument) + "}";
 }

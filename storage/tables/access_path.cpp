@@ -65,7 +65,8 @@ std::optional<access_path> access_path::of_index(const resource_declaration& res
     const bool is_empty = operand == scalar() || operand == scalar(std::string_view());
     if (!is_empty || !confuses_null(finder, finder.parameter(*resource.row, i), i)) ++path.conditions_met;
   }
-  if (i == 0 && !finder.up_to) return std::nullopt;  // its keys begin with a value, so they are not side by side
+  if (i == 0 && !finder.up_to) return std::nullopt;          // its keys begin with a value, so they are not side by side
+  if (i == 0 && !finder.among.empty()) return std::nullopt;  // it lacks the rows with other values
   path.range.first = prefix_of_values(path, path.range.leading);
   path.range.end = after_prefix(path.range.first);
   path.open_fields = finder.fields.size() - i;

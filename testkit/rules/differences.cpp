@@ -36,7 +36,7 @@ std::string field_as_json(const field_spec& f, const void* object) {
     }
     return is_list ? "[" + parts + "]" : "{" + parts + "}";
   }
-  auto text = to_text(f, object, time_format::rfc3339);
+  auto text = to_text(f, object);
   if (f.kind == field_kind::integer || f.kind == field_kind::decimal || f.kind == field_kind::boolean) return text;
   std::string quoted;
   append_json_text(quoted, text);

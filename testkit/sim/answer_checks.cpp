@@ -6,6 +6,7 @@
 #include <string>
 
 #include "core/json.hpp"
+#include "http/resources/paging.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/projection.hpp"
 #include "testkit/rules/map_rows.hpp"
@@ -54,8 +55,8 @@ std::multiset<json> rows_in(const json& body, const std::string& collection) {
 
 class collection_check {
  public:
-  collection_check(const resource_declaration& resource, row_list expected, transport& api, violations& found)
-      : resource_(resource), rows_(std::move(expected)), api_(api), found_(found) {}
+  collection_check(const resource_declaration& resource, time_format times, row_list expected, transport& api, violations& found)
+      : resource_(resource), times_(times), rows_(std::move(expected)), api_(api), found_(found) {}
 
   void compare_rows(bool by_number) const {
     expect("?size=" + std::to_string(page_size_), rows_);
@@ -83,14 +84,15 @@ class collection_check {
 
   void compare(const finder_declaration& finder, const finder_declaration& search, const std::vector<scalar>& arguments) const {
     auto target = "/search/" + finder.name;
-    for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const auto first = http::first_parameter(search);
+    for (auto i = first; i < arguments.size(); ++i) {
       const auto& f = search.parameter(*resource_.row, i);
       const auto text = parameter_text(json::parse(to_json_text(f, arguments[i])));
       if (const auto parsed = from_text(f, text); !parsed || *parsed != arguments[i] || !search.finds(arguments[0])) return;  // not a query
-      target.append(i == 0 ? "?" : "&").append(f.name).append("=").append(percent_encoded(text));
+      target.append(i == first ? "?" : "&").append(f.name).append("=").append(percent_encoded(text));
     }
     const auto is_match = [&](const std::vector<scalar>& own) {
-      return search.up_to ? own.back() != scalar() && own.back() <= arguments.back() : own == arguments;
+      return search.up_to ? search.finds(own.front()) && own.back() != scalar() && own.back() <= arguments.back() : own == arguments;
     };
     row_list matches;
     std::ranges::copy_if(rows_, std::back_inserter(matches),
@@ -107,7 +109,7 @@ class collection_check {
     auto all = json::array();
     for (const auto& r : rows) {
       std::string text = "{";
-      append_json_fields(text, r.row.type(), r.row.data());
+      append_json_fields(text, r.row.type(), r.row.data(), times_);
       all.push_back(json::parse(text + "}"));
     }
     const auto answered = rows_in(json::parse(answer.body), resource_.collection), expected = rows_in(all, {});
@@ -119,6 +121,7 @@ class collection_check {
   }
 
   const resource_declaration& resource_;
+  const time_format times_;
   const row_list rows_;
   transport& api_;
   violations& found_;
@@ -147,7 +150,9 @@ bool check_views_complete(const std::vector<final_state>& shards, violations& fo
 void check_same_as_one_shard(const std::vector<final_state>& shards, transport& api, violations& found) {
   const auto& system = shards.front().system;
   for (const auto& c : system.contexts)
-    if (c.resource) collection_check(*c.resource, rows_of_all(shards, {false, c.index}), api, found).compare_finders();
+    if (c.resource)
+      collection_check(*c.resource, time_format_of(shards.front().system), rows_of_all(shards, {false, c.index}), api, found)
+          .compare_finders();
   for (const auto& view : system.views) {
     row_list expected;
     try {
@@ -156,7 +161,7 @@ void check_same_as_one_shard(const std::vector<final_state>& shards, transport& 
       found.add("with one shard, the view '", view.name, "' cannot apply an event: ", e.what());
       continue;
     }
-    const collection_check check(view.resource, std::move(expected), api, found);
+    const collection_check check(view.resource, time_format_of(shards.front().system), std::move(expected), api, found);
     check.compare_rows(!view.placement || view.placement->kind == placement_kind::per_aggregate || view.adds_up());
     check.compare_finders();
   }

@@ -57,9 +57,9 @@ const context_declaration* context_of(const final_state& end, const std::string&
   return nullptr;
 }
 
-json fields_of(const value& v) {
+json fields_of(const value& v, time_format times) {
   std::string text = "{";
-  append_json_fields(text, v.type(), v.data());
+  append_json_fields(text, v.type(), v.data(), times);
   return json::parse(text + "}");
 }
 
@@ -111,8 +111,10 @@ void check_acknowledged(const final_state& end, violations& found) {
     }
     auto answered = a.granted->body;
     answered.erase("_links");
-    found.expect(answered == fields_of(then), "request ", a.number, " was answered ", answered.dump(), ", but version ",
-                 *a.granted->version, " of ", place_of(end, who), " is ", fields_of(then).dump());
+    answered.erase("id");
+    const auto stored = fields_of(then, time_format_of(end.system));
+    found.expect(answered == stored, "request ", a.number, " was answered ", answered.dump(), ", but version ", *a.granted->version, " of ",
+                 place_of(end, who), " is ", stored.dump());
   }
 }
 

@@ -151,7 +151,7 @@ class body_generator {
     constexpr std::array<std::int64_t, 5> offsets_ms{-day_ms, 60'000, 3'600'000, day_ms, 30 * day_ms};
     auto base = run_begins;
     if (example.is_string() && random_.one_in(2)) parse_iso_text(example.get<std::string>(), base);
-    return to_iso_text({base.ms + offsets_ms[random_.below(offsets_ms.size())]}, time_format::rfc3339);
+    return to_iso_text({base.ms + offsets_ms[random_.below(offsets_ms.size())]});
   }
   json date_of(const json& example) {
     auto base = run_begins;

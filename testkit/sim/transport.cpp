@@ -68,6 +68,7 @@ exchange_ptr transport::send(std::string_view bytes) {
     return x;
   }
   r.now = time_.wall();
+  r.times = systems_.time_format_at(r.target);
   read_forwarded(r, address_list({}));
   if (auto sent = parse_traceparent(r.traceparent)) {
     r.trace = *sent;

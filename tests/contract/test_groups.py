@@ -39,8 +39,6 @@ def test_a_group_gets_each_event_once_from_any_node(node, phone):
     for _ in range(20):
         place(node, phone)
     assert sorted(read_to_the_end(node, "billing", size=2), key=lambda event: event["offset"]) == all_events(node, context="order")
-    answer = wait_until(lambda: node.get("/events?group=other&size=1", headers={"Accept": "application/x-ndjson;times=rfc3339"}), 30)
-    assert answer.json()["timestamp"].endswith("Z")
 
 
 @pytest.mark.parametrize("query, field", [("group=", "group"), ("group=%ff", "group"), ("group=" + "g" * 256, "group"), ("group=g&from=1", "from"),

@@ -211,7 +211,7 @@ def test_what_waits_for_a_stopped_context_is_listed_with_that_reason(make_node):
     node.context("drink").stop()
     order_id = place(node)
     waiting = wait_until(lambda: node.get("/actuator/outbox", params={"context": "drink"}).json()["messages"], what="the message on disk")
-    assert len(waiting) == 1 and waiting[0].pop("since").endswith("+0000")
+    assert len(waiting) == 1 and waiting[0].pop("since").endswith("Z")
     assert waiting == [{"from": f"payment/{order_id}", "to": f"drink/{order_id}", "message": "make_drink", "state": "context stopped"}]
     assert node.get("/actuator/outbox", params={"context": "sale"}).json()["messages"] == []
     assert node.get("/actuator/outbox", params={"context": "nothing"}).status_code == 400

@@ -104,34 +104,24 @@ def test_nothing_acceptable_is_answered_with_the_default(node, accept):
     ("/orders/{id}", "application/hal+json"), ("/orders/{id}", "application/json"), ("/orders?sort=id,desc", "application/hal+json"),
     ("/orders/search/findByPhoneNumber?phoneNumber={phone}", "application/hal+json"), ("/orders/{id}/events", "application/x-ndjson"),
     ("/events?follow=false", "application/x-ndjson"), ("/events?follow=false", "text/event-stream")])
-def test_a_client_that_asks_for_them_gets_rfc_3339_times(node, phone, path, media):
+def test_an_original_has_the_times_of_spring(node, phone, path, media):
     url = path.format(id=place(node, phone), phone=phone)
-    usual, asked = (node.get(url, headers={"Accept": accept}) for accept in (media, f'{media}; q=0.9; Times="rfc3339"'))
-    old_forms, new_form = r'[0-9.]{6}\+0000"|"timestamp":"[0-9]{14}"', r'"[0-9-]{10}T[0-9:]{8}\.[0-9]{3}Z"'
-    assert re.search(old_forms, usual.text) and not re.search(new_form, usual.text)
-    assert re.search(new_form, asked.text) and not re.search(old_forms, asked.text)
-    assert asked.headers["Content-Type"] == usual.headers["Content-Type"] + ";times=rfc3339"
-    assert "Accept" in listed(asked, "Vary") and (asked.headers.get("ETag") != usual.headers.get("ETag") or "ETag" not in usual.headers)
+    text = node.get(url, headers={"Accept": media}).text
+    assert re.search(r'[0-9.]{6}\+0000"|"timestamp":"[0-9]{14}"', text) and not re.search(r'\.[0-9]{3}Z"', text)
 
 
 def test_rfc_3339_times_may_be_sent_back(node):
     path = f"/orders/{place(node)}"
-    read = node.get(path, headers={"Accept": "application/json;times=rfc3339"}).json()
+    read = node.get(path).json()
+    read["createTime"] = read["createTime"].replace("+0000", "Z")
     later = {**read, "status": "OrderCanceled", "createTime": read["createTime"].replace("Z", "+00:01")}
     assert node.patch(path, json=later).json()["field"] == "createTime"
     assert node.patch(path, json={**read, "status": "OrderCanceled"}).status_code == 200
 
 
-def test_the_documents_speak_of_the_times_that_are_asked_for(node):
-    times = {query: [node.get(f"/profile/orders{query}").json()["properties"]["createTime"],
-                     node.get(f"/openapi.json{query}").json()["components"]["schemas"]["order"]["properties"]["createTime"]]
-             for query in ("", "?times=rfc3339")}
-    assert all("format" not in schema for schema in times[""])
-    assert all(schema["format"] == "date-time" for schema in times["?times=rfc3339"])
-    profile = node.get("/orders", headers={"Accept": "application/hal+json;times=rfc3339"}).json()["_links"]["profile"]["href"]
-    assert profile == f"{node.base}/profile/orders?times=rfc3339"
-    for path in ("/profile/orders", "/openapi.json"):
-        assert node.get(f"{path}?times=iso").json()["field"] == "times"
+def test_the_documents_of_an_original_promise_neither_a_date_time_nor_an_id(node):
+    for schema in (node.get("/profile/orders").json(), node.get("/openapi.json").json()["components"]["schemas"]["order"]):
+        assert "format" not in schema["properties"]["createTime"] and "id" not in schema["properties"]
 
 
 def test_a_json_patch_is_415_and_what_is_taken_is_told(node):

@@ -94,10 +94,10 @@ const field_spec& spec(std::string_view name) { return *type_of<cup>().find(name
 }  // namespace
 
 TEST_CASE("json: a time is written in UTC with milliseconds") {
-  CHECK(to_iso_text({1614227304716}) == "2021-02-25T04:28:24.716+0000");
-  CHECK(to_iso_text({0}) == "1970-01-01T00:00:00.000+0000");
-  CHECK(to_iso_text({0}, time_format::rfc3339) == "1970-01-01T00:00:00.000Z");
-  CHECK(to_iso_text({-1}) == "1969-12-31T23:59:59.999+0000");
+  CHECK(to_iso_text({1614227304716}) == "2021-02-25T04:28:24.716Z");
+  CHECK(to_iso_text({0}) == "1970-01-01T00:00:00.000Z");
+  CHECK(to_iso_text({0}, time_format::spring) == "1970-01-01T00:00:00.000+0000");
+  CHECK(to_iso_text({-1}) == "1969-12-31T23:59:59.999Z");
   CHECK(to_compact_text({1611064919000}) == "20210119140159");
   CHECK(to_month_text({1614227304716}) == "202102");
   CHECK(day_of({1614227304716}) == calendar_date{20210225});
@@ -106,8 +106,8 @@ TEST_CASE("json: a time is written in UTC with milliseconds") {
 }
 
 TEST_CASE("json: a stored time beyond four-digit years is clamped, without a crash") {
-  CHECK(to_iso_text({std::numeric_limits<std::int64_t>::max()}) == "9999-12-31T23:59:59.999+0000");
-  CHECK(to_iso_text({std::numeric_limits<std::int64_t>::min()}) == "0000-01-01T00:00:00.000+0000");
+  CHECK(to_iso_text({std::numeric_limits<std::int64_t>::max()}) == "9999-12-31T23:59:59.999Z");
+  CHECK(to_iso_text({std::numeric_limits<std::int64_t>::min()}) == "0000-01-01T00:00:00.000Z");
 }
 
 TEST_CASE("json: a time is read with its zone") {
@@ -160,7 +160,7 @@ TEST_CASE("json: every kind of field is written in its form, hidden ones are not
   c.day = {20210505};
   c.secret = "s";
   CHECK(text_of(c) == R"({"phoneNumber":"010","qty":-9223372036854775808,"amt":1000.0,"hot":true,"size":"Large",)"
-                      R"("madeAt":"2021-02-25T04:28:24.716+0000","day":"2021-05-05","note":null,"discount":null,"shelf":0})");
+                      R"("madeAt":"2021-02-25T04:28:24.716Z","day":"2021-05-05","note":null,"discount":null,"shelf":0})");
   c.note = "n";
   c.discount = 0;
   c.day = {};

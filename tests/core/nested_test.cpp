@@ -111,7 +111,7 @@ TEST_CASE("nested: an answer has no hidden parts, and stored JSON has them") {
       json_of(v) ==
       R"({"lines":[{"name":"tea","qty":2,"price":{"amount":1250,"currency":"EUR"}},{"name":"","qty":0,"price":{"amount":0,"currency":"XXX"}}],)"
       R"("seats":[8,0,8],"contacts":[{"phone":"010","card":"1111"}],)"
-      R"("delivery":{"city":"Busan","day":null,"at":"1970-01-01T00:00:00.000+0000","weight":0.5,"rings":false},)"
+      R"("delivery":{"city":"Busan","day":null,"at":"1970-01-01T00:00:00.000Z","weight":0.5,"rings":false},)"
       R"("grid":[[1,null,0],[]],"total":{"amount":0,"currency":"XXX"},"status":"Open"})");
   basket back;
   for (const auto& f : v.type().fields)

@@ -34,16 +34,6 @@ TEST_CASE("accept: CSV only where it is named before JSON") {
     CHECK_FALSE(prefers_csv(accept));
 }
 
-TEST_CASE("accept: RFC 3339 times where a media type asks for them") {
-  for (const auto* accept : {"application/json;times=rfc3339", "text/plain, application/hal+json; q=0.5; Times=\"RFC3339\""})
-    CHECK(requested_time_format(accept) == time_format::rfc3339);
-  for (const auto* accept :
-       {"", "application/json;q=0.5", "application/json;times=iso", "application/json;x=\"times=rfc3339\"", "times=rfc3339"})
-    CHECK(requested_time_format(accept) == time_format::basic);
-  CHECK(rows_media("application/json;times=rfc3339") == "application/json;charset=UTF-8;times=rfc3339");
-  CHECK(rows_media("*/*;times=rfc3339") == "application/hal+json;charset=UTF-8;times=rfc3339");
-}
-
 TEST_CASE("accept: an event stream only where it is named") {
   CHECK(prefers_event_stream("text/event-stream"));
   CHECK(prefers_event_stream("text/event-stream, application/x-ndjson;q=0.5"));

@@ -65,7 +65,7 @@ TEST_CASE("router: POST answers 201 with Location, ETag and links") {
   CHECK(r.content_type == content::hal);
   CHECK(r.version == 1);
   CHECK(r.headers == "Location: http://h:1/cups/1\r\n");
-  CHECK(json::parse(r.body) == json::parse(R"({"phoneNumber":"010","qty":2,"status":"Ordered",
+  CHECK(json::parse(r.body) == json::parse(R"({"id":1,"phoneNumber":"010","qty":2,"status":"Ordered",
     "_links":{"self":{"href":"http://h:1/cups/1"},"cup":{"href":"http://h:1/cups/1"}}})"));
 }
 
@@ -612,31 +612,51 @@ TEST_CASE("router: the schemas say what is answered and what is taken") {
   CHECK(row["properties"]["status"]["x-extensible-enum"] == json::array({"Ordered", "OrderCanceled"}));
   CHECK_FALSE(row["properties"]["status"].contains("enum"));
   CHECK(schemas["problem"]["properties"]["status"] == json{{"type", "integer"}});  // and loosen limits
-  CHECK(row["required"] == json::array({"phoneNumber", "qty", "status"}));
+  CHECK(row["required"] == json::array({"phoneNumber", "qty", "status", "id"}));
   CHECK(row["properties"]["qty"] == json{{"type", "integer"}, {"format", "int64"}});
   CHECK(row["properties"]["_links"]["readOnly"] == true);
   const auto& place = schemas["place_cup"];
   CHECK(place["additionalProperties"] == false);
   CHECK(place["required"] == json::array({"phoneNumber", "qty"}));
-  const auto& qty = place["properties"]["qty"]["anyOf"];
-  CHECK(qty[0] == json{{"type", "integer"}, {"format", "int64"}, {"minimum", 1}});
-  CHECK(qty[1]["type"] == "string");
-  CHECK(qty.size() == 2);  // it is required, so it cannot be null
+  CHECK(place["properties"]["qty"] == json{{"type", "integer"}, {"format", "int64"}, {"minimum", 1}});
   CHECK(place["properties"]["status"]["enum"] == json::array({"Ordered", "OrderCanceled", nullptr}));
   CHECK(place["properties"]["status"]["readOnly"] == true);
   const auto& cancel = schemas["cancel_cup"];
   CHECK(cancel["required"] == json::array({"status"}));
-  CHECK(cancel["properties"]["status"] == json{{"type", "string"}, {"const", "OrderCanceled"}});
-  const auto& reason = cancel["properties"]["reason"]["anyOf"];
-  REQUIRE(reason.size() == 3);
-  CHECK(reason[0]["type"] == "string");
-  CHECK(reason[1]["type"] == "integer");
-  CHECK(reason[2]["type"] == "null");
+  CHECK(cancel["properties"]["status"] == json{{"type", "string"}, {"enum", {"OrderCanceled"}}});
+  CHECK(cancel["properties"]["reason"]["type"] == json::array({"string", "null"}));
   const auto& post = document["paths"]["/cups"]["post"];
   for (const auto* status : {"201", "400", "405", "409", "413", "415", "422", "429", "503"}) CHECK(post["responses"].contains(status));
   CHECK(post["responses"]["201"]["links"].contains("getCupsById"));
   CHECK(document["paths"]["/cups/{id}"]["get"]["responses"].contains("304"));
   CHECK(document["paths"]["/actuator/contexts"]["get"]["security"][0].contains("bearer"));
+}
+
+TEST_CASE("router: a row has an id exactly where its schema has one") {
+  setup s;
+  const bool is_spring = s.facade.declared.is_spring_compatible = GENERATE(false, true);
+  s.facade.put("010", 1);
+  const auto document = json::parse(s.run(method::get, "/openapi.json").body);
+  const auto& schemas = document["components"]["schemas"];
+  CHECK(json::parse(s.run(method::get, "/cups/1").body).contains("id") == !is_spring);
+  CHECK(schemas["cup"]["properties"].contains("id") == !is_spring);
+  CHECK(schemas.at(is_spring ? "mycupWithId" : "mycup")["required"].back() == "id");
+  CHECK(schemas["event"]["properties"]["timestamp"].contains("format") == !is_spring);
+}
+
+TEST_CASE("router: the commands of a PATCH share one body, which allows what any of them takes") {
+  setup s;
+  auto& verbs = s.facade.declared.contexts.front().resource->verbs;
+  auto other = verbs.front();
+  other.on = verb::patch;
+  other.status = "Ordered";
+  verbs.push_back(other);
+  const auto body = json::parse(s.run(method::get, "/openapi.json").body)["components"]["schemas"].at("cupPatch");
+  CHECK(body["required"] == json::array({"status"}));
+  CHECK(body["properties"]["status"] == json{{"type", "string"}, {"enum", {"OrderCanceled", "Ordered"}}});
+  CHECK(body["properties"]["qty"] == json{{"type", "integer"}, {"format", "int64"}, {"minimum", 1}});
+  CHECK(body["properties"].at("reason")["type"] == "string");
+  CHECK(body["x-crema-commands"].size() == 2);
 }
 
 TEST_CASE("router: a prefix is stripped from paths and carried by links") {
@@ -867,7 +887,6 @@ TEST_CASE("router: a place of another history, or ahead of this one's end, is lo
   }
   CHECK(std::get<stream_plan>(routed("", "00000000000feed1-1", "text/event-stream").what).query.from == 2);
   CHECK(std::get<stream_plan>(routed("", "00000000000feed1-1", "text/event-stream").what).lost.empty());
-  CHECK(std::get<stream_plan>(routed("", "", "text/event-stream;times=rfc3339").what).times == time_format::rfc3339);
   for (const auto& [from, last_event_id] : std::vector<std::pair<std::string, std::string>>{
            {"3", ""}, {"00000000000feed1-3", ""}, {"00000000000feed2-1", ""}, {"1", "2"}, {"1", "00000000000feed2-1"}}) {
     CAPTURE(from, last_event_id);
@@ -909,13 +928,15 @@ TEST_CASE("router: given shards that have come differently far, then a place is 
 
 TEST_CASE("feed: an event as a console consumer showed it") {
   fake::facade facade;
+  facade.declared.is_spring_compatible = true;
   facade.put("010", 1);
   std::string out;
   append_event(out, facade.system(), facade.log[0]);
   CHECK(out == R"({"eventType":"CupPlaced","timestamp":"20210119030159","phoneNumber":"010","id":1,"offset":1,)"
                R"("traceId":"00000000000000000000000000000000","context":"cup"})");
   out.clear();
-  append_event(out, facade.system(), facade.log[0], time_format::rfc3339);
+  facade.declared.is_spring_compatible = false;
+  append_event(out, facade.system(), facade.log[0]);
   CHECK(json::parse(out)["timestamp"] == "2021-01-19T03:01:59.000Z");
 }
 

@@ -24,7 +24,7 @@ def line(name="tea", amount=1250, currency="EUR", qty=1):
 
 
 FULL = {"lines": [line(qty=2), line('"milk"\t\\', 5, qty=0)], "seats": [7, 8, 7], "contacts": [{"phone": PHONE, "card": "1111"}],
-        "delivery": {"city": "Busan", "day": None, "at": "2021-02-25T04:28:24.716+0000", "weight": 0.000001, "rings": False},
+        "delivery": {"city": "Busan", "day": None, "at": "2021-02-25T04:28:24.716Z", "weight": 0.000001, "rings": False},
         "grid": [[1, None, 0], []]}
 
 

@@ -133,6 +133,7 @@ class running_system {
       const auto body = ask(bytes_of({http::method::get, "/" + r.collection + "/" + std::to_string(row.id)}, 0)).body;
       auto fields = nlohmann::json::parse(body);
       fields.erase("_links");
+      fields.erase("id");
       all.insert(r.collection + "/" + (has_own_number ? "" : std::to_string(row.id)) + " " + dump_json(fields));
     });
     return all;

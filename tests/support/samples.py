@@ -32,7 +32,7 @@ SYSTEMS = {
     "hotel": System([
         ("POST", "/rooms", {"price": 1500, "hostId": 2, "name": "Seaside"}),
         ("POST", "/books", {"roomId": 1, "price": 1500, "startDate": "2121-06-05", "endDate": "2121-06-08", "guestId": 3, "hostId": 2}),
-    ], rules=["postBooks"]),  # the departure is after the arrival
+    ], rules=["postBooks", "patchBooksById"]),  # the departure is after the arrival
     "breakfast": System([
         ("POST", "/customers", {"name": "Kim"}),
         ("POST", "/foodCatalogs", {"name": "egg", "stock": 100, "price": 1000}),

@@ -6,7 +6,7 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
 from crema import Node  # noqa: E402
-from fixtures import make_node, node, phone, rng  # noqa: E402, F401
+from fixtures import make_node, node, paying_node, phone, rng, sandbox  # noqa: E402, F401
 from samples import SETTINGS, SYSTEMS, SYSTEMS_AND_CAFE, Sample  # noqa: E402
 
 

@@ -9,6 +9,9 @@ numbers = itertools.count(1)
 
 @schemathesis.hook
 def before_load_schema(context, raw_schema):
+    for schema in raw_schema["components"]["schemas"].values():
+        if "_embedded" in schema.get("properties", {}) and not schema["additionalProperties"]:  # a command
+            _add_other_forms(schema)
     # The bounds of a range have the schema of their field's filter, and would multiply the cases by five.
     for item in raw_schema["paths"].values():
         if "parameters" in item.get("get", {}):
@@ -38,6 +41,34 @@ def before_call(context, case, kwargs):
         case.query.update({name: "billing" for name in ("group", "member") if name in case.query})
         if "group" in case.query and case.headers:
             case.headers.pop("Last-Event-ID", None)
+
+
+def _add_other_forms(schema):
+    """The document names one type for each field, but the server also reads a number or a boolean from a string, and a string from an integer."""
+    if schema.get("readOnly"):
+        return
+    for part in [*schema.get("properties", {}).values(), *filter(None, [schema.get("items")])]:
+        _add_other_forms(part)
+    if other := _other_form(schema):
+        documented = dict(schema)
+        schema.clear()
+        schema["anyOf"] = [documented, other]
+
+
+def _other_form(schema):
+    """Only values that are certainly within the field's limits."""
+    types = schema["type"]
+    if "boolean" in types:
+        return {"type": "string", "enum": ["true", "false"]}
+    if "integer" in types or "number" in types:
+        least, most = max(schema.get("minimum", 0), 0), schema.get("maximum", 2**63)
+        lengths = f"{{{0 if least <= 1 else len(str(least))},{len(str(most)) - 2}}}"
+        digits = f"[{least}-{most}]" if most < 10 else f"{'0*[1-9]' if least else '[0-9]'}[0-9]{lengths}"
+        return {"type": "string", "pattern": f"^{digits}$" if "integer" in types else rf"^{digits}(\.[0-9]{{1,2}})?$"}
+    if schema.get("pattern", "").startswith("^[^") and schema.get("minLength", 0) <= 1:  # any text without control characters
+        length = min(schema["maxLength"], 20)
+        return {"type": "integer", "minimum": max(1 - 10 ** (length - 1), -(2**63)), "maximum": min(10**length, 2**64) - 1}
+    return None
 
 
 def _is_negative(case):

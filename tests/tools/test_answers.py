@@ -5,7 +5,8 @@ import json
 import pytest
 
 from crema import id_of
-from tools import run_node
+from samples import SYSTEMS
+from tools import resolved, run_node
 
 
 def of_this_release(schema):
@@ -33,15 +34,6 @@ def test_rows_satisfy_their_profile(sample, tmp_path):
     validate(tmp_path, *((name, sample.node.get(f"/profile/{name}").json(), sample.rows(name)) for name in sample.collections))
 
 
-def resolved(document, part):
-    while "$ref" in part:
-        name = part["$ref"].split("/")[1:]
-        part = document
-        for step in name:
-            part = part[step]
-    return part
-
-
 def parameters_for(sample, path, item):
     """Path and query parameters for a GET, taken from the node's data. None if there is no suitable data."""
     collection = path.split("/")[1]
@@ -60,20 +52,18 @@ def parameters_for(sample, path, item):
     return {p["name"]: {**nested, **row, **values}[p["name"]] for p in needed if p["required"]}
 
 
-@pytest.mark.parametrize("query", ["", "?times=rfc3339"])
-def test_every_answer_satisfies_the_document(sample, tmp_path, query):
-    """Timestamps also have the documented format if the client requests the document's media types."""
-    checks, document = [], sample.node.get(f"/openapi.json{query}").json()
+def test_every_answer_satisfies_the_document(sample, tmp_path):
+    checks, document = [], sample.document
     for path, item in document["paths"].items():
         values = parameters_for(sample, path, item) if "get" in item else None
         if values is None:
             continue
         parameters = {name: value for name, value in values.items() if f"{{{name}}}" not in path}
         offered = item["get"]["responses"]["200"]["content"]
-        answer = sample.node.get(path.format(**values), params=parameters, headers={**sample.node.as_manager, "Accept": ", ".join(offered)})
+        answer = sample.node.get(path.format(**values), params=parameters, headers=sample.node.as_manager)
         assert answer.status_code == 200, answer.text
         media = offered[answer.headers["Content-Type"].replace(";charset=UTF-8", "").split("; ")[0]]
-        if "times=rfc3339" in answer.headers["Content-Type"]:
+        if sample.node.system not in SYSTEMS:
             assert "+0000" not in answer.text, path  # ajv would accept this as a date-time
         if "json" in answer.headers["Content-Type"] and "ndjson" not in answer.headers["Content-Type"]:
             checks.append((path, {**media["schema"], "components": document["components"]}, [answer.json()]))

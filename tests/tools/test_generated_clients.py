@@ -28,7 +28,7 @@ def references(part):
 
 def document_of_an_earlier_release(node):
     """Keeps only /orders, to compile faster. Removes fields from an order and a page, as if the current release had added them."""
-    document = node.get("/openapi.json", params={"times": "rfc3339"}).json()
+    document = node.get("/openapi.json").json()
     document["paths"] = {path: item for path, item in document["paths"].items() if path in ("/orders", "/orders/{id}")}
     all_parts, wanted = document["components"], references(document["paths"])
     document["components"] = {}

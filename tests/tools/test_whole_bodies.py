@@ -13,7 +13,6 @@ from tools import run_node
 
 def schema_of(document, operation):
     schema = operation["requestBody"]["content"]["application/json"]["schema"]
-    schema = schema.get("anyOf", [schema])[0]  # the plain form
     return document["components"]["schemas"][schema["$ref"].rsplit("/", 1)[1]]
 
 

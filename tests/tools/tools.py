@@ -10,6 +10,15 @@ HERE = pathlib.Path(__file__).resolve().parent
 TOOLS = REPOSITORY / "build" / "tools"
 
 
+def resolved(document, part):
+    while "$ref" in part:
+        name = part["$ref"].split("/")[1:]
+        part = document
+        for step in name:
+            part = part[step]
+    return part
+
+
 def run_tool(*command, deadline_s=150, **options):
     """Runs a command to completion. If it fails, the test fails with its output."""
     assert (TOOLS / "installed").exists(), "the tools are not installed: tests/tools/install.sh"

@@ -90,7 +90,7 @@ interface Schema {
   readonly enum?: readonly Value[];
   /** In responses: the values of this release, which the pages ship with. */
   readonly "x-extensible-enum"?: readonly string[];
-  readonly const?: Value;
+  readonly title?: string;
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly required?: readonly string[];
   readonly items?: Schema;
@@ -98,7 +98,10 @@ interface Schema {
   readonly maxItems?: number;
   readonly "x-format"?: string;
   readonly "x-money"?: MinorDigits;
-  readonly anyOf?: readonly Schema[];
+  /** In a request: the status that selects its command. */
+  readonly "x-crema-status"?: string;
+  /** In a request that several commands share: the schema of each. */
+  readonly "x-crema-commands"?: readonly Schema[];
   readonly readOnly?: boolean;
   readonly description?: string;
   readonly examples?: readonly unknown[];
@@ -129,11 +132,8 @@ export interface Document {
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
-/** The first alternative is the response format. The others are only accepted as input. */
-function answeredForm({ anyOf, ...schema }: Schema): Schema {
-  const form = { ...schema, ...anyOf?.[0] };
-  return form["x-extensible-enum"] ? { ...form, enum: form["x-extensible-enum"] } : form;
-}
+const withEnum = (schema: Schema): Schema =>
+  schema["x-extensible-enum"] ? { ...schema, enum: schema["x-extensible-enum"] } : schema;
 
 function kindOf(schema: Schema): FieldType["kind"] {
   if (schema.enum?.includes(true)) return "yesNo";
@@ -177,7 +177,7 @@ function partsOf(name: string, kind: FieldType["kind"], schema: Schema): Partial
 }
 
 function fieldOf(name: string, described: Schema, required: boolean): FieldType {
-  const schema = answeredForm(described);
+  const schema = withEnum(described);
   const kind = kindOf(schema);
   const example = schema.examples?.[0];
   return {
@@ -198,17 +198,16 @@ const schemaIn = (content: Content | undefined) => Object.values(content ?? {})[
 const nameOf = (schema: Schema | undefined) => schema?.$ref?.split("/").at(-1);
 
 function commandOf(name: string, method: Command["method"], schema: Schema, order: readonly string[]): Command {
-  const { properties = {}, required = [] } = schema;
-  const status = properties.status?.const;
+  const { properties = {}, required = [], "x-crema-status": status } = schema;
   const example = schema.examples?.[0] as Command["example"];
   const place = (field: string) => (order.includes(field) ? order.indexOf(field) : order.length);
   return {
     name,
     method,
-    ...(typeof status === "string" && { status }),
+    ...(status !== undefined && { status }),
     ...(example && { example }),
     fields: Object.entries(properties)
-      .filter(([, field]) => !field.readOnly && field.const === undefined)
+      .filter(([field, type]) => !type.readOnly && (field !== "status" || status === undefined))
       .map(([field, type]) => fieldOf(field, type, required.includes(field)))
       .sort((a, b) => place(a.name) - place(b.name)),
   };
@@ -247,11 +246,14 @@ function collectionAt(document: Document, path: string): Collection | undefined 
   const singular = nameOf(schemaIn(get?.responses["200"]?.content));
   const row = singular && schemas[singular];
   if (!row || name.includes("/") || !(`${name}Page` in schemas)) return undefined;
-  const { required: order = [], properties = {} } = row;
+  const { required = [], properties = {} } = row;
+  const order = required.filter(field => field !== "id");
   const commandsOf = (method: Command["method"], operation: Operation | undefined) => {
-    const body = schemaIn(operation?.requestBody?.content);
-    const names = (body?.anyOf ?? [body]).map(nameOf);
-    return names.flatMap(one => (one && schemas[one] ? [commandOf(one, method, schemas[one], order)] : []));
+    const bodyName = nameOf(schemaIn(operation?.requestBody?.content)) ?? "";
+    const body = schemas[bodyName];
+    if (!body) return [];
+    const several = body["x-crema-commands"]?.map(one => commandOf(one.title ?? bodyName, method, one, order));
+    return several ?? [commandOf(bodyName, method, body, order)];
   };
   const below = `${path}/{id}/`;
   const actions = Object.entries(paths)

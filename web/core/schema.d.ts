@@ -78,15 +78,13 @@ export type components = {
             total: number;
         };
         /**
+         * @description Either `result` or `response`.
          * @example {
          *       "result": "unknown"
          *     }
          */
         callResolution: {
-            /** @enum {string} */
-            result: "unknown";
-        } | {
-            response: {
+            response?: {
                 body?: string;
                 headers?: {
                     [key: string]: string;
@@ -94,6 +92,8 @@ export type components = {
                 /** Format: int64 */
                 status: number;
             };
+            /** @enum {string} */
+            result?: "unknown";
         };
         callTry: {
             /** Format: double */

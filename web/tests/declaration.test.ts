@@ -8,10 +8,10 @@ const ref = (name: string) => ({ $ref: `#/components/schemas/${name}` });
 const answer = (name: string) => ({
   responses: { "200": { content: { "application/hal+json": { schema: ref(name) } } } },
 });
-const takes = (...names: string[]) => {
-  const schema = names.length === 1 ? ref(names[0] ?? "") : { anyOf: names.map(ref) };
-  return { requestBody: { content: { "application/json": { schema } } }, responses: {} };
-};
+const takes = (name: string) => ({
+  requestBody: { content: { "application/json": { schema: ref(name) } } },
+  responses: {},
+});
 
 // A fictional system with one aggregate and one view, in the node's OpenAPI format.
 const ovens: Document = {
@@ -20,7 +20,7 @@ const ovens: Document = {
     "/ovens": { get: answer("ovensPage"), post: takes("build_oven") },
     "/ovens/{id}": {
       get: answer("oven"),
-      patch: takes("heat_oven", "change_oven"),
+      patch: takes("ovenPatch"),
       put: takes("replace_oven"),
       delete: { responses: {} },
     },
@@ -63,26 +63,30 @@ const ovens: Document = {
           status: { type: ["string", "null"], "x-extensible-enum": ["Cold", "Hot"] },
           weight: { type: "number", minimum: 0.5 },
         },
-        required: ["maker", "degrees", "weight", "gas", "since", "status", "builtAt"],
+        required: ["maker", "degrees", "weight", "gas", "since", "status", "builtAt", "id"],
       },
       build_oven: {
         properties: {
-          degrees: { anyOf: [{ type: "integer", minimum: 0, maximum: 300 }, { type: "string" }] },
-          gas: { anyOf: [{ type: "boolean" }, { type: "string", enum: ["true", "false"] }] },
-          maker: {
-            anyOf: [
-              { type: "string", minLength: 1, maxLength: 20 },
-              { type: "integer", minimum: -9 },
-            ],
-            description: "Who built it.",
-          },
+          degrees: { type: "integer", minimum: 0, maximum: 300 },
+          gas: { type: "boolean" },
+          maker: { type: "string", minLength: 1, maxLength: 20, description: "Who built it." },
           status: { enum: ["Cold", "Hot"], readOnly: true },
         },
         required: ["maker"],
         examples: [{ maker: "Kim" }],
       },
-      heat_oven: { properties: { status: { const: "Hot" }, maker: { readOnly: true } }, required: ["status"] },
-      change_oven: { properties: { degrees: { anyOf: [{ type: "integer" }, { type: "string" }, { type: "null" }] } } },
+      ovenPatch: {
+        "x-crema-commands": [
+          {
+            title: "heat_oven",
+            "x-crema-status": "Hot",
+            properties: { status: { enum: ["Hot"] }, maker: { readOnly: true } },
+            required: ["status"],
+          },
+          { title: "change_oven", properties: { degrees: { type: ["integer", "null"] } } },
+        ],
+      },
+      change_oven: { properties: { degrees: { type: ["integer", "null"] } } },
       replace_oven: { properties: { maker: { type: "string", maxLength: 20 } }, required: ["maker"] },
     },
   },

@@ -14,8 +14,6 @@ export type components = {
             address: string | null;
             /** Format: int64 */
             age: number | null;
-            /** Format: int64 */
-            readonly id?: number;
             /** @example Ann */
             name: string;
             phone: string | null;
@@ -28,8 +26,6 @@ export type components = {
                     templated?: boolean;
                 };
             };
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the order.
@@ -46,8 +42,6 @@ export type components = {
                     templated?: boolean;
                 };
             };
-            /** Format: int64 */
-            readonly id?: number;
             /** @example egg */
             name: string;
             /**
@@ -73,8 +67,6 @@ export type components = {
             };
             /** Format: int64 */
             readonly foodCatalogId: number;
-            /** Format: int64 */
-            readonly id?: number;
             /** @example egg */
             readonly name: string;
             /**
@@ -109,8 +101,6 @@ export type components = {
             /** Format: int64 */
             readonly foodcatlogid: number;
             /** Format: int64 */
-            readonly id?: number;
-            /** Format: int64 */
             readonly orderid: number;
             /**
              * Format: int64
@@ -141,8 +131,6 @@ export type components = {
              * @example 1
              */
             foodcaltalogid: number;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The quantity.
@@ -173,8 +161,6 @@ export type components = {
              * @description The quantity paid for.
              */
             readonly amout: number;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the order.

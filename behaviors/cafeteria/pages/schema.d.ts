@@ -16,8 +16,6 @@ export type components = {
              * @example 2021-02-25T04:28:24.716+0000
              */
             readonly createTime: string;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the order.
@@ -57,8 +55,6 @@ export type components = {
              * @example 1000
              */
             readonly amt: number;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the order.
@@ -103,8 +99,6 @@ export type components = {
              * @example 2021-02-25T04:28:24.716+0000
              */
             readonly createTime: string;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * @description The customer's phone number, also used for notifications. Any common format is accepted.
              * @example 01012345678
@@ -132,8 +126,6 @@ export type components = {
                     templated?: boolean;
                 };
             };
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the order.
@@ -178,8 +170,6 @@ export type components = {
              * @example 2021-02-25T04:28:24.716+0000
              */
             readonly createTime: string;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the order.
@@ -202,8 +192,6 @@ export type components = {
                     templated?: boolean;
                 };
             };
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * @description The customer's phone number, also used for notifications. Any common format is accepted.
              * @example 01012345678
@@ -231,8 +219,6 @@ export type components = {
              * @example 1000
              */
             readonly amt: number;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the order.

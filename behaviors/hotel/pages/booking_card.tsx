@@ -39,6 +39,23 @@ export function CancelBooking({ booking, onCanceled }: { booking: Booking; onCan
   );
 }
 
+/** At least one night has passed, and at least one is left. */
+export const canLeaveEarly = (booking: Booking): boolean =>
+  !isCanceled(booking) && booking.startDate < localDay() && localDay() < booking.endDate;
+
+export function LeaveToday({ booking, onLeft }: { booking: Booking; onLeft: (now: Booking) => void }) {
+  const leave = async () => {
+    const endDate = localDay();
+    await request("PATCH", `/books/${booking.id}`, { body: { endDate } });
+    onLeft({ ...booking, endDate });
+  };
+  return (
+    <Sure keep={say("keep")} question={say("leaveQuestion")} onAct={leave}>
+      {say("leaveToday")}
+    </Sure>
+  );
+}
+
 export function BookingCard({ booking, children }: { booking: Booking; children?: ComponentChildren }) {
   const { roomId, startDate, endDate, price } = booking;
   const { tone, text } = stateOf(booking);

@@ -60,9 +60,9 @@ function UpTo({ typed, wrong }: { typed: string; wrong: string | undefined }) {
 function AllRooms() {
   const upTo = place.value.query.get("upTo") ?? "";
   const price = upTo ? numberIn(upTo, { min: 0 }) : undefined;
-  const path = typeof price === "number" ? `/rooms/search/findByPriceLessThanEqual?price=${price}` : "/rooms";
+  const path =
+    typeof price === "number" ? `/rooms/search/findByPriceLessThanEqual?price=${price}` : "/rooms?status=Registered";
   const rooms = useRows<Room>(path, { after: anyEventOf("room") });
-  const offered = { ...rooms, rows: rooms.rows.filter(({ status }) => status !== "Removed") };
   const next = !upTo && hasRole("host", "manager") && <a href={href("host")}>{say("offerOne")}</a>;
   return (
     <>
@@ -70,7 +70,7 @@ function AllRooms() {
       <p>
         <UpTo typed={upTo} wrong={typeof price === "string" ? price : undefined} />
       </p>
-      <Cards of={offered} empty={say(upTo ? "noneSoCheap" : "noRooms")} next={next}>
+      <Cards of={rooms} empty={say(upTo ? "noneSoCheap" : "noRooms")} next={next}>
         {Offered}
       </Cards>
     </>

@@ -18,8 +18,6 @@ export type components = {
             readonly bookId: number;
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly createTime: string;
-            /** Format: int64 */
-            readonly id?: number;
             readonly text: string;
             /** @description "guest" or "host", with the number if known. */
             readonly to: string;
@@ -55,8 +53,6 @@ export type components = {
              * @example 2
              */
             hostId: number | null;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @example 1500
@@ -85,8 +81,6 @@ export type components = {
                     templated?: boolean;
                 };
             };
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the room.
@@ -144,8 +138,6 @@ export type components = {
              * @example 2
              */
             readonly hostId: number | null;
-            /** Format: int64 */
-            readonly id?: number;
             /** @enum {string|null} */
             readonly payStatus: "PayApproved" | "PayCanceled" | null;
             /**
@@ -181,8 +173,6 @@ export type components = {
             readonly bookId: number;
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly createTime: string;
-            /** Format: int64 */
-            readonly id?: number;
             readonly text: string;
             /** @description "guest" or "host", with the number if known. */
             readonly to: string;
@@ -218,8 +208,6 @@ export type components = {
              * @example 2
              */
             readonly hostId: number | null;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @example 1500
@@ -254,8 +242,6 @@ export type components = {
              * @example 2
              */
             hostId: number | null;
-            /** Format: int64 */
-            readonly id?: number;
             name: string | null;
             /**
              * Format: int64

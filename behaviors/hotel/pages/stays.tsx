@@ -1,10 +1,19 @@
-// A guest's bookings, which can be canceled here.
+// A guest's bookings, which can be canceled or ended early here.
 
 import { href } from "crema-web/core/router";
 import { hasRole } from "crema-web/core/session";
 import { Cards, useOwnRows } from "crema-web/parts/lists";
 import { Me } from "crema-web/parts/me";
-import { type Booking, BookingCard, CancelBooking, hasBegun, isCanceled, underWay } from "./booking_card";
+import {
+  type Booking,
+  BookingCard,
+  CancelBooking,
+  canLeaveEarly,
+  hasBegun,
+  isCanceled,
+  LeaveToday,
+  underWay,
+} from "./booking_card";
 import { say } from "./texts";
 
 function StaysOf({ guest }: { guest: string }) {
@@ -16,6 +25,7 @@ function StaysOf({ guest }: { guest: string }) {
     <Cards of={stays} empty={say("noStays")} next={<a href={href("rooms")}>{say("toRooms")}</a>}>
       {booking => (
         <BookingCard booking={booking}>
+          {canLeaveEarly(booking) && <LeaveToday booking={booking} onLeft={stays.put} />}
           {!isCanceled(booking) &&
             (hasBegun(booking) && !hasRole("manager") ? (
               <small>{say("askHostToCancel")}</small>

@@ -54,6 +54,11 @@ export const say = texts({
     "This stay has begun. To cancel it, ask the host.",
     "숙박이 시작되었습니다. 취소하려면 호스트에게 문의하세요.",
   ],
+  leaveToday: ["Leave today", "오늘 퇴실"],
+  leaveQuestion: [
+    "End this stay today? The remaining nights are not refunded.",
+    "오늘 퇴실할까요? 남은 숙박 요금은 환불되지 않습니다.",
+  ],
   cancelQuestion: ["Cancel this booking?", "이 예약을 취소할까요?"],
   nowCanceled: ["The booking is canceled. Its payment is refunded.", "예약이 취소되었습니다. 결제 금액은 환불됩니다."],
   host: ["For hosts", "호스트"],

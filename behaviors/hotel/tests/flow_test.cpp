@@ -80,6 +80,7 @@ TEST_CASE("hotel: given faults and failing chains, then the invariants hold for 
   auto totals = simulate(workload);
   CHECK(totals.cross_shard_commands == std::set<std::string_view>{"send_alarm"});
   CHECK(totals.recorded<book_canceled>() > 20);
+  CHECK(totals.recorded<stay_shortened>() > 0);
   CHECK(totals.recorded<booked>() > totals.recorded<book_canceled>() + 20);
   CHECK(totals.recorded_as_undo<payment_canceled>() > 20);
   CHECK(totals.recorded_as_undo<stay_released>() > 20);

@@ -194,6 +194,29 @@ TEST_CASE("hotel book: given a stay that has begun, then its host or a manager c
   past.followed_by(was_canceled).at(may_5_begins).when(by_guest).then_nothing();
 }
 
+TEST_CASE("hotel book: given a stay, when the guest leaves early, then only its end changes") {
+  const auto past = at_the_desk().followed_by(was_booked);
+  CHECK(same(only<book_shortened>(past.when(shorten_booking{may_6, ""})), compose<book_shortened>(was_booked, end_date{may_6})));
+  past.when(shorten_booking{may_8, ""}).then_nothing();
+  for (const auto end : {may_5, may_9}) past.when(shorten_booking{end, ""}).then_rejected(rejection_kind::invalid, "endDate");
+  past.followed_by(was_canceled).when(shorten_booking{may_6, ""}).then_rejected(rejection_kind::conflict);
+  at_the_desk().when(shorten_booking{may_6, ""}).then_rejected(rejection_kind::not_found);
+
+  constexpr timestamp may_7_begins{1620345600000};
+  CHECK(past.at({may_7_begins.ms - 1}).when(shorten_booking{may_6, "[guest]"}).ok());
+  past.at(may_7_begins).when(shorten_booking{may_6, "[guest]"}).then_rejected(rejection_kind::invalid, "endDate");
+  CHECK(past.at(may_7_begins).when(shorten_booking{may_6, ""}).ok());
+}
+
+TEST_CASE("hotel calendar: given a shortened stay, then its last nights are free, and a late message does not take them again") {
+  const auto past = calendars::of(was_reserved);
+  const auto after = past.followed_by(only<stay_shortened>(past.when(shorten_stay{1, 11, may_6})));
+  CHECK(after.when(stay_of(12, may_6, may_9)).ok());
+  after.when(stay_of(12, may_5, may_9)).then_rejected(rejection_kind::conflict);
+  after.when(shorten_stay{1, 11, may_8}).then_nothing();
+  past.when(shorten_stay{1, 12, may_6}).then_nothing();
+}
+
 TEST_CASE("hotel book: when the departure is not after the arrival, then endDate is refused before anybody is asked") {
   for (const auto end : {may_5, may_4, calendar_date{}}) {
     auto c = three_nights;

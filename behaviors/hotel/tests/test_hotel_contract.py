@@ -105,6 +105,22 @@ def test_rooms_up_to_a_price(make_node):
     assert up_to(0) == [0]
     assert up_to(10**9) == [0, 100, 500, 501, 900]
     refused(fresh.get("/rooms/search/findByPriceLessThanEqual?price=cheap"), 400, "price")
+    removed, _ = create(fresh, "/rooms", {"price": 50})
+    assert up_to(100) == [0, 50, 100]
+    assert fresh.delete(f"/rooms/{removed}").ok
+    assert up_to(100) == [0, 100]
+    assert [r["price"] for r in fresh.get("/rooms?price[lte]=100").json()["_embedded"]["rooms"]] == [0, 50, 100]
+
+
+def test_a_guest_who_leaves_early_frees_the_room(make_node):
+    fresh = make_node()
+    stay = {"roomId": 1, "price": 1000, "startDate": "2121-06-05", "endDate": "2121-06-09"}
+    booking, _ = create(fresh, "/books", stay)
+    following = stay | {"startDate": "2121-06-07"}
+    refused(fresh.post("/books", json=following), 409)
+    assert fresh.patch(f"/books/{booking}", json={"endDate": "2121-06-07"}).json()["endDate"] == "2121-06-07"
+    wait_until(lambda: fresh.post("/books", json=following).ok, what="the nights to be free")
+    wait_until(lambda: fresh.get(f"/mypages/{booking}").json().get("endDate") == "2121-06-07", what="the view")
 
 
 def test_a_booking_comes_with_its_payment(node, number):
@@ -380,8 +396,8 @@ def test_verbs(node):
     said = min(i for i, _ in all_rows(node, "notifications"))
     for path in ("/rooms", "/books"):
         takes_only(node, path, "POST")
-    for path in (f"/rooms/{room}", f"/books/{booking}"):
-        takes_only(node, path, "DELETE")
+    takes_only(node, f"/rooms/{room}", "DELETE")
+    takes_only(node, f"/books/{booking}", "PATCH", "DELETE")
     for path in ("/payments", f"/payments/{booking}", "/notifications", f"/notifications/{said}", "/mypages", f"/mypages/{booking}"):
         takes_only(node, path)
 

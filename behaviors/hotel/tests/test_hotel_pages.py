@@ -168,7 +168,7 @@ def test_a_guest_who_signed_in_sees_taken_days_without_names(make_node, tmp_path
     expect(page.get_by_role("listitem").filter(has_text="Room 1")).to_contain_text("Booked and paid")
 
 
-def test_a_stay_that_has_begun_is_canceled_by_its_host(make_node, tmp_path, visit):
+def test_a_stay_that_has_begun_is_shortened_by_its_guest_and_canceled_by_its_host(make_node, tmp_path, visit):
     people = People(tmp_path)
     node = make_node(people.settings)
     host = sign_in(visit(node, "host", **TOUCH), people.token("host", hostId=2))
@@ -180,6 +180,10 @@ def test_a_stay_that_has_begun_is_canceled_by_its_host(make_node, tmp_path, visi
     guest = sign_in(visit(node, "stays", **TOUCH), people.token("guest", guestId=7))
     expect(guest.get_by_text("To cancel it, ask the host.")).to_be_visible()
     expect(guest.get_by_role("button", name="Cancel booking")).to_have_count(0)
+    guest.get_by_role("button", name="Leave today").tap()
+    guest.get_by_role("button", name="End this stay today?").tap()
+    as_manager = {"Authorization": f"Bearer {people.token('manager')}"}
+    wait_until(lambda: node.get("/books/1", headers=as_manager).json()["endDate"] == str(datetime.date.today()), what="the earlier departure")
     host.reload()
     host.get_by_role("button", name="Cancel booking").tap()
     host.get_by_role("button", name="Cancel this booking?").tap()

@@ -29,11 +29,13 @@ std::vector<client_operation> opening() {
 }
 
 client_operation next(rng& random, const client_knowledge& known) {
-  switch (random.below(10)) {
+  switch (random.below(12)) {
     case 0:
     case 1:
     case 2: return {method::remove, "/books/" + std::to_string(known.some("books", random))};
     case 3: return random.one_in(10) ? client_operation{method::remove, "/rooms/3"} : client_operation{method::get, "/rooms"};
+    case 4:
+    case 5: return {method::patch, "/books/" + std::to_string(known.some("books", random)), {{"endDate", 20210502 + random.below(24)}}};
     default: break;
   }
   const auto day = 1 + random.below(20);
@@ -111,10 +113,11 @@ void check_calendars(const final_state& end, const std::map<std::uint64_t, book>
 
 // Checks every moment of the run. The bookings of a room share a shard, so the journal has them in order.
 void check_no_overlaps(const final_state& end, violations& found) {
-  std::map<std::uint64_t, const booked*> active;
+  std::map<std::uint64_t, const book_facts*> active;
   for (const auto& r : end.journal)
     for (const auto& e : r.events) {
       if (e.as<book_canceled>() != nullptr) active.erase(r.subject.id);
+      if (const auto* shorter = e.as<book_shortened>(); shorter != nullptr && shorter->in_calendar) active[r.subject.id] = shorter;
       const auto* added = e.as<booked>();
       if (added == nullptr || !added->in_calendar) continue;
       for (const auto& [id, other] : active)

@@ -14,8 +14,6 @@ export type components = {
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly expectedDeliveryAt: string | null;
             /** Format: int64 */
-            readonly id?: number;
-            /** Format: int64 */
             readonly paymentId: number | null;
             /** @enum {string|null} */
             readonly paymentStatus: "paid" | "payment_cancelled" | null;
@@ -65,8 +63,6 @@ export type components = {
             readonly cardNo: string | null;
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly createdAt: string;
-            /** Format: int64 */
-            readonly id?: number;
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly modifiedAt: string;
             /**
@@ -107,8 +103,6 @@ export type components = {
             cardNo: string | null;
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly createdAt: string;
-            /** Format: int64 */
-            readonly id?: number;
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly modifiedAt: string;
             /**
@@ -151,8 +145,6 @@ export type components = {
              * @example 2021-02-25T04:28:24.716+0000
              */
             readonly expectedDeliveryAt: string;
-            /** Format: int64 */
-            readonly id?: number;
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly modifiedAt: string;
             /**

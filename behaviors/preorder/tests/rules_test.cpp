@@ -160,7 +160,7 @@ TEST_CASE("preorder payment: given a voided payment, when payment is requested, 
 TEST_CASE("preorder receipt: given nothing, when issued, then the phone is expected 21 days after the payment, not after the receipt") {
   const auto e = only<receipt_created>(receipts{}.at(later).when(to_issue));
   CHECK(same(e, was_issued));
-  CHECK(to_iso_text(e.expected_delivery_at) == "2021-03-18T04:28:24.716+0000");
+  CHECK(to_iso_text(e.expected_delivery_at) == "2021-03-18T04:28:24.716Z");
   CHECK(receipts::of(e).exists());
   CHECK(same_facts(receipts::of(e).state, was_issued));
 }
@@ -353,7 +353,7 @@ TEST_CASE("preorder myReservations: a cancel or a receipt without a reservation 
 TEST_CASE("preorder: responses omit the hidden flags") {
   CHECK(answered(reservations::of(was_created).state) ==
         R"("userId":7,"userAddress":"Main Street 1","productId":3,"productName":"Phone","price":900,"cardNo":"1234-****-****-1234",)"
-        R"("status":"order","createdAt":"2021-02-25T04:28:24.716+0000","modifiedAt":"2021-02-25T04:28:24.716+0000")");
+        R"("status":"order","createdAt":"2021-02-25T04:28:24.716Z","modifiedAt":"2021-02-25T04:28:24.716Z")");
   for (const auto* type : preorder::preorder().all_types())
     for (const auto& f : type->fields) {
       if (type == &type_of<notification>()) continue;  // shared by all systems

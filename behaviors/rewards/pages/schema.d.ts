@@ -11,8 +11,6 @@ export type components = {
                     templated?: boolean;
                 };
             };
-            /** Format: int64 */
-            readonly id?: number;
             /** @enum {string} */
             readonly status: "Exchanged.";
             /**
@@ -36,8 +34,6 @@ export type components = {
              * @example 11
              */
             customerId: number;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the reward.
@@ -66,8 +62,6 @@ export type components = {
              * @description The number of the gift.
              */
             readonly giftId: number | null;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the mission.
@@ -107,8 +101,6 @@ export type components = {
              * @example 11
              */
             readonly customerId: number;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the mission.
@@ -132,8 +124,6 @@ export type components = {
              * @example 11
              */
             readonly customerId: number;
-            /** Format: int64 */
-            readonly id?: number;
             /**
              * Format: int64
              * @description The number of the reward.

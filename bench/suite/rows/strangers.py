@@ -84,7 +84,7 @@ def measure(bench):
 def requests_of_strangers(cafe, count):
     """Yields a name, and `count` requests. What they need is prepared before they are yielded."""
     script = re.search(r'src="[^"]*?([^"/]+/[^"/]+\.js)"', cafe.get("/ui/").text)[1].removeprefix("ui/")
-    for path in ("/", "/ui/", f"/ui/{script}", "/problems", "/profile/orders", "/openapi.json", "/openapi.json?times=rfc3339", "/session",
+    for path in ("/", "/ui/", f"/ui/{script}", "/problems", "/profile/orders", "/openapi.json", "/session",
                  "/actuator/health", "/actuator/health/readiness", "/orders"):
         yield f"GET {path}", [("GET", path)] * count
     for path in ("/shops", "/products", "/products?sort=productName", "/pictures/1", "/pictures?size=1000", "/events?context=menu",

@@ -43,12 +43,15 @@ export type components = {
              * @enum {string}
              */
             readonly comparison: "None" | "Due" | "Equal" | "Different";
-            /** @example 2021-02-25T04:28:24.716+0000 */
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
             readonly createdAt: string;
             /** @description The provider's name for this type of movement. */
             readonly description: string;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /** @enum {string} */
             kind: "Payout" | "Fee" | "Other";
             /**
@@ -98,7 +101,7 @@ export type components = {
                 currency: string;
             } | null;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
         };
         /** checkout */
         checkout: {
@@ -138,8 +141,9 @@ export type components = {
                 providerId: string;
                 reason: string;
                 /**
+                 * Format: date-time
                  * @description The deadline for evidence, which is submitted in the provider's dashboard.
-                 * @example 2021-02-25T04:28:24.716+0000
+                 * @example 2021-02-25T04:28:24.716Z
                  */
                 respondBy: string | null;
                 /** @enum {string} */
@@ -150,10 +154,13 @@ export type components = {
                  */
                 withdrawn: number;
             }[];
-            /** @example 2021-02-25T04:28:24.716+0000 */
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
             readonly expiresAt: string;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /**
              * @description Test: no real money moves.
              * @enum {string}
@@ -222,7 +229,10 @@ export type components = {
                 cause: "Cancel" | "Request" | "Provider";
                 key: string;
                 providerId: string;
-                /** @example 2021-02-25T04:28:24.716+0000 */
+                /**
+                 * Format: date-time
+                 * @example 2021-02-25T04:28:24.716Z
+                 */
                 requestedAt: string;
                 /** @enum {string} */
                 status: "Requested" | "Unknown" | "Pending" | "Succeeded" | "Failed";
@@ -334,7 +344,10 @@ export type components = {
                 /** @example EUR */
                 currency: string;
             };
-            /** @example 2021-02-25T04:28:24.716+0000 */
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
             readonly closedAt: string;
             /**
              * Format: date
@@ -349,7 +362,7 @@ export type components = {
              */
             readonly firstReceipt: number;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /** Format: int64 */
             readonly lastReceipt: number;
             readonly note: string;
@@ -515,7 +528,7 @@ export type components = {
              */
             readonly day: string | null;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /** @description sumAmt less tax. */
             readonly net: {
                 /**
@@ -588,13 +601,17 @@ export type components = {
                 };
             };
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /**
+             * Format: date-time
              * @description It may be behind by a hundredth of devices.idleExpiryMs.
-             * @example 2021-02-25T04:28:24.716+0000
+             * @example 2021-02-25T04:28:24.716Z
              */
             readonly lastSeenAt: string | null;
-            /** @example 2021-02-25T04:28:24.716+0000 */
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
             readonly linkExpiresAt: string;
             /** @example Tablet */
             name: string;
@@ -603,7 +620,10 @@ export type components = {
              * @example manager
              */
             role: string;
-            /** @example 2021-02-25T04:28:24.716+0000 */
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
             readonly signedInAt: string | null;
             /** @enum {string} */
             readonly status: "Invited" | "Active" | "Revoked";
@@ -637,12 +657,15 @@ export type components = {
                 /** @example EUR */
                 currency: string;
             };
-            /** @example 2021-02-25T04:28:24.716+0000 */
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
             readonly countedAt: string;
             /** Format: date */
             readonly day: string | null;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             readonly note: string;
         };
         /** drink */
@@ -654,8 +677,9 @@ export type components = {
                 };
             };
             /**
+             * Format: date-time
              * @description The creation time.
-             * @example 2021-02-25T04:28:24.716+0000
+             * @example 2021-02-25T04:28:24.716Z
              */
             readonly createTime: string;
             /**
@@ -669,7 +693,7 @@ export type components = {
              */
             readonly dining: "EatIn" | "TakeAway";
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             readonly lines: {
                 amt: {
                     /**
@@ -782,7 +806,7 @@ export type components = {
                 };
             };
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             readonly unpaid: {
                 /**
                  * Format: int64
@@ -834,7 +858,7 @@ export type components = {
              */
             readonly dining: "EatIn" | "TakeAway";
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             readonly lines: {
                 amt: {
                     /**
@@ -971,7 +995,10 @@ export type components = {
                 day: string | null;
                 /** @description Money has moved at the provider, but no items. If such a refund is positive, it reverses an earlier one. */
                 isAdjustment: boolean;
-                /** @example 2021-02-25T04:28:24.716+0000 */
+                /**
+                 * Format: date-time
+                 * @example 2021-02-25T04:28:24.716Z
+                 */
                 issuedAt: string;
                 /** @enum {string} */
                 kind: "Sale" | "Refund";
@@ -1153,7 +1180,7 @@ export type components = {
             /** @description POST /{collection}/{number}/resolve resolves the item. */
             readonly collection: string;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /** @enum {string} */
             readonly kind: "UnmatchedPayment" | "MissingPayment" | "ProviderRefund" | "ExcessRefund" | "Dispute" | "RefundDue" | "RefundHeld" | "PayoutDifference" | "OtherMovement";
             /**
@@ -1167,7 +1194,10 @@ export type components = {
             readonly providerId: string;
             /** @description The usual one is first. */
             readonly resolutions: ("Accept" | "Refund" | "Offset" | "Waive" | "Exclude")[];
-            /** @example 2021-02-25T04:28:24.716+0000 */
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
             readonly since: string;
         };
         /** order */
@@ -1201,8 +1231,9 @@ export type components = {
                 currency: string;
             } | null;
             /**
+             * Format: date-time
              * @description The creation time.
-             * @example 2021-02-25T04:28:24.716+0000
+             * @example 2021-02-25T04:28:24.716Z
              */
             readonly createTime: string;
             /**
@@ -1216,7 +1247,7 @@ export type components = {
              */
             dining: "EatIn" | "TakeAway";
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             lines: {
                 amt: {
                     /**
@@ -1347,7 +1378,10 @@ export type components = {
                 day: string | null;
                 /** @description Money has moved at the provider, but no items. If such a refund is positive, it reverses an earlier one. */
                 isAdjustment: boolean;
-                /** @example 2021-02-25T04:28:24.716+0000 */
+                /**
+                 * Format: date-time
+                 * @example 2021-02-25T04:28:24.716Z
+                 */
                 issuedAt: string;
                 /** @enum {string} */
                 kind: "Sale" | "Refund";
@@ -1520,10 +1554,13 @@ export type components = {
              * @enum {string}
              */
             readonly check: "Unverified" | "Pending" | "Passed" | "Failed";
-            /** @example 2021-02-25T04:28:24.716+0000 */
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
             readonly checkedAt: string | null;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             readonly keyMode: {
                 detail: string;
                 /** @enum {string} */
@@ -1548,7 +1585,10 @@ export type components = {
             readonly refusedCheckouts: {
                 /** Format: int64 */
                 count: number;
-                /** @example 2021-02-25T04:28:24.716+0000 */
+                /**
+                 * Format: date-time
+                 * @example 2021-02-25T04:28:24.716Z
+                 */
                 lastAt: string | null;
                 lastReason: string;
             };
@@ -1560,7 +1600,10 @@ export type components = {
             readonly unreadableWebhooks: {
                 /** Format: int64 */
                 count: number;
-                /** @example 2021-02-25T04:28:24.716+0000 */
+                /**
+                 * Format: date-time
+                 * @example 2021-02-25T04:28:24.716Z
+                 */
                 lastAt: string | null;
                 lastReason: string;
             };
@@ -1579,8 +1622,9 @@ export type components = {
                 };
             };
             /**
+             * Format: date-time
              * @description The creation time.
-             * @example 2021-02-25T04:28:24.716+0000
+             * @example 2021-02-25T04:28:24.716Z
              */
             readonly createTime: string;
             /**
@@ -1589,7 +1633,7 @@ export type components = {
              */
             readonly day?: string | null;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /**
              * Format: int64
              * @description It begins at 1 on each business day.
@@ -1609,7 +1653,7 @@ export type components = {
             /** @example data:image/png;base64,iVBORw0KGgo= */
             dataUrl: string;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
         };
         /** product */
         product: {
@@ -1622,7 +1666,7 @@ export type components = {
             /** @description Empty: none. */
             category?: string | null;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             options?: {
                 /** @description Options of one group exclude each other. */
                 group?: string | null;
@@ -1720,10 +1764,13 @@ export type components = {
              */
             readonly day: string | null;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /** @description Money has moved at the provider, but no items. If such a refund is positive, it reverses an earlier one. */
             readonly isAdjustment: boolean;
-            /** @example 2021-02-25T04:28:24.716+0000 */
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
             readonly issuedAt: string;
             /** @enum {string} */
             readonly kind: "Sale" | "Refund";
@@ -1861,10 +1908,13 @@ export type components = {
                     templated?: boolean;
                 };
             };
-            /** @example 2021-02-25T04:28:24.716+0000 */
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
             readonly beganAt: string;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /**
              * Format: int64
              * @description The entries that this run has read.
@@ -1884,8 +1934,9 @@ export type components = {
              */
             readonly run: number;
             /**
+             * Format: date-time
              * @description Movements from this time on are listed.
-             * @example 2021-02-25T04:28:24.716+0000
+             * @example 2021-02-25T04:28:24.716Z
              */
             since: string;
             /** @enum {string} */
@@ -1916,10 +1967,13 @@ export type components = {
              */
             readonly day: string | null;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /** @description The order was taken back before it was made. */
             readonly isVoid: boolean;
-            /** @example 2021-02-25T04:28:24.716+0000 */
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
             readonly madeAt: string;
             /**
              * @description The principal.
@@ -1957,7 +2011,7 @@ export type components = {
              */
             dayEndsAt?: string | null;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /** @example Dal */
             name: string;
             /** @description Default: always open. */
@@ -2063,7 +2117,7 @@ export type components = {
              */
             readonly firstReceipt: number;
             /** Format: int64 */
-            readonly id?: number;
+            readonly id: number;
             /** Format: int64 */
             readonly lastReceipt: number;
             /** @description Refunded on this day, regardless of the day of sale. */

@@ -16,14 +16,14 @@ test("a business day ends by the shop's clock, also in the night when that is ch
 });
 
 test("the wall calls yesterday's number only shortly after its order, and never beside today's", () => {
-  const late = { day: "2027-03-01", createTime: "2027-03-01T23:58:00.000+0000" };
+  const late = { day: "2027-03-01", createTime: "2027-03-01T23:58:00.000Z" };
   assert.equal(isCalled(late, "2027-03-01", "2027-03-02", new Date("2027-03-02T00:03Z")), true);
   assert.equal(isCalled(late, "2027-03-02", "2027-03-02", new Date("2027-03-02T00:03Z")), false);
   assert.equal(isCalled(late, "2027-03-01", "2027-03-02", new Date("2027-03-02T08:00Z")), false);
 });
 
 test("a sale with a date in the future does not take today's numbers off the wall", () => {
-  const all = ["2027-03-01", "2027-03-31"].map(day => ({ day, createTime: `${day}T08:00:00.000+0000` }));
+  const all = ["2027-03-01", "2027-03-31"].map(day => ({ day, createTime: `${day}T08:00:00.000Z` }));
   const latest = latestDay(all, "2027-03-01");
   assert.ok(all.every(one => isCalled(one, latest, "2027-03-01", new Date("2027-03-01T12:00Z"))));
 });

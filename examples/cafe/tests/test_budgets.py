@@ -92,7 +92,7 @@ def test_unfinished_uploads_count_as_buffers(serve, peer):
 def test_processor_time_runs_out_except_for_probes_and_staff(serve):
     cafe = serve(processorMsPerSecond=2)
     stranger = Client(cafe, WIFI)
-    wait_until(lambda: stranger.ask("GET", "/openapi.json?times=rfc3339").status == 429, 30)  # made on a background thread
+    wait_until(lambda: stranger.ask("GET", "/openapi.json").status == 429, 30)  # made on a background thread
     assert stranger.ask("GET", "/actuator/health/liveness").status == 200
     assert Client(cafe, WIFI, cafe.barista).ask("GET", "/").status == 200
     check_that_others_are_served(cafe, "processorMsPerSecond")

@@ -478,9 +478,9 @@ TEST_CASE("cli: failing undos are listed under their context") {
 TEST_CASE("cli: pending messages are grouped by reason, with advice for the first") {
   canned_node node("200 OK", R"({"more": 11900, "messages": [
     {"from": "payment/1", "to": "drink/1", "message": "make_drink", "state": "failing", "tries": 3, "nextTryInMs": 3200,
-     "since": "2021-01-19T13:01:59.000+0000", "lastError": "it threw, and what it said about that is too long for the lines of a terminal"},
-    {"from": "payment/2", "to": "drink/2", "message": "make_drink", "state": "context stopped", "since": "2021-01-19T13:02:00.000+0000"},
-    {"from": "payment/3", "to": "drink/3", "message": "make_drink", "state": "context stopped", "since": "2021-01-19T13:02:01.000+0000"}]})");
+     "since": "2021-01-19T13:01:59.000Z", "lastError": "it threw, and what it said about that is too long for the lines of a terminal"},
+    {"from": "payment/2", "to": "drink/2", "message": "make_drink", "state": "context stopped", "since": "2021-01-19T13:02:00.000Z"},
+    {"from": "payment/3", "to": "drink/3", "message": "make_drink", "state": "context stopped", "since": "2021-01-19T13:02:01.000Z"}]})");
   const auto r = crema({"outbox", "--context", "drink", "--url", node.url()});
   CHECK_THAT(node.request(), Contains("GET /actuator/outbox?context=drink HTTP/1.1"));
   CHECK(r.out ==
@@ -498,8 +498,8 @@ TEST_CASE("cli: pending messages are grouped by reason, with advice for the firs
 
 TEST_CASE("cli: pending steps are grouped by reason, with their callers") {
   const std::string body = R"({"more": 0, "holds": [
-    {"aggregate": "payment/11", "asker": "order/11", "undo": "void_payment", "state": "context stopped", "since": "2021-01-19T13:01:59.000+0000"},
-    {"aggregate": "sale/7", "asker": "payment/12", "state": "caller in progress", "since": "2021-01-19T13:02:00.000+0000"}]})";
+    {"aggregate": "payment/11", "asker": "order/11", "undo": "void_payment", "state": "context stopped", "since": "2021-01-19T13:01:59.000Z"},
+    {"aggregate": "sale/7", "asker": "payment/12", "state": "caller in progress", "since": "2021-01-19T13:02:00.000Z"}]})";
   canned_node node("200 OK", body);
   const auto r = crema({"holds", "--url", node.url()});
   CHECK_THAT(node.request(), Contains("GET /actuator/holds HTTP/1.1"));

@@ -14,7 +14,7 @@ using Catch::Contains;
 using nlohmann::json;
 
 const json order =
-    json::parse(R"json({"aggregate":"order/1","complete":true,"durationMs":40,"startedAt":"2021-02-25T04:28:24.716+0000","steps":[
+    json::parse(R"json({"aggregate":"order/1","complete":true,"durationMs":40,"startedAt":"2021-02-25T04:28:24.716Z","steps":[
   {"aggregate":"order/1","cause":"request","state":"recorded","events":["Ordered"],"handledMs":10,"committedMs":20,"traceId":"4bf9","steps":[
     {"aggregate":"payment/1","cause":"ask","state":"recorded","events":["PaymentApproved"],"queuedMs":0,"handledMs":5,"steps":[]},
     {"aggregate":"drink/1","cause":"message","state":"recorded","message":"make_drink","events":["DrinkOrdered"],"queuedMs":10,"handledMs":40,
@@ -26,7 +26,7 @@ const json order =
 
 TEST_CASE("cli: a causal tree is drawn with its times, in ASCII for a file and at the requested width") {
   CHECK(drawn_tree(order, {92, false}) ==
-        "2021-02-25T04:28:24.716+0000, 40 ms, trace 4bf9\n"
+        "2021-02-25T04:28:24.716Z, 40 ms, trace 4bf9\n"
         "order/1  Ordered                                                +10 ms      ######\n"
         "|- payment/1  asked -> PaymentApproved                           +5 ms  ..#\n"
         "|- drink/1  make_drink -> DrinkOrdered [2 failed tries, n..     +40 ms      ...............#\n"
@@ -49,10 +49,10 @@ TEST_CASE("cli: a causal tree on a terminal has lines and blocks, and no row is 
 }
 
 TEST_CASE("cli: causal trees with zero duration, with long waits, and with missing steps are drawn") {
-  json one = json::parse(R"({"startedAt":"2021-02-25T04:28:24.716+0000","complete":false,
+  json one = json::parse(R"({"startedAt":"2021-02-25T04:28:24.716Z","complete":false,
     "steps":[{"aggregate":"a/1","cause":"request","state":"recorded","events":[],"handledMs":0,"steps":[]}]})");
   CHECK(drawn_tree(one, {60, false}) ==
-        "2021-02-25T04:28:24.716+0000, 0 ms\na/1  no change      +0 ms  #\n\n"
+        "2021-02-25T04:28:24.716Z, 0 ms\na/1  no change      +0 ms  #\n\n"
         "The trace is truncated: older conversations or late messages are missing.\n");
   one["steps"][0]["steps"] = json::parse(R"([{"aggregate":"a/1","cause":"timer","state":"recorded","message":"ring","handledMs":90000,
     "queuedMs":90000,"events":["Rung"],"steps":[]}])");

@@ -741,7 +741,7 @@ TEST_CASE("verify: given a clock that was temporarily ahead, then the affected r
   CHECK(all_of(report).empty());
   REQUIRE(report.notes.size() == 1);
   CHECK(report.notes[0] ==
-        "The clock was set back from 1970-02-11T00:00:00.000+0000 to 1970-01-02T00:01:00.000+0000: the events from 5 to 6 are dated too "
+        "The clock was set back from 1970-02-11T00:00:00.000Z to 1970-01-02T00:01:00.000Z: the events from 5 to 6 are dated too "
         "late, or those from 7 on too early.");
   CHECK_THAT(to_text(report), Catch::Contains("note: The clock was set back") && Catch::Contains("clean:"));
   CHECK_THAT(to_json(report), Catch::Contains("\"notes\":[\"The clock was set back"));

@@ -72,7 +72,7 @@ TEST_CASE("restore target: given a backup that is complete up to a time after it
 
 TEST_CASE("restore target: given a time in the future or before the first record, then it is refused with the range") {
   const auto disk = journal_of({10'000, 20'000});
-  const auto range = Catch::Contains("the records are from 1970-01-01T00:00:10.000+0000 to 1970-01-01T00:00:20");
+  const auto range = Catch::Contains("the records are from 1970-01-01T00:00:10.000Z to 1970-01-01T00:00:20");
   CHECK_THROWS_WITH(end_of(*disk, 9'999), Catch::Contains("before the first record") && range);
   CHECK_THROWS_WITH(resolve_target(*disk, the_system(), {{}, timestamp{30'001}}, timestamp{30'000}),
                     Catch::Contains("in the future") && range);

@@ -1,6 +1,3 @@
-import java.time.Duration;
-import java.time.OffsetDateTime;
-
 import crema.ApiClient;
 import crema.api.OrdersApi;
 import crema.model.*;
@@ -11,16 +8,11 @@ class Main {
     OrdersApi orders = new OrdersApi(new ApiClient().setBasePath(arguments[0]));
     String phone = arguments[1];
     long amt = 1L << 31;
-    PlaceOrder order = new PlaceOrder()
-        .phoneNumber(new PlaceOrderPhoneNumber(phone))
-        .productName(new PlaceOrderProductName("coffee"))
-        .qty(new PlaceOrderQty(2L))
-        .amt(new PlaceOrderAmt(amt));
+    PlaceOrder order = new PlaceOrder().phoneNumber(phone).productName("coffee").qty(2L).amt(amt);
     orders.postOrders(order).idempotencyKey("java-" + phone).execute();
 
     for (Order o : orders.getOrders().size(1000L).execute().getEmbedded().getOrders()) {
-      boolean ours = o.getPhoneNumber().equals(phone) && o.getAmt() == amt;
-      if (!ours || Duration.between(o.getCreateTime(), OffsetDateTime.now()).abs().toHours() > 0) continue;
+      if (!o.getPhoneNumber().equals(phone) || o.getAmt() != amt) continue;
       String self = o.getLinks().get("self").getHref();
       long id = Long.parseLong(self.substring(self.lastIndexOf('/') + 1));
       Order canceled = orders.patchOrdersById(id, new CancelOrder().status(CancelOrder.StatusEnum.ORDER_CANCELED)).execute();

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path"
 	"strconv"
-	"time"
 
 	"shop/crema"
 )
@@ -26,19 +25,14 @@ func main() {
 	orders, ctx := crema.NewAPIClient(configuration).OrdersAPI, context.Background()
 
 	qty, amt := int64(2), int64(1)<<31
-	order := crema.PlaceOrder{
-		PhoneNumber: crema.PlaceOrderPhoneNumber{String: &phone},
-		ProductName: crema.PlaceOrderProductName{String: &coffee},
-		Qty:         crema.PlaceOrderQty{Int64: &qty},
-		Amt:         crema.PlaceOrderAmt{Int64: &amt},
-	}
+	order := crema.PlaceOrder{PhoneNumber: phone, ProductName: coffee, Qty: qty, Amt: amt}
 	_, _, err := orders.PostOrders(ctx).PlaceOrder(order).IdempotencyKey("go-" + phone).Execute()
 	check(err)
 
 	page, _, err := orders.GetOrders(ctx).Size(1000).Execute()
 	check(err)
 	for _, o := range page.Embedded.Orders {
-		if o.PhoneNumber != phone || o.Amt != amt || time.Since(o.CreateTime).Abs() > time.Hour {
+		if o.PhoneNumber != phone || o.Amt != amt {
 			continue
 		}
 		self := o.Links["self"]
