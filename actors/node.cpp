@@ -14,6 +14,7 @@
 #include <crema/text.hpp>
 #include "actors/background/faulty_transport.hpp"
 #include "actors/background/scheduler.hpp"
+#include "actors/backlog_operation.hpp"
 #include "actors/calls/call_dispatcher.hpp"
 #include "actors/calls/pause.hpp"
 #include "actors/messaging/arrivals.hpp"
@@ -58,9 +59,7 @@ class journal_subscription final : public subscription {
   int id_;
 };
 
-rejection not_replayable(std::uint64_t id, const std::string& why) {
-  return rejection::conflict("Dead letter " + std::to_string(id) + " cannot be replayed: " + why);
-}
+rejection not_replayable(const std::string& why) { return rejection::conflict("It cannot be replayed: " + why); }
 
 // Answers an operator exactly once. If the node stops before the commit, the outcome is unknown.
 class pending_operation {
@@ -354,7 +353,7 @@ void node::store_fact(command_request request, response_handler on_answer) {
   ++shared_->contexts[context.index].dead_letters;
   telemetry::log(telemetry::level::error,
                  with_program_name("a webhook belongs to no aggregate and went to the dead letters; see: crema deadletters list"),
-                 {{"reason", written->dead_lettered->error}, {"id", std::to_string(written->sequence)}});
+                 {{"reason", written->dead_lettered->error}, {"id", entry_id_of(settings_.place, written->sequence).text()}});
 }
 
 // An unreadable stored response is not treated as absent: the request may have been executed.
@@ -443,7 +442,6 @@ json node::inspect(std::string_view report) const {
   if (report == "supervisors") return supervisors_report(*shared_);
   if (report == "books") return books_report(*shared_);
   if (report == "contexts") return contexts_report(*shared_);
-  if (report == "deadletters") return queries_.query([&](const auto& now) { return dead_letters_report(*shared_, now); });
   if (report == "erasures") return queries_.query([&](const auto& now) { return erasures_report(system(), now); });
   if (report == "schedules") return schedules_report(system(), settings_, *given_.store->read(), given_.time->wall());
   if (report == "faults") {
@@ -465,26 +463,29 @@ json node::holds(std::optional<std::uint16_t> context) const {
   return queries_.query([&](const auto& now) { return holds_report(*shared_, now, context); });
 }
 
-json node::outbox(std::optional<std::uint16_t> context) const {
-  return queries_.query([&](const auto& now) { return outbox_report(*shared_, now, context); });
+json node::outbox(const backlog_filter& filter) const {
+  return queries_.query([&](const auto& now) { return outbox_report(*shared_, now, filter); });
 }
 
-json node::calls(std::optional<std::uint16_t> service) const {
-  auto report = queries_.query([&](const auto& now) { return calls_report(*shared_, now, service); });
-  report["services"] = services_report(*shared_, service);
+json node::calls(const backlog_filter& filter) const {
+  auto report = queries_.query([&](const auto& now) { return calls_report(*shared_, now, filter); });
+  report["services"] = services_report(*shared_, filter.context);
   return report;
 }
 
-// A dispatcher that does not run has no back-off: it tries all its calls when it starts.
-void node::retry_calls(std::optional<std::uint16_t> service, done_handler done) {
-  for (const auto& c : system().contexts)
-    if (c.service && service.value_or(c.index) == c.index)
-      send_to(shared_->directory.calls(c.index).get(), actors::retry_calls{{}, [](const auto&) {}});
-  done(std::nullopt);
+json node::dead_letters(const backlog_filter& filter) const {
+  return queries_.query([&](const auto& now) { return dead_letters_report(*shared_, now, filter); });
 }
 
-template <class Message>
-void node::send_about_call(call_id id, Message message, done_handler done) {
+void node::change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) {
+  const auto operation = std::make_shared<backlog_operation>(*shared_, change);
+  queries_.query([&](const auto& now) { operation->select(now, std::bind_front(&node::refuse_replay, this)); });
+  const auto running = answers_.enter();
+  if (!running) throw query_rejected(rejection::stopped("The node is stopping."));
+  operation->start(root_, std::bind_front(&node::resolve_dead_letter, this), std::move(done));
+}
+
+void node::resolve_call(entry_id id, std::optional<http_response> response, done_handler done) {
   const auto shard = settings_.place.shard, shards = settings_.place.shards;
   const storage::message_id stored{id.offset / shards, id.index};
   const auto has_it = [&](const context_declaration& c) {
@@ -497,15 +498,8 @@ void node::send_about_call(call_id id, Message message, done_handler done) {
   if (!dispatcher || !shared_->contexts[service->index].running)
     return done(
         rejection::conflict("'" + service->name + with_program_name("' is not running; start it: crema context start ") + service->name));
-  message.id = stored;
-  message.done = [p = std::make_shared<pending_operation>(std::move(done))](std::optional<rejection> why) { p->answer(std::move(why)); };
-  send_to(dispatcher, std::move(message));
-}
-
-void node::retry_call(call_id id, done_handler done) { send_about_call(id, actors::retry_calls{}, std::move(done)); }
-
-void node::resolve_call(call_id id, std::optional<http_response> response, done_handler done) {
-  send_about_call(id, actors::resolve_call{{}, std::move(response), {}}, std::move(done));
+  auto answer = [p = std::make_shared<pending_operation>(std::move(done))](std::optional<rejection> why) { p->answer(std::move(why)); };
+  send_to(dispatcher, actors::resolve_call{stored, std::move(response), std::move(answer)});
 }
 
 void node::switch_context(std::string_view name, bool running, done_handler done) {
@@ -554,19 +548,30 @@ std::string node::unpurged_copy(std::uint64_t purge) const {
   return copier_ && copier_->purged() < purge ? "the SQL copy" : "";
 }
 
+bool node::lacks_receiver(const storage::dead_letter& letter) const {
+  const bool came_without_receiver = letter.message.correlation == storage::address{letter.message.to.context, 0, {}};
+  return letter.message.is_external_fact && came_without_receiver && !has_aggregate(letter.message.to);
+}
+
+std::optional<rejection> node::refuse_replay(std::uint64_t id, const storage::dead_letter& letter) const {
+  if (const auto why = why_not_replayable(*shared_, id, letter)) return not_replayable(*why);
+  return lacks_receiver(letter) ? std::optional(not_replayable("its receiver does not exist.")) : std::nullopt;
+}
+
+// Reads the dead letter again, because an erasure may have changed it since it was selected.
 void node::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done) {
   std::optional<storage::dead_letter> letter;
-  {
+  try {
     const auto now = given_.store->read();  // owns the bytes read below
     if (const auto bytes = now->get(storage::table::deadletters, storage::number_key(id)))
       letter = storage::decode_dead_letter(*bytes, shared_->types);
-  }
-  if (!letter) return done(rejection::not_found("There is no dead letter " + std::to_string(id) + "."));
-  if (const auto why = replay ? why_not_replayable(*shared_, id, *letter) : std::nullopt) return done(not_replayable(id, *why));
+  } catch (const std::exception& e) { return done(rejection::failed(std::string("It cannot be read: ") + e.what())); }
+  const auto taken = [] { return rejection::not_found("Another request has already replayed or dropped it."); };
+  if (!letter) return done(taken());
+  if (auto why = replay ? refuse_replay(id, *letter) : std::nullopt) return done(std::move(why));
   {
     const std::lock_guard lock(letters_mutex_);
-    if (!letters_resolved_.insert(id).second)
-      return done(rejection::not_found("Dead letter " + std::to_string(id) + " is already being resolved."));
+    if (!letters_resolved_.insert(id).second) return done(taken());
   }
   auto resolved = [this, id, tell = std::move(done)](std::optional<rejection> why) {
     if (why) {
@@ -592,11 +597,7 @@ void node::remove_dead_letter(std::uint64_t id, const storage::dead_letter& lett
   copy_origin(*r, letter.message);
   r->principal = principal(principal_kind::node_operator);  // the message keeps its own
   r->dead_letters_removed.push_back(id);
-  const bool came_without_receiver = letter.message.correlation == storage::address{letter.message.to.context, 0, {}};
-  if (letter.message.is_external_fact && came_without_receiver && !has_aggregate(letter.message.to)) {
-    if (replay) return done(not_replayable(id, "its receiver does not exist."));
-    r->subject.id = r->partition = 0;
-  }
+  if (lacks_receiver(letter)) r->subject.id = r->partition = 0;
   if (replay) {
     r->messages.push_back(letter.message);
     if (is_call) r->messages.back().first_id = letter.message.external_id();
@@ -611,11 +612,11 @@ void node::remove_dead_letter(std::uint64_t id, const storage::dead_letter& lett
 // dead letter.
 void node::replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done) {
   const auto key = *letter.idempotency;
-  if (!keys_->enter_alone(key)) return done(not_replayable(id, "a request with its Idempotency-Key is being handled."));
+  if (!keys_->enter_alone(key)) return done(not_replayable("a request with its Idempotency-Key is being handled."));
   // Looked up again only now that no other request with this key is under way.
   if (const auto before = stored_response(key)) {
     for (const auto& also : keys_->leave(key)) also(*before);
-    return done(not_replayable(id, key_answered));
+    return done(not_replayable(key_answered));
   }
   auto answer_all = [this, key, done](command_response a) {
     a.replayed = !a.refused;

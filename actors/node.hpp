@@ -108,14 +108,13 @@ class node final : public shard_facade {
   nlohmann::json traces(std::string_view trace_id) const override;
   nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const override;
   nlohmann::json holds(std::optional<std::uint16_t> context) const override;
-  nlohmann::json outbox(std::optional<std::uint16_t> context) const override;
-  nlohmann::json calls(std::optional<std::uint16_t> service) const override;
+  nlohmann::json outbox(const backlog_filter& filter) const override;
+  nlohmann::json calls(const backlog_filter& filter) const override;
+  nlohmann::json dead_letters(const backlog_filter& filter) const override;
   std::string metrics() const override { return given_.metrics->text(); }
   void switch_context(std::string_view name, bool running, done_handler done) override;
-  void resolve_dead_letter(std::uint64_t id, bool replay, done_handler done) override;
-  void retry_calls(std::optional<std::uint16_t> service, done_handler done) override;
-  void retry_call(call_id id, done_handler done) override;
-  void resolve_call(call_id id, std::optional<http_response> response, done_handler done) override;
+  void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) override;
+  void resolve_call(entry_id id, std::optional<http_response> response, done_handler done) override;
   void resume_calls(std::optional<std::uint16_t> service, done_handler done) override;
   void forget(const std::vector<std::string>& subjects, erasure_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
@@ -138,10 +137,11 @@ class node final : public shard_facade {
   void store_fact(command_request request, response_handler on_answer);
   response_handler after_copying(response_handler on_answer, milliseconds time_limit);
   void submit(std::shared_ptr<delivery> d, milliseconds time_limit, response_handler on_answer);
+  bool lacks_receiver(const storage::dead_letter& letter) const;
+  std::optional<rejection> refuse_replay(std::uint64_t id, const storage::dead_letter& letter) const;
+  void resolve_dead_letter(std::uint64_t id, bool replay, done_handler done);
   void remove_dead_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done);
   void replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done);
-  template <class Message>
-  void send_about_call(call_id id, Message message, done_handler done);
   std::string unpurged_copy(std::uint64_t purge) const;
   void receive_erasure(std::string_view encoded);
   void prepare_faults();

@@ -69,6 +69,7 @@ struct runtime_settings {
   std::uint64_t in_flight_max = 20000;  ///< requests through the system facade
   std::uint32_t queue_above = 512;      ///< further requests wait in the admission queue, unless the node is idle
   std::uint64_t outbox_max = 1000000;   ///< undelivered messages of one context
+  std::uint32_t backlog_change_max = 10000;
   milliseconds ask_time_limit{2000};
   std::uint32_t poison_attempts = 5;
   std::uint32_t restart_intensity = 10;

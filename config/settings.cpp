@@ -92,6 +92,8 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind(s.queue_above, "runtime.queueAbove", integer(1, 1000000),
        "Number of running requests above which new ones wait in a queue. More are started only while the node is otherwise idle. A request "
        "that would spend more than half of its time in the queue is rejected (503).");
+  bind(s.backlog_change_max, "runtime.backlogChangeMax", integer(1, 50000),
+       "Maximum number of dead letters, calls or waiting messages that one request replays or drops in each shard.");
   bind(s.outbox_max, "runtime.outboxMax", integer(100, 1000000000),
        "Maximum number of durable messages and notifications waiting for one context, for example while it is stopped. Requests that would "
        "add more are rejected (503).");

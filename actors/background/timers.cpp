@@ -122,6 +122,7 @@ class timer_service : public base_actor {
       r->fired.emplace_back(m->due_ms, m->ref.id);
       r->messages.push_back(*m);
       r->messages.back().due_ms = 0;
+      r->messages.back().trace = shared_.spans.begin_trace(*m);  // the record keeps the previous trace, which links the two
       r->messages.back().principal = r->principal = principal(principal_kind::timer, m->timer_name);
       const bool has_name = named_.erase(m->ref.id) > 0;
       const auto written = has_name ? shared_.dispatcher.timer_names().fire(*m, {.record = r}) : shared_.journal.append({.record = r});

@@ -29,6 +29,7 @@ struct timers_dependencies {
   std::vector<context_status>& contexts;
   message_dispatcher& dispatcher;
   actors::directory& directory;
+  span_recorder& spans;
 };
 
 /// `parent` monitors it.

@@ -152,9 +152,8 @@ class call_dispatcher : public base_actor {
                     calls_.release_paused();
                     dispatch();
                   },
-                  [this](const retry_calls& m) {
-                    const bool waits = calls_.end_backoff(m.id, shared_.time.steady_ms());
-                    m.done(waits || !m.id ? std::nullopt : std::optional(rejection::conflict("This call is not waiting for a retry.")));
+                  [this](const waiting_change& m) {
+                    change_waiting(m);
                     dispatch();
                   },
                   [this](const resolve_call& m) {
@@ -642,21 +641,39 @@ class call_dispatcher : public base_actor {
     for (const auto& result : written->messages) shared_.dispatcher.dispatch(result);
     if (!written->dead_lettered) return;
     ++status_.dead_letters;
-    telemetry::log(telemetry::level::error,
-                   (m.call ? "a call did not succeed" : "a notification could not be delivered") +
-                       with_program_name(" and went to the dead letters; see: crema deadletters list"),
-                   {{"context", context_.name}, {"reason", v.reason}, {"id", std::to_string(written->sequence)}});
+    telemetry::log(
+        telemetry::level::error,
+        (m.call ? "a call did not succeed" : "a notification could not be delivered") +
+            with_program_name(" and went to the dead letters; see: crema deadletters list"),
+        {{"context", context_.name}, {"reason", v.reason}, {"id", entry_id_of(shared_.settings.place, written->sequence).text()}});
+  }
+
+  std::optional<rejection> why_operator_cannot_end(const storage::outbox_ref& ref) {
+    if (!read_again(ref) || calls_[ref].phase() == call_phase::ending || calls_[ref].is_resolved)
+      return rejection::not_found("There is no such call; it may have ended.");
+    if (inbox_.state() == inbox::phase::needs_barrier || calls_[ref].phase() == call_phase::in_flight)
+      return rejection::conflict("An attempt of this call is in progress; try again after the attempt ends.");
+    return std::nullopt;
+  }
+
+  void change_waiting(const waiting_change& change) {
+    for (const auto& [ref, e] : change.entries) {
+      if (change.action == backlog_action::retry)
+        e.done(calls_.is_backing_off(ref) ? std::nullopt : std::optional(not_backing_off()));
+      else if (auto why = why_operator_cannot_end(ref))
+        e.done(std::move(why));
+      else
+        calls_[ref].is_resolved = shared_.dispatcher.drop(e, shared_.records.now(), guard_);
+    }
+    calls_.end_backoff([&](const auto& ref) { return change.entries.contains(ref); }, shared_.time.steady_ms());
+    calls_.release_paused();
   }
 
   // The call stays in its queue, and is skipped when it reaches the front.
   std::optional<rejection> resolve(const resolve_call& wanted) {
     const storage::outbox_ref ref{guard_.where, wanted.id};
-    auto message = read_again(ref);
-    if (!message || calls_[ref].phase() == call_phase::ending || calls_[ref].is_resolved)
-      return rejection::not_found("There is no such call; it may have ended.");
-    const call_attempt c{&calls_[ref], std::move(message)};
-    if (inbox_.state() == inbox::phase::needs_barrier || c.state->phase() == call_phase::in_flight)
-      return rejection::conflict("An attempt of this call is in progress; resolve the call after the attempt ends.");
+    if (auto why = why_operator_cannot_end(ref)) return why;
+    const call_attempt c{&calls_[ref], read_again(ref)};
     auto v = call_verdict::unknown("an operator has resolved it");
     if (wanted.response && context_.service->call_of(c.message->payload.type()) != nullptr) {
       v = verdict_of(c, {wanted.response});
@@ -668,7 +685,7 @@ class call_dispatcher : public base_actor {
       failed.forget(ref);
       done(std::nullopt);
     });
-    calls_.end_backoff(wanted.id, shared_.time.steady_ms());
+    calls_.end_backoff([&](const auto& other) { return other == ref; }, shared_.time.steady_ms());
     calls_.release_paused();
     return std::nullopt;
   }

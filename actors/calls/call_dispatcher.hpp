@@ -58,11 +58,6 @@ struct call_dispatcher_dependencies {
 
 /// service_status::paused has become false.
 struct calls_resumed {};
-/// Ends the backoff of this call; without an id, of all calls.
-struct retry_calls {
-  std::optional<storage::message_id> id;
-  std::function<void(std::optional<rejection>)> done;
-};
 /// Ends a call that waits: as if the service had sent `response`, or else as unknown. Answered once that is durable.
 struct resolve_call {
   storage::message_id id;

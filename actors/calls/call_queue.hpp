@@ -63,8 +63,15 @@ class call_queue {
     groups_.mark_failed(c.group);
     failing_.back_off(receiver, &c, until_ms);
   }
-  /// Ends the backoff of this call, or of all calls. Returns false if there is none.
-  bool end_backoff(const std::optional<storage::message_id>& id, std::int64_t now_ms) { return failing_.wake(id, now_ms); }
+  /// Ends the backoff of the calls whose outbox_ref is chosen.
+  template <class IsChosen>
+  void end_backoff(const IsChosen& is_chosen, std::int64_t now_ms) {
+    failing_.wake(is_chosen, now_ms);
+  }
+  bool is_backing_off(const storage::outbox_ref& ref) const {
+    const auto at = calls_.find(ref);
+    return at != calls_.end() && at->second.phase() == call_phase::backing_off;
+  }
 
   void pause(pending_call& c, std::string receiver) {
     c.move_to(call_phase::paused);

@@ -69,17 +69,14 @@ class failing_receivers {
     forget(to);
     return waiting;
   }
-  /// Ends the backoff of this call's receiver, or of all receivers. Returns false if the call is not queued here.
-  bool wake(const std::optional<storage::message_id>& id, std::int64_t now_ms) {
-    bool found = false;
+  /// Ends the backoff of the receivers for which a chosen call is queued.
+  template <class IsChosen>
+  void wake(const IsChosen& is_chosen, std::int64_t now_ms) {
     for (auto& [to, r] : all_) {
-      if (id && std::ranges::none_of(r.waiting, [&](const pending_call* c) { return c->ref.id == *id; })) continue;
-      found = true;
-      if (!r.due_ms) continue;
+      if (!r.due_ms || std::ranges::none_of(r.waiting, is_chosen, &pending_call::ref)) continue;
       due_.erase({*r.due_ms, to});
       due_.emplace(*(r.due_ms = now_ms), to);
     }
-    return found;
   }
   /// When the next backoff ends, on the steady clock.
   std::optional<std::int64_t> next_due_ms() const { return due_.empty() ? std::nullopt : std::optional(due_.begin()->first); }

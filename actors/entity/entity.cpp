@@ -732,7 +732,7 @@ void entity::store_dead_letter(delivery& d, const rejection& why) {
                  {{"aggregate", declaration().name + "/" + std::to_string(who_.id)},
                   {"command", std::string(command_name(d.payload))},
                   {"reason", why.detail},
-                  {"id", std::to_string(written->sequence)}});
+                  {"id", entry_id_of(shared_.settings.place, written->sequence).text()}});
   shared_.dispatcher.acknowledge(d);
 }
 

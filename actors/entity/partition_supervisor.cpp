@@ -33,7 +33,7 @@ struct barrier_passed {};
 struct read_more {};
 struct sweep_now {};
 struct restart_now {
-  std::uint64_t id = 0;
+  std::uint64_t id = 0, number = 0;
 };
 struct evict_suspended {
   suspension_changed of;
@@ -107,6 +107,13 @@ class active_entities {
 
   /// The delivery that failed is the first one after the restart.
   void deliver_first_after_restart(std::uint64_t id, delivery_ptr d) { slots_.at(id)->waiting_list().push_front(std::move(d)); }
+
+  /// Visits the deliveries that wait for a restart, and removes those for which `visit` returns true.
+  template <class Visit>
+  void remove_waiting_if(const Visit& visit) {
+    for (auto& s : by_use_)
+      if (s.waiting) s.waiting->remove_if(visit);
+  }
 
   /// Notes that the aggregate's actor terminated, and returns its recent failure count. restart() reactivates it.
   std::uint32_t mark_failed(std::uint64_t id) {
@@ -330,7 +337,8 @@ class partition_supervisor : public base_actor {
                     inbox_.barrier_passed(shared_.journal.durable() - 1);
                     if (admit_requests()) read_lane();
                   },
-                  [this](read_more) { read_lane(); }, [this](restart_now m) { entities_.restart(m.id); },
+                  [this](read_more) { read_lane(); }, [this](restart_now m) { restart(m); },
+                  [this](waiting_change& m) { change_waiting(m); },
                   [this](const undo_again& m) {
                     const auto at = failing_undos_.find(m.ref);
                     if (at != failing_undos_.end()) forward(std::move(failing_undos_.extract(at).mapped()));
@@ -543,13 +551,50 @@ class partition_supervisor : public base_actor {
     failing_undos_.emplace(d->ref(), std::move(d));
   }
 
-  // Restarts after a barrier: the aggregate reloads its durable state, and its last record may not be durable yet.
   void restart_later(std::uint64_t id) {
     ++shared_.contexts[context_.index].restarts;
     const auto& s = shared_.settings;
-    const auto wait = backoff(entities_.mark_failed(id), s.backoff_min, s.backoff_max, shared_.random.next());
+    restart_after(id, backoff(entities_.mark_failed(id), s.backoff_min, s.backoff_max, shared_.random.next()));
+  }
+
+  // Restarts after a barrier: the aggregate reloads its durable state, and its last record may not be durable yet.
+  void restart_after(std::uint64_t id, milliseconds wait) {
+    const restart_now m{id, restarts_[id] = ++restarts_scheduled_};
     const auto self = caf::actor_cast<caf::actor>(this);
-    shared_.journal.append({.on_durable = {[self, wait, id] { send_after(self, wait, restart_now{id}); }}});
+    shared_.journal.append({.on_durable = {[self, wait, m] { send_after(self, wait, m); }}});
+  }
+
+  // A restart that an operator has overtaken must not skip the barrier of a later failure.
+  void restart(restart_now m) {
+    const auto at = restarts_.find(m.id);
+    if (at == restarts_.end() || at->second != m.number) return;
+    restarts_.erase(at);
+    entities_.restart(m.id);
+  }
+
+  // No entity has the messages that wait for a restart, so only these can be dropped.
+  void change_waiting(waiting_change& change) {
+    const bool drops = change.action == backlog_action::drop;
+    std::set<std::uint64_t> aggregates;
+    entities_.remove_waiting_if([&](const delivery_ptr& d) {
+      if (!d->is<delivery::message>()) return false;
+      const auto found = change.entries.extract(d->ref());
+      if (!found) return false;
+      aggregates.insert(d->to.id);
+      if (!drops)
+        found.mapped().done(std::nullopt);
+      else if (shared_.dispatcher.drop(found.mapped(), shared_.records.now(), guard_))
+        shared_.dispatcher.acknowledge(*d);
+      return d->acknowledged;
+    });
+    for (const auto id : aggregates) restart_after(id, milliseconds(0));
+    if (drops)
+      return change.skip_all(rejection::conflict("Its receiver has already taken it. If it keeps waiting, stop its context first."));
+    for (const auto& [ref, e] : change.entries) {
+      auto undo = failing_undos_.extract(ref);
+      if (undo) forward(std::move(undo.mapped()));
+      e.done(undo ? std::nullopt : std::optional(not_backing_off()));
+    }
   }
 
   // Stores the message for operators, and answers any waiting caller.
@@ -569,7 +614,7 @@ class partition_supervisor : public base_actor {
                    with_program_name("a message failed too often and went to the dead letters; see: crema deadletters list"),
                    {{"aggregate", context_.name + "/" + std::to_string(d.to.id)},
                     {"error", error},
-                    {"id", std::to_string(written ? written->sequence : 0)}});
+                    {"id", written ? entry_id_of(shared_.settings.place, written->sequence).text() : "0"}});
     if (!written) return;
     if (d.is<delivery::message>()) return shared_.dispatcher.acknowledge(d);
     d.depends_on = std::max(d.depends_on, written->sequence);
@@ -587,6 +632,8 @@ class partition_supervisor : public base_actor {
   std::vector<delivery_ptr> suspended_;  // until it ends
   active_entities entities_;
   std::map<storage::outbox_ref, delivery_ptr> failing_undos_;  // each waits for its next attempt
+  std::map<std::uint64_t, std::uint64_t> restarts_;            // by aggregate: the number of its pending restart
+  std::uint64_t restarts_scheduled_ = 0;
   duplicate_filter seen_asks_, seen_messages_;
   bool admits_requests_ = false;  // requests, asks and undos wait until the first barrier
 };

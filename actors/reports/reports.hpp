@@ -15,6 +15,7 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/guarded_clock.hpp"
 #include "base/telemetry/trace.hpp"
+#include "core/backlog.hpp"
 #include "core/ports/service_transport.hpp"
 #include "storage/erasure/erasure.hpp"
 #include "storage/journal/causal_tree.hpp"
@@ -58,9 +59,9 @@ nlohmann::json books_report(services& shared);
 std::function<void()> metrics_sampler(services& shared, const guarded_clock& time);
 
 nlohmann::json holds_report(services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context);
-nlohmann::json outbox_report(const services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context);
-nlohmann::json calls_report(const services& shared, const storage::snapshot& now, std::optional<std::uint16_t> service);
-nlohmann::json dead_letters_report(const services& shared, const storage::snapshot& now);
+nlohmann::json outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
+nlohmann::json calls_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
+nlohmann::json dead_letters_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
 /// Why a dead letter must not be replayed, or nullopt if it may be.
 std::optional<std::string> why_not_replayable(const services& shared, std::uint64_t id, const storage::dead_letter& letter);
 inline constexpr const char* key_answered = "the caller has retried the request, and its Idempotency-Key already has a response.";

@@ -119,6 +119,11 @@ class tree_writer {
     json j{{"aggregate", subject_of(s)}, {"cause", storage::name_of(s.cause)}, {"state", storage::name_of(s.state)}};
     if (!s.message.empty()) j["message"] = s.message;
     if (s.due_ms > 0) j["dueAt"] = to_iso_text({s.due_ms});
+    if (s.next_trace) j["nextTraceId"] = trace_id_text(*s.next_trace);
+    if (s.previous_trace) {
+      j["previousTraceId"] = trace_id_text(*s.previous_trace);
+      j["traceId"] = trace_id_text(*s.sender);
+    }
     if (s.undone) j["undone"] = true;
     if (s.queued) j["queuedMs"] = s.queued->ms * 1000;
     if (s.record) {
@@ -272,7 +277,7 @@ class tree_writer {
       j["principal"] = json::parse(text);
     }
     if (r.compensating) j["compensating"] = true;
-    if (r.dead_lettered) j["deadLetter"] = {{"id", r.sequence}, {"attempts", r.dead_lettered->attempts}};
+    if (r.dead_lettered) j["deadLetter"] = {{"id", offset_of(r.sequence, s.shard)}, {"attempts", r.dead_lettered->attempts}};
   }
 
   void add_failing_undo(json& j, const storage::outbox_ref& ref) const {
@@ -346,6 +351,7 @@ json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, 
            {"durationUs", s.duration_us},
            {"failed", s.failed}};
     if (s.parent != std::array<std::uint8_t, 8>{}) j["parentSpanId"] = span_id_text(s.parent);
+    if (s.link) j["previousTraceId"] = trace_id_text(*s.link);
     if (!node.empty()) j["node"] = node;
     if (s.shard) j["shard"] = *s.shard;
     if (!s.note.empty()) j["note"] = s.note;

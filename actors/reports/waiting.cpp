@@ -6,10 +6,9 @@
 #include <nlohmann/json.hpp>
 #include <tuple>
 
+#include "actors/reports/backlog_scan.hpp"
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/inbox.hpp"
 #include "actors/supervision/services.hpp"
-#include "core/call_id.hpp"
 #include "core/json.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
@@ -21,7 +20,6 @@ using nlohmann::json;
 namespace {
 
 constexpr std::size_t listed_max = 100;
-constexpr int timers_read_max = 10000;
 
 /// In report order: problems first.
 enum class reason : std::uint8_t { failing, context_stopped, paused, circuit_open, queued, in_transit, caller_in_progress, not_due };
@@ -48,36 +46,6 @@ void choose(std::vector<waiting>& all) {
   if (all.size() > listed_max) all.resize(listed_max);
 }
 
-// The oldest messages of each lane, up to the report's limit per lane.
-std::vector<storage::outbox_ref> oldest_messages(const storage::snapshot& now, const type_catalog& types,
-                                                 std::optional<std::uint16_t> context) {
-  std::vector<storage::outbox_ref> found;
-  storage::lane where;
-  std::size_t of_this_lane = 0;
-  const auto at = now.open(storage::table::outbox);
-  bool there = at->seek(context ? storage::lane_prefix({*context, 0}, types) : std::string());
-  while (there) {
-    const auto ref = storage::parse_outbox_key(at->key(), types);
-    if (context && ref.where.context != *context) break;
-    if (ref.where != where) of_this_lane = 0;
-    where = ref.where;
-    if (of_this_lane == listed_max) {
-      there = at->seek(storage::after_prefix(storage::lane_prefix(where, types)));
-      continue;
-    }
-    if (!is_hold(ref)) {
-      found.push_back(ref);
-      ++of_this_lane;
-    }
-    there = at->next();
-  }
-  return found;
-}
-
-stored_message_ptr decode(std::string_view bytes, const type_catalog& types) {
-  return std::make_shared<const storage::stored_message>(decode_waiting(bytes, types));
-}
-
 // The unit of ordered delivery: an aggregate, a notification's recipient, or one aggregate's calls to a service.
 std::string receiver_of(const storage::stored_message& m) {
   const auto* n = m.payload.as<notification>();
@@ -102,11 +70,7 @@ class lister {
 
   // Describes a message without reading it.
   waiting look_at(const storage::outbox_ref& ref) const {
-    waiting w{reason::in_transit, ref};
-    if (const auto undo = shared_.undos.find(ref))
-      w.failed = {undo->tries, undo->last_error, undo->next_attempt_ms};
-    else if (const auto failed = shared_.failed.find(ref))
-      w.failed = *failed;
+    waiting w{reason::in_transit, ref, failures_of(shared_, ref)};
     const auto& context = shared_.contexts[ref.where.context];
     if (context.stopped)
       w.why = reason::context_stopped;
@@ -115,31 +79,46 @@ class lister {
     return w;
   }
 
-  std::vector<waiting> messages(std::optional<std::uint16_t> context) const {
-    auto all = read(oldest_messages(now_, shared_.types, context));
-    add_timers(all, context);
-    return all;
-  }
+  struct selection {
+    std::vector<waiting> listed;
+    std::int64_t more = 0;
+  };
 
-  std::vector<waiting> read(const std::vector<storage::outbox_ref>& refs) const {
+  // Counters know the size of a context's backlog, so only the head of each lane is read. Any other filter needs a full scan.
+  selection select(backlog of, const backlog_filter& filter) const {
+    const bool scans_all = filter != backlog_filter{filter.context};
+    const backlog_scan scan(shared_, now_, filter);
     std::vector<waiting> all;
-    for (const auto& ref : refs) all.push_back(look_at(ref));
-    choose(all);
-    for (auto& w : all) {
-      w.message = decode(now_.get(storage::table::outbox, storage::outbox_key(w.ref, shared_.types)).value(), shared_.types);
+    std::map<storage::lane, std::size_t> in_lane;
+    std::int64_t matches = 0;
+    scan.messages(of, [&](stored_message_ptr m) {
+      ++matches;
+      if (++in_lane[m->ref.where] > listed_max) return scans_all;
+      auto& w = all.emplace_back(look_at(m->ref));
+      w.message = std::move(m);
       if (w.message->call && w.why != reason::context_stopped) w.why = reason_of_call(w);
-    }
+      return true;
+    });
+    choose(all);
     mark_queued(all);
     std::sort(all.begin(), all.end(), goes_first);
-    return all;
+    if (of == backlog::outbox)
+      scan.timers([&](const stored_message_ptr& m) {
+        ++matches;
+        if (all.size() == listed_max) return scans_all;
+        // A timer that is due counts as a message: if it remains, it is stuck.
+        all.push_back({m->due_ms > shared_.time.wall().ms ? reason::not_due : reason::in_transit, m->ref, {}, {}, m});
+        return true;
+      });
+    if (!scans_all && all.size() == listed_max) matches = std::max(matches, count(of, filter.context));
+    const auto more = matches - std::ssize(all);
+    return {std::move(all), more};
   }
 
   /// Without its fields and its request, which may be personal.
   json shown_call(const waiting& w) const {
     const auto& m = *w.message;
-    const auto [shard, shards] = shared_.settings.place;
     auto j = common_fields(w);
-    j["id"] = call_id{w.ref.id.sequence * shards + shard, w.ref.id.index}.text();
     j["service"] = aggregate(m.to.context, 0);
     j["call"] = m.payload.type().name;
     j["aggregate"] = aggregate(m.from.context, m.from.id);
@@ -155,7 +134,7 @@ class lister {
     j["from"] = aggregate(m.from.context, m.from.id);
     j["to"] = aggregate(m.to.context, m.call ? 0 : m.to.id);
     j["message"] = m.payload.type().name;
-    if (m.call) j["isCall"] = true;
+    j["kind"] = backlog_kind_of(shared_.system, m);
     if (m.due_ms > 0) j["dueAt"] = to_iso_text({m.due_ms});
     if (const auto put = storage::read_record(now_, w.ref.id.sequence, shared_.types)) j["since"] = to_iso_text(put->at);
     return j;
@@ -182,19 +161,16 @@ class lister {
     return w.why == reason::in_transit && status.bulkhead.state == circuit_state::open ? reason::circuit_open : w.why;
   }
 
-  // Earliest due time first. A timer that is due counts as a message: if it remains, it is stuck.
-  void add_timers(std::vector<waiting>& all, std::optional<std::uint16_t> context) const {
-    const auto at = now_.open(storage::table::timers);
-    int read = 0;
-    for (bool there = at->seek({}); there && all.size() < listed_max && read < timers_read_max; there = at->next(), ++read) {
-      const auto m = decode(at->value(), shared_.types);
-      const auto why = m->due_ms > shared_.time.wall().ms ? reason::not_due : reason::in_transit;
-      if (!context || m->to.context == *context) all.push_back({why, m->ref, {}, {}, m});
-    }
+  std::int64_t count(backlog of, std::optional<std::uint16_t> context) const {
+    std::int64_t sum = 0;
+    for (const auto& c : shared_.system.contexts)
+      if (context.value_or(c.index) == c.index && (of != backlog::calls || c.service)) sum += shared_.contexts[c.index].all_waiting();
+    return sum;
   }
 
   json common_fields(const waiting& w) const {
     json j{{"state", name_of(w.why)}};
+    if (w.message) j["id"] = entry_id_of(shared_.settings.place, w.ref.id.sequence, w.ref.id.index).text();
     if (w.why != reason::failing) return j;
     j["tries"] = w.failed.tries;
     j["lastError"] = w.failed.last_error;
@@ -215,17 +191,10 @@ json fields_of(const value& v) {
   return json_or_throw(text + "}");
 }
 
-std::string_view kind_of(const services& shared, const storage::dead_letter& d) {
-  constexpr std::string_view kinds[] = {"message", "request", "ask"};
-  if (d.message.call) return "call";
-  if (d.message.is_external_fact) return shared.system.contexts[d.message.from.context].service ? "result" : "webhook";
-  return kinds[static_cast<std::size_t>(d.was)];
-}
-
 json json_of(const services& shared, std::uint64_t id, const storage::dead_letter& d) {
-  const auto kind = kind_of(shared, d);
+  const auto kind = backlog_kind_of(shared.system, d.message, d.was);
   const auto given_up = why_not_replayable(shared, id, d);
-  json j{{"id", id},
+  json j{{"id", entry_id_of(shared.settings.place, id).offset},
          {"context", shared.system.contexts[d.message.to.context].name},
          {"aggregate", d.message.to.id},
          {"kind", kind},
@@ -263,33 +232,20 @@ json holds_report(services& shared, const storage::snapshot& now, std::optional<
   return {{"holds", std::move(rows)}, {"more", open - all.size()}};
 }
 
-json outbox_report(const services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context) {
+json outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
   const lister list(shared, now);
+  const auto found = list.select(backlog::outbox, filter);
   json rows = json::array();
-  for (const auto& w : list.messages(context)) rows.push_back(list.shown(w));
-  std::int64_t more = 0;
-  if (rows.size() == listed_max) {
-    for (const auto& c : shared.system.contexts)
-      if (!context || c.index == *context) more += shared.contexts[c.index].all_waiting();
-    more = std::max<std::int64_t>(0, more - static_cast<std::int64_t>(listed_max));
-  }
-  return {{"messages", std::move(rows)}, {"more", more}};
+  for (const auto& w : found.listed) rows.push_back(list.shown(w));
+  return {{"messages", std::move(rows)}, {"more", found.more}};
 }
 
-json calls_report(const services& shared, const storage::snapshot& now, std::optional<std::uint16_t> service) {
-  std::vector<storage::outbox_ref> refs;
-  std::int64_t open = 0;
-  for (const auto& c : shared.system.contexts) {
-    if (!c.service || service.value_or(c.index) != c.index) continue;
-    std::ranges::copy(oldest_messages(now, shared.types, c.index), std::back_inserter(refs));
-    open += shared.contexts[c.index].all_waiting();
-  }
+json calls_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
   const lister list(shared, now);
+  const auto found = list.select(backlog::calls, filter);
   json rows = json::array();
-  for (const auto& w : list.read(refs))
-    if (w.message->call) rows.push_back(list.shown_call(w));
-  const auto more = rows.size() < listed_max ? 0 : std::max<std::int64_t>(0, open - static_cast<std::int64_t>(listed_max));
-  return {{"calls", std::move(rows)}, {"more", more}};
+  for (const auto& w : found.listed) rows.push_back(list.shown_call(w));
+  return {{"calls", std::move(rows)}, {"more", found.more}};
 }
 
 namespace {
@@ -318,12 +274,13 @@ std::optional<std::string> why_not_replayable(const services& shared, std::uint6
   return std::nullopt;
 }
 
-json dead_letters_report(const services& shared, const storage::snapshot& now) {
+json dead_letters_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
   constexpr std::size_t letters_listed_max = 1000;
   json all = json::array();
-  const auto at = now.open(storage::table::deadletters);
-  for (bool there = at->seek({}); there && all.size() < letters_listed_max; there = at->next())
-    all.push_back(json_of(shared, storage::tail_number(at->key()), storage::decode_dead_letter(at->value(), shared.types)));
+  backlog_scan(shared, now, filter).dead_letters([&](std::uint64_t sequence, const storage::dead_letter& letter) {
+    all.push_back(json_of(shared, sequence, letter));
+    return all.size() < letters_listed_max;
+  });
   return all;
 }
 

@@ -213,6 +213,35 @@ void message_dispatcher::acknowledge(delivery& d) noexcept {
   if (d.sent_us != 0) --shared_.contexts[d.to.context].mailbox;
 }
 
+bool message_dispatcher::drop(const waiting_change::entry& e, timestamp at, std::optional<fence> guard) {
+  const auto& m = *e.message;
+  const bool has_name = !m.timer_name.empty(), is_call = m.ref.where.partition == storage::call_partition;
+  if (has_name && timer_names_.classify(m.ref) != named_timers::verdict::handle) {
+    e.done(rejection::conflict("Its aggregate is replacing or cancelling this timer."));
+    return false;
+  }
+  const auto r = std::make_shared<storage::journal_record>();
+  r->at = at;
+  r->subject = is_call ? storage::address{m.to.context, 0, {}} : m.to;
+  r->partition = is_call ? 0 : m.ref.where.partition;
+  copy_origin(*r, m);
+  r->principal = principal(principal_kind::node_operator);
+  r->consumed = {m.ref};
+  const auto failed = shared_.failed.find(m.ref);
+  r->dead_lettered = storage::dead_letter{m, "dropped by an operator" + (failed ? "; last error: " + failed->last_error : ""),
+                                          failed ? failed->tries : 0, at};
+  r->dead_lettered->message.timer_name.clear();
+  if (!is_call) r->dead_lettered->message.first_id = {};
+  append_request request{.guard = guard, .record = r, .on_durable = {[done = e.done] { done(std::nullopt); }}};
+  if (!(has_name ? timer_names_.append(std::move(request)) : shared_.journal.append(std::move(request)))) {
+    e.done(context_in_transition());
+    return false;
+  }
+  shared_.failed.forget(m.ref);
+  ++shared_.contexts[m.to.context].dead_letters;
+  return true;
+}
+
 void message_dispatcher::refuse(delivery& d, rejection why) {
   assert_that(!d.is_durable(), "a durable delivery is never refused");
   if (d.acknowledged) return;

@@ -25,6 +25,7 @@
 #include "actors/runtime/pending_holds.hpp"
 #include "actors/runtime/pending_undos.hpp"
 #include "actors/runtime/span_recorder.hpp"
+#include "actors/runtime/waiting_change.hpp"
 #include "actors/settings.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "storage/journal/record.hpp"
@@ -100,6 +101,9 @@ class message_dispatcher {
   void refuse(delivery& d, rejection why);
   void reply(delivery& d, value answer, std::shared_ptr<hold_ticket> ticket = {});
   void acknowledge(delivery& d) noexcept;
+  /// Turns a waiting message into a dead letter, and answers the operator. The caller guarantees that nothing else consumes the message.
+  /// Returns false if it was not dropped.
+  bool drop(const waiting_change::entry& e, timestamp at, std::optional<fence> guard);
   /// Redelivers or rejects an unhandled delivery. Called by its destructor.
   void redeliver(delivery&& d);
 

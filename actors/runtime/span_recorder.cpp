@@ -27,7 +27,28 @@ void span_recorder::keep(const ended_span& ended, std::int64_t took_us) {
   s.failed = ended.failed;
   s.note = ended.note;
   s.http = ended.http;
+  if (ended.link != nullptr) s.link = std::make_shared<trace_context>(*ended.link);
   traces_.record(std::move(s), ended.marked);
+}
+
+// The ids are derived from the timer, so one that fires again after a lost commit continues the same trace.
+trace_context span_recorder::begin_trace(const storage::stored_message& timer) {
+  auto seed = std::bit_cast<std::uint64_t>(timer.trace.span_id);
+  for (const auto part : {static_cast<std::uint64_t>(timer.due_ms), std::uint64_t{timer.ref.id.index}})
+    seed = random_source(seed).next() ^ part;
+  random_source ids(storage::checksum(storage::as_bytes(timer.trace.trace_id), seed));
+  trace_context next;
+  next.trace_id = std::bit_cast<decltype(next.trace_id)>(std::array{ids.next(), ids.next()});
+  next.span_id = new_span_id(ids);
+  next.sampled = timer.trace.sampled;
+  record({.kind = "timer",
+          .what = command_name(timer.payload),
+          .context = timer.to.context,
+          .id = timer.to.id,
+          .own = next,
+          .began_us = time_.steady_us(),
+          .link = &timer.trace});
+  return next;
 }
 
 void span_recorder::record_queue(delivery& d, std::int64_t began_us, std::int64_t ended_us, bool refused) {

@@ -28,6 +28,7 @@ struct ended_span {
   std::string_view note = {};
   std::shared_ptr<const http_exchange> http = {};
   bool marked = false;  ///< see delivery::marked
+  const trace_context* link = nullptr;
 };
 
 /// A mark is a span that says what held up a delivery. Its parent is the sender's span, which all attempts of the delivery share.
@@ -58,6 +59,8 @@ class span_recorder {
   void record(const ended_span& ended);
   /// Records the time that a request or an ask has waited for a slot, if the ring retains such spans.
   void record_queue(delivery& d, std::int64_t began_us, std::int64_t ended_us, bool refused);
+  /// Returns a new trace for a timer that fires, and records its root span, which links to the span that set the timer.
+  trace_context begin_trace(const storage::stored_message& timer);
   /// Records a mark, whatever the sampling. The note is public: it must not contain customer data.
   void mark(mark_kind kind, delivery& d, std::string_view note = {});
   /// The same for the command `what`, which the span `sender` has sent to `to`.

@@ -22,6 +22,10 @@ namespace crema::actors {
 
 namespace {
 
+struct drop_after_barrier {
+  waiting_change change;
+  std::uint64_t generation = 0;
+};
 struct look_whether_open {};
 constexpr milliseconds look_whether_open_every{2};
 
@@ -42,6 +46,8 @@ class context_supervisor : public supervisor {
       telemetry::log(telemetry::level::warn, with_program_name("a context stays stopped; see: crema context start"),
                      {{"context", context_.name}});
     return supervising([this](const context_switch& r) { switch_to(r); }, [this](faults_changed) { notify_of_faults(); },
+                       [this](waiting_change& m) { drop_while_stopped(std::move(m), std::nullopt); },
+                       [this](drop_after_barrier& m) { drop_while_stopped(std::move(m.change), m.generation); },
                        [this](look_whether_open) {
                          if (!running_ || is_stopping()) return;
                          if (shared_.contexts[context_.index].lanes_closed.load() > 0)
@@ -144,7 +150,23 @@ class context_supervisor : public supervisor {
       stop_context();
   }
 
+  // No actor holds the messages of a stopped context. After a barrier, the outbox shows which of them are left.
+  void drop_while_stopped(waiting_change change, std::optional<std::uint64_t> generation_at_barrier) {
+    if (running_ || is_stopping() || shared_.contexts[context_.index].bulkhead.has_owner) return change.skip_all(context_in_transition());
+    if (generation_at_barrier != generation_)
+      return shared_.journal.after_durable(this, drop_after_barrier{std::move(change), generation_});
+    ++generation_;
+    const auto now = shared_.store.read();
+    for (const auto& [ref, e] : change.entries) {
+      if (now->get(storage::table::outbox, storage::outbox_key(ref, shared_.types)))
+        shared_.dispatcher.drop(e, shared_.records.now(), std::nullopt);
+      else
+        e.done(no_longer_waiting());
+    }
+  }
+
   void start_context() {
+    ++generation_;
     for (std::size_t i = 0; i < children().size(); ++i)
       if (!children()[i].handle) start(i);
     shared_.contexts[context_.index].running = true;
@@ -177,6 +199,7 @@ class context_supervisor : public supervisor {
   const context_declaration& context_;
   std::vector<part> parts_;  // by child
   bool running_;
+  std::uint64_t generation_ = 0;  // counts starts and drops, either of which may consume messages
   std::vector<std::function<void()>> switched_;
 };
 

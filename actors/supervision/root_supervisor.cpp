@@ -46,7 +46,11 @@ class root_supervisor : public supervisor {
     if (shared_.settings.place.shards > 1) all.push_back({"references", &shared_.directory.reference_copier});
     supervise(std::move(all));
     for (std::size_t i = 0; i < children().size(); ++i) start(i);
-    return supervising([this](context_switch& m) { switch_context(std::move(m)); }, [this](faults_changed) { notify_of_faults(); });
+    return supervising([this](context_switch& m) { switch_context(std::move(m)); }, [this](faults_changed) { notify_of_faults(); },
+                       [this](waiting_change& m) {
+                         const auto& context = children()[m.context].handle;
+                         context ? send_to(context, std::move(m)) : m.skip_all(context_in_transition());
+                       });
   }
 
   void on_exit() override {
@@ -63,7 +67,8 @@ class root_supervisor : public supervisor {
     const auto& which = children()[i].name;
     if (which == "admission") return spawn_admission(*this, {s.settings, s.time, s.journal, s.spans, s.requests, s.dispatcher});
     if (which == "timers")
-      return spawn_timers(*this, {s.types, s.settings, s.time, s.store, s.journal, s.records, s.contexts, s.dispatcher, s.directory});
+      return spawn_timers(*this,
+                          {s.types, s.settings, s.time, s.store, s.journal, s.records, s.contexts, s.dispatcher, s.directory, s.spans});
     if (which == "schedules")
       return spawn_scheduler(
           *this, {s.system, s.settings, s.time, s.store, s.journal, s.random, s.records, s.contexts, s.locations, s.dispatcher});

@@ -19,6 +19,7 @@
 #include "base/text/program_name.hpp"
 #include "config/registry.hpp"
 #include "config/text_formats.hpp"
+#include "core/backlog.hpp"
 #include "core/json.hpp"
 
 namespace crema::cli {
@@ -65,26 +66,15 @@ int change_node(const remote& node, const std::string& name, const cluster_chang
                      name + what.done);
 }
 
-int resolve_dead_letter(const remote& node, std::uint64_t id, std::optional<std::uint32_t> shard, bool replay) {
-  const auto target = "/actuator/deadletters/" + std::to_string(id), letter = "Dead letter " + std::to_string(id);
-  if (replay) return node.change(node.request("POST", of_shard(target + "/replay", shard), "{}"), letter + " was sent again.");
-  return node.change(node.request("DELETE", of_shard(target, shard)), letter + " is dropped.");
-}
-
 struct call_options {
   std::string id, service, body_file;
   std::optional<unsigned> status;
   bool unknown = false;
 };
 
-int change_calls(const remote& node, const char* change, const std::string& service, const std::string& done) {
+int resume_calls(const remote& node, const std::string& service) {
   const auto query = service.empty() ? "" : "?service=" + encoded(service);
-  return node.change(node.request("POST", "/actuator/calls/" + (change + query), "{}"), done);
-}
-
-int retry_calls(const remote& node, const call_options& o) {
-  if (o.id.empty()) return change_calls(node, "retry", o.service, "Retrying all calls that were waiting for a retry.");
-  return node.change(node.request("POST", "/actuator/calls/" + encoded(o.id) + "/retry", "{}"), "Retrying call " + o.id + ".");
+  return node.change(node.request("POST", "/actuator/calls/resume" + query, "{}"), "Calls are sent again.");
 }
 
 int resolve_call(const remote& node, const call_options& o) {
@@ -136,7 +126,8 @@ struct arguments {
   std::string directory, restore_to;
   std::uint32_t shards = 0;
   std::optional<std::uint32_t> shard;
-  std::uint64_t dead_letter = 0;
+  std::string action = "list";
+  backlog_options backlog;
   call_options call;
   fault_options fault;
   std::optional<std::uint64_t> fault_id;
@@ -479,32 +470,66 @@ class command_line {
         "Examples:\n"
         "  crema holds\n"
         "  crema holds --context payment");
-    auto& o = add_remote(app_, "outbox", "List a running node's waiting durable messages, with sender, receiver, reason and age",
-                         [this] { return show_outbox(node(), args_.context); });
-    o.add_option("--context", args_.context, "Only messages to this context");
+    auto& o = add_remote(app_, "outbox", "List, retry and drop a running node's waiting durable messages", [this] {
+      return args_.action == "list" ? show_outbox(node(), args_.backlog) : change_backlog(node(), "outbox", args_.action, args_.backlog);
+    });
+    o.add_option("ACTION", args_.action, "What to do")->check(CLI::IsMember({"list", "retry", "drop"}))->capture_default_str();
+    take_change(o);
     o.footer(
-        "Problems are listed first, then the oldest messages.\nExamples:\n  crema outbox\n  crema outbox --context drink --json | jq "
-        ".messages[0]");
+        "Problems are listed first, then the oldest messages. retry ends their back-off. drop moves them to the dead letters.\n"
+        "Examples:\n"
+        "  crema outbox\n"
+        "  crema outbox --context drink --json | jq .messages[0]\n"
+        "  crema outbox drop --context drink --older-than 1d --dry-run");
+  }
+
+  void take_filter(CLI::App& c) {
+    auto& o = args_.backlog;
+    c.add_option("ID", o.ids, "Only the entries with these ids");
+    c.add_option("--context", o.context, "Only entries for this context or external service");
+    c.add_option("--aggregate", o.aggregate, "Only entries from or to this aggregate, such as order/11");
+    c.add_option("--kind", o.kind, "Only entries of this kind: " + CLI::detail::join(backlog_kinds, ", "));
+    c.add_option("--message", o.message, "Only commands or calls of this name");
+    c.add_option("--error", o.error, "Only entries whose last error contains this text");
+    c.add_option("--older-than", o.older_than, "Only entries of at least this age: 30s, 10m, 2h, 7d");
+    c.add_option("--newer-than", o.newer_than, "Only entries of less than this age");
+  }
+
+  void take_change(CLI::App& c) {
+    take_filter(c);
+    c.add_flag("--all", args_.backlog.all, "Allow a replay or a drop without a filter");
+    c.add_flag("--dry-run", args_.backlog.dry_run, "Report what would be done, and change nothing");
+  }
+
+  CLI::App& add_change(CLI::App& group, const char* action, const char* help) {
+    auto& c =
+        add_remote(group, action, help, [this, &group, action] { return change_backlog(node(), group.get_name(), action, args_.backlog); });
+    take_change(c);
+    return c;
   }
 
   void add_calls() {
-    auto& group = add_group("calls", "List, retry and resolve the calls to external services; resume them after a restore");
+    auto& group = add_group("calls", "List, retry, drop and resolve the calls to external services; resume them after a restore");
     auto& o = args_.call;
-    const auto take_service = [&](CLI::App& to) { return to.add_option("--service", o.service, "Only the calls to this service"); };
     auto& list =
-        add_remote(group, "list", "List the services and their pending calls", [this] { return show_calls(node(), args_.call.service); });
-    take_service(list);
+        add_remote(group, "list", "List the services and their pending calls", [this] { return show_calls(node(), args_.backlog); });
+    take_filter(list);
     list.footer(
         "Problems are listed first, then the oldest calls; at most 100 calls of each shard. Search the service's dashboard for a key.");
 
-    auto& retry = add_remote(group, "retry", "Retry one call or all calls now", [this] { return retry_calls(node(), args_.call); });
-    take_service(retry)->excludes(retry.add_option("ID", o.id, "Id of the call; default: all calls"));
+    auto& retry = add_change(group, "retry", "Retry the matching calls now");
     retry.footer(
         "This only ends the back-off, and is always safe: the key and the request stay the same. An open circuit, the rate limit and\n"
         "the pause after a restore still apply.\n"
         "Examples:\n"
         "  crema calls retry 4711-1\n"
-        "  crema calls retry --service stripe");
+        "  crema calls retry --context stripe");
+
+    auto& drop = add_change(group, "drop", "Move the matching calls to the dead letters");
+    drop.footer(
+        "Their aggregates get no result; to give them one, resolve the calls instead. An earlier attempt may have been executed.\n"
+        "Examples:\n"
+        "  crema calls drop --context stripe --older-than 2d --dry-run");
 
     auto& resolve = add_remote(group, "resolve", "Set the result of a call manually", [this] { return resolve_call(node(), args_.call); });
     resolve.add_option("ID", o.id, "Id of the call")->required();
@@ -519,9 +544,9 @@ class command_line {
         "  crema calls resolve 4711-1 --status 200 --body-file response.json\n"
         "  crema calls resolve 4711-1 --unknown");
 
-    auto& resume = add_remote(group, "resume", "End the pause after a restore",
-                              [this] { return change_calls(node(), "resume", args_.call.service, "Calls are sent again."); });
-    take_service(resume);
+    auto& resume =
+        add_remote(group, "resume", "End the pause after a restore", [this] { return resume_calls(node(), args_.call.service); });
+    resume.add_option("--service", o.service, "Only the calls to this service");
     resume.footer(
         "After a restore, a service may have made changes that the restored data lacks, so calls that change something are\n"
         "paused. A system that reconciles with the service resumes them automatically. Otherwise compare the waiting calls with the\n"
@@ -575,7 +600,7 @@ class command_line {
 
   void add_trace() {
     auto& c = add_remote(app_, "trace", "Print the causal tree of an aggregate, or the spans of a recent request",
-                         [this] { return show_trace(node(), terminal_of_stdout(), args_.traced, args_.mermaid); });
+                         [this] { return show_trace(node(), terminal_of_stdout(), args_.traced, args_.mermaid, actions_.declarations); });
     c.add_option("WHAT", args_.traced,
                  "An aggregate, or the traceId of a response; add the system prefix if the node serves several systems")
         ->required()
@@ -665,18 +690,20 @@ class command_line {
 
   void add_dead_letters() {
     auto& group = add_group("deadletters", "List, replay and drop dead letters (messages that could not be handled)");
-    add_remote(group, "list", "List the dead letters and their errors", [this] {
-      return node().list("/actuator/deadletters", "deadLetters",
+    take_filter(add_remote(group, "list", "List the oldest 1,000 dead letters of each shard, with their errors", [this] {
+      const auto query = args_.backlog.query();
+      return node().list("/actuator/deadletters" + query, "deadLetters",
                          {"id", "shard", "at", "context", "aggregate", "kind", "message", "state", "attempts", "error", "reason"},
-                         "There are no dead letters.");
-    });
-    for (const bool replay : {true, false}) {
-      auto& c = add_remote(group, replay ? "replay" : "drop", replay ? "Replay a dead letter" : "Discard a dead letter permanently",
-                           [this, replay] { return resolve_dead_letter(node(), args_.dead_letter, args_.shard, replay); });
-      c.add_option("ID", args_.dead_letter, "Number of the dead letter")->required();
-      c.add_option("--shard", args_.shard, "Shard of the dead letter, if there are several shards");
-    }
-    group.footer("Examples:\n  crema deadletters list\n  crema deadletters replay 3\n  crema deadletters replay 3 --shard 1");
+                         query.empty() ? "There are no dead letters." : "No dead letter matches.");
+    }));
+    add_change(group, "replay", "Replay the matching dead letters, oldest first");
+    add_change(group, "drop", "Discard the matching dead letters permanently");
+    group.footer(
+        "Examples:\n"
+        "  crema deadletters list\n"
+        "  crema deadletters replay 3\n"
+        "  crema deadletters replay --context drink --error timeout --dry-run\n"
+        "  crema deadletters drop --older-than 30d");
   }
 
   void add_faults() {

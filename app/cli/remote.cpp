@@ -101,18 +101,6 @@ std::optional<std::int64_t> whole_number(std::string_view text) {
   return error == std::errc{} && end == text.data() + text.size() ? std::optional(n) : std::nullopt;
 }
 
-// "500ms", "30s", "2m", "1h", "-90s"
-std::int64_t duration_ms(const char* option, std::string_view text) {
-  constexpr std::pair<std::string_view, std::int64_t> units[] = {{"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}};
-  constexpr std::int64_t number_max = 1'000'000'000;
-  for (const auto& [unit, ms] : units) {
-    if (!text.ends_with(unit)) continue;
-    const auto n = whole_number(text.substr(0, text.size() - unit.size()));
-    if (n && *n >= -number_max && *n <= number_max) return *n * ms;
-  }
-  throw usage_error(std::string(option) + " " + std::string(text) + ": must be a number with its unit, such as 500ms, 30s, 2m or 1h");
-}
-
 // "400-620" or "400"
 std::pair<std::int64_t, std::int64_t> range_ms(std::string_view text) {
   const auto dash = text.find('-');
@@ -213,8 +201,9 @@ void remote::fail(const outbound::answer& a, const std::string& credential) cons
   throw command_failed(url_ + " answered " + std::to_string(a.status) + (why.empty() ? "" : ": " + why) + hint);
 }
 
-json remote::fetch(const std::string& target) const {
-  const auto a = send(request("GET", target));
+json remote::fetch(const std::string& target) const { return document_of(send(request("GET", target))); }
+
+json remote::document_of(const outbound::answer& a) const {
   if (a.status != 200) fail(a);
   auto document = json_or_discarded(a.body);
   if (document.is_discarded()) throw command_failed(url_ + " did not respond with JSON; is it a Crema node?");
@@ -249,6 +238,18 @@ int remote::change(outbound::request r, const std::string& done) const {
 }
 
 std::string encoded(std::string_view s) { return percent_encoded(s, is_unreserved); }
+
+std::int64_t duration_ms(const char* option, std::string_view text) {
+  constexpr std::pair<std::string_view, std::int64_t> units[] = {
+      {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
+  constexpr std::int64_t number_max = 1'000'000'000;
+  for (const auto& [unit, ms] : units) {
+    if (!text.ends_with(unit)) continue;
+    const auto n = whole_number(text.substr(0, text.size() - unit.size()));
+    if (n && *n >= -number_max && *n <= number_max) return *n * ms;
+  }
+  throw usage_error(std::string(option) + " " + std::string(text) + ": must be a number with its unit, such as 500ms, 30s, 2m or 1h");
+}
 
 std::string of_shard(const std::string& target, std::optional<std::uint32_t> shard) {
   return shard ? target + "?shard=" + std::to_string(*shard) : target;

@@ -18,6 +18,10 @@
 #include "app/module/module_command.hpp"
 #include "app/outbound/client.hpp"
 
+namespace crema {
+class system_declaration;
+}
+
 namespace crema::cli {
 
 // Each of these ends a command, and what() tells the operator why.
@@ -51,6 +55,7 @@ class remote {
                          const std::string& credential = "an operator's token or the node's http.managementToken") const;
   /// The JSON document at `target`.
   nlohmann::json fetch(const std::string& target) const;
+  nlohmann::json document_of(const outbound::answer& a) const;
 
   /// Throws command_failed if the last answer lacked the part of a shard.
   void require_all_shards() const;
@@ -75,6 +80,9 @@ class remote {
 std::string encoded(std::string_view s);
 /// Restricts `target` to one shard, if one is given.
 std::string of_shard(const std::string& target, std::optional<std::uint32_t> shard);
+
+/// "500ms", "30s", "2m", "1h", "7d", "-90s". Throws usage_error, which names `option`.
+std::int64_t duration_ms(const char* option, std::string_view text);
 
 int run_module_command(const remote& node, const module_command& command, const std::vector<std::string>& values);
 
@@ -104,15 +112,29 @@ int drain_node(const remote& node, const std::string& name, const std::string& t
 /// Has a person erased, and waits as drain_node() does until that is complete.
 int forget(const remote& node, const std::vector<std::string>& subjects, const std::string& timeout, std::ostream& progress);
 
+/// Selects dead letters, calls or waiting messages.
+struct backlog_options {
+  std::vector<std::string> ids;
+  std::string context, aggregate, kind, message, error;
+  std::string older_than, newer_than;  ///< "2h"
+  bool all = false, dry_run = false;
+
+  /// "?context=drink"; empty without a filter. Throws usage_error.
+  std::string query() const;
+};
+/// `list` and `action` are the last segments of the path. Throws command_failed if an outcome is unknown, a shard has failed, or an entry
+/// that was chosen by its id was skipped.
+int change_backlog(const remote& node, const std::string& list, const std::string& action, const backlog_options& o);
+
 /// Returns 0 if the node is ready or, with `live`, alive.
 int show_health(const remote& node, bool live);
 /// Prints the supervision tree. `all` also lists large groups of children with nothing to report.
 int show_supervisors(const remote& node, bool all);
-/// Prints the pending steps and unconsumed durable messages of one context, or of all ("").
+/// Prints the pending steps of one context, or of all ("").
 int show_holds(const remote& node, const std::string& context);
-int show_outbox(const remote& node, const std::string& context);
-/// The external services and their calls that have no result yet, of one service or ("") of all.
-int show_calls(const remote& node, const std::string& service);
+int show_outbox(const remote& node, const backlog_options& o);
+/// The external services and their calls that have no result yet.
+int show_calls(const remote& node, const backlog_options& o);
 /// Prints the books. Returns 1 if one is broken.
 int show_books(const remote& node);
 /// Prints the cluster's nodes, with their roles and peer connections.
@@ -120,8 +142,9 @@ int show_cluster(const remote& node);
 /// Refreshes every second until interrupted.
 int watch_cluster(const remote& node, std::ostream& err);
 
+using declared_systems = std::function<std::vector<system_declaration>()>;
 /// `what`: "order/11" or a trace id, with "hotel/" before it where several systems are served.
-int show_trace(const remote& node, const terminal& t, const std::string& what, bool mermaid);
+int show_trace(const remote& node, const terminal& t, const std::string& what, bool mermaid, const declared_systems& declared);
 /// Each conversation as an indented tree with a bar of time: ░ (.) waiting, █ (#) handled, to its commit where that is known.
 std::string drawn_tree(const nlohmann::json& tree, const terminal& t);
 /// Each conversation as a Mermaid sequence diagram, one below the other in one diagram.

@@ -139,7 +139,7 @@ std::string words_of_hold(const json& item) {
 }
 
 std::string words_of_message(const json& item) {
-  return text_at(item, "from") + " -> " + text_at(item, "to") + "  " + text_at(item, "message");
+  return text_at(item, "from") + " -> " + text_at(item, "to") + "  " + text_at(item, "message") + "  " + text_at(item, "id");
 }
 
 // How one of the two lists is shown.
@@ -152,9 +152,9 @@ struct listing {
   const char* nothing;
 };
 
-int show_waiting(const remote& node, const listing& l, const std::string& context) {
+int show_waiting(const remote& node, const listing& l, const std::string& query) {
   constexpr std::size_t columns_max = 99;  // one_line adds a mark where it cuts
-  return node.print(node.fetch(l.target + (context.empty() ? "" : "?context=" + encoded(context))), [&](const json& document) {
+  return node.print(node.fetch(l.target + query), [&](const json& document) {
     const auto& rows = array_at(document, l.rows);
     if (rows.empty()) {
       node.out << l.nothing << '\n';
@@ -164,10 +164,10 @@ int show_waiting(const remote& node, const listing& l, const std::string& contex
     for (const auto& row : rows) {
       if (const auto reason = one_line(reason_of(row, text_at(row, l.receiver)), columns_max); reason != last_reason)
         node.out << (last_reason = reason) << '\n';
-      node.out << one_line("  " + time_at(row, "since") + "  " + l.words(row), columns_max) << '\n';
+      node.out << "  " << time_at(row, "since") << "  " << l.words(row) << '\n';
     }
     if (const auto more = number_at(document, "more"); more > 0)
-      node.out << "… and " << more << " more" << (context.empty() ? "; --context NAME shows those of one context" : "") << '\n';
+      node.out << "… and " << more << " more" << (query.empty() ? "; --context NAME shows those of one context" : "") << '\n';
     node.out << '\n' << advice_on_waiting(rows[0], l.traced) << '\n';
   });
 }
@@ -358,17 +358,18 @@ int show_supervisors(const remote& node, bool all) {
 
 int show_holds(const remote& node, const std::string& context) {
   const auto nothing = with_program_name("No step is pending. Waiting messages: crema outbox");
-  return show_waiting(node, {"/actuator/holds", "holds", "aggregate", "aggregate", words_of_hold, nothing.c_str()}, context);
+  return show_waiting(node, {"/actuator/holds", "holds", "aggregate", "aggregate", words_of_hold, nothing.c_str()},
+                      context.empty() ? "" : "?context=" + encoded(context));
 }
 
-int show_outbox(const remote& node, const std::string& context) {
-  const auto nothing = with_program_name("No messages are waiting. Failed messages: crema deadletters list");
-  return show_waiting(node, {"/actuator/outbox", "messages", "to", "from", words_of_message, nothing.c_str()}, context);
+int show_outbox(const remote& node, const backlog_options& o) {
+  const auto nothing = (o.query().empty() ? "No messages are waiting." : "No waiting message matches.") +
+                       with_program_name(" Failed messages: crema deadletters list");
+  return show_waiting(node, {"/actuator/outbox", "messages", "to", "from", words_of_message, nothing.c_str()}, o.query());
 }
 
-int show_calls(const remote& node, const std::string& service) {
-  return node.print(node.fetch("/actuator/calls" + (service.empty() ? "" : "?service=" + encoded(service))),
-                    [&](const json& document) { print_calls(node.out, document); });
+int show_calls(const remote& node, const backlog_options& o) {
+  return node.print(node.fetch("/actuator/calls" + o.query()), [&](const json& document) { print_calls(node.out, document); });
 }
 
 int show_books(const remote& node) {

@@ -8,6 +8,7 @@
 #include <set>
 #include <vector>
 
+#include <crema/declaration.hpp>
 #include <crema/principal.hpp>
 #include <crema/text.hpp>
 #include "app/cli/remote.hpp"
@@ -55,6 +56,8 @@ std::string state_words(const json& step) {
   const auto state = text_in(step, "state"), due = text_in(step, "dueAt");
   if (state == "waiting") marks = due.empty() ? "waits" : "due " + due;
   if (state == "cancelled" || state == "refused") marks = state;
+  if (state == "fired") marks = step.contains("nextTraceId") ? "fired, trace " + text_in(step, "nextTraceId") : state;
+  if (state == "ended") marks = "fired or cancelled";
   if (state == "unknown") marks = "its record was not found";
   if (const auto& letter = member_at(step, "deadLetter"); letter.is_object()) {
     const auto count = [&](const char* key) { return whole(number_in(letter, key).value_or(0)); };
@@ -127,6 +130,7 @@ std::string mark_words(const json& mark) {
 }
 
 struct line {
+  std::string head, hanging;  // the indentation of its first row, and of further rows
   std::string text;
   std::optional<double> queued = {}, handled = {}, committed = {};
   bool is_mark = false;  // it has no bar, and may take the whole width
@@ -135,19 +139,20 @@ struct line {
 // "try: 500 [the service is busy]"
 line line_of_try(const json& one, const std::string& head) {
   const auto status = number_in(one, "status");
-  auto text = head + (text_in(one, "kind") == "lookup" ? "lookup: " : "try: ") + (status ? whole(*status) : "no response");
+  auto text = (text_in(one, "kind") == "lookup" ? "lookup: " : "try: ") + (status ? whole(*status) : "no response");
   if (const auto note = text_in(one, "note"); !note.empty()) text += " [" + note + "]";
   const auto start = number_in(one, "startMs").value_or(0);
-  return {text, start, start, start + number_in(one, "durationMs").value_or(0)};
+  return {head, head + "  ", text, start, start, start + number_in(one, "durationMs").value_or(0)};
 }
 
 void add_lines(std::vector<line>& lines, const json& step, const std::string& head, const std::string& below, bool utf8) {
-  lines.push_back({head + text_in(step, "aggregate") + "  " + describe(step, utf8), number_in(step, "queuedMs"),
-                   number_in(step, "handledMs"), number_in(step, "committedMs")});
   const auto& steps = steps_of(step);
   const std::string branch = utf8 ? "├─ " : "|- ", last_branch = utf8 ? "└─ " : "`- ", trunk = utf8 ? "│  " : "|  ";
   const auto indent = below + (steps.empty() ? "   " : trunk);
-  for (const auto& mark : array_at(step, "marks")) lines.push_back({.text = indent + "! " + mark_words(mark), .is_mark = true});
+  lines.push_back({head, indent, text_in(step, "aggregate") + "  " + describe(step, utf8), number_in(step, "queuedMs"),
+                   number_in(step, "handledMs"), number_in(step, "committedMs")});
+  for (const auto& mark : array_at(step, "marks"))
+    lines.push_back({.head = indent, .hanging = indent + "  ", .text = "! " + mark_words(mark), .is_mark = true});
   for (const auto& one : array_at(step, "tries")) lines.push_back(line_of_try(one, indent));
   for (const auto& s : steps) {
     const bool last = &s == &steps.back();
@@ -155,10 +160,31 @@ void add_lines(std::vector<line>& lines, const json& step, const std::string& he
   }
 }
 
-// Cut to `columns`, or filled up with blanks.
-std::string fitted(const std::string& text, std::size_t columns, bool utf8) {
-  if (const auto have = character_count(text); have <= columns) return text + std::string(columns - have, ' ');
-  return utf8 ? first_characters(text, columns - 1) + "…" : first_characters(text, columns - 2) + "..";
+// A deeper line shows its level as a number.
+void limit_indentation(line& l, std::size_t columns_max) {
+  constexpr std::size_t level_columns = 3;
+  const auto columns = character_count(l.head);
+  if (columns <= columns_max) return;
+  const auto level = "(" + std::to_string(columns / level_columns) + ") ";
+  const auto trunks = first_characters(l.head, columns_max - std::min(columns_max, level.size()));
+  l.head = trunks + level;
+  l.hanging = trunks + std::string(level.size() + level_columns, ' ');
+}
+
+// Breaks between words. A word is never cut, even if it is too long.
+std::vector<std::string> wrapped(const line& l, std::size_t columns) {
+  auto end = l.text.find(' ');
+  std::vector rows{l.head + l.text.substr(0, end)};
+  while (end != std::string::npos) {
+    const auto begin = end + 1;
+    end = l.text.find(' ', begin);
+    const auto word = l.text.substr(begin, end - begin);
+    if (character_count(rows.back()) + 1 + character_count(word) <= columns)
+      rows.back() += " " + word;
+    else if (!word.empty())
+      rows.push_back(l.hanging + word);
+  }
+  return rows;
 }
 
 std::string bar_of(const line& l, const period& all, std::size_t columns, bool utf8) {
@@ -175,7 +201,7 @@ std::string bar_of(const line& l, const period& all, std::size_t columns, bool u
   return bar;
 }
 
-// ", by device 3 (Front till)". The steps below inherit it, up to a timer or a call that an operator resolved.
+// ", by device 3 (Front till)". The steps below inherit it, up to a call that an operator resolved.
 std::string principal_words(const json& step) {
   const auto& by = member_at(step, "principal");
   const auto kind = std::ranges::find(principal_kind_names, text_at(by, "kind"));
@@ -193,21 +219,23 @@ std::string drawn_conversation(const json& root, timestamp started, const termin
 
   constexpr std::size_t time_columns = 10;
   std::size_t widest = 0;
-  for (const auto& l : lines)
-    if (!l.is_mark) widest = std::max(widest, character_count(l.text));
+  for (auto& l : lines) {
+    limit_indentation(l, t.columns / 4);
+    if (!l.is_mark) widest = std::max(widest, character_count(l.head + l.text));
+  }
   const auto text_columns = std::min(widest, t.columns - t.columns / 4 - time_columns);
   const auto bar_columns = t.columns - text_columns - time_columns - 3;
 
   auto out = to_iso_text({started.ms + static_cast<std::int64_t>(all.first)}) + ", " + duration_text(all.last - all.first);
   if (const auto trace = text_in(root, "traceId"); !trace.empty()) out += ", trace " + trace;
   out += principal_words(root) + "\n";
+  if (root.contains("previousTraceId")) out += "The timer was set in trace " + text_in(root, "previousTraceId") + ".\n";
   for (const auto& l : lines) {
     const auto time = l.handled ? "+" + duration_text(*l.handled - all.first) : std::string();
-    auto row = fitted(l.text, text_columns, t.utf8) + " " + std::string(time_columns - std::min(time_columns, time.size()), ' ') + time +
-               "  " + bar_of(l, all, bar_columns, t.utf8);
-    if (l.is_mark) row = fitted(l.text, t.columns, t.utf8);
-    row.erase(row.find_last_not_of(' ') + 1);
-    out += row + "\n";
+    auto rows = wrapped(l, l.is_mark ? t.columns : text_columns);
+    const auto blanks = text_columns + time_columns - std::min(text_columns + time_columns, character_count(rows.front()) + time.size());
+    rows.front() += std::string(blanks + 1, ' ') + time + "  " + bar_of(l, all, bar_columns, t.utf8);
+    for (const auto& row : rows) out += row.substr(0, row.find_last_not_of(' ') + 1) + "\n";
   }
   if (member_at(root, "marksComplete") == false) out += "Failures may be missing: this node does not have all spans.\n";
   return out;
@@ -218,7 +246,8 @@ class diagram {
   void add(const json& root) {
     const auto who = participant(root);
     const auto words = plain(cause_words(root));
-    body_ += "  client->>" + who + ": " + (words.empty() ? "request" : words) + "\n";
+    body_ +=
+        "  " + (text_in(root, "cause") == "timer" ? who + "-)" : "client->>") + who + ": " + (words.empty() ? "request" : words) + "\n";
     if (!what_happened(root, who)) body_ += "  Note over " + who + ": no change\n";
   }
 
@@ -272,6 +301,11 @@ class diagram {
   std::string body_;
 };
 
+std::string indentation_of_span(std::size_t depth) {
+  constexpr std::size_t levels_max = 10;
+  return std::string(2 * std::min(depth, levels_max), ' ') + (depth > levels_max ? "(" + std::to_string(depth) + ") " : "");
+}
+
 // A table in which each span is indented below its parent.
 void print_spans(std::ostream& out, const json& document) {
   std::vector<json> spans = array_at(document, "spans");
@@ -284,13 +318,14 @@ void print_spans(std::ostream& out, const json& document) {
   std::set<const json*> listed;
   const std::function<void(const json&, std::size_t)> list = [&](const json& span, std::size_t depth) {
     if (!listed.insert(&span).second) return;
-    json row{{"span", std::string(2 * depth, ' ') + text_in(span, "kind") + " " + text_in(span, "name")},
+    json row{{"span", indentation_of_span(depth) + text_in(span, "kind") + " " + text_in(span, "name")},
              {"start", "+" + duration_text((start_us(span) - start_us(spans.front())) / 1000)},
              {"duration", duration_text(number_in(span, "durationUs").value_or(0) / 1000)}};
     for (const auto* key : {"aggregate", "node", "shard"})
       if (span.contains(key)) row[key] = span[key];
     std::string note = member_at(span, "failed") == true ? "failed" : "";
     if (span.contains("note")) add_to_list(note, text_in(span, "note"));
+    if (span.contains("previousTraceId")) add_to_list(note, "set in trace " + text_in(span, "previousTraceId"));
     row["note"] = note;
     rows.push_back(std::move(row));
     for (const auto& child : spans)
@@ -342,6 +377,17 @@ std::string collection_of(const json& info, const std::string& context) {
                        (near.empty() ? "" : "; did you mean " + one_line(near) + "?"));
 }
 
+// Only staff may ask the node for its names. Others rely on this program's declarations, or name the collection.
+std::string collection_of(const remote& node, const aggregate_name& name, const declared_systems& declared) {
+  const auto info = node.send(node.request("GET", name.prefix + "/actuator/info"));
+  if (info.status != 401 && info.status != 403) return collection_of(node.document_of(info), name.context);
+  for (const auto& system : declared()) {
+    const auto* const context = name.prefix.empty() || name.prefix == "/" + system.name ? system.find_context(name.context) : nullptr;
+    if (context != nullptr && context->resource) return context->resource->collection;
+  }
+  return name.context;
+}
+
 }  // namespace
 
 std::string drawn_tree(const json& tree, const terminal& t) {
@@ -349,6 +395,8 @@ std::string drawn_tree(const json& tree, const terminal& t) {
   (void)parse_iso_text(text_in(tree, "startedAt"), started);
   std::string out;
   for (const auto& root : steps_of(tree)) out += (out.empty() ? "" : "\n") + drawn_conversation(root, started, t);
+  if (const auto hidden = joined(tree, "hiddenContexts"); !hidden.empty())
+    out += "\nSteps of these contexts are left out, because your roles may not read all their rows: " + hidden + ".\n";
   if (!tree.value("complete", true)) out += "\nThe trace is truncated: older conversations or late messages are missing.\n";
   return out;
 }
@@ -359,14 +407,16 @@ std::string mermaid_diagram(const json& tree) {
   return d.text();
 }
 
-int show_trace(const remote& node, const terminal& t, const std::string& what, bool mermaid) {
+int show_trace(const remote& node, const terminal& t, const std::string& what, bool mermaid, const declared_systems& declared) {
   if (const auto path = path_of_spans(what)) {
     if (mermaid) throw usage_error("--mermaid needs an aggregate, such as order/11; leave it out for a trace id");
     return node.print(node.fetch(*path), [&](const json& spans) { print_spans(node.out, spans); });
   }
   const auto name = parse_name(what);
-  const auto collection = collection_of(node.fetch(name.prefix + "/actuator/info"), name.context);
-  return node.print(node.fetch(name.prefix + "/" + encoded(collection) + "/" + name.number + "/trace"),
+  const auto collection = collection_of(node, name, declared);
+  const auto answer = node.send(node.request("GET", name.prefix + "/" + encoded(collection) + "/" + name.number + "/trace"));
+  if (answer.status != 200) node.fail(answer, "a token that may read " + collection);
+  return node.print(node.document_of(answer),
                     [&](const json& tree) { node.out << (mermaid ? mermaid_diagram(tree) : drawn_tree(tree, t)); });
 }
 

@@ -33,9 +33,10 @@ struct span {
   std::int64_t start_us = 0;             ///< recorded: steady; read: wall clock
   std::int64_t duration_us = 0;
   bool failed = false;
-  std::optional<std::uint16_t> shard;         ///< where there are several; a request belongs to none
-  std::string note;                           ///< "status=201"; mostly empty
-  std::shared_ptr<const http_exchange> http;  ///< of a request, and of what was posted
+  std::optional<std::uint16_t> shard;           ///< where there are several; a request belongs to none
+  std::string note;                             ///< "status=201"; mostly empty
+  std::shared_ptr<const http_exchange> http;    ///< of a request, and of what was posted
+  std::shared_ptr<const trace_context> link{};  ///< of a timer: the span that set it, in the previous trace
 };
 
 struct trace_settings {

@@ -87,22 +87,7 @@ void cluster_facade::switch_context(std::string_view name, bool running, std::fu
   done(ask_remote_shard());
 }
 
-void cluster_facade::resolve_dead_letter(std::uint64_t id, bool replay, std::function<void(std::optional<rejection>)> done) {
-  if (const auto here = forwarder_->leader().here) return here->resolve_dead_letter(id, replay, std::move(done));
-  done(ask_remote_shard());
-}
-
-void cluster_facade::retry_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) {
-  if (const auto here = forwarder_->leader().here) return here->retry_calls(service, std::move(done));
-  done(ask_remote_shard());
-}
-
-void cluster_facade::retry_call(call_id id, std::function<void(std::optional<rejection>)> done) {
-  if (const auto here = forwarder_->leader().here) return here->retry_call(id, std::move(done));
-  done(ask_remote_shard());
-}
-
-void cluster_facade::resolve_call(call_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) {
+void cluster_facade::resolve_call(entry_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) {
   if (const auto here = forwarder_->leader().here) return here->resolve_call(id, std::move(response), std::move(done));
   done(ask_remote_shard());
 }

@@ -121,13 +121,14 @@ class cluster_facade final : public shard_facade {
   nlohmann::json traces(std::string_view trace_id) const override { return parts_.traces(trace_id); }
   nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const override { return leader_here()->causal_tree(context, id); }
   nlohmann::json holds(std::optional<std::uint16_t> context) const override { return leader_here()->holds(context); }
-  nlohmann::json outbox(std::optional<std::uint16_t> context) const override { return leader_here()->outbox(context); }
-  nlohmann::json calls(std::optional<std::uint16_t> service) const override { return leader_here()->calls(service); }
+  nlohmann::json outbox(const backlog_filter& filter) const override { return leader_here()->outbox(filter); }
+  nlohmann::json calls(const backlog_filter& filter) const override { return leader_here()->calls(filter); }
+  nlohmann::json dead_letters(const backlog_filter& filter) const override { return leader_here()->dead_letters(filter); }
   void switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) override;
-  void resolve_dead_letter(std::uint64_t id, bool replay, std::function<void(std::optional<rejection>)> done) override;
-  void retry_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) override;
-  void retry_call(call_id id, std::function<void(std::optional<rejection>)> done) override;
-  void resolve_call(call_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) override;
+  void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) override {
+    leader_here()->change_backlog(change, std::move(done));
+  }
+  void resolve_call(entry_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) override;
   void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) override;
   void forget(const std::vector<std::string>& subjects, erasure_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;

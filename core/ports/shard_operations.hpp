@@ -12,7 +12,7 @@
 
 #include <crema/external/http_message.hpp>
 #include <crema/result.hpp>
-#include "core/call_id.hpp"
+#include "core/backlog.hpp"
 
 namespace crema {
 
@@ -28,28 +28,29 @@ class shard_operations {
  public:
   virtual ~shard_operations() = default;
 
-  /// A report, by the end of its path: "circuitbreakers", "supervisors", "books", "contexts", "deadletters", "erasures" or "faults". Throws
+  /// A report, by the end of its path: "circuitbreakers", "supervisors", "books", "contexts", "erasures" or "faults". Throws
   /// std::out_of_range for any other.
   virtual nlohmann::json inspect(std::string_view report) const = 0;
   /// Every conversation in which an aggregate of the context took part; null where it never recorded anything. May take seconds.
   virtual nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const = 0;
-  /// List the pending steps and the unconsumed durable messages of one context or all, each with its reason and age. At most 100 entries:
-  /// problems first, then the oldest. May take on the order of 100 ms.
+  /// List the pending steps and the unconsumed durable messages, each with its reason and age. At most 100 entries:
+  /// problems first, then the oldest. With a filter, the lists of backlogs may take seconds.
   virtual nlohmann::json holds(std::optional<std::uint16_t> context) const = 0;
-  virtual nlohmann::json outbox(std::optional<std::uint16_t> context) const = 0;
+  virtual nlohmann::json outbox(const backlog_filter& filter) const = 0;
   /// Lists the status and pending calls of one external service, or of all that are in use.
-  virtual nlohmann::json calls(std::optional<std::uint16_t> service) const = 0;
+  virtual nlohmann::json calls(const backlog_filter& filter) const = 0;
+  /// The oldest 1,000 that match.
+  virtual nlohmann::json dead_letters(const backlog_filter& filter) const = 0;
   virtual void change_node(const std::string& /*name*/, node_change /*what*/, std::function<void(std::optional<rejection>)> done) {
     done(rejection::not_found("This node is standalone; set cluster.node to run it in a cluster."));
   }
   /// `done` is called once the context has stopped or is taking messages again, or was refused.
   virtual void switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) = 0;
-  virtual void resolve_dead_letter(std::uint64_t id, bool replay, std::function<void(std::optional<rejection>)> done) = 0;
-  /// Ends the back-off of the calls to one service, or to all.
-  virtual void retry_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) = 0;
-  virtual void retry_call(call_id id, std::function<void(std::optional<rejection>)> done) = 0;
+  /// Selects the entries on the caller's thread, which may take seconds and throws like a report. `done` is called on any thread, once the
+  /// changes are durable.
+  virtual void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) = 0;
   /// Ends a call as if its service had sent `response`, or else as unknown. `done` is called once that is durable.
-  virtual void resolve_call(call_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) = 0;
+  virtual void resolve_call(entry_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) = 0;
   /// Ends the pause after a restore, of one service or of all. It succeeds where there is none.
   virtual void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) = 0;
   using erasure_handler = std::function<void(const result<nlohmann::json>&)>;

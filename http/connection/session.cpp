@@ -451,12 +451,20 @@ void session::run_in_background(background_plan plan) {
 }
 
 void session::operate(operation_plan plan) {
-  try {
-    plan.start(back_on_loop([this](const make_response& make) {
-      request_.client_has_gone = socket_.peer()->has_gone();
-      answer_waiting(guarded([&] { return make(request_); }));
-    }));
-  } catch (const std::exception& e) { answer_waiting(failed(e)); }
+  auto answer = back_on_loop([this](const make_response& make) {
+    request_.client_has_gone = socket_.peer()->has_gone();
+    answer_waiting(guarded([&] { return make(request_); }));
+  });
+  auto try_start = [start = std::move(plan.start), answer = std::move(answer)]() -> std::exception_ptr {
+    try {
+      start(answer);
+      return nullptr;
+    } catch (const std::exception&) { return std::current_exception(); }
+  };
+  const auto on_started = [this](const std::exception_ptr& error) {
+    if (error) answer_waiting(guarded([&]() -> response { std::rethrow_exception(error); }));
+  };
+  plan.starts_slowly ? start_off_loop(pool_for(false), std::move(try_start), on_started) : on_started(try_start());
 }
 
 std::function<void(std::function<void()>)> session::on_loop_afterwards() {

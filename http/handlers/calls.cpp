@@ -1,7 +1,7 @@
-// /actuator/calls: operators list, retry, resolve and resume the calls to external services. The site is that of one shard.
+// /actuator/calls: operators resolve and resume the calls to external services. The site is that of one shard.
 #include <nlohmann/json.hpp>
 
-#include "core/call_id.hpp"
+#include "core/entry_id.hpp"
 #include "http/handlers/handlers.hpp"
 
 namespace crema::http {
@@ -42,23 +42,15 @@ std::optional<problem> read_resolution(const json& body, std::optional<http_resp
 
 }  // namespace
 
-action answer_calls(const site& s, const call_ptr& c) {
+action resume_calls(const site& s, const call_ptr& c) {
   std::optional<std::uint16_t> service;
   if (const auto p = read_service(s, *c, service)) return render(*p, c->r);
-  return background_plan{[&s, service] { return json_document(s.shard().calls(service)); }};
+  return operate([&s, service](auto done) { s.shard().resume_calls(service, std::move(done)); }, response{204});
 }
 
-action change_calls(const site& s, const call_ptr& c) {
-  std::optional<std::uint16_t> service;
-  if (const auto p = read_service(s, *c, service)) return render(*p, c->r);
-  const auto change = (*c)[2] == "retry" ? &shard_operations::retry_calls : &shard_operations::resume_calls;
-  return operate([&s, service, change](auto done) { (s.shard().*change)(service, std::move(done)); }, response{204});
-}
-
-action change_call(const site& s, const call_ptr& c) {
-  const auto id = call_id::parse((*c)[2]);
-  if (!id) return not_found(c->r, "There is no such call; GET /actuator/calls lists them.");
-  if ((*c)[3] == "retry") return operate([&s, id = *id](auto done) { s.shard().retry_call(id, std::move(done)); }, response{204});
+action resolve_call(const site& s, const call_ptr& c) {
+  const auto id = entry_id::parse((*c)[2]);
+  if (!id || id->index == 0) return not_found(c->r, "There is no such call; GET /actuator/calls lists them.");
   const auto parsed = parse_body(c->r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
   std::optional<http_response> given;

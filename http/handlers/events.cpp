@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <limits>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "base/text/text.hpp"
 #include "feed/batches.hpp"
@@ -74,6 +75,38 @@ void remove_principals(json& step) {
   step.erase("principal");
   if (const auto below = step.find("steps"); below != step.end())
     for (auto& next : *below) remove_principals(next);
+}
+
+// The contexts whose steps the reader of a trace does not see, as ",order,payment,". The trace of a row that many users share includes
+// their orders. An owner sees all that followed from its own row. Between nodes, the parameter `hidden` works like `principals`.
+std::string contexts_to_hide(const site& s, const call& c, const resource_entry& entry) {
+  if (const auto* const passed_on = c.r.from_node ? c.target.parameter("hidden") : nullptr) return *passed_on;
+  std::string names = ",";
+  if (!c.requester || !may_read_all(c, entry)) return names;
+  for (const auto& context : s.facade.system().contexts)
+    if (unreadable_context(*c.requester, s.facade.system(), context.index) != nullptr) names += context.name + ",";
+  return names;
+}
+
+// A hidden step is replaced by the visible steps below it. A call or a notification is hidden with its sender.
+json visible_steps(json& steps, const std::string& to_hide, std::set<std::string>& hidden, bool is_sender_hidden = false) {
+  json visible = json::array();
+  for (auto& step : steps) {
+    const auto aggregate = step.at("aggregate").get<std::string>(), context = aggregate.substr(0, aggregate.find('/'));
+    const bool is_unreadable = to_hide.find("," + context + ",") != std::string::npos;
+    const bool hides = is_unreadable || (is_sender_hidden && (step.contains("key") || step.at("cause") == "notification"));
+    if (is_unreadable) hidden.insert(context);
+    step["steps"] = visible_steps(step["steps"], to_hide, hidden, hides);
+    if (!hides) {
+      visible.push_back(std::move(step));
+      continue;
+    }
+    for (auto& below : step["steps"]) {
+      if (step.contains("marksComplete")) below["marksComplete"] = step["marksComplete"];
+      visible.push_back(std::move(below));
+    }
+  }
+  return visible;
 }
 
 std::optional<problem> read_stream_form(const request& r, const uri& target, stream_plan& plan) {
@@ -324,21 +357,25 @@ action handle_aggregate_events(const site& s, const call_ptr& c, const resource_
 action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
   if (entry.context == nullptr) return not_found(c->r, "A view's rows have no trace; ask for the trace of the aggregate that they show.");
   if (auto refused = reject_method(c->r, read_only)) return std::move(*refused);
+  if (c->requester && scope_of(*c->requester, *entry.declared, "read").nothing())
+    return render(not_allowed("A trace needs permission to read its row, and your roles may not read " + entry.declared->collection + "."),
+                  c->r);
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
   if (const auto p = refuse_anonymous(s, *c)) return render(*p, c->r);
-  // The trace of a shared aggregate includes other users' orders, so it needs permission to read all events.
-  if (may_read_all(*c, entry))
-    if (const auto refused = authorize_events(s, *c, {})) return render(*refused, c->r);
+  const auto to_hide = contexts_to_hide(s, *c, entry);
   auto& facade = s.facade.owning_shard(entry.ref.index, id);
   if (is_handled_remotely(facade, c->r)) {
     auto passed_on = c->r;
-    passed_on.target = std::string(c->r.path()) + (shows_principals(*c) ? "?principals=true" : "");
+    passed_on.target = std::string(c->r.path()) + "?hidden=" + to_hide + (shows_principals(*c) ? "&principals=true" : "");
     return ask_leader(facade, passed_on, s.base(c->r));
   }
-  return background_plan{[&facade, c, &entry, id] {
+  return background_plan{[&facade, c, &entry, id, to_hide] {
     auto tree = facade.causal_tree(entry.ref.index, id);
     if (tree.is_null()) return render(no_such_resource(), c->r);
     if (!shows_principals(*c)) remove_principals(tree);
+    std::set<std::string> hidden;
+    tree["steps"] = visible_steps(tree["steps"], to_hide, hidden);
+    if (!hidden.empty()) tree["hiddenContexts"] = hidden;
     return json_document(tree);
   }};
 }

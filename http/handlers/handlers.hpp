@@ -77,10 +77,14 @@ std::vector<fixed_path> fixed_paths(const server_settings& settings);
 /// `slug`: of one kind; nullptr: all of them.
 response describe_problems(const request& r, const std::string* slug);
 
+// backlogs.cpp
+std::optional<problem> read_backlog_request(const site& s, const call& c, backlog_change& wanted);
+action list_backlog(const site& s, const call_ptr& c);
+action change_backlog(const site& s, const call_ptr& c);
+
 // calls.cpp
-action answer_calls(const site& s, const call_ptr& c);
-action change_calls(const site& s, const call_ptr& c);
-action change_call(const site& s, const call_ptr& c);
+action resume_calls(const site& s, const call_ptr& c);
+action resolve_call(const site& s, const call_ptr& c);
 
 // erasures.cpp
 action handle_erasures(const site& s, const call_ptr& c);

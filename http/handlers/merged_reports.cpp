@@ -35,7 +35,9 @@ void merge_reports(nlohmann::json& into, const nlohmann::json& other) {
     }
   } else if (into.is_array() && other.is_array()) {
     for (const auto& item : other) {
-      const auto same = std::find_if(into.begin(), into.end(), [&](const auto& own) { return have_same_name(own, item); });
+      const auto same = !item.contains("name")
+                            ? into.end()
+                            : std::find_if(into.begin(), into.end(), [&](const auto& own) { return have_same_name(own, item); });
       same == into.end() ? into.push_back(item) : merge_reports(*same, item);
     }
   } else if (into.is_number_float() && other.is_number()) {

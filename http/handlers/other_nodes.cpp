@@ -9,7 +9,7 @@
 
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
-#include "core/call_id.hpp"
+#include "core/entry_id.hpp"
 #include "core/json.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/merged_reports.hpp"
@@ -38,7 +38,7 @@ method method_named(std::string_view name) {
   return method::other;
 }
 
-// A fault or a dead letter: its number alone does not tell which one it is.
+// For the lists of faults and dead letters.
 void name_shard(json& document, std::size_t shard) {
   if (!document.is_array()) return;
   for (auto& item : document)
@@ -111,6 +111,28 @@ operation_plan ask_each_shard(system_facade& facade, node_request asked,
 operation_plan add_up_shards(system_facade& facade, const request& r, json own = {}) {
   return ask_each_shard(facade, asked_by(r, base_url(r, {})),
                         [own = std::move(own)](const shard_answers& answers, const request& now) { return add_up(answers, now, own); });
+}
+
+// If only some shards fail, the response must still name what the others have changed.
+action change_backlog_in_shards(const site& s, const call& c) {
+  backlog_change wanted;
+  if (const auto p = read_backlog_request(s, c, wanted)) return render(*p, c.r);
+  shard_mask concerned;
+  for (const auto& id : wanted.filter.ids) concerned.set(id.offset % s.shards.size());
+  if (concerned.none()) concerned.set();
+  return ask_each_shard(s.facade, asked_by(c.r, {}), [concerned](const shard_answers& answers, const request& now) {
+    json all, failed = json::array();
+    for (std::size_t shard = 0; shard < answers.size(); ++shard) {
+      const auto [outcome, detail] = result_of_shard(answers[shard]);
+      if (outcome == completion::done)
+        merge_reports(all, json_or_discarded(answers[shard]->body));
+      else if (concerned[shard])
+        failed.push_back({{"shard", shard}, {"outcome", outcome == completion::not_done ? "skipped" : "unknown"}, {"reason", detail}});
+    }
+    if (all.is_null()) return add_up(answers, now);
+    all["failedShards"] = std::move(failed);
+    return json_document(all);
+  });
 }
 
 response show_fault(const site& s, const request& r, const result<json>& fault) {
@@ -191,15 +213,15 @@ action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& pa
   const auto* const asked = c->target.parameter("shard");
   auto shard = parse_number(asked == nullptr ? std::string_view() : *asked);
   if (!s.shards.empty() && path.path.find("{call}") != std::string_view::npos) {
-    shard = call_id::parse((*c)[2]).value_or(call_id()).offset % s.shards.size();
+    shard = entry_id::parse((*c)[2]).value_or(entry_id()).offset % s.shards.size();
   } else if (!s.shards.empty() && asked == nullptr && path.path.find("{id}") == std::string_view::npos) {
+    if (path.answer == change_backlog) return change_backlog_in_shards(s, *c);
     return add_up_shards(s.facade, r);
   }
   if (!s.shards.empty() && (!shard || *shard >= s.shards.size()))
-    return render(
-        bad_parameter("shard", "0 to " + std::to_string(s.shards.size() - 1) +
-                                   " is expected, as each shard has faults and dead letters of its own. Their lists show the shard."),
-        r);
+    return render(bad_parameter("shard", "0 to " + std::to_string(s.shards.size() - 1) +
+                                             " is expected, as each shard has faults of its own. Their list shows the shard."),
+                  r);
   if (asked != nullptr && !shard) return render(bad_parameter("shard", "a number is expected; with one shard, leave it out."), r);
   const auto& at = s.shards.empty() ? s : *s.shards[*shard];
   return is_handled_remotely(at.facade, r) ? ask_leader(at.facade, r, base_url(r, {})) : path.answer(at, c);
@@ -232,7 +254,8 @@ operation_plan ask_all_for_spans(system_facade& facade, const request& r, std::s
         const auto &x = a.at("startUs"), &y = b.at("startUs");
         return newest_first ? y < x : x < y;
       });
-      if (all.size() > spans_max) all.erase(all.begin() + spans_max, all.end());
+      if (all.size() > spans_max)
+        newest_first ? all.erase(all.begin() + spans_max, all.end()) : all.erase(all.begin(), all.end() - spans_max);
       const json found = all.empty() && !newest_first ? json() : json{{"spans", std::move(all)}};
       done([found](const request& now) { return show_spans(found, now); });
     });

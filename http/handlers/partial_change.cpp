@@ -7,13 +7,6 @@
 
 namespace crema::http {
 
-namespace {
-
-struct shard_result {
-  completion outcome = completion::unknown;
-  std::string detail = {};
-};
-
 shard_result result_of_shard(const result<node_response>& answer) {
   if (!answer) return {completion_of(answer.why().kind), answer.why().detail};
   if (answer->status < 300) return {completion::done};
@@ -22,8 +15,6 @@ shard_result result_of_shard(const result<node_response>& answer) {
   const bool is_certain = document.value("outcome", "") == name_of(completion::not_done);
   return {is_certain ? completion::not_done : completion::unknown, document.value("detail", "")};
 }
-
-}  // namespace
 
 std::optional<problem> partial_change(const std::vector<result<node_response>>& answers) {
   std::string done, others;

@@ -4,10 +4,18 @@
 #include <optional>
 #include <vector>
 
+#include "core/completion.hpp"
 #include "core/ports/system_facade.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {
+
+struct shard_result {
+  completion outcome = completion::unknown;
+  std::string detail = {};
+};
+/// What a shard's answer proves about a change.
+shard_result result_of_shard(const result<node_response>& answer);
 
 /// `answers`: by shard. Nothing if every shard carried it out, or if none did for certain: then one answer speaks for all.
 std::optional<problem> partial_change(const std::vector<result<node_response>>& answers);

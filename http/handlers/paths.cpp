@@ -120,14 +120,11 @@ action handle_cluster(const site& s, const call_ptr& c) {
                             : json_document(document);
 }
 
-action answer_waiting(const site& s, const call_ptr& c, nlohmann::json (shard_operations::*waiting)(std::optional<std::uint16_t>) const) {
+action handle_holds(const site& s, const call_ptr& c) {
   std::optional<std::uint16_t> context;
   if (const auto p = read_context(s.facade.system(), c->target, context)) return render(*p, c->r);
-  return background_plan{[&s, waiting, context] { return json_document((s.shard().*waiting)(context)); }};
+  return background_plan{[&s, context] { return json_document(s.shard().holds(context)); }};
 }
-
-action handle_holds(const site& s, const call_ptr& c) { return answer_waiting(s, c, &shard_operations::holds); }
-action handle_outbox(const site& s, const call_ptr& c) { return answer_waiting(s, c, &shard_operations::outbox); }
 
 action handle_traces(const site& s, const call_ptr& c) {
   const auto trace_id = c->size() == 2 ? std::string() : (*c)[2];
@@ -178,14 +175,6 @@ action change_node(const site& s, const call_ptr& c) {
   const auto what = c->size() == 3 ? node_change::remove : change_named((*c)[3]);
   if (!what) return not_found(c->r);
   return operate([&s, name = (*c)[2], what = *what](auto done) { s.shard().change_node(name, what, std::move(done)); }, response{204});
-}
-
-action resolve_dead_letter(const site& s, const call_ptr& c) {
-  const bool replay = c->size() == 4;
-  const auto id = parse_id((*c)[2]);
-  if (!id) return not_found(c->r, "There is no such dead letter.");
-  return operate([&s, id = *id, replay](auto done) { s.shard().resolve_dead_letter(id, replay, std::move(done)); },
-                 replay ? json_document(json{{"id", *id}, {"replayed", true}}) : response{204});
 }
 
 action start_backup(const site& s, const call_ptr& c) {
@@ -291,8 +280,8 @@ constexpr std::array all{
     fixed_path{"/actuator/supervisors", asked_of_leader, read_only, inspect, "The supervision tree", "supervisionTree"},
     fixed_path{"/actuator/books", asked_of_leader, read_only, inspect, "The books, and whether they balance", "books"},
     fixed_path{"/actuator/holds", asked_of_leader, read_only, handle_holds, "Pending steps: neither confirmed nor undone yet", "holds"},
-    fixed_path{"/actuator/outbox", asked_of_leader, read_only, handle_outbox, "Durable messages not yet consumed", "outbox"},
-    fixed_path{"/actuator/calls", asked_of_leader, read_only, answer_calls, "External services, and their calls that have no result yet", "calls"},
+    fixed_path{"/actuator/outbox", asked_of_leader, read_only, list_backlog, "Durable messages not yet consumed", "outbox"},
+    fixed_path{"/actuator/calls", asked_of_leader, read_only, list_backlog, "External services, and their calls that have no result yet", "calls"},
     fixed_path{"/actuator/schedules", asked_of_leader, read_only, inspect, "Schedules, with their last and next due time", "schedule[]"},
     fixed_path{"/actuator/traces", is_operation, read_only, handle_traces, "Recent spans", "spans"},
     fixed_path{"/actuator/traces/{id}", is_operation, read_only, handle_traces, "The spans of one trace", "spans"},
@@ -303,13 +292,15 @@ constexpr std::array all{
     fixed_path{"/actuator/cluster/{node}/{change}", managed_by_leader, "POST, OPTIONS", change_node},
     fixed_path{"/actuator/contexts", managed_by_leader, read_only, inspect, "The contexts and their state", "context[]"},
     fixed_path{"/actuator/contexts/{name}/{action}", managed_by_leader, "POST, OPTIONS", switch_context},
-    fixed_path{"/actuator/deadletters", managed_by_leader, read_only, inspect, "Messages that could not be handled, 1,000 at most", "deadLetter[]"},
-    fixed_path{"/actuator/deadletters/{id}", managed_by_leader, "DELETE, OPTIONS", resolve_dead_letter},
-    fixed_path{"/actuator/deadletters/{id}/replay", managed_by_leader, "POST, OPTIONS", resolve_dead_letter},
-    fixed_path{"/actuator/calls/retry", managed_by_leader, "POST, OPTIONS", change_calls},
-    fixed_path{"/actuator/calls/resume", managed_by_leader, "POST, OPTIONS", change_calls},
-    fixed_path{"/actuator/calls/{call}/retry", managed_by_leader, "POST, OPTIONS", change_call},
-    fixed_path{"/actuator/calls/{call}/resolve", managed_by_leader, "POST, OPTIONS", change_call},
+    fixed_path{"/actuator/deadletters", managed_by_leader, read_only, list_backlog, "Messages that could not be handled, 1,000 at most", "deadLetter[]"},
+    fixed_path{"/actuator/deadletters/replay", managed_by_leader, "POST, OPTIONS", change_backlog},
+    fixed_path{"/actuator/deadletters/drop", managed_by_leader, "POST, OPTIONS", change_backlog},
+    fixed_path{"/actuator/outbox/retry", managed_by_leader, "POST, OPTIONS", change_backlog},
+    fixed_path{"/actuator/outbox/drop", managed_by_leader, "POST, OPTIONS", change_backlog},
+    fixed_path{"/actuator/calls/retry", managed_by_leader, "POST, OPTIONS", change_backlog},
+    fixed_path{"/actuator/calls/drop", managed_by_leader, "POST, OPTIONS", change_backlog},
+    fixed_path{"/actuator/calls/resume", managed_by_leader, "POST, OPTIONS", resume_calls},
+    fixed_path{"/actuator/calls/{call}/resolve", managed_by_leader, "POST, OPTIONS", resolve_call},
     fixed_path{"/actuator/groups/{name}", management, "DELETE, OPTIONS", delete_group},
     fixed_path{"/actuator/erasures", management | for_managers, "GET, HEAD, OPTIONS, POST", handle_erasures},
     fixed_path{"/actuator/backup", management, "POST, OPTIONS", start_backup},

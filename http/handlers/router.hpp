@@ -73,6 +73,7 @@ struct background_plan {
 using make_response = std::function<response(const request&)>;
 struct operation_plan {
   std::function<void(std::function<void(make_response)> done)> start;
+  bool starts_slowly = false;  ///< `start` may block, so it runs on a background thread
 };
 /// Events, page after page; a following stream goes on when more are committed.
 struct stream_plan {

@@ -4,6 +4,7 @@
 
 #include <crema/sender.hpp>
 #include "base/telemetry/time_series.hpp"
+#include "core/backlog.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
@@ -534,6 +535,32 @@ operation managing(operation o, const server_settings& settings) {
   return o;
 }
 
+constexpr std::pair<const char*, const char*> backlog_changes[] = {
+    {"/actuator/deadletters/replay", "Replay the matching dead letters"},
+    {"/actuator/deadletters/drop", "Delete the matching dead letters"},
+    {"/actuator/outbox/retry", "Retry the matching messages now"},
+    {"/actuator/outbox/drop", "Move the matching messages to the dead letters"},
+    {"/actuator/calls/retry", "Retry the matching calls now"},
+    {"/actuator/calls/drop", "Move the matching calls to the dead letters"}};
+
+void add_backlog_parameters(json& paths, const system_declaration& system) {
+  std::string contexts;
+  for (const auto& c : system.contexts) contexts += (contexts.empty() ? "" : "|") + c.name;
+  const std::string id = "[0-9]{1,18}(-[1-9][0-9]{0,8})?";
+  auto all = json::array(
+      {query("id", matching("^" + id + "(," + id + ")*$"), "Only the entries with these ids, separated by commas."),
+       query("context", context_names(system), "Only entries for this context or external service."),
+       query("aggregate", matching("^(" + contexts + ")/[1-9][0-9]{0,17}$"), "Only entries from or to this aggregate."),
+       query("kind", one_of(std::vector<std::string>(backlog_kinds.begin(), backlog_kinds.end())), "Only entries of this kind."),
+       query("message", not_empty, "Only commands or calls of this name."),
+       query("error", not_empty, "Only entries whose last error contains this text."),
+       query("olderThanMs", between(0, INT64_MAX), "Only entries of at least this age."),
+       query("newerThanMs", between(0, INT64_MAX), "Only entries of less than this age.")});
+  for (const auto* const path : {"/actuator/deadletters", "/actuator/outbox", "/actuator/calls"}) paths[path]["parameters"] = all;
+  all.push_back(query("dryRun", boolean_schema, "Report what would be done, and change nothing."));
+  for (const auto& [path, summary] : backlog_changes) paths[path]["parameters"] = all;
+}
+
 void add_management(json& paths, const server_settings& settings) {
   const auto ignored =
       described(body_of(as_json(json::object())), "Ignored. Its content type shows that no web page of another origin has sent it.");
@@ -549,12 +576,11 @@ void add_management(json& paths, const server_settings& settings) {
   for (const std::string action : {"stop", "start"})
     add("post", "/actuator/contexts/{name}/" + action, "Request to " + action + " a context", done("Done.", "contextState"),
         {404, 409, 415});
-  add("delete", "/actuator/deadletters/{id}", "Drop a dead letter", nothing, {404, 409});
-  add("post", "/actuator/deadletters/{id}/replay", "Replay a dead letter, except an ask or a request without an idempotency key",
-      done("In transit.", "replayed"), {404, 409, 415});
-  add("post", "/actuator/calls/retry", "Retry all waiting calls now", nothing, {400, 415});
+  for (const auto& [path, summary] : backlog_changes)
+    add("post", path, summary,
+        done("What was done to each entry. Check `skipped`, `unknown`, `more` and `failedShards`.", "backlogOutcome"), {415, 422, 504},
+        "emptyRequest");
   add("post", "/actuator/calls/resume", "Resume calls after a restore", nothing, {400, 415});
-  add("post", "/actuator/calls/{call}/retry", "Retry one call now", nothing, {404, 409, 415});
   add("post", "/actuator/calls/{call}/resolve", "Resolve a call with its service's response, or as unknown", nothing, {404, 409, 415, 422},
       "callResolution");
   const std::string node = "/actuator/cluster/{node}";
@@ -614,19 +640,16 @@ void add_parameters(json& paths, const system_declaration& system) {
   std::vector<std::string> slugs;
   for (const auto& k : problem_kinds()) slugs.emplace_back(k.slug);
   const auto context = query("context", context_names(system), "Only entries of this context.");
-  const auto shard =
-      query("shard", between(0, INT64_MAX), "The shard, if there are several. Default: all. Required with the number of a dead letter.");
+  const auto shard = query("shard", between(0, INT64_MAX), "The shard, if there are several. Default: all.");
   const std::pair<const char*, json> parameters[] = {
       {"/problems/{slug}", parameter("path", "slug", true, one_of(slugs), "The last segment of a problem's `type`.")},
       {"/actuator/history",
        query("last", with(positive, "default", telemetry::time_series::points_max), "The number of most recent values to return.")},
       {"/actuator/holds", context},
-      {"/actuator/outbox", context},
       {"/actuator/traces/{id}", parameter("path", "id", true, trace_id, "The id of the trace.")},
       {"/actuator/contexts/{name}", parameter("path", "name", true, not_empty, "The name of the context.")},
       {"/actuator/cluster/{node}", parameter("path", "node", true, not_empty, "The name of the node.")},
       {"/actuator/groups/{name}", parameter("path", "name", true, not_empty, "The name of the group.")},
-      {"/actuator/deadletters/{id}", parameter("path", "id", true, positive, "The number shown in the list.")},
       {"/actuator/faults/{id}", parameter("path", "id", true, positive, "The number shown in the list.")},
       {"/actuator/calls/{call}", parameter("path", "call", true, not_empty, "Its `id` in the list, such as 4711-1.")},
       {"/actuator/deadletters", shard},
@@ -638,8 +661,7 @@ void add_parameters(json& paths, const system_declaration& system) {
   for (const auto& c : system.contexts)
     if (c.service) services.push_back(c.name);
   if (services.empty()) return;
-  for (const auto* const path : {"/actuator/calls", "/actuator/calls/retry", "/actuator/calls/resume"})
-    paths[path]["parameters"].push_back(query("service", one_of(services), "Only the calls to this external service."));
+  paths["/actuator/calls/resume"]["parameters"].push_back(query("service", one_of(services), "Only the calls to this external service."));
 }
 
 }  // namespace
@@ -671,6 +693,7 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
   add_documents(document, system);
   add_session(document);
   add_operations(document, rows, settings);
+  add_backlog_parameters(document["paths"], system);
   add_parameters(document["paths"], system);
   for (auto& [path, item] : document["paths"].items())
     for (auto& [method, one] : item.items())

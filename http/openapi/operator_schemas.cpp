@@ -17,9 +17,9 @@ void add_trace_schemas(json& all) {
   all["causalStep"] =
       object({{"aggregate", text},
               {"cause", one_of({"request", "ask", "message", "timer", "undo", "notification", "replay", "call", "result", "webhook"})},
-              {"state", one_of({"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "refused"})},
+              {"state", one_of({"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "fired", "ended", "refused"})},
               {"steps", several("causalStep")}},
-             {{{"message", "dueAt", "traceId", "spanId", "key"}, text},
+             {{{"message", "dueAt", "traceId", "previousTraceId", "nextTraceId", "spanId", "key"}, text},
               {"principal", schema_ref("recordedPrincipal")},
               {"tries", several("callTry")},
               {"marks", several("mark")},
@@ -34,12 +34,13 @@ void add_trace_schemas(json& all) {
       object({{"kind", one_of({"queue", "fault", "crash", "restart", "redelivery", "refusal"})}, {"count", number}, {"startMs", decimal}},
              {{"durationMs", decimal}, {"note", text}});
   all["causalTree"] =
-      object({{{"aggregate", "startedAt"}, text}, {"durationMs", decimal}, {"complete", boolean_schema}, {"steps", several("causalStep")}});
-  const auto kind = one_of({"request", "wait", "handle", "ask", "commit", "view", "notify", "call", "lookup", "queue", "fault", "crash",
-                            "restart", "redelivery", "refusal"});
+      object({{{"aggregate", "startedAt"}, text}, {"durationMs", decimal}, {"complete", boolean_schema}, {"steps", several("causalStep")}},
+             {{"hiddenContexts", described(list_of(text), "Their steps are left out, because the reader may not read all their rows.")}});
+  const auto kind = one_of({"request", "timer", "wait", "handle", "ask", "commit", "view", "notify", "call", "lookup", "queue", "fault",
+                            "crash", "restart", "redelivery", "refusal"});
   all["span"] =
       object({{{"traceId", "spanId", "name"}, text}, {"kind", kind}, {{"startUs", "durationUs"}, number}, {"failed", boolean_schema}},
-             {{{"parentSpanId", "aggregate", "note", "node"}, text}, {"shard", number}});
+             {{{"parentSpanId", "previousTraceId", "aggregate", "note", "node"}, text}, {"shard", number}});
   all["spans"] = object({{"spans", several("span")}});
 }
 
@@ -116,8 +117,9 @@ void add_waiting_schemas(json& all) {
   all["hold"] = object({{{"aggregate", "since"}, text}, {"state", hold_state}}, {{{"asker", "undo", "lastError"}, text}, tries});
   all["holds"] = object({{"holds", several("hold")}, {"more", number}});
   const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "queued", "in transit", "not due"});
-  all["waitingMessage"] = object({{{"from", "to", "message"}, text}, {"state", state}},
-                                 {{{"dueAt", "since", "lastError"}, text}, tries, {"isCall", boolean_schema}});
+  all["waitingMessage"] = object(
+      {{{"id", "from", "to", "message"}, text}, {"kind", one_of({"message", "call", "result", "webhook", "timer"})}, {"state", state}},
+      {{{"dueAt", "since", "lastError"}, text}, tries});
   all["outbox"] = object({{"messages", several("waitingMessage")}, {"more", number}});
   all["deadLetter"] = object({{{"id", "aggregate", "attempts"}, number},
                               {{"context", "message", "error", "at", "traceId"}, text},
@@ -125,7 +127,16 @@ void add_waiting_schemas(json& all) {
                               {"fields", any_object},
                               {"state", one_of({"replayable", "given up"})}},
                              {{{"reason", "from", "key"}, text}, {"shard", number}});
-  all["replayed"] = object({{"id", number}, {"replayed", boolean_schema}});
+  all["emptyRequest"] = with(any_object, "additionalProperties", false);
+  all["backlogEntry"] =
+      object({{"id", text}, {"outcome", one_of({"done", "skipped", "unknown"})}}, {{{"message", "from", "to", "reason"}, text}});
+  all["failedShard"] = object({{"shard", number}, {"outcome", one_of({"skipped", "unknown"})}, {"reason", text}});
+  all["backlogOutcome"] =
+      object({{"dryRun", boolean_schema},
+              {{"done", "skipped", "unknown"}, number},
+              {"more", described(number, "Matching entries beyond runtime.backlogChangeMax. Repeat the request for them.")},
+              {"entries", several("backlogEntry")},
+              {"failedShards", several("failedShard")}});
 }
 
 void add_call_schemas(json& all) {

@@ -163,6 +163,7 @@ json to_json(const telemetry::span& s) {
             {"attributes", attributes_of(s)},
             {"status", s.failed ? json{{"code", error}} : json::object()}};
   if (s.parent != std::array<std::uint8_t, 8>{}) j["parentSpanId"] = span_id_text(s.parent);
+  if (s.link) j["links"].push_back({{"traceId", trace_id_text(*s.link)}, {"spanId", span_id_text(s.link->span_id)}});
   if (s.context.state) j["traceState"] = *s.context.state;
   return j;
 }

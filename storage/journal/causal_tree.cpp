@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
+#include <utility>
 
 #include "core/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -31,14 +33,26 @@ bool holds(const std::vector<T>& all, const T& one) {
   return std::find(all.begin(), all.end(), one) != all.end();
 }
 
+using record_place = std::pair<std::uint64_t, shard_id>;  // by sequence first, which is roughly by time
+using message_place = std::pair<message_id, shard_id>;
+
+bool fires_timer(const journal_record& r) { return !r.fired.empty() && !r.messages.empty(); }
+
 // What the readers of all shards share.
 struct search {
   std::span<const snapshot* const> shards;
   std::uint16_t partitions;
   const type_catalog& types;
   const tree_limits& limits;
-  std::size_t records_left, steps = 0;
+  std::uint16_t context;
+  std::uint64_t id;
+  std::size_t records_left = limits.records_max, timer_records_left = limits.records_max;
+  std::size_t steps = 0;  // of the current conversation
   bool complete = true;
+  std::map<record_place, record_ptr> beginnings = {};  // of the conversations that are still to be read
+  // Found by climbing, so the way down to the aggregate's own records needs no scan.
+  std::set<record_place> climbed = {};
+  std::map<message_place, record_ptr> consumers = {}, timer_ends = {};
 };
 
 // Reads one shard's journal, and delegates to another shard's reader when a message crosses shards.
@@ -46,26 +60,47 @@ class shard_reader {
  public:
   shard_reader(search& all, shard_id shard) : all_(all), s_(*all.shards[shard]), shard_(shard), limits_(all.limits) {}
 
-  std::optional<std::vector<causal_step>> trees_of(std::uint16_t context, std::uint64_t id) {
+  std::optional<std::vector<causal_step>> trees() {
     std::vector<record_ptr> own;
-    const bool found = walk_aggregate_events(s_, all_.types, context, id, [&](journal_record r) {
+    const bool found = walk_aggregate_events(s_, all_.types, all_.context, all_.id, [&](journal_record r) {
       if (own.size() == limits_.own_records_max) return all_.complete = false;
       own.push_back(std::make_shared<journal_record>(std::move(r)));
       return true;
     });
     if (!found) return std::nullopt;
-    std::map<std::pair<std::uint64_t, shard_id>, record_ptr> beginnings;
-    for (const auto& r : own) {
-      const auto [shard, begun] = beginning_of(r);
-      beginnings.emplace(std::pair(begun->sequence, shard), begun);
-    }
-    std::vector<causal_step> roots;
-    roots.reserve(beginnings.size());
-    for (const auto& [place, r] : beginnings) roots.push_back(shard_reader(all_, place.second).root(r));
-    return roots;
+    for (const auto& r : own)
+      if (!climb(r)) break;
+    return read_conversations();
   }
 
  private:
+  // Newest first. A conversation may add a later one through a timer, which then displaces the oldest.
+  std::vector<causal_step> read_conversations() {
+    struct conversation {
+      causal_step root;
+      std::size_t steps;
+    };
+    std::map<record_place, conversation> kept;
+    std::size_t steps = 0;
+    while (!all_.beginnings.empty()) {
+      const auto next = all_.beginnings.extract(std::prev(all_.beginnings.end()));
+      all_.steps = 0;
+      auto tree = shard_reader(all_, next.key().second).root(next.mapped());
+      kept.emplace(next.key(), conversation{std::move(tree), all_.steps});
+      steps += all_.steps;
+      while (kept.size() > limits_.own_records_max || (kept.size() > 1 && steps > limits_.steps_max)) {
+        const auto oldest = kept.extract(kept.begin());
+        steps -= oldest.mapped().steps;
+        all_.beginnings.erase(all_.beginnings.begin(), all_.beginnings.lower_bound(oldest.key()));
+        all_.complete = false;
+      }
+    }
+    std::vector<causal_step> roots;
+    roots.reserve(kept.size());
+    for (auto& [place, c] : kept) roots.push_back(std::move(c.root));
+    return roots;
+  }
+
   record_ptr load(std::uint64_t sequence) const { return read_record(s_, sequence, all_.types); }
 
   // The first record of the partition behind `after` that `is_it`; `mark` is part of its body.
@@ -88,6 +123,7 @@ class shard_reader {
   }
 
   record_ptr find_consumer(const outbox_ref& ref) {
+    if (const auto known = all_.consumers.find({ref.id, shard_}); known != all_.consumers.end()) return known->second;
     const auto where = ref.where.partition >= sweep_partition ? calls_partition : ref.where.partition;
     return find(where, ref.id.sequence, bytes_of(ref.id), [&](const journal_record& r) { return holds(r.consumed, ref); });
   }
@@ -102,26 +138,49 @@ class shard_reader {
 
   bool waits(const outbox_ref& ref) const { return s_.get(table::outbox, outbox_key(ref, all_.types)).has_value(); }
 
-  std::pair<shard_id, record_ptr> beginning_of(record_ptr r, std::size_t climbed = 0) {
-    for (; climbed < limits_.steps_max; ++climbed) {
-      record_ptr above;
-      if (r->held && !waits(r->hold_ref())) above = find_confirmer(*r);
-      if (!r->held && r->causation != 0) above = load(r->causation);
-      if (!above) return {shard_, r};
-      if (const auto from = above->arrived_from) {
-        const auto index = r->consumed.empty() ? 0 : r->consumed.front().id.index;
-        if (*from >= all_.shards.size() || index == 0 || index > above->messages.size()) return {shard_, r};
-        shard_reader there(all_, *from);
-        auto sender = there.load(above->messages[index - 1].first_id.sequence);
-        return sender ? there.beginning_of(std::move(sender), climbed + 1) : std::pair(shard_, r);
-      }
-      r = std::move(above);
-    }
-    all_.complete = false;
-    return {shard_, r};
+  // Notes where the conversation of `r` begins. Returns false if its older part is cut off.
+  bool climb(const record_ptr& r, std::size_t height = 0) {
+    if (!all_.climbed.emplace(r->sequence, shard_).second) return true;
+    for (const auto& ref : r->consumed)
+      if (ref.id.sequence < r->sequence) all_.consumers[{ref.id, shard_}] = r;
+    for (const auto& [due_ms, id] : r->fired) all_.timer_ends[{id, shard_}] = r;
+    for (const auto& timer : r->cancelled) all_.timer_ends[{timer.ref.id, shard_}] = r;
+    const auto [shard, above] = cause_of(*r);
+    if (above && height < limits_.causes_max) return shard_reader(all_, shard).climb(above, height + 1);
+    all_.beginnings[{r->sequence, shard_}] = r;
+    if (above) all_.complete = false;
+    return !above;
+  }
+
+  // The record is null at the beginning of a conversation.
+  std::pair<shard_id, record_ptr> cause_of(const journal_record& r) {
+    if (fires_timer(r)) return {};
+    if (r.held) return {shard_, waits(r.hold_ref()) ? nullptr : find_confirmer(r)};
+    if (r.causation == 0) return {};
+    if (!r.dead_letters_removed.empty()) return {shard_, load(r.dead_letters_removed.front())};
+    // The record that carried the message may be later than its cause: that of a timer, a replay or an arrival.
+    const auto consumed =
+        !r.consumed.empty() && r.consumed.front().id.sequence < r.sequence ? r.consumed.front().id : message_id{r.causation, 0};
+    const auto above = load(consumed.sequence);
+    if (!above || !above->arrived_from) return {shard_, above};
+    const auto from = *above->arrived_from;
+    if (from >= all_.shards.size() || consumed.index == 0 || consumed.index > above->messages.size()) return {};
+    const auto sent = above->messages[consumed.index - 1].first_id;
+    all_.consumers[{sent, from}] = above;
+    return {from, shard_reader(all_, from).load(sent.sequence)};
+  }
+
+  causal_step timer_root(const journal_record& firing) {
+    const auto& m = firing.messages.front();
+    auto step = follow(m, firing.at);
+    step.cause = step_cause::timer;
+    step.previous_trace = firing.trace;
+    if (step.state == step_state::unknown && !m.timer_name.empty() && find_timer_end(m)) step.state = step_state::cancelled;
+    return step;
   }
 
   causal_step root(const record_ptr& r) {
+    if (fires_timer(*r)) return timer_root(*r);
     if (r->consumed.empty() && !r->messages.empty() && r->messages.front().is_external_fact) {
       auto webhook = follow(r->messages.front(), r->at);
       webhook.cause = step_cause::webhook;
@@ -132,19 +191,21 @@ class shard_reader {
     if (r->held)
       step.cause = step_cause::ask;
     else if (!r->consumed.empty())
-      step.cause = step_cause::message;  // whose sender is not in the journal any more
+      step.cause = step_cause::message;  // whose sender is not in the journal, or beyond the limit
     expand(step, r);
     if (r->held) add_undo(step, *r);
     return step;
   }
 
   void expand(causal_step& step, const record_ptr& r) {
-    if (all_.steps >= limits_.steps_max) {
-      all_.complete = false;
-      return;
-    }
+    ++all_.steps;
     caused_by caused;
-    for (const auto& m : r->messages) caused[m.causation].push_back(follow(m, r->at));
+    for (const auto& m : r->messages) {
+      if (all_.steps < limits_.steps_max || all_.consumers.contains({m.ref.id, shard_}))
+        caused[m.causation].push_back(follow(m, r->at));
+      else
+        all_.complete = false;
+    }
     receive_batch(step, r, caused);
     // Messages of a partner whose record was not found become children of this step.
     for (auto& [sequence, steps] : caused) std::move(steps.begin(), steps.end(), std::back_inserter(step.steps));
@@ -153,7 +214,6 @@ class shard_reader {
 
   // The record, the partners' steps that it confirmed, and what each of these caused: all of it was sent with this record.
   void receive_batch(causal_step& step, const record_ptr& r, caused_by& caused) {
-    ++all_.steps;
     step.record = r;
     step.shard = shard_;
     step.state = step_state::recorded;
@@ -161,6 +221,7 @@ class shard_reader {
     for (const auto& ref : r->confirmed) {
       const auto partner = load(ref.id.sequence);
       if (!partner) continue;
+      ++all_.steps;
       auto& asked = step.steps.emplace_back();
       asked.cause = step_cause::ask;
       receive_batch(asked, partner, caused);
@@ -189,23 +250,7 @@ class shard_reader {
       if (arrived) arrived->queued = sent;
       return arrived ? *std::move(arrived) : step;
     }
-    if (m.due_ms == 0) {
-      arrive(step, m.ref, m.to);
-      return step;
-    }
-    step.cause = step_cause::timer;
-    step.due_ms = m.due_ms;
-    if (!m.timer_name.empty()) return follow_named_timer(std::move(step), m);
-    const auto fired = find(m.ref.where.partition, m.ref.id.sequence, bytes_of(m.ref.id), [&](const journal_record& r) {
-      return std::any_of(r.fired.begin(), r.fired.end(), [&](const auto& f) { return f.second == m.ref.id; });
-    });
-    if (fired && !fired->messages.empty()) {
-      step.queued = fired->at;
-      arrive(step, fired->messages.front().ref, m.to);
-    } else {
-      const bool not_due = s_.get(table::timers, timer_key(m.due_ms, m.ref.id)).has_value();
-      step.state = not_due ? step_state::waiting : step_state::unknown;
-    }
+    m.due_ms == 0 ? arrive(step, m.ref, m.to) : follow_timer(step, m);
     return step;
   }
 
@@ -235,27 +280,57 @@ class shard_reader {
     return found;
   }
 
-  // It is cancelled by its aggregate, or by a caller: probably by the one with which its conversation began.
-  causal_step follow_named_timer(causal_step step, const stored_message& m) {
+  // A timer whose command was rejected or recorded no event is not among its aggregate's records, and is found only from here.
+  void follow_timer(causal_step& step, const stored_message& m) {
+    step.cause = step_cause::timer;
+    step.due_ms = m.due_ms;
     step.state = step_state::waiting;
-    if (s_.get(table::timers, timer_key(m.due_ms, m.ref.id))) return step;
-    const auto find_end = [&](const message_id& id) {
-      const auto ends = [&](const journal_record& r) {
-        return std::ranges::any_of(r.fired, [&](const auto& f) { return f.second == id; }) ||
-               std::ranges::any_of(r.cancelled, [&](const auto& t) { return t.ref.id == id; });
-      };
-      const auto r = find(m.ref.where.partition, id.sequence, bytes_of(id), ends);
-      return r ? r
-               : find(partition_of(m.correlation, all_.partitions, static_cast<shard_id>(all_.shards.size())), id.sequence, bytes_of(id),
-                      ends);
+    if (s_.get(table::timers, timer_key(m.due_ms, m.ref.id))) return;
+    const bool is_own = m.to.context == all_.context && m.to.id == all_.id;
+    const auto end = find_timer_end(m);
+    if (!end) {
+      step.state = m.timer_name.empty() ? step_state::fired : step_state::ended;
+      if (is_own) all_.complete = false;
+    } else if (fires_timer(*end)) {
+      step.state = step_state::fired;
+      step.next_trace = end->messages.front().trace;
+      if (is_own && all_.climbed.emplace(end->sequence, shard_).second) all_.beginnings[{end->sequence, shard_}] = end;
+    } else {
+      step.state = step_state::cancelled;
+    }
+  }
+
+  // The record that fired or cancelled a timer. It may come months later, so these searches must not use up the budget of the others.
+  record_ptr find_timer_end(const stored_message& m) {
+    const auto id = m.ref.id;
+    if (const auto known = all_.timer_ends.find({id, shard_}); known != all_.timer_ends.end()) return known->second;
+    const auto ends = [&](const journal_record& r) {
+      return std::ranges::any_of(r.fired, [&](const auto& f) { return f.second == id; }) ||
+             std::ranges::any_of(r.cancelled, [&](const auto& t) { return t.ref.id == id; });
     };
-    const auto end = find_end(m.ref.id);
-    step.state = end ? step_state::cancelled : step_state::unknown;
-    if (!end || end->fired.empty()) return step;
-    step.queued = end->at;
-    arrive(step, end->messages.front().ref, m.to);
-    if (step.state == step_state::unknown && find_end(end->messages.front().ref.id)) step.state = step_state::cancelled;
-    return step;
+    const bool was_complete = all_.complete;
+    std::swap(all_.records_left, all_.timer_records_left);
+    const auto own = m.ref.where.partition;
+    auto r = find(own, last_before({m.due_ms}, id.sequence), bytes_of(id), ends);
+    if (!r) r = find(own, id.sequence, bytes_of(id), ends);
+    // A caller may have cancelled it: probably the one with which its conversation began.
+    const auto callers = partition_of(m.correlation, all_.partitions, static_cast<shard_id>(all_.shards.size()));
+    if (!r && callers != own && !m.timer_name.empty()) r = find(callers, id.sequence, bytes_of(id), ends);
+    std::swap(all_.records_left, all_.timer_records_left);
+    all_.complete = was_complete;
+    return r;
+  }
+
+  // Bisects the journal from `low`. Only a hint: the times of records are not strictly ordered, so it aims a little earlier.
+  std::uint64_t last_before(timestamp time, std::uint64_t low) const {
+    constexpr std::int64_t margin_ms = 100;
+    for (auto high = read_chain_end(s_).sequence + 1; low + 1 < high;) {
+      const auto middle = low + (high - low) / 2;
+      journal_reader log(s_, middle);
+      const auto raw = log.next();
+      (raw && decode_head(raw->sequence, raw->body, all_.types).at.ms < time.ms - margin_ms ? low : high) = middle;
+    }
+    return low;
   }
 
   // The step that a message from another shard caused here; nullopt if it has not arrived yet.
@@ -264,7 +339,10 @@ class shard_reader {
     const auto has_it = [&](const journal_record& r) {
       return r.arrived_from == from && r.subject.context == sent.to.context && std::any_of(r.messages.begin(), r.messages.end(), is_it);
     };
-    const auto r = find(arrivals_partition, sent.ref.id.sequence, bytes_of(sent.ref.id), has_it);
+    const auto known = all_.consumers.find({sent.ref.id, from});
+    const auto r = known != all_.consumers.end() && has_it(*known->second)
+                       ? known->second
+                       : find(arrivals_partition, sent.ref.id.sequence, bytes_of(sent.ref.id), has_it);
     if (!r) return std::nullopt;
     return follow(*std::find_if(r->messages.begin(), r->messages.end(), is_it), r->at);
   }
@@ -349,15 +427,15 @@ std::string_view name_of(step_cause c) noexcept {
 }
 
 std::string_view name_of(step_state s) noexcept {
-  constexpr std::string_view names[] = {"recorded", "waiting", "dead", "dropped", "unknown", "cancelled"};
+  constexpr std::string_view names[] = {"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "fired", "ended"};
   return names[static_cast<std::size_t>(s)];
 }
 
 std::optional<causal_forest> read_causal_forest(std::span<const snapshot* const> shards, shard_id home, std::uint16_t partitions,
                                                 const type_catalog& types, std::uint16_t context, std::uint64_t id,
                                                 const tree_limits& limits) {
-  search all{shards, partitions, types, limits, limits.records_max};
-  auto roots = shard_reader(all, home).trees_of(context, id);
+  search all{shards, partitions, types, limits, context, id};
+  auto roots = shard_reader(all, home).trees();
   if (!roots) return std::nullopt;
   return causal_forest{std::move(*roots), all.complete};
 }

@@ -4,6 +4,8 @@
 // the caller's record confirms its partners' holds, and an undo consumes an unconfirmed hold. From each of the aggregate's records, the
 // search climbs to the start of the conversation and then descends.
 //
+// A timer ends its conversation, and starts a new one when it fires (docs/adr/0134). Only the aggregate's own timers are followed.
+//
 // A backward edge is a lookup. A forward edge needs a scan of the receiving partition's journal, starting after the sender's record. A
 // message to another shard is consumed by its relay, and found in that shard by its id. So the cost does not depend on the aggregate's age.
 // `tree_limits` bounds the work, and the result reports truncation. Runs on the snapshot's thread and may take seconds, so do not call it
@@ -45,6 +47,8 @@ enum class step_state : std::uint8_t {
   dropped,    ///< a dead letter that an operator discarded
   unknown,    ///< handled, but its record was not found within the limits
   cancelled,  ///< a timer that was replaced or cancelled
+  fired,      ///< a timer that has started a new conversation
+  ended,      ///< a named timer that has fired or was cancelled; the search did not find out which
 };
 std::string_view name_of(step_state s) noexcept;
 
@@ -55,6 +59,8 @@ struct causal_step {
   std::string_view message;                      ///< type name of the command; empty where the journal does not say
   std::optional<timestamp> queued;               ///< when it was sent: its cause's record, or the timer's end
   std::optional<trace_context> sender;           ///< the span that sent it; the journal keeps it for durable messages and undos
+  std::optional<trace_context> previous_trace;   ///< of a timer that starts a conversation: the span that set it
+  std::optional<trace_context> next_trace;       ///< of a timer that has fired: the trace that it started
   std::int64_t due_ms = 0;                       ///< wall clock; > 0: of a timer
   bool undone = false;                           ///< pending, then taken back
   std::shared_ptr<const journal_record> record;  ///< null where nothing is recorded or found
@@ -65,14 +71,15 @@ struct causal_step {
 
 struct tree_limits {
   std::size_t own_records_max = 100;       ///< how many of the aggregate's newest records to start from
-  std::size_t steps_max = 2000;            ///< of all trees
+  std::size_t steps_max = 2000;            ///< of all trees; beyond it, a tree has only the steps that lead to the aggregate's own
+  std::size_t causes_max = 100;            ///< climbed from one record
   std::size_t search_records_max = 50000;  ///< scanned for one edge
-  std::size_t records_max = 500000;        ///< scanned in total
+  std::size_t records_max = 500000;        ///< scanned in total, and as many for the ends of timers
 };
 
 struct causal_forest {
   std::vector<causal_step> roots;  ///< one a conversation, oldest first
-  bool complete = true;            ///< false: truncated by a limit
+  bool complete = true;            ///< false: truncated by a limit, which keeps the newest
 };
 
 /// Of the aggregate's shard among all of them, with `partitions` of each context. Nothing where it never recorded anything. Throws

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "tests/actors/backlogs.hpp"
 #include "tests/actors/carrier.hpp"
 
 using namespace crema;
@@ -26,7 +27,7 @@ struct operated_node : shipping_node {
 
   json calls() { return node().calls({}).at("calls"); }
   json problems() { return node().health().at("services").at("problems"); }
-  call_id id_of(std::size_t row) { return call_id::parse(calls().at(row).at("id").get<std::string>()).value(); }
+  entry_id id_of(std::size_t row) { return entry_id::parse(calls().at(row).at("id").get<std::string>()).value(); }
   json call_step() { return node().causal_tree(system().context_named("parcel").index, 1).at("steps").at(0).at("steps").at(0); }
   void break_it(const json& fault) {
     REQUIRE(node().add_fault(fault));
@@ -40,7 +41,7 @@ struct operated_node : shipping_node {
     wait(100ms, 10ms);
     return *said;
   }
-  std::string resolve(call_id id, const std::optional<http_response>& response) {
+  std::string resolve(entry_id id, const std::optional<http_response>& response) {
     return operate([&](auto done) { node().resolve_call(id, response, done); });
   }
   void book_and_wait(std::string text, std::optional<std::uint64_t> id = {}) {
@@ -166,12 +167,36 @@ TEST_CASE("operators: given calls in their back-off, when one or all are retried
   for (const auto* text : {"a", "b", "c"}) n.book_and_wait(text);
   n.carrier->answers = scripted_carrier::always(200);
   const auto second = n.id_of(1);
-  const auto retry_second = [&](auto done) { n.node().retry_call(second, done); };
-  CHECK(n.operate(retry_second) == "done");
+  const auto retry = [&](const backlog_filter& filter) {
+    auto outcome = testing::change_backlog(n, {backlog::calls, backlog_action::retry, filter});
+    n.wait(100ms, 10ms);
+    return outcome;
+  };
+  CHECK(retry({.ids = {second}}).done == 1);
   CHECK(n.results_of(1) + n.results_of(2) + n.results_of(3) == "booked b, ");
-  CHECK_THAT(n.operate(retry_second), Contains("There is no call " + second.text()));
-  CHECK(n.operate([&](auto done) { n.node().retry_calls(n.service(), done); }) == "done");
+  CHECK(retry({.ids = {second}}).entries.at(0).refused.value().kind == rejection_kind::not_found);
+  CHECK(retry({.error = "status 500"}).done == 0);
+  CHECK(retry({.context = n.service(), .error = "status 503"}).done == 2);
   CHECK(n.calls().empty());
+}
+
+TEST_CASE("operators: dropped calls are not sent, also those behind the first, until their dead letters are replayed") {
+  operated_node n;
+  n.carrier->answers = scripted_carrier::always(503);
+  n.book_and_wait("a");
+  n.book_and_wait("b", 1);
+  n.carrier->answers = scripted_carrier::always(200);
+  const auto key = n.calls().at(0)["key"];
+  if (GENERATE(false, true)) n.switch_context("carrier", false);
+  CHECK(testing::change_backlog(n, {backlog::calls, backlog_action::drop}).done == 2);
+  n.switch_context("carrier", true);
+  n.wait(1s);
+  CHECK(n.calls().empty());
+  CHECK(n.carrier->requests.size() == 1);
+  CHECK(n.node().dead_letters({.kind = "call"}).at(0)["key"] == key);
+  CHECK(testing::change_backlog(n, {backlog::dead_letters, backlog_action::retry}).done == 2);
+  n.wait(1s, 10ms);
+  CHECK(n.results_of(1) == "booked a, booked b, ");
 }
 
 TEST_CASE("operators: given a failing call, when it is resolved, then its aggregate gets that result, and it is never sent again") {
@@ -220,13 +245,13 @@ TEST_CASE("dead letters: given a dead-lettered call, when it is replayed, then i
   n.book_and_wait("urgent");
   const auto call = n.calls().at(0);
   CHECK(n.resolve(n.id_of(0), {}) == "done");
-  const auto letter = n.node().inspect("deadletters").at(0);
+  const auto letter = n.node().dead_letters({}).at(0);
   CHECK(letter["kind"] == "call");
   CHECK(letter["from"] == "parcel/1");
   CHECK(letter["key"] == call["key"]);
   CHECK(n.call_step()["state"] == "dead");
   n.wait(10s);
-  CHECK(n.operate([&](auto done) { n.node().resolve_dead_letter(letter["id"], true, done); }) == "done");
+  CHECK(n.operate([&](auto done) { testing::resolve_dead_letter(n.node(), letter["id"], true, done); }) == "done");
   CHECK(n.calls().at(0)["key"] == call["key"]);
   CHECK(n.calls().at(0)["since"] == call["since"]);
   CHECK(n.call_step()["steps"].at(0)["cause"] == "replay");
@@ -242,7 +267,7 @@ TEST_CASE("dead letters: given a result or a webhook that the decider rejects, t
   webhook.is_external_fact = true;
   (void)n.send(webhook);
   n.wait(100ms, 10ms);
-  const auto letters = n.node().inspect("deadletters");
+  const auto letters = n.node().dead_letters({});
   CHECK(letters.at(0)["kind"] == "result");
   CHECK(letters.at(0)["from"] == "carrier");
   CHECK(letters.at(1)["kind"] == "webhook");
@@ -290,7 +315,7 @@ TEST_CASE("service faults: given a lost request or response, then the attempt ti
   CHECK(n.node().inspect("circuitbreakers")["circuitBreakers"]["carrier"]["total"]["timedOut"] == 1);
   n.wait(2min);
   CHECK(n.carrier->requests.size() == (loses_request ? 0 : 1));
-  CHECK(n.node().inspect("deadletters").size() == 1);
+  CHECK(n.node().dead_letters({}).size() == 1);
 }
 
 TEST_CASE("service faults: given a delayed request, then it is sent with the time that is left, and never after its limit") {

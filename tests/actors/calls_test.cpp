@@ -4,6 +4,7 @@
 #include <set>
 
 #include "actors/calls/call_dispatcher.hpp"
+#include "tests/actors/backlogs.hpp"
 #include "tests/actors/carrier.hpp"
 
 namespace crema::calls_test {
@@ -23,14 +24,15 @@ auto only_lookups(unsigned status) {
 }
 
 nlohmann::json only_dead_letter(shipping_node& n) {
-  const auto all = n.node().inspect("deadletters");
+  const auto all = n.node().dead_letters({});
   REQUIRE(all.size() == 1);
   return all[0];
 }
 
 void replay_dead_letter(shipping_node& n) {
   bool done = false;
-  n.node().resolve_dead_letter(only_dead_letter(n)["id"].get<std::uint64_t>(), true, [&](std::optional<rejection> why) { done = !why; });
+  testing::resolve_dead_letter(n.node(), only_dead_letter(n)["id"].get<std::uint64_t>(), true,
+                               [&](std::optional<rejection> why) { done = !why; });
   n.run_until_idle();
   REQUIRE(done);
 }

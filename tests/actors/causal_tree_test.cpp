@@ -1,9 +1,12 @@
 // The causal tree of an aggregate, read from a node's journal, including pending, failed, undone and replayed steps.
+#include <crema/system_builder.hpp>
 #include <nlohmann/json.hpp>
 
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/order.hpp"
+#include "storage/journal/causal_tree.hpp"
+#include "tests/actors/backlogs.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::causal_tree_test {
@@ -70,6 +73,42 @@ struct cafe : stepped_node {
 struct bank : stepped_node {
   bank() : stepped_node(test_system(), few_partitions()) { run_until_idle(); }
 };
+
+// A subscription renews itself every second, and each renewal opens an invoice.
+struct period {
+  std::int64_t month = 0;
+  static field_list fields() { return {field<&period::month>("month")}; }
+};
+struct plan : state<"plan", period> {};
+struct renew : command<"renew", period> {};
+struct renewed : event<"Renewed", period> {};
+struct invoice : state<"invoice", period> {};
+struct open_invoice : command<"open_invoice", period> {};
+struct invoiced : event<"Invoiced", period> {};
+
+result<outcome> decide(const plan&, const renew& c, const given&) {
+  return record_event<renewed>(period{c.month}).then_after("renewal", milliseconds(1000), compose<renew>(period{c.month + 1}));
+}
+result<outcome> decide(const invoice&, const open_invoice& c, const given&) { return record_event<invoiced>(period{c.month}); }
+
+system_declaration billing() {
+  system_builder s("billing");
+  s.context<plan>("plan", "plan", "plans").handles<renew>().records<renewed>().on_create<renew>();
+  s.context<invoice>("invoice", "invoice", "invoices")
+      .handles<open_invoice>()
+      .records<invoiced>()
+      .keyed_by<open_invoice>([](const auto& c) { return std::to_string(c.month); });
+  s.whenever<renewed>().tell<open_invoice>([](const renewed& e) { return compose<open_invoice>(period{e.month}); });
+  return std::move(s).build();
+}
+
+storage::causal_forest read_within(stepped_node& n, std::string_view context, const storage::tree_limits& limits) {
+  const auto now = n.disk()->read();
+  const storage::snapshot* const shards[] = {now.get()};
+  return storage::read_causal_forest(shards, 0, n.shared().settings.partitions, n.shared().types, n.system().context_named(context).index,
+                                     1, limits)
+      .value();
+}
 
 }  // namespace
 
@@ -148,15 +187,62 @@ TEST_CASE("causal tree: given a chain that fails after its partner's step, then 
   CHECK(outline(n, "account", 1).ends_with("\naccount/1 request:transfer (refused)\n"));
 }
 
-TEST_CASE("causal tree: a timer is pending until it is due, and its command is a child of the step that set it") {
+TEST_CASE("causal tree: a timer is pending until it is due, and then starts a trace that is linked to the one that set it") {
   bank n;
   (void)n.ask("account", {}, remind_later{500, "tea"});
   CHECK(outline(n, "account", 1) == "account/1 request ReminderSet\n  account/1 timer:ring (waiting)\n");
   CHECK(n.node().causal_tree(0, 1)["steps"][0]["steps"][0]["dueAt"].is_string());
   n.advance(milliseconds(501));
-  CHECK(outline(n, "account", 1) == "account/1 request ReminderSet\n  account/1 timer:ring Rung\n");
-  const auto rung = n.node().causal_tree(0, 1)["steps"][0]["steps"][0];
-  CHECK(rung["handledMs"] >= 500);
+  CHECK(outline(n, "account", 1) == "account/1 request ReminderSet\n  account/1 timer:ring (fired)\naccount/1 timer:ring Rung\n");
+  const auto roots = n.node().causal_tree(0, 1)["steps"];
+  const auto &before = roots.at(0), &after = roots.at(1);
+  CHECK(after.at("handledMs") >= 500);
+  CHECK(after.at("traceId") != before.at("traceId"));
+  CHECK(after.at("previousTraceId") == before.at("traceId"));
+  CHECK(before.at("steps").at(0).at("nextTraceId") == after.at("traceId"));
+  std::map<std::string, json> spans;
+  const auto trace = n.node().traces(after.at("traceId").get<std::string>());
+  for (const auto& s : trace.at("spans")) spans[s.at("kind")] = s;
+  CHECK(spans.at("timer").at("previousTraceId") == before.at("traceId"));
+  CHECK(spans.at("handle").at("parentSpanId") == spans.at("timer").at("spanId"));
+}
+
+TEST_CASE("causal tree: given a year of renewals, then an invoice has only its own month, and a truncated tree has the newest") {
+  stepped_node n(billing(), few_partitions());
+  n.run_until_idle();
+  (void)n.ask("plan", {}, compose<renew>(period{1}));
+  n.advance(milliseconds(11500));
+  CHECK(outline(n, "invoice", 7) ==
+        "plan/1 timer:renew Renewed\n  invoice/7 message:open_invoice Invoiced\n  plan/1 timer:renew (fired)\n");
+  CHECK(n.node().causal_tree(0, 1)["steps"].size() == 12);
+  const auto truncated = read_within(n, "plan", {.steps_max = 6});
+  CHECK_FALSE(truncated.complete);
+  REQUIRE(truncated.roots.size() == 3);
+  CHECK(truncated.roots.back().record->version == 12);
+}
+
+TEST_CASE("causal tree: a timer without an event is found, however many records lie before its due time") {
+  bank n;
+  (void)n.ask("account", {}, remind_later{5000, "tea."});
+  for (int i = 0; i < 100; ++i) (void)n.ask("account", {}, deposit{1, "other"});
+  n.advance(milliseconds(5500));
+  const auto found = read_within(n, "account", {.search_records_max = 5});
+  CHECK(found.complete);
+  CHECK(found.roots.size() == 2);
+}
+
+TEST_CASE("causal tree: a conversation that exceeds the limits keeps the aggregate's newest step") {
+  cafe n;
+  (void)n.place();
+  (void)n.ask("order", 1, cafeteria::cancel_order{});
+  for (const auto& limits : {storage::tree_limits{.steps_max = 1, .records_max = 0}, storage::tree_limits{.causes_max = 1}}) {
+    const auto found = read_within(n, "sale", limits);
+    CHECK_FALSE(found.complete);
+    REQUIRE(found.roots.size() == 1);
+    const auto* last = &found.roots.front();
+    while (!last->steps.empty()) last = &last->steps.front();
+    CHECK(last->record->events.at(0).type().name == "SaleUncounted");
+  }
 }
 
 TEST_CASE("causal tree: a dead letter is marked, has its effects as children after a replay, and is marked when dropped") {
@@ -176,7 +262,7 @@ TEST_CASE("causal tree: a dead letter is marked, has its effects as children aft
   const auto dead = n.node().causal_tree(0, 1)["steps"][1]["steps"][0]["deadLetter"];
   CHECK(dead["attempts"] == 5);
   const auto settle_letter = [&](bool replay) {
-    n.node().resolve_dead_letter(dead["id"].get<std::uint64_t>(), replay, [](std::optional<rejection> why) { CHECK_FALSE(why); });
+    resolve_dead_letter(n.node(), dead["id"].get<std::uint64_t>(), replay, [](std::optional<rejection> why) { CHECK_FALSE(why); });
     n.run_until_idle();
   };
   SECTION("replayed") {

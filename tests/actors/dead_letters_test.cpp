@@ -1,6 +1,7 @@
 // Which dead letters can be replayed, and that a replay has no duplicate effects.
 #include <nlohmann/json.hpp>
 
+#include "tests/actors/backlogs.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/test_system.hpp"
 
@@ -36,14 +37,14 @@ struct post_office : stepped_node {
   explicit post_office(actors::runtime_settings s = {}) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
 
   nlohmann::json letter() {
-    const auto all = node().inspect("deadletters");
+    const auto all = node().dead_letters({});
     REQUIRE(all.size() == 1);
     return all[0];
   }
   /// Replays the only dead letter. Returns the rejection, if any.
   std::optional<rejection> replay() {
     std::optional<std::optional<rejection>> told;
-    node().resolve_dead_letter(letter()["id"].get<std::uint64_t>(), true, [&](std::optional<rejection> why) { told = std::move(why); });
+    resolve_dead_letter(node(), letter()["id"].get<std::uint64_t>(), true, [&](std::optional<rejection> why) { told = std::move(why); });
     advance(milliseconds(100));
     REQUIRE(told);
     return *told;
@@ -55,7 +56,7 @@ struct post_office : stepped_node {
     REQUIRE(why);
     CHECK(why->kind == rejection_kind::conflict);
     CHECK_THAT(why->detail, Catch::Contains("cannot be replayed") && Catch::Contains(reason));
-    CHECK(node().inspect("deadletters").size() == 1);
+    CHECK(node().dead_letters({}).size() == 1);
   }
   /// The rejected command survives a restart and a second rejection. It is handled once its rule is mended.
   void check_keeps_until_mended(const std::string& command) {
@@ -68,7 +69,7 @@ struct post_office : stepped_node {
     CHECK(letter()["error"] == "Not today.");
     is_rule_mended = true;
     CHECK_FALSE(replay());
-    CHECK(node().inspect("deadletters").empty());
+    CHECK(node().dead_letters({}).empty());
     check_at_rest(*this);
   }
   /// A request that failed so often that it is a dead letter.
@@ -90,6 +91,35 @@ TEST_CASE("dead letters: a timer that its rule rejects is kept, and the trace sh
   n.check_keeps_until_mended("ring");
   CHECK(n.row<account>("account", id)->tags == "open,(renew),renew,");
   CHECK_THAT(n.node().causal_tree(n.system().context_named("account").index, id).dump(), Catch::Contains("deadLetter"));
+}
+
+TEST_CASE("dead letters: many are replayed in order and up to the limit, for which skipped ones do not count") {
+  actors::runtime_settings settings;
+  settings.backlog_change_max = 2;
+  stepped_node n(rejecting<note>(), settings);
+  n.run_until_idle();
+  const fault five_times("decide:t", 5);
+  (void)n.send("account", {}, deposit{7, "t"});
+  n.advance(milliseconds(2000));
+  const auto id = n.ask("account", {}, deposit{1, "a"}).resource.id;
+  for (const auto* tag : {"b", "c"}) (void)n.ask("account", id, deposit{1, tag});
+  is_rule_mended = true;
+  for (const bool is_dry_run : {true, false}) {
+    const auto outcome = change_backlog(n, {backlog::dead_letters, backlog_action::retry, {}, is_dry_run});
+    CHECK((outcome.done == 2 && outcome.skipped == 1 && outcome.more == 1));
+    CHECK_THAT(outcome.entries.at(0).refused.value().detail, Catch::Contains("without an Idempotency-Key"));
+  }
+  CHECK(change_backlog(n, {backlog::dead_letters, backlog_action::retry}).done == 1);
+  CHECK(n.row<shadow>("shadow", id)->tags == "a,b,c,");
+}
+
+TEST_CASE("dead letters: the outcome of a drop is unknown if the node stops before its commit") {
+  post_office n;
+  n.give_up(its_key);
+  backlog_outcome outcome;
+  n.node().change_backlog({backlog::dead_letters, backlog_action::drop}, [&](const backlog_outcome& o) { outcome = o; });
+  n.crash();
+  CHECK((outcome.unknown == 1 && outcome.done == 0));
 }
 
 TEST_CASE("dead letters: a policy's command that its rule rejects is kept") {
@@ -134,7 +164,7 @@ TEST_CASE("dead letters: given a request, when it is replayed, then it is carrie
     n.run_until_idle();
   }
   CHECK_FALSE(n.replay());
-  CHECK(n.node().inspect("deadletters").empty());
+  CHECK(n.node().dead_letters({}).empty());
   const auto again = n.ask("account", {}, deposit{7, "t"}, its_key);
   CHECK(again.replayed);
   CHECK(n.row<account>("account", again.resource.id)->balance == 7);
@@ -151,14 +181,14 @@ TEST_CASE("dead letters: given a request, when it fails or is rejected again, th
   {
     const fault always("decide:t");
     std::optional<rejection> why;
-    n.node().resolve_dead_letter(first.get<std::uint64_t>(), true, [&](std::optional<rejection> w) { why = std::move(w); });
+    resolve_dead_letter(n.node(), first.get<std::uint64_t>(), true, [&](std::optional<rejection> w) { why = std::move(w); });
     n.advance(milliseconds(60000));
     REQUIRE(why);
     CHECK(why->kind == rejection_kind::internal);
   }
   CHECK(n.letter()["id"] != first);
   CHECK_FALSE(n.replay());
-  CHECK(n.node().inspect("deadletters").empty());
+  CHECK(n.node().dead_letters({}).empty());
   check_at_rest(n);
 }
 
@@ -175,7 +205,7 @@ TEST_CASE("dead letters: given a request whose key was answered since, is used n
     const auto p = n.send("account", {}, deposit{7, "t"}, its_key);
     const auto letter = n.letter()["id"].get<std::uint64_t>();
     std::optional<rejection> why;
-    n.node().resolve_dead_letter(letter, true, [&](std::optional<rejection> w) { why = std::move(w); });
+    resolve_dead_letter(n.node(), letter, true, [&](std::optional<rejection> w) { why = std::move(w); });
     REQUIRE(why);
     CHECK_THAT(why->detail, Catch::Contains("is being handled"));
     n.run_until_idle();

@@ -1,6 +1,7 @@
 // The commands of authentic webhooks are stored before the response, and never dropped.
 #include <nlohmann/json.hpp>
 
+#include "tests/actors/backlogs.hpp"
 #include "tests/actors/carrier.hpp"
 
 namespace crema::external_facts_test {
@@ -18,10 +19,11 @@ auto send_fact(shipping_node& n, std::uint64_t parcel, std::string text) {
 }
 
 std::optional<rejection> resolve_only_letter(shipping_node& n, bool replay) {
-  const auto all = n.node().inspect("deadletters");
+  const auto all = n.node().dead_letters({});
   REQUIRE(all.size() == 1);
   std::optional<rejection> answer = rejection::failed("no answer");
-  n.node().resolve_dead_letter(all[0]["id"].get<std::uint64_t>(), replay, [&](std::optional<rejection> why) { answer = std::move(why); });
+  testing::resolve_dead_letter(n.node(), all[0]["id"].get<std::uint64_t>(), replay,
+                               [&](std::optional<rejection> why) { answer = std::move(why); });
   n.run_until_idle();
   return answer;
 }
@@ -65,7 +67,7 @@ TEST_CASE("facts: a fact that the decider rejects becomes a dead letter") {
   const auto sent = send_fact(n, 1, "unwanted");
   n.run_until_idle();
   CHECK(sent->ok());
-  CHECK(n.node().inspect("deadletters").at(0)["error"] == "Nobody wants this parcel.");
+  CHECK(n.node().dead_letters({}).at(0)["error"] == "Nobody wants this parcel.");
 }
 
 TEST_CASE("facts: one for a number that does not exist is a dead letter, and allocates no number") {
@@ -79,7 +81,7 @@ TEST_CASE("facts: one for a number that does not exist is a dead letter, and all
   CHECK_FALSE(resolve_only_letter(n, false));
   n.crash();
   n.run_until_idle();
-  CHECK(n.node().inspect("deadletters").empty());
+  CHECK(n.node().dead_letters({}).empty());
   CHECK(n.book("b").resource.id == 2);
 }
 

@@ -101,7 +101,7 @@ TEST_CASE(
   REQUIRE(p->answers == 1);
   CHECK(p->answer->refused->kind == rejection_kind::failed);
   CHECK(fired(n, id) == n.shared().settings.poison_attempts);
-  CHECK_THAT(n.node().inspect("deadletters").at(0).at("error").get<std::string>(), Catch::Contains("fault " + std::to_string(id)));
+  CHECK_THAT(n.node().dead_letters({}).at(0).at("error").get<std::string>(), Catch::Contains("fault " + std::to_string(id)));
   heal(n);
   REQUIRE_FALSE(n.ask("account", 1, deposit{5, "b"}).refused);
   check_accounts(n);

@@ -3,6 +3,7 @@
 #include <crema/system_builder.hpp>
 #include <nlohmann/json.hpp>
 
+#include "tests/actors/backlogs.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::named_timers_test {
@@ -114,6 +115,20 @@ TEST_CASE("named timers: a cancelled timer leaves the table and the count at onc
   n.check_at_rest();
   CHECK(n.steps_at_rest() == "(a)()");
   CHECK(n[0].node().causal_tree(0, 1).dump().find(R"("state":"cancelled")") != std::string::npos);
+}
+
+TEST_CASE("named timers: a timer that is dropped after it has fired frees its name, and survives a restore as a dead letter") {
+  inn_shards n;
+  n[0].switch_context("clock", false);
+  n.wait(1s);
+  CHECK(change_backlog(n[0], {backlog::outbox, backlog_action::drop}).done == 1);
+  n[0].switch_context("clock", true);
+  n.set({"x", "b", 100});
+  n.wait(1s);
+  n.restore(2);
+  n.run_until_idle();
+  CHECK(change_backlog(n.owning_shard("clock", 1), {backlog::dead_letters, backlog_action::retry}).done == 1);
+  CHECK(n.steps_at_rest() == "(a)(b)ba");
 }
 
 TEST_CASE("named timers: the later of two timers in one decision wins, and a timer's command can reuse its name") {

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "tests/actors/backlogs.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::notifications_test {
@@ -43,14 +44,14 @@ actors::runtime_settings places(std::uint32_t n) {
 }
 
 nlohmann::json only_dead_letter(stepped_node& n) {
-  const auto all = n.node().inspect("deadletters");
+  const auto all = n.node().dead_letters({});
   REQUIRE(all.size() == 1);
   return all[0];
 }
 
 void replay(stepped_node& n, const nlohmann::json& letter) {
   bool done = false;
-  n.node().resolve_dead_letter(letter["id"].get<std::uint64_t>(), true, [&](std::optional<rejection> why) { done = !why; });
+  resolve_dead_letter(n.node(), letter["id"].get<std::uint64_t>(), true, [&](std::optional<rejection> why) { done = !why; });
   n.run_until_idle();
   REQUIRE(done);
 }
@@ -87,8 +88,8 @@ TEST_CASE("notifications: given receivers who refuse for good, then theirs are d
   tell(n, "good", 0, 1);
   n.run_until_idle();
   CHECK(told(n) == std::vector<std::string>{"good0"});
-  CHECK(n.node().inspect("deadletters").size() == 4);
-  CHECK(n.node().inspect("deadletters")[0]["error"] == "it answered 422");
+  CHECK(n.node().dead_letters({}).size() == 4);
+  CHECK(n.node().dead_letters({})[0]["error"] == "it answered 422");
   CHECK(n.shared().contexts[desk].dead_letters == 4);
   for (int reading = 0; reading < 2; ++reading) {
     const auto metrics = n.node().metrics();
@@ -134,7 +135,7 @@ TEST_CASE("notifications: a notification that exceeds its attempts becomes a dea
   replay(n, letter);
   REQUIRE(n.sink->delivered.size() == 1);
   CHECK(n.sink->tries == std::map<std::string, int>{{n.sink->delivered[0].id, 4}});
-  CHECK(n.node().inspect("deadletters").empty());
+  CHECK(n.node().dead_letters({}).empty());
   check_at_rest(n);
 }
 
@@ -146,11 +147,11 @@ TEST_CASE("notifications: an expired notification becomes a dead letter, even ac
   n.sink->failures_left = for_ever;
   tell(n, "bad", 0, 1);
   n.advance(milliseconds(3000));
-  CHECK(n.node().inspect("deadletters").empty());
+  CHECK(n.node().dead_letters({}).empty());
   n.crash();
   n.run_until_idle();
   n.advance(milliseconds(1000));
-  CHECK(n.node().inspect("deadletters").empty());
+  CHECK(n.node().dead_letters({}).empty());
   n.advance(milliseconds(1100));
   CHECK(only_dead_letter(n)["error"] == "older than notify.ageMaxMs; last error: not now");
   check_at_rest(n);
@@ -313,7 +314,7 @@ TEST_CASE(
     std::map<std::string, std::string> last;  // by person and subject
     for (const auto& l : n.sink->delivered)
       if (l.to == "ann") CHECK(std::exchange(last[l.text.substr(0, l.text.size() - 1)], l.text) < l.text);
-    CHECK(n.sink->delivered.size() + n.node().inspect("deadletters").size() == 33);
+    CHECK(n.sink->delivered.size() + n.node().dead_letters({}).size() == 33);
     CHECK(n.node().health()["notifications"]["waitingForRetry"] == 0);
     check_at_rest(n);
   }

@@ -1,6 +1,7 @@
 // A command reaches only the aggregate of its key, and with owner claims only one that its sender owns before and after.
 #include <crema/system_builder.hpp>
 
+#include "tests/actors/backlogs.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/actors/test_system.hpp"
 
@@ -101,8 +102,8 @@ TEST_CASE("owners: given a dead letter, when it is replayed after another user t
   }
   REQUIRE(n.as("ann", {}, rent{"B", "ann"}) == "ann");
   std::optional<rejection> why;
-  const auto id = n.node().inspect("deadletters").at(0).at("id").get<std::uint64_t>();
-  n.node().resolve_dead_letter(id, true, [&](std::optional<rejection> w) { why = std::move(w); });
+  const auto id = n.node().dead_letters({}).at(0).at("id").get<std::uint64_t>();
+  testing::resolve_dead_letter(n.node(), id, true, [&](std::optional<rejection> w) { why = std::move(w); });
   n.run_until_idle();
   CHECK(why.value().kind == rejection_kind::forbidden);
 }

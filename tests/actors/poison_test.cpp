@@ -1,6 +1,7 @@
 // Handlers that throw (sometimes, always, within a chain, or while folding), and the resulting dead letters.
 #include <nlohmann/json.hpp>
 
+#include "tests/actors/backlogs.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/test_system.hpp"
 
@@ -23,7 +24,7 @@ struct poison_node : stepped_node {
   std::uint64_t opened(std::int64_t amt = 100) { return ask("account", {}, deposit{amt, "open"}).resource.id; }
   void settle_letter(std::uint64_t id, bool replay) {
     bool told = false;
-    node().resolve_dead_letter(id, replay, [&](std::optional<rejection> why) { told = !why; });
+    resolve_dead_letter(node(), id, replay, [&](std::optional<rejection> why) { told = !why; });
     run_until_idle();
     CHECK(told);
   }
@@ -48,7 +49,7 @@ TEST_CASE(
   CHECK(thrown("note:b") == 5);
   CHECK(n.row<shadow>("shadow", id)->tags == "open,a,c,d,");
   CHECK(n.row<account>("account", id)->tags == "open,a,b,c,d,");
-  const auto letters = n.node().inspect("deadletters");
+  const auto letters = n.node().dead_letters({});
   REQUIRE(letters.size() == 1);
   CHECK(letters[0]["context"] == "shadow");
   CHECK(letters[0]["message"] == "note");
@@ -71,19 +72,19 @@ TEST_CASE("poison: a replayed dead letter fails again while the cause persists, 
       n.crash();
       n.run_until_idle();
     }
-    auto letters = n.node().inspect("deadletters");
+    auto letters = n.node().dead_letters({});
     REQUIRE(letters.size() == 1);
     const auto first = letters[0]["id"].get<std::uint64_t>();
     n.settle_letter(first, true);
     n.advance(milliseconds(20000));  // the back-off continues from its previous value
-    letters = n.node().inspect("deadletters");
+    letters = n.node().dead_letters({});
     REQUIRE(letters.size() == 1);
     CHECK(letters[0]["id"] != first);
     always.heal();
     n.settle_letter(letters[0]["id"].get<std::uint64_t>(), true);
     n.advance(milliseconds(100));
     CHECK(n.row<shadow>("shadow", id)->tags == "open,b,");
-    CHECK(n.node().inspect("deadletters").empty());
+    CHECK(n.node().dead_letters({}).empty());
     check_at_rest(n);
   }
 }
@@ -95,10 +96,10 @@ TEST_CASE("poison: given a dead letter, when two people replay it at the same mo
   (void)n.ask("account", id, deposit{1, "b"});
   n.advance(milliseconds(2000));
   always.heal();
-  const auto letter = n.node().inspect("deadletters")[0]["id"].get<std::uint64_t>();
+  const auto letter = n.node().dead_letters({})[0]["id"].get<std::uint64_t>();
   int told = 0, refused = 0;
   for (int i = 0; i < 2; ++i) {
-    n.node().resolve_dead_letter(letter, true, [&](std::optional<rejection> why) {
+    resolve_dead_letter(n.node(), letter, true, [&](std::optional<rejection> why) {
       ++told;
       if (why) ++refused;
     });
@@ -107,7 +108,7 @@ TEST_CASE("poison: given a dead letter, when two people replay it at the same mo
   CHECK(told == 2);
   CHECK(refused == 1);
   CHECK(n.row<shadow>("shadow", id)->tags == "open,b,");
-  n.node().resolve_dead_letter(letter, true, [&](std::optional<rejection> why) { CHECK(why->kind == rejection_kind::not_found); });
+  resolve_dead_letter(n.node(), letter, true, [&](std::optional<rejection> why) { CHECK(why->kind == rejection_kind::not_found); });
   check_at_rest(n);
 }
 
@@ -118,9 +119,9 @@ TEST_CASE("poison: given a dead letter, when it is dropped, then it is gone and 
   (void)n.ask("account", id, deposit{1, "b"});
   n.advance(milliseconds(2000));
   always.heal();
-  n.settle_letter(n.node().inspect("deadletters")[0]["id"].get<std::uint64_t>(), false);
+  n.settle_letter(n.node().dead_letters({})[0]["id"].get<std::uint64_t>(), false);
   n.advance(milliseconds(2000));
-  CHECK(n.node().inspect("deadletters").empty());
+  CHECK(n.node().dead_letters({}).empty());
   CHECK(n.row<shadow>("shadow", id)->tags == "open,");
   check_at_rest(n);
 }
@@ -140,8 +141,8 @@ TEST_CASE(
   CHECK(thrown("decide:x") == 5);
   CHECK(other->ok());
   CHECK(n.row<account>("account", id)->tags == "open,y,");
-  REQUIRE(n.node().inspect("deadletters").size() == 1);
-  CHECK(n.node().inspect("deadletters")[0]["message"] == "deposit");
+  REQUIRE(n.node().dead_letters({}).size() == 1);
+  CHECK(n.node().dead_letters({})[0]["message"] == "deposit");
   check_at_rest(n);
 }
 
@@ -168,8 +169,8 @@ TEST_CASE(
   CHECK(p->answer->refused->kind == rejection_kind::failed);
   CHECK(n.row<account>("account", id)->booked == 0);
   CHECK_FALSE(n.row<ledger>("ledger", 1));
-  REQUIRE(n.node().inspect("deadletters").size() == 1);
-  CHECK(n.node().inspect("deadletters")[0]["message"] == "book");
+  REQUIRE(n.node().dead_letters({}).size() == 1);
+  CHECK(n.node().dead_letters({})[0]["message"] == "book");
   check_at_rest(n);
 }
 
@@ -191,7 +192,7 @@ TEST_CASE(
     CHECK(n.row<shadow>("shadow", id)->sum == 106);
     CHECK(n.row<ledger>("ledger", 1)->sum == 2);
     if (std::string(name) == "note:b") CHECK(n.row<shadow>("shadow", id)->tags == "open,a,b,c,");
-    CHECK(n.node().inspect("deadletters").empty());
+    CHECK(n.node().dead_letters({}).empty());
     check_at_rest(n);
   }
 }
@@ -225,7 +226,7 @@ TEST_CASE(
   const auto p = n.send("account", id, transfer{7, "t", "l"});
   n.advance(milliseconds(2000));
   CHECK(p->answer->refused);
-  REQUIRE(n.node().inspect("deadletters").size() == 1);  // the request
+  REQUIRE(n.node().dead_letters({}).size() == 1);  // the request
   CHECK(n.row<ledger>("ledger", 1)->sum == 8);
   const auto ledger_of = [&] {
     const auto tree = n.node().inspect("supervisors");
@@ -270,7 +271,7 @@ TEST_CASE(
   n.advance(std::chrono::minutes(1));
   CHECK(n.row<ledger>("ledger", 1)->sum == 3);
   CHECK_FALSE(ledger_of().contains("undos"));
-  n.settle_letter(n.node().inspect("deadletters")[0]["id"].get<std::uint64_t>(), false);
+  n.settle_letter(n.node().dead_letters({})[0]["id"].get<std::uint64_t>(), false);
   check_at_rest(n);
 }
 
@@ -373,7 +374,7 @@ TEST_CASE(
   (void)n.ask("account", id, deposit{4, "later"});
   n.advance(milliseconds(20000));
   CHECK(n.row<shadow>("shadow", id)->tags == "open,");
-  CHECK(n.node().inspect("deadletters").empty());
+  CHECK(n.node().dead_letters({}).empty());
   n.switch_context("ledger", true);
   n.advance(milliseconds(10000));
   CHECK(n.row<shadow>("shadow", id)->tags == "open,ask1,later,");
@@ -392,7 +393,7 @@ TEST_CASE(
   n.advance(milliseconds(20000));
   CHECK(n.row<shadow>("shadow", id)->tags == "open,later,");
   bool listed = false;
-  for (const auto& letter : n.node().inspect("deadletters")) listed = listed || letter["message"] == "note";
+  for (const auto& letter : n.node().dead_letters({})) listed = listed || letter["message"] == "note";
   CHECK(listed);
   check_at_rest(n);
 }

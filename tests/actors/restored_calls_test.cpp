@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "storage/tables/history.hpp"
+#include "tests/actors/backlogs.hpp"
 #include "tests/actors/carrier.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
@@ -249,7 +250,7 @@ TEST_CASE("restored calls: webhooks move to their receivers' shards, and a dead 
     while (!stored->done()) REQUIRE(n[0].commit());
   };
   webhook(7);
-  n[0].node().resolve_dead_letter(n[0].node().inspect("deadletters").at(0)["id"].get<std::uint64_t>(), false, [](const auto&) {});
+  resolve_dead_letter(n[0].node(), n[0].node().dead_letters({}).at(0)["id"].get<std::uint64_t>(), false, [](const auto&) {});
   webhook(8);
   webhook(1);
   for (const shard_id shards : {2U, 3U}) n.restore(shards);

@@ -7,6 +7,7 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/order.hpp"
+#include "tests/actors/backlogs.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::spans_test {
@@ -292,7 +293,7 @@ TEST_CASE("marks: given a dead letter that is replayed, then each of the two ste
   const fault six_times("note:b", 6);
   REQUIRE(n.ask_traced("account", {}, deposit{1, "b"}, trace_of_request(8, false)));
   n.advance(milliseconds(3000));
-  n.node().resolve_dead_letter(n.node().inspect("deadletters").at(0).at("id").get<std::uint64_t>(), true, [](const auto&) {});
+  resolve_dead_letter(n.node(), n.node().dead_letters({}).at(0).at("id").get<std::uint64_t>(), true, [](const auto&) {});
   n.advance(milliseconds(3000));
   CHECK(marks_in(n.node().causal_tree(0, 1)["steps"]) ==
         "account/1\n  shadow/1: 5 crash, 4 restart, 4 redelivery\n    shadow/1: 1 crash, 1 restart, 1 redelivery\n  desk/1\n");

@@ -2,6 +2,8 @@
 #include <nlohmann/json.hpp>
 
 #include "core/json.hpp"
+#include "tests/actors/backlogs.hpp"
+#include "tests/actors/books.hpp"
 #include "tests/actors/patient_asker.hpp"
 #include "tests/actors/scenarios.hpp"
 
@@ -35,9 +37,10 @@ TEST_CASE("outbox: given a stopped context, when a message waits for it, then it
   n.switch_context("shadow", false);
   (void)n.ask("account", 1, deposit{1, "a"});
   const auto message =
-      json{{"from", "account/1"}, {"to", "shadow/1"}, {"message", "note"}, {"state", "context stopped"}, {"since", n.now()}};
+      json{{"id", n.messages().at(0).at("id")}, {"kind", "message"}, {"from", "account/1"}, {"to", "shadow/1"}, {"message", "note"},
+           {"state", "context stopped"},        {"since", n.now()}};
   CHECK(n.node().outbox({}) == json{{"messages", json::array({message})}, {"more", 0}});
-  CHECK(n.node().outbox(accounts).at("messages").empty());
+  CHECK(n.node().outbox({accounts}).at("messages").empty());
   n.switch_context("shadow", true);
   CHECK(n.messages().empty());
 }
@@ -65,7 +68,7 @@ TEST_CASE(
   n.nobody_can_be_told();
   (void)n.ask("account", 1, deposit{1, "to bert: one"});
   (void)n.ask("account", 1, deposit{1, "to bert: two"});
-  const auto all = n.node().outbox(desk).at("messages");
+  const auto all = n.node().outbox({desk}).at("messages");
   REQUIRE(all.size() == 2);
   CHECK(all[0]["message"] == "notification");
   CHECK(all[0]["state"] == "failing");
@@ -110,6 +113,84 @@ TEST_CASE("outbox: given more messages than are listed, then failing ones come f
   CHECK(all[0]["state"] == "failing");
   CHECK(all[1]["since"] == oldest);
   for (std::size_t i = 2; i < all.size(); ++i) CHECK(all[i - 1]["since"].get<std::string>() < all[i]["since"].get<std::string>());
+}
+
+TEST_CASE("outbox: a filter finds messages beyond those that are listed, and a dry run selects the same ones") {
+  waiting_node n;
+  n.switch_context("shadow", false);
+  for (int i = 0; i < 120; ++i) (void)n.ask("account", 1, deposit{1, "a"});
+  n.advance(milliseconds(1000));
+  (void)n.ask("account", 1, deposit{1, "b"});
+  (void)n.ask("account", {}, deposit{1, "c"});
+  const auto count = [&](const backlog_filter& filter) {
+    const auto list = n.node().outbox(filter);
+    const auto selected = change_backlog(n, {backlog::outbox, backlog_action::drop, filter, true}).done;
+    CHECK(list["messages"].size() + list["more"].get<std::size_t>() == selected);
+    return selected;
+  };
+  CHECK(count({.older_than_ms = 1000}) == 120);
+  CHECK(count({.newer_than_ms = 1000}) == 2);
+  CHECK(count({.aggregate = {{accounts, 1}}, .newer_than_ms = 1000}) == 1);
+  CHECK(count({.aggregate = {{n.system().context_named("shadow").index, 2}}}) == 1);
+  CHECK(count({.kind = "message", .message = "note"}) == 122);
+  CHECK(count({.context = desk}) + count({.kind = "call"}) + count({.message = "ring"}) + count({.error = "x"}) == 0);
+}
+
+TEST_CASE("outbox: dropping a failing message releases the next one, and keeps it as a dead letter") {
+  waiting_node n;
+  n.switch_context("ledger", false);
+  (void)n.ask("account", 1, deposit{1, "ask1"});
+  (void)n.ask("account", 1, deposit{1, "later"});
+  n.advance(milliseconds(10000));
+  CHECK(change_backlog(n, {backlog::outbox, backlog_action::drop, {.error = "'ledger' is stopped"}}).done == 1);
+  n.advance(milliseconds(2));
+  CHECK(n.row<shadow>("shadow", 1)->tags == "open,later,");
+  n.switch_context("ledger", true);
+  n.crash();
+  n.run_until_idle();
+  CHECK(change_backlog(n, {backlog::dead_letters, backlog_action::retry, {.error = "dropped by an operator"}}).done == 1);
+  CHECK(n.row<shadow>("shadow", 1)->tags == "open,later,ask1,");
+  check_at_rest(n);
+}
+
+TEST_CASE("outbox: a retry ends the backoff of a failing message, and names what it skips") {
+  waiting_node n;
+  n.switch_context("ledger", false);
+  (void)n.ask("account", 1, deposit{1, "ask1"});
+  (void)n.ask("account", 1, deposit{1, "later"});
+  (void)n.ask("account", 1, remind_later{60000, "a"});
+  n.advance(milliseconds(10000));
+  n.switch_context("ledger", true);
+  const auto outcome = change_backlog(n, {backlog::outbox, backlog_action::retry});
+  CHECK((outcome.done == 1 && outcome.skipped == 1));
+  CHECK(outcome.entries.at(1).refused.value().detail == "It is not waiting for a retry.");
+  n.advance(milliseconds(2));
+  CHECK(n.row<shadow>("shadow", 1)->tags == "open,ask1,later,");
+  CHECK(change_backlog(n, {backlog::outbox, backlog_action::drop, {.kind = "timer"}}).skipped == 1);
+}
+
+TEST_CASE("outbox: given two drops that race with the start of the context, then each message is dropped or handled, once") {
+  waiting_node n;
+  n.switch_context("shadow", false);
+  (void)n.ask("account", 1, deposit{1, "a"});
+  const int commits = GENERATE(0, 1, 2, 3);
+  std::uint64_t dropped = 0, skipped = 0;
+  for (int i = 0; i < 2; ++i)
+    n.node().change_backlog({backlog::outbox, backlog_action::drop}, [&](const backlog_outcome& o) {
+      dropped += o.done;
+      skipped += o.skipped;
+    });
+  n.run_actors();
+  for (int i = 0; i < commits; ++i) {
+    (void)n.commit();
+    n.run_actors();
+  }
+  n.switch_context("shadow", true);
+  CHECK(dropped == (commits == 0 ? 0 : 1));
+  CHECK(dropped + skipped == 2);
+  CHECK(change_backlog(n, {backlog::dead_letters, backlog_action::retry}).done == dropped);
+  CHECK(n.row<shadow>("shadow", 1)->tags == "open,a,");
+  check_at_rest(n);
 }
 
 TEST_CASE("holds: given a step that its caller has not confirmed, then it is listed with its caller and its undo") {

@@ -164,7 +164,27 @@ def test_what_everybody_sees_does_not_tell_who_used_it(serve, token):
     manager, customer = Caller(node, token("manager")), Caller(node, token("customer", customerid="7"))
     food = manager.post("/foodCatalogs", json={"name": "egg", "stock": 5, "price": 100}).headers["Location"].removeprefix(node.base)
     assert customer.get(food).status_code == manager.get(food + "/trace").status_code == 200
-    assert customer.get(food + "/trace").status_code == 403
+    buyer = id_of(manager.post("/customers", json={"name": "Kim"}).headers["Location"])
+    assert manager.post("/orders", json={"qty": 1, "foodcaltalogid": id_of(food), "customerid": buyer}).status_code == 201
+    wait_until(lambda: "order/1" in manager.get(food + "/trace").text, what="the order in the trace")
+    seen = customer.get(food + "/trace")
+    assert "order" in seen.json()["hiddenContexts"] and len(set(re.findall(r'"aggregate":"(.*?)"', seen.text))) == 1
+
+
+def test_a_trace_has_the_steps_that_its_reader_may_read(serve, token):
+    node = serve()
+    manager = Caller(node, token("manager"))
+    drink_of(manager, id_of(manager.post("/orders", json=order_body(MINE)).headers["Location"]))
+    seen = Caller(node, token("barista")).get("/drinks/1/trace")
+    assert "payment" in seen.json()["hiddenContexts"] and "drink/1" in str(seen.json()["steps"])
+    assert "payment/1" not in seen.text and "PaymentApproved" not in seen.text
+
+    def trace(what, *roles, **claims):
+        return run("trace", what, "--url", node.base, "--token", token(*roles, **claims))
+
+    assert "your roles may not read all their rows" in trace("drink/1", "barista").stdout
+    assert "PaymentApproved" in trace("order/1", "customer", phoneNumber=MINE).stdout
+    assert "your roles may not read orders" in trace("order/1", "operator").stderr
 
 
 def test_a_barista_makes_drinks_and_nothing_else(serve, token):

@@ -212,6 +212,7 @@ def test_what_waits_for_a_stopped_context_is_listed_with_that_reason(make_node):
     order_id = place(node)
     waiting = wait_until(lambda: node.get("/actuator/outbox", params={"context": "drink"}).json()["messages"], what="the message on disk")
     assert len(waiting) == 1 and waiting[0].pop("since").endswith("Z")
+    assert waiting[0].pop("id") and waiting[0].pop("kind") == "message"
     assert waiting == [{"from": f"payment/{order_id}", "to": f"drink/{order_id}", "message": "make_drink", "state": "context stopped"}]
     assert node.get("/actuator/outbox", params={"context": "sale"}).json()["messages"] == []
     assert node.get("/actuator/outbox", params={"context": "nothing"}).status_code == 400
@@ -227,7 +228,7 @@ def test_what_waits_for_a_stopped_context_is_listed_with_that_reason(make_node):
 def test_dead_letters_are_listed(node):
     answer = node.get("/actuator/deadletters")
     assert answer.status_code == 200 and answer.json() == []
-    assert node.request("DELETE", "/actuator/deadletters/1").status_code == 404
+    assert node.post("/actuator/deadletters/drop?id=1", json={}).json()["skipped"] == 1
 
 
 def test_management_asks_for_its_token_where_one_is_set(make_node):

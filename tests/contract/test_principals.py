@@ -46,6 +46,8 @@ def test_every_node_records_the_sender_and_shows_it_only_to_managers(tmp_path):
             assert node.get(f"/orders/{number}/trace", headers=manager).json()["steps"][0]["principal"] == KIM
             her_own = node.get(f"/orders/{number}/trace?principals=true", headers=kim)
             assert her_own.ok and "principal" not in her_own.text
+            of_drink = node.get(f"/drinks/{number}/trace?hidden=,", headers=barista)
+            assert of_drink.ok and "PaymentApproved" not in of_drink.text
         assert ", by user kim (customer)\n" in run("trace", f"order/{number}", "--url", node.base, "--token", manager_token).stdout
     finally:
         cluster.end()

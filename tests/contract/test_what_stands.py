@@ -4,6 +4,7 @@ durable, and failing undos, using the real binary with injected faults."""
 import concurrent.futures
 import time
 
+import jsonschema
 import requests
 
 from crema import all_events, nothing_under_way, order_body, run, total, wait_until
@@ -33,10 +34,8 @@ def test_a_dead_ask_is_not_sent_again(make_node):
     before = [(e["eventType"], e["id"]) for e in all_events(node)]
     ask = next(letter for letter in letters(node) if letter["kind"] == "ask")
     assert ask["state"] == "given up" and ask["message"] == "approve_payment"
-    refused = node.post(f"/actuator/deadletters/{ask['id']}/replay", headers=TOKEN)
-    assert refused.status_code == 409 and "it is an ask" in refused.json()["detail"]
     told = run("deadletters", "replay", ask["id"], "--url", node.base, "--token", "drill")
-    assert told.returncode == 1 and "it is an ask" in told.stderr
+    assert told.returncode == 1 and "it is an ask" in told.stdout
     assert "given up" in run("deadletters", "list", "--url", node.base, "--token", "drill").stdout
     assert [(e["eventType"], e["id"]) for e in all_events(node)] == before
     assert (total(node, "orders"), total(node, "payments"), total(node, "drinks")) == (1, 1, 1)
@@ -50,10 +49,11 @@ def test_a_dead_request_is_sent_again_under_its_key_only(make_node):
         assert node.post("/orders", json=body, headers=headers).status_code == 500
     wait_until(lambda: len(letters(node)) >= 2, what="both dead letters")
     by_state = {letter["state"]: letter["id"] for letter in letters(node)}
-    refused = node.post(f"/actuator/deadletters/{by_state['given up']}/replay", headers=TOKEN)
-    assert refused.status_code == 409 and "Idempotency-Key" in refused.json()["detail"]
-    replayed = node.post(f"/actuator/deadletters/{by_state['replayable']}/replay", headers=TOKEN)
-    assert replayed.status_code == 200, replayed.text
+    outcome = node.post("/actuator/deadletters/replay?kind=request", headers=TOKEN).json()
+    jsonschema.validate(outcome, {**node.get("/openapi.json").json(), "$ref": "#/components/schemas/backlogOutcome"})
+    replayed, refused = outcome["entries"]
+    assert replayed == {"id": str(by_state["replayable"]), "message": "place_order", "to": "order/1", "outcome": "done"}
+    assert refused["outcome"] == "skipped" and "Idempotency-Key" in refused["reason"]
     again = node.post("/orders", json=body, headers={"Idempotency-Key": "mine"})
     assert again.status_code == 201
     wait_until(lambda: [letter["state"] for letter in letters(node)] == ["given up"], what="the removal of the replayed letter")

@@ -279,12 +279,32 @@ def test_dead_letters_of_several_shards_are_replayed_and_dropped(tmp_path):
         operate(node, "fault", "clear")
 
         letters = listed(node, "deadletters")
-        assert "--shard" in operate(node, "deadletters", "replay", letters[0]["id"], fails=True)
-        for letter in letters:
-            operate(node, "deadletters", "replay" if letter["shard"] == 1 else "drop", letter["id"], "--shard", letter["shard"])
+        assert f"{len(letters)} would be dropped" in operate(node, "deadletters", "drop", "--context", "drink", "--dry-run")
+        operate(node, "deadletters", "replay", *[letter["id"] for letter in letters if letter["shard"] == 1])
+        dropped = operate(node, "deadletters", "drop", "--error", "injected fault")
+        assert all((f"  {letter['id']}  " in dropped) == (letter["shard"] != 1) for letter in letters)
         assert drink_of(node, orders[1])
         assert listed(node, "deadletters") == []
         assert {number % 3 for number, _ in all_rows(node, "drinks")} == {1}
+
+
+def test_a_drop_names_what_it_changed_and_the_shard_that_did_not_answer(tmp_path):
+    cluster = Cluster(tmp_path, settings={**SHARDS, **FAULTS, "cluster.replicas": 1}).start()
+    try:
+        node, _, lost = cluster.running()
+        answered(lambda: node.post("/actuator/contexts/drink/stop", json={}, headers={"Authorization": "Bearer drill"}))
+        an_order_in_each_shard(node)
+        count = total(node, "orders")
+        assert f"{count} moved to the dead letters" in operate(node, "outbox", "drop", "--context", "drink")
+        letters = listed(node, "deadletters")
+        lost.kill9()
+        told = run("deadletters", "drop", "--all", "--json", "--url", node.base, "--token", "drill")
+        outcome = json.loads(told.stdout)
+        [failed] = outcome["failedShards"]
+        assert told.returncode == 1 and f"shard {failed['shard']}" in told.stderr
+        assert {int(e["id"]) for e in outcome["entries"]} == {d["id"] for d in letters if d["shard"] != failed["shard"]}
+    finally:
+        cluster.end()
 
 
 def test_a_node_with_shards_becomes_a_zombie_when_it_says_so(tmp_path):

@@ -204,15 +204,13 @@ class facade : public shard_facade {
   nlohmann::json holds(std::optional<std::uint16_t> context) const override {
     return {{"holds", nlohmann::json::array()}, {"more", context ? 1 : 0}};
   }
-  nlohmann::json outbox(std::optional<std::uint16_t> context) const override {
-    return {{"messages", nlohmann::json::array()}, {"more", context ? 1 : 0}};
+  nlohmann::json outbox(const backlog_filter& filter) const override {
+    return {{"messages", nlohmann::json::array()}, {"more", filter.context ? 1 : 0}};
   }
-  nlohmann::json calls(std::optional<std::uint16_t>) const override {
+  nlohmann::json calls(const backlog_filter&) const override {
     return {{"services", nlohmann::json::array()}, {"calls", nlohmann::json::array()}, {"more", 0}};
   }
-  void retry_calls(std::optional<std::uint16_t>, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
-  void retry_call(call_id, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
-  void resolve_call(call_id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) override {
+  void resolve_call(entry_id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) override {
     resolved_with.push_back(std::move(response));
     done(std::nullopt);
   }
@@ -220,8 +218,10 @@ class facade : public shard_facade {
   void resume_calls(std::optional<std::uint16_t>, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
   std::string metrics() const override { return "up 1\n"; }
   void switch_context(std::string_view, bool, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
-  void resolve_dead_letter(std::uint64_t id, bool, std::function<void(std::optional<rejection>)> done) override {
-    done(id == 1 ? std::nullopt : std::optional(rejection::not_found("There is no such dead letter.")));
+  nlohmann::json dead_letters(const backlog_filter&) const override { return {{"reports", "deadletters"}}; }
+  void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) override {
+    backlog_changes.push_back(change);
+    done({});
   }
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override {
     if (!fields.contains("kind")) return rejection::invalid("kind", "Field 'kind' is required.");
@@ -267,6 +267,7 @@ class facade : public shard_facade {
   std::vector<nlohmann::json> injected;
   std::uint64_t last_fault = 0;
   backup_request wanted_backup;
+  std::vector<backlog_change> backlog_changes;
   std::vector<std::optional<http_response>> resolved_with;
   rejection refusal = rejection::conflict("no");
   bool replayed = false;

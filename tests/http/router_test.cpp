@@ -707,8 +707,25 @@ TEST_CASE("router: a call is resolved with a response, or as unknown only where 
   CHECK_FALSE(s.facade.resolved_with[0]);
   const auto given = s.facade.resolved_with[1].value();
   CHECK((given.status == 599 && given.body == "b" && given.header("A") == "1"));
-  for (const std::string id : {"7", "7-", "-1", "7-1x"}) CHECK(s.run(method::post, "/actuator/calls/" + id + "/retry", "{}").status == 404);
-  CHECK(s.run(method::get, "/actuator/calls?service=cup").status == 400);
+  for (const std::string id : {"7", "7-", "-1", "7-1x"})
+    CHECK(s.run(method::post, "/actuator/calls/" + id + "/resolve", "{}").status == 404);
+  CHECK(s.run(method::post, "/actuator/calls/resume?service=cup", "{}").status == 400);
+}
+
+TEST_CASE("router: the filter of a change is read strictly, so that a mistake never selects more") {
+  setup s;
+  for (const std::string query : {"contxt=cup", "context=", "context=mug", "error=a&error=b", "dryRun=1", "id=7,", "id=7-0", "kind=x",
+                                  "aggregate=cup", "aggregate=7", "olderThanMs=1h"}) {
+    const auto refused = s.run(method::post, "/actuator/outbox/drop?" + query, "{}");
+    CHECK(refused.status == 400);
+    CHECK(json::parse(refused.body)["field"] == query.substr(0, query.find('=')));
+  }
+  CHECK(s.run(method::post, "/actuator/outbox/drop", R"({"dryRun":true})").status == 422);
+  REQUIRE(s.facade.backlog_changes.empty());
+  CHECK(s.run(method::post, "/actuator/calls/drop?id=7-1,8&aggregate=cup/3&error=a%20b&newerThanMs=5&dryRun=true", "{}").status == 200);
+  const auto change = s.facade.backlog_changes.at(0);
+  CHECK((change.of == backlog::calls && change.action == backlog_action::drop && change.is_dry_run));
+  CHECK(change.filter == backlog_filter{.ids = {entry_id{7, 1}, entry_id{8}}, .aggregate = {{0, 3}}, .error = "a b", .newer_than_ms = 5});
 }
 
 TEST_CASE("router: operations and their token") {
@@ -733,9 +750,6 @@ TEST_CASE("router: operations and their token") {
   CHECK(s.run(method::post, "/actuator/contexts/cup/stop").status == 200);
   CHECK(s.run(method::post, "/actuator/contexts/nope/stop").status == 404);
   CHECK(s.run(method::get, "/actuator/contexts/cup/stop").status == 405);
-  CHECK(s.run(method::remove, "/actuator/deadletters/1").status == 204);
-  CHECK(s.run(method::post, "/actuator/deadletters/1/replay").status == 200);
-  CHECK(s.run(method::post, "/actuator/deadletters/2/replay").status == 404);
   CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"/tmp/x"})").status == 200);
   CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"s3://bucket/x"})").status == 422);
   CHECK(s.run(method::post, "/actuator/backup", R"({})").status == 422);
@@ -794,14 +808,14 @@ TEST_CASE("router: of what manages, the method is checked before the media type"
   const std::vector<std::string> wrong_types{"", "text/plain", "application/x-www-form-urlencoded"};
   for (const auto& type : wrong_types) {
     for (const std::string path :
-         {"/actuator/contexts/cup/stop", "/actuator/contexts/cup/start", "/actuator/deadletters/1/replay", "/actuator/backup"}) {
+         {"/actuator/contexts/cup/stop", "/actuator/contexts/cup/start", "/actuator/deadletters/replay", "/actuator/backup"}) {
       CAPTURE(path, type);
       for (const auto verb : {method::get, method::put, method::patch, method::remove, method::other})
         CHECK(status(verb, path, type) == 405);
       CHECK(status(method::post, path, type) == 415);
     }
     // These paths accept no POST, regardless of the media type.
-    for (const std::string path : {"/actuator/contexts", "/actuator/deadletters", "/actuator/deadletters/1", "/actuator/faults/1"}) {
+    for (const std::string path : {"/actuator/contexts", "/actuator/deadletters", "/actuator/faults/1"}) {
       CAPTURE(path, type);
       for (const auto verb : {method::post, method::put}) CHECK(status(verb, path, type) == 405);
     }

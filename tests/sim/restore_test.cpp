@@ -16,6 +16,7 @@
 #include "testkit/seeds.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/transport.hpp"
+#include "tests/actors/backlogs.hpp"
 #include "tests/sim/workloads.hpp"
 
 namespace crema::sim::restore_test {
@@ -112,7 +113,7 @@ class running_system {
   std::vector<std::string> replay_dead_letters() {
     std::multimap<std::string, std::pair<actors::node*, std::uint64_t>> all;
     for (auto& n : nodes_)
-      for (auto letter : n.node().inspect("deadletters")) {
+      for (auto letter : n.node().dead_letters({})) {
         const auto id = letter.at("id").get<std::uint64_t>();
         letter.erase("id");
         all.emplace(dump_json(letter), std::pair(&n.node(), id));
@@ -120,7 +121,8 @@ class running_system {
     std::vector<std::string> outcomes;
     for (const auto& [letter, where] : all) {
       auto& outcome = outcomes.emplace_back(letter);
-      where.first->resolve_dead_letter(where.second, true, [&](const auto& why) { outcome += why ? " is refused" : " is replayed"; });
+      testing::resolve_dead_letter(*where.first, where.second, true,
+                                   [&](const auto& why) { outcome += why ? " is refused" : " is replayed"; });
       run_until_idle();
     }
     return outcomes;

@@ -49,12 +49,17 @@ def test_dead_letters_are_sent_again_or_dropped(make_node, visit, phone):
     page = open_as_manager(visit, node, "console/stuck")
     page.get_by_text("make_drink").first.click()
     expect(page.get_by_text(f'"phoneNumber": "{phone}"').first).to_be_visible()
-    page.get_by_label("Choose make_drink").first.check()
-    page.get_by_role("button", name="Drop (1)").click()
-    page.get_by_role("button", name="Drop 1 permanently?").click()
-    expect(page.get_by_text("Dropped.")).to_be_visible()
-    page.get_by_label("Choose all").check()
-    page.get_by_role("button", name="Send again (2)").click()
+    page.get_by_label("Aggregate").fill(f"drink/{orders[0]}")
+    page.get_by_role("button", name="Filter").click()
+    expect(page.get_by_role("heading", name="Dead letters 1")).to_be_visible()
+    page.get_by_role("button", name="Drop permanently…").click()
+    expect(page.get_by_text("1 selected, 0 skipped.")).to_be_visible()
+    assert len(dead_letters(node)) == 3
+    page.get_by_role("button", name="Confirm (1)").click()
+    expect(page.get_by_text("1 done, 0 skipped.")).to_be_visible()
+    page.get_by_role("link", name="Clear the filter").click()
+    page.get_by_role("button", name="Send again…").click()
+    page.get_by_role("button", name="Confirm (2)").click()
     expect(page.get_by_text("Nothing is stuck")).to_be_visible()
     assert dead_letters(node) == []
     wait_until(lambda: total(node, "drinks") >= 2, what="the drinks")
@@ -70,8 +75,8 @@ def test_dead_letters_of_several_shards_are_sent_again(tmp_path, visit):
         wait_until(lambda: len(dead_letters(node)) == count, 30, "the dead letters")
         assert node.delete("/actuator/faults", headers=node.as_manager).status_code == 200
         page = open_as_manager(visit, node, "console/stuck")
-        page.get_by_label("Choose all").check()
-        page.get_by_role("button", name=f"Send again ({count})").click()
+        page.get_by_role("button", name="Send again…").click()
+        page.get_by_role("button", name=f"Confirm ({count})").click()
         expect(page.get_by_text("Nothing is stuck")).to_be_visible()
         wait_until(lambda: total(node, "drinks") == count, what="all drinks")
 
@@ -84,6 +89,7 @@ def test_it_can_be_used_by_everybody(make_node, visit, phone, colours, check_acc
     place(node, phone)
     page = open_as_manager(visit, node, "console/stuck", colours=colours, size=PHONE)
     expect(page.get_by_text("drink is stopped")).to_be_visible()
-    page.get_by_label("Choose all").check()
+    page.get_by_role("button", name="Move to the dead letters…").click()
+    expect(page.get_by_role("button", name="Confirm (1)")).to_be_enabled()
     check_accessibility(page)
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]

@@ -43,6 +43,7 @@ export type FigureHistory = Schemas["history"];
 export type Info = Schemas["info"];
 export type Fault = Schemas["fault"];
 export type DeadLetter = Schemas["deadLetter"];
+export type BacklogOutcome = Schemas["backlogOutcome"];
 export type Outbox = Schemas["outbox"];
 export type Holds = Schemas["holds"];
 export type Calls = Schemas["calls"];

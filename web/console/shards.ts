@@ -1,4 +1,4 @@
-// Fault and dead letter ids are unique only within a shard.
+// Fault ids are unique only within a shard.
 
 import type { ClusterState } from "./answers";
 

@@ -3,6 +3,31 @@ export type paths = Record<string, never>;
 export type webhooks = Record<string, never>;
 export type components = {
     schemas: {
+        backlogEntry: {
+            from?: string;
+            id: string;
+            message?: string;
+            /** @enum {string} */
+            outcome: "done" | "skipped" | "unknown";
+            reason?: string;
+            to?: string;
+        };
+        backlogOutcome: {
+            /** Format: int64 */
+            done: number;
+            dryRun: boolean;
+            entries: components["schemas"]["backlogEntry"][];
+            failedShards: components["schemas"]["failedShard"][];
+            /**
+             * Format: int64
+             * @description Matching entries beyond runtime.backlogChangeMax. Repeat the request for them.
+             */
+            more: number;
+            /** Format: int64 */
+            skipped: number;
+            /** Format: int64 */
+            unknown: number;
+        };
         backup: {
             /** @description A new or empty directory. */
             directory: string;
@@ -138,7 +163,9 @@ export type components = {
             marks?: components["schemas"]["mark"][];
             marksComplete?: boolean;
             message?: string;
+            nextTraceId?: string;
             notes?: string[];
+            previousTraceId?: string;
             principal?: components["schemas"]["recordedPrincipal"];
             /** Format: double */
             queuedMs?: number;
@@ -146,7 +173,7 @@ export type components = {
             sequence?: number;
             spanId?: string;
             /** @enum {string} */
-            state: "recorded" | "waiting" | "dead" | "dropped" | "unknown" | "cancelled" | "refused";
+            state: "recorded" | "waiting" | "dead" | "dropped" | "unknown" | "cancelled" | "fired" | "ended" | "refused";
             steps: components["schemas"]["causalStep"][];
             traceId?: string;
             tries?: components["schemas"]["callTry"][];
@@ -159,6 +186,8 @@ export type components = {
             complete: boolean;
             /** Format: double */
             durationMs: number;
+            /** @description Their steps are left out, because the reader may not read all their rows. */
+            hiddenContexts?: string[];
             startedAt: string;
             steps: components["schemas"]["causalStep"][];
         };
@@ -362,6 +391,7 @@ export type components = {
             state: "replayable" | "given up";
             traceId: string;
         };
+        emptyRequest: Record<string, never>;
         erasure: {
             /** Format: int64 */
             aggregates: number;
@@ -394,6 +424,13 @@ export type components = {
              * @description Calls that have no result yet.
              */
             waiting: number;
+        };
+        failedShard: {
+            /** @enum {string} */
+            outcome: "skipped" | "unknown";
+            reason: string;
+            /** Format: int64 */
+            shard: number;
         };
         failingUndo: {
             aggregate: string;
@@ -764,11 +801,6 @@ export type components = {
             /** Format: int64 */
             removed: number;
         };
-        replayed: {
-            /** Format: int64 */
-            id: number;
-            replayed: boolean;
-        };
         schedule: {
             cron: string;
             lastDue?: string;
@@ -825,11 +857,12 @@ export type components = {
             durationUs: number;
             failed: boolean;
             /** @enum {string} */
-            kind: "request" | "wait" | "handle" | "ask" | "commit" | "view" | "notify" | "call" | "lookup" | "queue" | "fault" | "crash" | "restart" | "redelivery" | "refusal";
+            kind: "request" | "timer" | "wait" | "handle" | "ask" | "commit" | "view" | "notify" | "call" | "lookup" | "queue" | "fault" | "crash" | "restart" | "redelivery" | "refusal";
             name: string;
             node?: string;
             note?: string;
             parentSpanId?: string;
+            previousTraceId?: string;
             /** Format: int64 */
             shard?: number;
             spanId: string;
@@ -916,7 +949,9 @@ export type components = {
         waitingMessage: {
             dueAt?: string;
             from: string;
-            isCall?: boolean;
+            id: string;
+            /** @enum {string} */
+            kind: "message" | "call" | "result" | "webhook" | "timer";
             lastError?: string;
             message: string;
             /** Format: int64 */

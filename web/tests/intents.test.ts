@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { toEach } from "../console/stuck/dead_letters";
 import { forgetIntents, INTENT_LIVES_MS, waiting } from "../core/intents";
 import { Problem, request } from "../core/node";
 import { explained, failureOf, reasonOf } from "../parts/notices";
@@ -83,15 +82,6 @@ test("a change whose first try is under way at a sign-out is not sent again for 
   forgetIntents();
   await assert.rejects(first, { kind: "let-go" });
   assert.equal(asked.length, 1);
-});
-
-test("of several changes, one whose outcome is unknown is not counted as refused", async () => {
-  const replayTwo = () => toEach([1, 2], id => request("POST", `/actuator/deadletters/${id}/replay`)).catch(failureOf);
-  answering(refusal(404, "not-found"), made);
-  assert.deepEqual(await replayTwo(), { text: "1 of 2 were refused. The first: not-found", outcome: "not-done" });
-  answering(refusal(404, "not-found"), undefined);
-  const told = await replayTwo();
-  assert.deepEqual([told?.outcome, /did not confirm 2 of 2/.test(told?.text ?? "")], ["unknown", true]);
 });
 
 test("only a problem document of the node proves that nothing was done", async () => {

@@ -33,7 +33,7 @@ def threads(of):
 
 
 def calls_waiting(of):
-    return of.get("/actuator/calls?service=stripe").json()["services"][0]["waiting"]
+    return of.get("/actuator/calls?context=stripe").json()["services"][0]["waiting"]
 
 
 def measure_once(bench, orders, delay_ms, settings, holds, seed, seconds):

@@ -60,8 +60,8 @@ def test_a_lost_response_is_retried_by_hand_and_traced_to_its_webhook(paying_nod
     operate(node, "fault", "add", "stripe/responses", "--kind", "drop", "--count", 1)
     number = create(node, "/orders", open_cafe(node))
     [call] = failing_calls(node, 1)
-    assert call["key"] in operate(node, "calls", "list", "--service", "stripe")
-    assert node.post(f"/actuator/calls/{call['id']}/retry", json={}).status_code == 401
+    assert call["key"] in operate(node, "calls", "list", "--context", "stripe")
+    assert node.post(f"/actuator/calls/retry?id={call['id']}", json={}).status_code == 401
     operate(node, "calls", "retry", call["id"])
     sandbox.pay(payment_url(node, number), returns=False)
     wait_until(lambda: node.get(f"/orders/{number}").json()["status"] == "Ordered", what="the paid order")
@@ -71,7 +71,7 @@ def test_a_lost_response_is_retried_by_hand_and_traced_to_its_webhook(paying_nod
         assert step in trace, trace
     check_against_openapi(node, "/orders/{id}/trace", id=number)
     audit = (node.data / "logs" / "audit.log").read_text()
-    assert f"/actuator/calls/{call['id']}/retry" in audit
+    assert f"/actuator/calls/retry?id={call['id']}" in audit
 
 
 def test_any_node_lists_retries_and_resolves_the_calls_of_all_shards(tmp_path, sandbox):

@@ -89,7 +89,7 @@ def test_money_without_an_order_is_a_dead_letter_and_disturbs_nothing(make_node,
         assert send(node, paid_event(f"{number}-{'0' * 32}")).status_code == 200
     dropped, kept = node.get("/actuator/deadletters").json()
     assert kept["error"] == "There is no checkout 1000."
-    assert node.delete(f"/actuator/deadletters/{dropped['id']}").status_code == 204
+    assert node.post(f"/actuator/deadletters/drop?id={dropped['id']}", json={}).json()["done"] == 1
     assert send(node, event_of(node, first)).status_code == 200
     shop.wait_for(f"/orders/{first}", status="Ordered")
     node.restart()

@@ -112,6 +112,7 @@ TEST_CASE("otlp: a span in JSON as the protocol wants it") {
   request.where = {};
   request.note = "status=201";
   request.context.state = std::make_shared<const std::string>("vendor=1");
+  request.link = std::make_shared<trace_context>(handled.context);
   http_exchange http;
   http.method = "POST";
   http.status = 201;
@@ -145,6 +146,8 @@ TEST_CASE("otlp: a span in JSON as the protocol wants it") {
   CHECK(attributes(spans[0])["crema.aggregate"] == "order/2");
   CHECK(attributes(spans[0])["crema.note"] == "timed out");
   CHECK_FALSE(spans[1].contains("parentSpanId"));
+  CHECK_FALSE(spans[0].contains("links"));
+  CHECK(spans[1].at("links").at(0) == json{{"traceId", spans[0]["traceId"]}, {"spanId", spans[0]["spanId"]}});
   CHECK(spans[1]["name"] == "POST /orders");
   CHECK(spans[1]["kind"] == 2);
   CHECK(spans[1]["status"] == json::object());

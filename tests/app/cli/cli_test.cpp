@@ -102,6 +102,7 @@ TEST_CASE("cli: a flag overrides its environment variable in every command") {
       ++asking;
       if (help.find("\n  --unknown") != std::string::npos) words.emplace_back("--unknown");  // calls resolve needs a result
       if (words.front() == "forget") words.emplace_back("--list");
+      if (words.back() == "drop" || words.back() == "replay") words.emplace_back("--all");
       CHECK_THAT(crema(words).err, Contains("No crema answers at http://127.0.0.1:1 "));
       canned_node node("404 Not Found", "{}");
       words.insert(words.end(), {"--url", node.url(), "--token", "of-the-flag"});
@@ -167,7 +168,7 @@ TEST_CASE("cli: an invalid command line is a usage error that suggests the close
   CHECK(r.err == "crema: srve is not a command; did you mean: crema serve\n");
   CHECK(crema({"context"}).code == 2);
   CHECK(crema({"context", "stop"}).code == 2);
-  CHECK(crema({"deadletters", "drop", "x"}).code == 2);
+  CHECK(crema({"deadletters", "drop"}).code == 2);
   const auto option = crema({"serve", "--nonsense", "hotel"});
   CHECK(option.code == 2);
   CHECK(option.err == "crema: --nonsense is not an option of crema serve; see crema serve --help\n");
@@ -365,8 +366,9 @@ TEST_CASE("cli: stop, start, dead letters and backup call the actuator endpoints
   };
   CHECK_THAT(request_of({"context", "stop", "drink"}), Contains("POST /prefix/actuator/contexts/drink/stop HTTP/1.1"));
   CHECK_THAT(request_of({"context", "start", "a/b"}), Contains("POST /prefix/actuator/contexts/a%2Fb/start HTTP/1.1"));
-  CHECK_THAT(request_of({"deadletters", "replay", "3"}), Contains("POST /prefix/actuator/deadletters/3/replay HTTP/1.1"));
-  CHECK_THAT(request_of({"deadletters", "drop", "3"}), Contains("DELETE /prefix/actuator/deadletters/3 HTTP/1.1"));
+  CHECK_THAT(request_of({"deadletters", "replay", "3"}), Contains("POST /prefix/actuator/deadletters/replay?id=3 HTTP/1.1"));
+  CHECK_THAT(request_of({"outbox", "drop", "--older-than", "1d", "--dry-run"}),
+             Contains("POST /prefix/actuator/outbox/drop?olderThanMs=86400000&dryRun=true HTTP/1.1"));
   CHECK_THAT(request_of({"backup", "/var/x"}), Contains("POST /prefix/actuator/backup HTTP/1.1") && Contains(R"({"directory":"/var/x"})"));
   canned_node copied("200 OK", "{}");
   CHECK(crema({"backup", "/var/x", "--url", copied.url()}).out ==
@@ -477,18 +479,21 @@ TEST_CASE("cli: failing undos are listed under their context") {
 
 TEST_CASE("cli: pending messages are grouped by reason, with advice for the first") {
   canned_node node("200 OK", R"({"more": 11900, "messages": [
-    {"from": "payment/1", "to": "drink/1", "message": "make_drink", "state": "failing", "tries": 3, "nextTryInMs": 3200,
+    {"id": "1-1", "from": "payment/1", "to": "drink/1", "message": "make_drink",
+     "state": "failing", "tries": 3, "nextTryInMs": 3200,
      "since": "2021-01-19T13:01:59.000Z", "lastError": "it threw, and what it said about that is too long for the lines of a terminal"},
-    {"from": "payment/2", "to": "drink/2", "message": "make_drink", "state": "context stopped", "since": "2021-01-19T13:02:00.000Z"},
-    {"from": "payment/3", "to": "drink/3", "message": "make_drink", "state": "context stopped", "since": "2021-01-19T13:02:01.000Z"}]})");
+    {"id": "2-1", "from": "payment/2", "to": "drink/2", "message": "make_drink",
+     "state": "context stopped", "since": "2021-01-19T13:02:00.000Z"},
+    {"id": "3-1", "from": "payment/3", "to": "drink/3", "message": "make_drink",
+     "state": "context stopped", "since": "2021-01-19T13:02:01.000Z"}]})");
   const auto r = crema({"outbox", "--context", "drink", "--url", node.url()});
   CHECK_THAT(node.request(), Contains("GET /actuator/outbox?context=drink HTTP/1.1"));
   CHECK(r.out ==
         "failed 3 times, next try in 3.2 s: it threw, and what it said about that is too long for the lines …\n"
-        "  2021-01-19 13:01:59  payment/1 -> drink/1  make_drink\n"
+        "  2021-01-19 13:01:59  payment/1 -> drink/1  make_drink  1-1\n"
         "drink is stopped; start it: crema context start drink\n"
-        "  2021-01-19 13:02:00  payment/2 -> drink/2  make_drink\n"
-        "  2021-01-19 13:02:01  payment/3 -> drink/3  make_drink\n"
+        "  2021-01-19 13:02:00  payment/2 -> drink/2  make_drink  2-1\n"
+        "  2021-01-19 13:02:01  payment/3 -> drink/3  make_drink  3-1\n"
         "… and 11900 more\n"
         "\n"
         "Fix the cause, and the next attempt succeeds. Trace the first entry: crema trace payment/1\n");

@@ -29,7 +29,8 @@ TEST_CASE("cli: a causal tree is drawn with its times, in ASCII for a file and a
         "2021-02-25T04:28:24.716Z, 40 ms, trace 4bf9\n"
         "order/1  Ordered                                                +10 ms      ######\n"
         "|- payment/1  asked -> PaymentApproved                           +5 ms  ..#\n"
-        "|- drink/1  make_drink -> DrinkOrdered [2 failed tries, n..     +40 ms      ...............#\n"
+        "|- drink/1  make_drink -> DrinkOrdered [2 failed tries, not     +40 ms      ...............#\n"
+        "|     found]\n"
         "|     ! hit by injected fault 7 (drop)\n"
         "|     ! redelivered 2 times\n"
         "|- shadow/1  note [dead letter 12 after 5 tries]                +30 ms      ..........#\n"
@@ -39,7 +40,7 @@ TEST_CASE("cli: a causal tree is drawn with its times, in ASCII for a file and a
 TEST_CASE("cli: a causal tree on a terminal has lines and blocks, and no row is wider than the terminal") {
   for (const std::size_t columns : {60U, 100U, 160U}) {
     const auto drawn = drawn_tree(order, {columns, true});
-    CHECK_THAT(drawn, Contains("├─ payment/1  asked → PaymentAppro") && Contains("█") && Contains("░"));
+    CHECK_THAT(drawn, Contains("├─ payment/1  asked →") && Contains("PaymentApproved") && Contains("█") && Contains("░"));
     std::istringstream rows(drawn);
     for (std::string row; std::getline(rows, row);) {
       const auto wide = std::count_if(row.begin(), row.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; });
@@ -57,6 +58,12 @@ TEST_CASE("cli: causal trees with zero duration, with long waits, and with missi
   one["steps"][0]["steps"] = json::parse(R"([{"aggregate":"a/1","cause":"timer","state":"recorded","message":"ring","handledMs":90000,
     "queuedMs":90000,"events":["Rung"],"steps":[]}])");
   CHECK_THAT(drawn_tree(one, {60, false}), Contains("`- a/1  timer ring -> Rung    +90.0 s"));
+}
+
+TEST_CASE("cli: the result of a step is shown at any depth") {
+  auto step = json::parse(R"({"aggregate":"invoice/12","cause":"message","message":"pay","events":["NewestResult"],"handledMs":0})");
+  for (int i = 0; i < 40; ++i) step = {{"aggregate", "a/1"}, {"steps", json::array({step})}};
+  CHECK_THAT(drawn_tree({{"steps", json::array({step})}}, {60, false}), Contains("(40) invoice/12  pay") && Contains("NewestResult"));
 }
 
 TEST_CASE("cli: a refused request is drawn with its marks, and with a warning if some may be missing") {

@@ -13,7 +13,8 @@ import { type Column, Table } from "../../parts/table";
 import { Badge, Time } from "../../parts/values";
 import type { Calls, ExternalService, WaitingCall } from "../answers";
 import { CircuitBadge } from "../circuit";
-import { TraceLink } from "../stuck/dead_letters";
+import { Actions, Filter, filtered, IdLink, isFiltered, type Run, TraceLink, useChange } from "../stuck/backlog";
+import { say as ofBacklog } from "../stuck/texts";
 import { Why } from "../stuck/why";
 import { say as title } from "../texts";
 import { say } from "./texts";
@@ -23,9 +24,9 @@ const post = (path: string, body: object = {}) => request("POST", `/actuator/cal
 
 const stateTones = { running: "good", paused: "bad", stopped: "bad" } as const;
 
-function Service({ service, onChange }: { service: ExternalService; onChange: () => void }) {
+function Service({ service, run, onChange }: { service: ExternalService; run: Run; onChange: () => void }) {
   const { name, state, circuit, waiting, oldestAgeMs = 0, missingSetting, unauthorized, refusal } = service;
-  const toAll = (what: "retry" | "resume") => () => post(`${what}?service=${name}`).finally(onChange);
+  const resume = () => post(`resume?service=${name}`).finally(onChange);
   return (
     <li class="card service">
       <div class="row">
@@ -40,14 +41,12 @@ function Service({ service, onChange }: { service: ExternalService; onChange: ()
       <p>{waiting > 0 ? say("waiting", { count: number(waiting), age: duration(oldestAgeMs) }) : say("noneWaits")}</p>
       <p class="row">
         {state === "paused" && (
-          <Sure kind="main" question={say("resumeSure", { name })} onAct={toAll("resume")} done={say("resumed")}>
+          <Sure kind="main" question={say("resumeSure", { name })} onAct={resume} done={say("resumed")}>
             {say("resume")}
           </Sure>
         )}
         {state === "running" && waiting > 0 && (
-          <Act onAct={toAll("retry")} done={say("retried")}>
-            {say("retryAll")}
-          </Act>
+          <Act onAct={() => run("retry", `/actuator/calls/retry?context=${name}`, false)}>{say("retryAll")}</Act>
         )}
         <a href={href("console/contexts")}>{say("bulkhead")}</a>
       </p>
@@ -86,7 +85,7 @@ function Resolution({ call, onEnd }: { call: WaitingCall; onEnd: () => void }) {
   );
 }
 
-function WaitingCalls({ of: { calls, more }, onChange }: { of: Calls; onChange: () => void }) {
+function WaitingCalls({ of: { calls, more }, run, onChange }: { of: Calls; run: Run; onChange: () => void }) {
   const [chosenId, choose] = useState<string>();
   const chosen = calls.find(({ id }) => id === chosenId);
   const end = () => {
@@ -101,7 +100,7 @@ function WaitingCalls({ of: { calls, more }, onChange }: { of: Calls; onChange: 
   );
   const actions = ({ id, state }: WaitingCall) => (
     <span class="row">
-      <Act disabled={state !== "failing"} onAct={() => post(`${id}/retry`).finally(onChange)} done={say("retried")}>
+      <Act disabled={state !== "failing"} onAct={() => run("retry", `/actuator/calls/retry?id=${id}`, false)}>
         {say("retry")}
       </Act>
       <button type="button" aria-expanded={id === chosenId} onClick={() => choose(id)}>
@@ -110,19 +109,21 @@ function WaitingCalls({ of: { calls, more }, onChange }: { of: Calls; onChange: 
     </span>
   );
   const columns: readonly Column<WaitingCall>[] = [
+    { title: ofBacklog("id"), cell: ({ id }) => <IdLink id={id} /> },
     { title: say("call"), cell: what },
     { title: say("aggregate"), cell: ({ aggregate }) => <TraceLink to={aggregate} /> },
     { title: say("why"), class: "wraps", cell: call => <Why of={call} context={call.service} /> },
     { title: say("since"), cell: ({ since }) => <Time at={since} /> },
     { title: say("actions"), cell: actions },
   ];
-  if (calls.length === 0) return null;
+  if (calls.length === 0) return isFiltered() ? <Empty>{ofBacklog("noMatch")}</Empty> : null;
   return (
     <>
       {chosen && <Resolution key={chosen.id} call={chosen} onEnd={end} />}
       <section class="card stuck">
         <h2>{say("calls")}</h2>
         <p>{say("callsAbout")}</p>
+        <Actions list="calls" run={run} />
         <Table rows={calls} keyOf={({ id }) => id} columns={columns} />
         {more > 0 && <p class="empty">{say("more", { count: number(more) })}</p>}
       </section>
@@ -131,23 +132,26 @@ function WaitingCalls({ of: { calls, more }, onChange }: { of: Calls; onChange: 
 }
 
 export default function Services() {
-  const [calls, again] = useLoaded<Calls>("/actuator/calls", { everyMs: 2000 }); // polled: failed attempts have no event
+  const [calls, again] = useLoaded<Calls>(filtered("calls"), { everyMs: 2000 }); // polled: failed attempts have no event
+  const [run, outcome] = useChange(again);
   return (
     <>
       <h1>{title("services")}</h1>
       <p class="muted">{say("about")}</p>
+      {(isFiltered() || Boolean(calls.value.data?.services.length)) && <Filter />}
+      {outcome}
       <Shown of={calls} onRetry={again}>
         {all =>
-          all.services.length === 0 ? (
+          all.services.length === 0 && !isFiltered() ? (
             <Empty>{say("noServices")}</Empty>
           ) : (
             <>
               <ul class="cards services">
                 {all.services.map(service => (
-                  <Service key={service.name} service={service} onChange={again} />
+                  <Service key={service.name} service={service} run={run} onChange={again} />
                 ))}
               </ul>
-              <WaitingCalls of={all} onChange={again} />
+              <WaitingCalls of={all} run={run} onChange={again} />
             </>
           )
         }

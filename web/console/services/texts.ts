@@ -23,7 +23,6 @@ export const say = texts({
   resumed: ["Calls are sent again.", "호출을 재개했습니다."],
   retry: ["Retry", "재시도"],
   retryAll: ["Retry all now", "지금 모두 재시도"],
-  retried: ["Retrying now.", "지금 다시 시도합니다."],
   bulkhead: ["Circuit and limits", "서킷과 한도"],
   calls: ["Waiting calls", "대기 중인 호출"],
   callsAbout: [

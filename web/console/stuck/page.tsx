@@ -12,7 +12,8 @@ import { Badge, Time } from "../../parts/values";
 import type { DeadLetter, Holds, Outbox, Schedule } from "../answers";
 import { say as title } from "../texts";
 import { contextOf } from "../trace/steps";
-import { DeadLetters, TraceLink } from "./dead_letters";
+import { Actions, Filter, filtered, IdLink, isFiltered, type Run, TraceLink, useChange } from "./backlog";
+import { DeadLetters } from "./dead_letters";
 import { say } from "./texts";
 import { Why } from "./why";
 import "./stuck.css";
@@ -24,8 +25,8 @@ const Rest = ({ count }: { count: number }) => (count > 0 ? <p class="empty">{sa
 
 function Lane({ context, messages, onChange }: { context: string; messages: Message[]; onChange: () => void }) {
   const start = () => request("POST", `/actuator/contexts/${context}/start`, { body: {} }).finally(onChange);
-  const keyOf = ({ from, to, message, since }: Message, i: number) => `${from} ${to} ${message} ${since} ${i}`;
   const columns: readonly Column<Message>[] = [
+    { title: say("id"), cell: ({ id }) => <IdLink id={id} /> },
     { title: say("message"), cell: ({ message }) => <code>{message}</code> },
     { title: say("sender"), cell: ({ from }) => <TraceLink to={from} /> },
     { title: say("receiver"), cell: ({ to }) => to },
@@ -44,20 +45,21 @@ function Lane({ context, messages, onChange }: { context: string; messages: Mess
             {say("start", { context })}
           </Act>
         )}
-        {messages.some(({ isCall }) => isCall) && <a href={href("console/services")}>{say("toCalls")}</a>}
+        {messages.some(({ kind }) => kind === "call") && <a href={href("console/services")}>{say("toCalls")}</a>}
       </div>
-      <Table rows={messages} keyOf={keyOf} columns={columns} />
+      <Table rows={messages} keyOf={({ id }) => id} columns={columns} />
     </>
   );
 }
 
-function WaitingMessages({ outbox, onChange }: { outbox: Outbox; onChange: () => void }) {
+function WaitingMessages({ outbox, run, onChange }: { outbox: Outbox; run: Run; onChange: () => void }) {
   const waiting = outbox.messages.filter(({ state }) => state !== "not due");
   if (waiting.length === 0) return null;
   return (
     <section class="card stuck">
       <h2>{say("outbox")}</h2>
       <p>{say("outboxAbout")}</p>
+      <Actions list="outbox" run={run} />
       {[...grouped(waiting, ({ to }) => contextOf(to))].map(([context, messages]) => (
         <Lane key={context} context={context} messages={messages} onChange={onChange} />
       ))}
@@ -97,8 +99,8 @@ function Timers({ outbox }: { outbox: Outbox }) {
       <h2>{say("timers")}</h2>
       <p>{say("timersAbout")}</p>
       <ul>
-        {timers.map((timer, i) => (
-          <li key={`${timer.to} ${timer.dueAt} ${i}`}>
+        {timers.map(timer => (
+          <li key={timer.id}>
             <code>{timer.message}</code> → <TraceLink to={timer.to} />, {say("due")}{" "}
             {timer.dueAt && exactTime(parseTime(timer.dueAt))}
           </li>
@@ -132,10 +134,14 @@ function Schedules({ all }: { all: readonly Schedule[] }) {
 const often = { everyMs: 2000 }; // polled: stuck work has no events
 
 export default function Stuck() {
-  const [letters, readLetters] = useLoaded<readonly DeadLetter[]>("/actuator/deadletters", often);
+  const [letters, readLetters] = useLoaded<readonly DeadLetter[]>(filtered("deadletters"), often);
   const [holds, readHolds] = useLoaded<Holds>("/actuator/holds", often);
-  const [outbox, readOutbox] = useLoaded<Outbox>("/actuator/outbox", often);
+  const [outbox, readOutbox] = useLoaded<Outbox>(filtered("outbox"), often);
   const [schedules, readSchedules] = useLoaded<readonly Schedule[]>("/actuator/schedules", often);
+  const [run, outcome] = useChange(() => {
+    readLetters();
+    readOutbox();
+  });
   const waits = outbox.value.data?.messages ?? [];
   const isFine =
     letters.value.data?.length === 0 &&
@@ -145,14 +151,19 @@ export default function Stuck() {
   return (
     <>
       <h1>{title("stuck")}</h1>
-      {isFine && (
+      <Filter />
+      {outcome}
+      {isFiltered() && letters.value.data?.length === 0 && outbox.value.data?.messages.length === 0 && (
+        <p class="empty">{say("noMatch")}</p>
+      )}
+      {isFine && !isFiltered() && (
         <div class="card fine">
           <p class="good">✓ {say("fine")}</p>
           <p>{say(waits.length > 0 ? "onlyTimers" : "fineMore")}</p>
         </div>
       )}
       <Shown of={letters} onRetry={readLetters}>
-        {all => all.length > 0 && <DeadLetters letters={all} onChange={readLetters} />}
+        {all => all.length > 0 && <DeadLetters letters={all} run={run} />}
       </Shown>
       <Shown of={holds} onRetry={readHolds}>
         {all => <OpenHolds {...all} />}
@@ -160,7 +171,7 @@ export default function Stuck() {
       <Shown of={outbox} onRetry={readOutbox}>
         {all => (
           <>
-            <WaitingMessages outbox={all} onChange={readOutbox} />
+            <WaitingMessages outbox={all} run={run} onChange={readOutbox} />
             <Timers outbox={all} />
           </>
         )}

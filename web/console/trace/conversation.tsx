@@ -34,6 +34,8 @@ const LINE = 34;
 const HEAD = 34;
 const LETTER = 7; // approximate character width
 
+const INDENT_MAX = 8; // deeper rows show their level as a number
+
 const middle = (column: number) => COLUMN * (column + 0.5);
 
 /** Truncates text to fit. The full text appears on hover. */
@@ -179,7 +181,8 @@ function SpanRow({ placed: { span, depth }, from, to }: { placed: PlacedSpan; fr
   return (
     <tr>
       <th scope="row">
-        <span class="depth" style={{ paddingInlineStart: `${depth * 0.8}rem` }}>
+        <span class="depth" style={{ paddingInlineStart: `${Math.min(depth, INDENT_MAX) * 0.8}rem` }}>
+          {depth > INDENT_MAX && <small>({depth})</small>}
           {span.name}
           <small>
             {span.kind} {span.aggregate}
@@ -298,6 +301,9 @@ function StepDetails({ step, since }: { step: Step; since: number }) {
   );
 }
 
+/** Another conversation of the step's aggregate. It is read from the journal, so it may be of any age. */
+const linkedTrace = ({ aggregate }: Step, traceId: string) => href(`console/trace/${aggregate}?trace=${traceId}`);
+
 function State({ step }: { step: Step }) {
   const { state, deadLetter, failedTries } = step;
   return (
@@ -306,6 +312,11 @@ function State({ step }: { step: Step }) {
       {state === "unknown" && <Badge tone="bad">{say("unknown")}</Badge>}
       {state === "refused" && <Badge tone="bad">{say("refusal")}</Badge>}
       {state === "cancelled" && <Badge>{say("cancelled")}</Badge>}
+      {(state === "fired" || state === "ended") && (
+        <Badge>{say(state === "fired" ? "fired" : "firedOrCancelled")}</Badge>
+      )}
+      {step.nextTraceId && <a href={linkedTrace(step, step.nextTraceId)}>{say("nextTrace")}</a>}
+      {step.previousTraceId && <a href={linkedTrace(step, step.previousTraceId)}>{say("previousTrace")}</a>}
       {state === "dropped" && <Badge>{say("dropped")}</Badge>}
       {deadLetter && state === "dead" && <Badge tone="bad">{say("deadLetter", { id: deadLetter.id })}</Badge>}
       {failedTries !== undefined && <Badge tone="bad">{say("failedTries", { count: failedTries })}</Badge>}
@@ -347,7 +358,8 @@ function StepRow({ placed, whole, isOpen }: { placed: Placed; whole: Period; isO
   return (
     <tr class={isOpen ? "chosen" : ""}>
       <th scope="row">
-        <span class="depth" style={{ paddingInlineStart: `${depth * 1.1}rem` }}>
+        <span class="depth" style={{ paddingInlineStart: `${Math.min(depth, INDENT_MAX) * 1.1}rem` }}>
+          {depth > INDENT_MAX && <small>({depth})</small>}
           <a href={href(`${here.value.path}?${query}`)} aria-expanded={isOpen}>
             {step.aggregate}
           </a>

@@ -151,9 +151,11 @@ function Conversations({
   useEffect(() => setUnderWay(data?.steps.some(root => has(root, step => step.state === "waiting")) ?? false), [data]);
   return (
     <Shown of={tree} onRetry={again}>
-      {({ steps, complete, startedAt }) => (
+      {({ steps, complete, startedAt, hiddenContexts }) => (
         <>
           {!complete && <p class="empty">{say("incomplete")}</p>}
+          {hiddenContexts && <p class="empty">{say("hidden", { names: hiddenContexts.join(", ") })}</p>}
+          {only && !steps.some(root => has(root, step => step.traceId === only)) && <Empty>{say("notListed")}</Empty>}
           {steps.map((root, i) => {
             if (only && !has(root, step => step.traceId === only)) return null;
             const isOpen = i === 0 || only !== undefined;
@@ -195,7 +197,7 @@ function OfTrace({ id }: { id: string }) {
   if (!data) return problem ? <Failure problem={problem} /> : null;
   const requests = new Set(data.spans.filter(span => span.kind === "request").map(span => span.spanId));
   const ended = ({ kind, parentSpanId = "" }: Span) =>
-    kind === "commit" || (kind === "refusal" && requests.has(parentSpanId));
+    kind === "commit" || kind === "timer" || (kind === "refusal" && requests.has(parentSpanId));
   const first = data.spans.find(span => ended(span) && numberOf(span.aggregate ?? ""))?.aggregate;
   return first ? <OfAggregate name={first} only={id} /> : <SpanTable traceId={id} />;
 }
@@ -238,7 +240,7 @@ function Recent() {
 function Wanted({ name }: { name: string }) {
   const found = place.value.query.get("find");
   if (/^[0-9a-f]{32}$/.test(name)) return <OfTrace id={name} />;
-  if (name) return <OfAggregate name={name} />;
+  if (name) return <OfAggregate name={name} only={place.value.query.get("trace") ?? undefined} />;
   return found ? <Finds wanted={found} /> : <Recent />;
 }
 

@@ -92,7 +92,8 @@ export function sequenceOf(steps: readonly Placed[]): Sequence {
   };
   const root = steps[0]?.step;
   if (root) {
-    arrow("ask", 0, participant(root), root);
+    if (root.cause === "timer") arrow("message", participant(root), participant(root), root);
+    else arrow("ask", 0, participant(root), root);
     whatHappened(root);
   }
   // The list grows meanwhile.

@@ -1,0 +1,51 @@
+// One retry or drop of the entries that a filter selects, in one shard (docs/adr/0134).
+//
+// select() decides from a snapshot which entries are attempted; a dry run ends there. start() hands each of them to its owner. Their
+// callbacks keep the operation alive, and its destructor answers the operator. So there is exactly one answer, even if an actor terminates.
+#pragma once
+
+#include <caf/actor.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "actors/supervision/services.hpp"
+#include "core/backlog.hpp"
+
+namespace crema::actors {
+
+class backlog_operation : public std::enable_shared_from_this<backlog_operation> {
+ public:
+  using entry_handler = std::function<void(std::optional<rejection>)>;
+  using replay_check = std::function<std::optional<rejection>(std::uint64_t sequence, const storage::dead_letter&)>;
+  using letter_resolver = std::function<void(std::uint64_t sequence, bool replay, entry_handler)>;
+
+  backlog_operation(services& shared, backlog_change change) : shared_(shared), change_(std::move(change)) {}
+  backlog_operation(const backlog_operation&) = delete;
+  backlog_operation& operator=(const backlog_operation&) = delete;
+  ~backlog_operation();
+
+  void select(const storage::snapshot& now, const replay_check& refuse_replay);
+  void start(const caf::actor& root, const letter_resolver& resolve, std::function<void(backlog_outcome)> done);
+
+ private:
+  struct attempt {
+    backlog_outcome::entry shown;
+    stored_message_ptr waiting;  // null for a dead letter
+  };
+
+  std::optional<rejection> obstacle_of(const storage::stored_message& m) const;
+  void add(entry_id id, const storage::stored_message& m, std::optional<rejection> obstacle, stored_message_ptr waiting);
+  void skip(backlog_outcome::entry e);
+
+  services& shared_;  // may be gone when the destructor runs
+  const backlog_change change_;
+  const std::size_t limit_ = shared_.settings.backlog_change_max;
+  std::set<entry_id> missing_ = change_.filter.ids;
+  std::map<entry_id, attempt> attempts_;  // after start(), each is written only by its own callback
+  backlog_outcome outcome_;
+  std::function<void(backlog_outcome)> done_;
+};
+
+}  // namespace crema::actors

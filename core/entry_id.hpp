@@ -1,0 +1,32 @@
+// The id of a backlog's entry, as shown to operators: "4711" for a dead letter, "4711-1" for a message or a call. It encodes the shard.
+#pragma once
+
+#include <charconv>
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace crema {
+
+struct entry_id {
+  std::uint64_t offset = 0;  ///< of the record that put it: its sequence * the number of shards + its shard
+  std::uint32_t index = 0;   ///< among that record's messages, from 1; 0 for a dead letter
+
+  friend auto operator<=>(const entry_id&, const entry_id&) = default;
+
+  std::string text() const { return std::to_string(offset) + (index == 0 ? "" : "-" + std::to_string(index)); }
+  static std::optional<entry_id> parse(std::string_view text) noexcept {
+    entry_id id;
+    const auto* const end = text.data() + text.size();
+    const auto first = std::from_chars(text.data(), end, id.offset);
+    if (first.ec != std::errc{}) return std::nullopt;
+    if (first.ptr == end) return id;
+    if (*first.ptr != '-') return std::nullopt;
+    const auto second = std::from_chars(first.ptr + 1, end, id.index);
+    return second.ec == std::errc{} && second.ptr == end && id.index != 0 ? std::optional(id) : std::nullopt;
+  }
+};
+
+}  // namespace crema

@@ -1,0 +1,23 @@
+// An operator's changes to dead letters, calls and waiting messages.
+#pragma once
+
+#include "tests/actors/stepped_node.hpp"
+
+namespace crema::testing {
+
+/// Runs the node until it is idle, and requires an answer.
+inline backlog_outcome change_backlog(stepped_node& n, const backlog_change& change) {
+  const auto outcome = std::make_shared<std::optional<backlog_outcome>>();
+  n.node().change_backlog(change, [outcome](backlog_outcome o) { *outcome = std::move(o); });
+  n.run_until_idle();
+  REQUIRE(outcome->has_value());
+  return **outcome;
+}
+
+/// Replays or drops one dead letter, without stepping.
+inline void resolve_dead_letter(actors::node& n, std::uint64_t id, bool replay, const actors::node::done_handler& done) {
+  n.change_backlog({backlog::dead_letters, replay ? backlog_action::retry : backlog_action::drop, {.ids = {entry_id{id}}}},
+                   [done](const backlog_outcome& o) { done(o.entries.at(0).refused); });
+}
+
+}  // namespace crema::testing
