@@ -431,6 +431,7 @@ json node::health() const {
   auto all = health_report(*shared_, *guarded_, recovered_);
   add_services_health(all, *shared_);
   add_builds_health(all, readable_builds(*given_.store));
+  add_states_health(all, *shared_);
   if (copier_) all["viewCopy"] = copier_->health();
   return all;
 }

@@ -69,6 +69,8 @@ struct runtime_settings {
   std::uint64_t in_flight_max = 20000;  ///< requests through the system facade
   std::uint32_t queue_above = 512;      ///< further requests wait in the admission queue, unless the node is idle
   std::uint64_t outbox_max = 1000000;   ///< undelivered messages of one context
+  std::uint64_t timers_max = 10000000;  ///< of one context
+  std::uint32_t timer_batch_size = 8;   ///< timers that fire for each commit
   std::uint32_t backlog_change_max = 10000;
   milliseconds ask_time_limit{2000};
   std::uint32_t poison_attempts = 5;
@@ -103,8 +105,6 @@ struct runtime_settings {
   std::function<std::string()> random_token;
   /// Converts to local time, represented as if it were UTC.
   std::function<timestamp(timestamp)> local_time = [](timestamp t) { return t; };
-  /// Like local_time, for a given time zone.
-  std::function<timestamp(timestamp, const std::string& zone)> local_time_in = [](timestamp t, const std::string&) { return t; };
 };
 
 }  // namespace crema::actors

@@ -12,9 +12,11 @@ namespace crema::actors {
 
 std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t id) const {
   if (const auto view = virtual_view::of(system_, from)) return view->select(get(view->source(), id));
+  const auto& resource = resource_of(system_, from);
   return query([&](const auto& now) {
-    if (auto why = derived_.refusal(now, resource_of(system_, from).id)) throw query_rejected(std::move(*why));
-    return storage::read_row(now, *resource_of(system_, from).row, resource_of(system_, from).id, id);
+    auto row = derived_.read_row(now, resource.id, id);
+    if (!row) throw query_rejected(std::move(row.why()));
+    return *row ? std::optional(storage::decode_row(*resource.row, id, **row)) : std::nullopt;
   });
 }
 

@@ -8,6 +8,8 @@
 --   orders PATH COUNT [PHONES]   COUNT orders at PATH; with PHONES, that many customers take turns in a fixed, scattered order
 --   paid PATH SECONDS   orders at PATH for SECONDS; each waits for its payment page
 --   session PATH        the request for a Checkout Session that such an order causes
+--   subscribers HIGHEST   every 10 ms, a read of a random subscription or a new one
+--   cancellations HIGHEST   a read or a cancellation of a random subscription
 -- AUTHORIZATION in the environment is sent with each order. ORDER replaces the body of the cafeteria's order.
 -- The last line of output is JSON, with latencies in ms. Errors are responses with status 400 or higher or without the payment page, and
 -- failed connections.
@@ -76,6 +78,14 @@ local ask = {
   get = function()
     return wrk.format("GET", "/orders/" .. math.random(1, highest))
   end,
+  subscribers = function()
+    if math.random(2) == 1 then return wrk.format("GET", "/subscriptions/" .. math.random(1, highest)) end
+    return wrk.format("POST", "/subscriptions", headers, string.format(body, math.random(0, 99999999)))
+  end,
+  cancellations = function()
+    local subscription = "/subscriptions/" .. math.random(1, highest)
+    return math.random(2) == 1 and wrk.format("GET", subscription) or wrk.format("POST", subscription .. "/cancel", headers, "{}")
+  end,
   path = function()
     return wrk.format("GET", path)
   end,
@@ -88,11 +98,13 @@ local ask = {
 
 function init(arguments)
   math.randomseed(tonumber(arguments[1]))
-  request = assert(ask[arguments[2]], "post, again, orders, paid, session, book, get, path or finder")
+  request = assert(ask[arguments[2]], "the head of this file lists the generators")
   highest, path = tonumber(arguments[3]) or 1, arguments[3]
   if arguments[2] == "paid" then
     local last_order_at = now_s() + tonumber(arguments[4])
     headers["Prefer"], response, is_over = "wait=10", count_answer, function() return now_s() >= last_order_at end
+  elseif arguments[2] == "subscribers" then
+    delay = function() return 10 end
   elseif arguments[2] == "orders" then
     phones = tonumber(arguments[5])
     response, is_over = count_answer, function() return sent >= tonumber(arguments[4]) end

@@ -48,7 +48,9 @@ void bind_data(const binder& bind, node_settings& s) {
        "Memory per system for the Bloom filter that avoids index lookups for new keys. The default is enough for about 10 million distinct "
        "strings. 0 disables the filter.");
   bind(s.runtime.scrub_bytes_per_s, "data.scrubBytesPerSecond", integer(0, 4 * gib, "bytes"),
-       "Rate per system at which stored data is checked for corruption in the background. 0 disables scrubbing.");
+       "Rate per system at which stored data is checked in the background: for corruption, and at the same rate, states against their "
+       "events. 0 disables "
+       "scrubbing.");
 }
 
 void bind_backup(const binder& bind, offsite::backup_settings& s) {
@@ -97,6 +99,10 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind(s.outbox_max, "runtime.outboxMax", integer(100, 1000000000),
        "Maximum number of durable messages and notifications waiting for one context, for example while it is stopped. Requests that would "
        "add more are rejected (503).");
+  bind(s.timers_max, "runtime.timersMax", integer(1, 1000000000),
+       "Maximum number of pending timers of one context. Requests that would set another are rejected (503).");
+  bind(s.timer_batch_size, "runtime.timerBatchSize", integer(1, 100000),
+       "Number of due timers that fire per commit. Larger batches work off a backlog sooner but delay requests more.");
   bind(s.ask_time_limit, "runtime.askTimeoutMs", integer(1, 10 * minute_ms, "ms"),
        "Maximum time that a context waits for another context's reply.");
   bind(http.request_time_limit_ms, "runtime.requestTimeoutMs", integer(1, 10 * minute_ms, "ms"),
@@ -117,7 +123,8 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
        "Number of rows per shard that a scan skips before it returns a short page. Also limits the groups of a sum, and the rows that a "
        "page number skips without an index.");
   bind(s.build_step_size, "runtime.buildStepSize", integer(1, 100000),
-       "Number of records, rows or index entries per step when building a view or finder. Larger steps shorten the build but delay "
+       "Number of records, rows or index entries per step when building a view or finder, or refolding states. Larger steps shorten the "
+       "build but delay "
        "commands more.");
 }
 

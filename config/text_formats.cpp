@@ -39,7 +39,7 @@ text_formats built_in_formats() {
 
 std::function<timestamp(timestamp)> local_time_in(const std::string& name) {
   cctz::time_zone zone;
-  if (!is_time_zone_name(name) || !cctz::load_time_zone(name, &zone)) throw config_error("node.timeZone: unknown time zone '" + name + "'");
+  if (!is_time_zone(name) || !cctz::load_time_zone(name, &zone)) throw config_error("node.timeZone: unknown time zone '" + name + "'");
   return [zone](timestamp t) -> timestamp {
     using namespace std::chrono;
     // Cached: every decision needs the offset, usually for the same second as the previous one.

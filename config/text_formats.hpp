@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include <crema/calendar.hpp>
 #include <crema/declaration.hpp>
-#include "base/calendar/utc_offset.hpp"
 
 namespace crema::config {
 

@@ -159,6 +159,10 @@ const command_handler* context_declaration::handler_of(const record_type& comman
   return find_by<&command_handler::type>(commands, &command);
 }
 
+bool context_declaration::creates_child(const record_type& command) const noexcept {
+  return parent && std::ranges::count(placed_commands, &command) > 0;
+}
+
 bool context_declaration::is_used(const system_settings& settings) const {
   const auto& test = service ? service->is_used : used_when;
   return !test || test(settings);

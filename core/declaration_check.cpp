@@ -205,10 +205,48 @@ class declaration_check {
     check_addressing(c);
     if (c.time_zone_field) check_time_zone(c, *c.time_zone_field);
     for (const auto& h : c.events) check_evolve(c, h);
+    for (const auto& [event, field] : c.ignored_fields)
+      if (c.evolver_of(*event) == nullptr)
+        report("'" + c.name + "' has '" + std::string(event->name) + "' in ignores, but does not record it");
+    if (c.parent) check_child(c);
     for (const auto& a : c.asks) {
       require_address(*a.command, "which '" + c.name + "' asks for");
       if (c.ask_of(*a.command)->only_reads != a.only_reads)
         report("'" + c.name + "' has '" + std::string(a.command->name) + "' in asks and in only_reads; keep one");
+    }
+  }
+
+  void check_child(const context_declaration& c) {
+    const auto& parent = system_.contexts[c.parent->context];
+    const auto it = "'" + c.name + "' is a child of '" + parent.name + "', ";
+    const auto& fields = c.state->fields;
+    if (!parent.resource || &parent == &c) return report(it + "which must be another context with aggregates");
+    if (c.parent->field >= fields.size() || fields[c.parent->field].kind != field_kind::integer)
+      report(it + "so child_of must name an integer field of its state");
+    if (c.key_of) report(it + "so it is found by its number; remove keyed_by");
+    const auto refuse = [&](const record_type& command, const std::string& sender) {
+      report(it + "so only a policy on an event of its parent can create it; " + sender + " cannot send '" + std::string(command.name) +
+             "'");
+    };
+    for (const auto& v : c.resource->verbs) {
+      if (v.on == verb::create || c.creates_child(*v.command)) refuse(*v.command, "a request");
+      if (v.action == parent.resource->singular) report(it + "so it has a link called '" + v.action + "'; rename that action");
+    }
+    for (const auto* const command : c.placed_commands) {
+      if (std::ranges::any_of(system_.contexts, [&](const auto& asker) { return asker.ask_of(*command) != nullptr; }))
+        refuse(*command, "an ask");
+      if (std::ranges::count(system_.schedules, command, &schedule_declaration::command) > 0) refuse(*command, "a schedule");
+      if (std::ranges::count(system_.sweeps, command, &sweep_declaration::command) > 0) refuse(*command, "tell_all");
+    }
+    for (const auto& p : system_.policies) {
+      const auto *const from = system_.recorder_of(*p.event), *const to = system_.receiver_of(*p.command);
+      const auto policy = "'" + std::string(p.command->name) + "', told whenever '" + std::string(p.event->name) + "'";
+      if (c.creates_child(*p.command)) {
+        if (from != &parent) refuse(*p.command, "the policy on '" + std::string(p.event->name) + "'");
+        if (p.to) report(it + "so it gets a new number; remove .at() from " + policy);
+      } else if (!p.to && ((from == &parent && to == &c) || (from == &c && to == &parent && !parent.key_of))) {
+        report(it + "so their numbers differ; add .at(…) to " + policy);
+      }
     }
   }
 
@@ -364,11 +402,13 @@ class declaration_check {
       }
       return told.get(events[0].get()) != told.get(events[1].get()) && kept.get(states[0].get()) == kept.get(states[1].get());
     };
-    for (const auto& told : h.type->fields) {
+    for (std::size_t at = 0; const auto& told : h.type->fields) {
+      if (std::ranges::count(c.ignored_fields, std::pair(h.type, at++)) > 0) continue;
       const auto kept = std::ranges::find(c.state->fields, told.name, &field_spec::name);
       if (kept != c.state->fields.end() && is_lost(*kept, told, false) && is_lost(*kept, told, true))
         report("the evolve of '" + c.name + "' loses '" + std::string(told.name) + "' of '" + std::string(h.type->name) +
-               "'; compose the state of the event, or take the field");
+               "', although the state has a field of that name; if that is intended, add .ignores<EVENT>(&EVENT::MEMBER) to the context, "
+               "and otherwise use the field in evolve");
     }
   }
 

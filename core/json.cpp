@@ -8,6 +8,7 @@
 #include <chrono>
 
 #include <crema/declaration.hpp>
+#include <crema/external/json_body.hpp>
 #include "base/text/text.hpp"
 
 namespace crema {
@@ -212,6 +213,10 @@ bool parse_iso_text(std::string_view text, timestamp& out) {
   if (since_epoch < first_timestamp_ms || since_epoch > last_timestamp_ms) return false;
   out.ms = since_epoch;
   return true;
+}
+
+std::string detail::write_json(const field_spec& body, const void* object) {
+  return to_json_text(body, body.get(object));
 }
 
 void append_json_text(std::string& out, std::string_view text) {

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include <crema/external/json_body.hpp>
 #include <crema/text.hpp>
 #include "base/text/text.hpp"
 #include "core/currency_codes.hpp"
@@ -201,7 +202,10 @@ enum class origin : std::uint8_t {
   sent_back,  // only compared with the current value, so request limits do not apply
   stored,     // to_stored_json
   answer,     // append_json_fields
+  service,    // an external one, which may add members at any time
 };
+
+bool is_validated(origin from) noexcept { return from == origin::request || from == origin::service; }
 
 std::optional<rejection> set_scalar(const field_spec& f, void* object, const json_node& sent, origin from) {
   const bool is_trusted =
@@ -219,7 +223,7 @@ std::optional<rejection> set_scalar(const field_spec& f, void* object, const jso
     if (!kept) return unacceptable(f, std::string(f.sanitize_rule));
     *form = scalar(std::string_view(*kept));
   }
-  if (auto why = from == origin::request ? beyond_limits(f, *form) : std::nullopt) return why;
+  if (auto why = is_validated(from) ? beyond_limits(f, *form) : std::nullopt) return why;
   f.set(object, *form);
   return std::nullopt;
 }
@@ -259,7 +263,7 @@ bool set_null(const field_spec& f, void* object, origin from) {
 std::optional<rejection> set_items(const field_place& at, void* list, const json_node& sent, origin from) {
   const auto& f = at.field;
   const auto count = sent.items.size();
-  if (from == origin::request && (count < f.min_items || count > f.max_items)) return wrong_count(*named_by_path(at), count);
+  if (is_validated(from) && (count < f.min_items || count > f.max_items)) return wrong_count(*named_by_path(at), count);
   for (std::size_t i = 0; i < count; ++i) {
     void* const item = f.append(list);
     if (sent.items[i].is(json_kind::null) && set_null(f.parts.front(), item, from)) continue;
@@ -273,8 +277,10 @@ std::optional<rejection> set_members(const field_list& fields, const field_place
   std::vector<bool> is_set(fields.size());
   for (const auto& j : sent.items) {
     const auto* const f = find_field(fields, j.name);
-    if (f == nullptr || (f->hidden && from != origin::stored))
+    if (f == nullptr || (f->hidden && from != origin::stored)) {
+      if (from == origin::service) continue;
       return unknown_field(fields, outer == nullptr ? "" : outer->path() + ".", j.name);
+    }
     const field_place part{*f, outer, static_cast<std::size_t>(f - fields.data())};
     if (j.is(json_kind::null)) {
       if (f->omittable && from == origin::request) return null_refused(*named_by_path(part));
@@ -285,7 +291,7 @@ std::optional<rejection> set_members(const field_list& fields, const field_place
     if (auto why = set_value(part, record, j, from)) return why;
     is_set[part.index] = true;
   }
-  for (std::size_t i = 0; i < fields.size() && from == origin::request; ++i)
+  for (std::size_t i = 0; i < fields.size() && is_validated(from); ++i)
     if (fields[i].required && !fields[i].hidden && !is_set[i]) return missing(*named_by_path({fields[i], outer, i}));
   for (std::size_t i = 0; i < fields.size() && from == origin::answer; ++i) {
     const auto& f = fields[i];
@@ -307,6 +313,12 @@ std::optional<rejection> set_value(const field_place& at, void* object, const js
 // Sets the field of `object` from `sent`, or returns a rejection. `parts_from` is the origin of a record's or list's parts.
 std::optional<rejection> set_field(const field_spec& f, void* object, const json_node& sent, origin parts_from) {
   return f.has_parts() ? set_value({f}, object, sent, parts_from) : set_scalar(f, object, sent, origin::request);
+}
+
+void set_or_throw(const field_spec& f, void* object, std::string_view text, origin from) {
+  const auto document = parse_json(text);
+  const auto why = document ? set_value({f}, object, document->root, from) : document.why();
+  if (why) throw std::invalid_argument(why->detail);
 }
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
@@ -431,11 +443,9 @@ result<value> read_answered_row(const record_type& type, const json_node& object
   return value(type, std::move(made));
 }
 
-void set_from_stored_json(const field_spec& f, void* object, std::string_view text) {
-  const auto document = parse_json(text);
-  const auto why = document ? set_value({f}, object, document->root, origin::stored) : document.why();
-  if (why) throw std::invalid_argument(why->detail);
-}
+void set_from_stored_json(const field_spec& f, void* object, std::string_view text) { set_or_throw(f, object, text, origin::stored); }
+
+void detail::read_json(const field_spec& body, void* object, std::string_view text) { set_or_throw(body, object, text, origin::service); }
 
 json json_schema(const field_spec& f) {
   json schema;

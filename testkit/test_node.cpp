@@ -6,10 +6,15 @@
 #include <crema/testing/given_when_then.hpp>
 #include "config/text_formats.hpp"
 #include "storage/kv/memory/memory_store.hpp"
+#include "storage/maintenance/maintenance.hpp"
+#include "storage/maintenance/shard_set.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/restore_marks.hpp"
 #include "testkit/checked_settings.hpp"
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/tokens.hpp"
 #include "testkit/sim/transport.hpp"
 #include "testkit/simulated_services.hpp"
 #include "testkit/virtual_node.hpp"
@@ -20,18 +25,17 @@ using std::chrono::milliseconds;
 
 namespace {
 
-actors::runtime_settings runtime_settings_for(const system_declaration& system, const node_options& options) {
+actors::runtime_settings runtime_settings_for(const system_declaration& system, const node_options& options, const storage::store& data) {
   actors::runtime_settings settings;
   settings.system = defaults_of(system);
   for (const auto& [name, is] : options.settings) {
     check_setting(system, name, is);
     settings.system[name] = is;
   }
-  settings.partitions = 2;  // each has actors to start
+  settings.partitions = storage::is_empty(*data.read()) ? std::uint16_t{2} : storage::partitions_of(data);  // each has actors to start
   if (!is_time_zone(options.time_zone)) throw failure("Unknown time zone '" + options.time_zone + "'.");
   settings.time_zone = options.time_zone;
   settings.local_time = config::local_time_in(options.time_zone);
-  settings.local_time_in = [](timestamp t, const std::string& zone) { return config::local_time_in(zone)(t); };
   return settings;
 }
 
@@ -40,13 +44,38 @@ system_declaration with_formats(system_declaration system) {
   return system;
 }
 
+// Returns the time of its last record, if it has one.
+std::optional<timestamp> load_backup(const std::string& directory, const system_declaration& system, storage::store& into) try {
+  const storage::shard_set shards(directory);
+  storage::node_store_options options;
+  options.state.read_only = true;
+  options.filter_bytes = 0;
+  std::vector<std::unique_ptr<storage::store>> from;
+  while (from.size() < shards.directories().size()) from.push_back(shards.open_source(from.size(), options));
+  const auto report = storage::restore(storage::data_source(from), into, system, 1, {}, [](const std::string&, std::uint64_t) {});
+  const auto tx = into.write();
+  storage::erase_restore_mark(*tx);
+  tx->commit();
+  return report.records > 0 ? std::optional(report.last_time) : std::nullopt;
+} catch (const std::runtime_error& e) { throw failure("The backup " + directory + " cannot be opened: " + e.what()); }
+
+http_request json_request(std::string_view method, std::string_view target, std::string_view body) {
+  http_request whole{std::string(method), std::string(target), {}, std::string(body)};
+  if (!body.empty()) whole.headers.push_back({"Content-Type", "application/json"});
+  return whole;
+}
+
 }  // namespace
+
+std::string token(const std::vector<std::string>& roles, const std::vector<std::pair<std::string, std::string>>& claims) {
+  return sim::token_for(roles, claims);
+}
 
 // One version of the system. The next one takes over its store, its clock, its notifications and its services.
 class test_node::running : public virtual_node {
  public:
-  running(const system_declaration& system, const node_options& options, std::shared_ptr<storage::store> disk)
-      : virtual_node(with_formats(system), runtime_settings_for(system, options), std::move(disk)), secrets(options.secrets) {
+  running(const system_declaration& system, const node_options& options, const std::shared_ptr<storage::store>& disk)
+      : virtual_node(with_formats(system), runtime_settings_for(system, options, *disk), disk), secrets(options.secrets) {
     for (const auto& [name, all] : secrets) check_secrets(service_named(system, name), all);
   }
 
@@ -93,13 +122,23 @@ class test_node::running : public virtual_node {
     if (!(*answer)->empty()) throw failure(**answer, where);
   }
 
+  http_response send(const http_request& whole, const http::server_settings& server, call_site where) {
+    sim::transport through(node(), clock(), ++requests, webhook_dependencies_of(shared().settings.system, secrets), server);
+    const auto x = through.send(bytes_of(whole));
+    if (!run_until([&] { return x->answer.has_value(); })) throw failure(whole.method + " " + whole.target + " got no answer", where);
+    return plain(*x->answer);
+  }
+
   std::uint64_t requests = 0;
   const std::map<std::string, service_secrets> secrets;
   std::shared_ptr<simulated_services> services = std::make_shared<simulated_services>();
 };
 
-test_node::test_node(system_declaration system, const node_options& options)
-    : running_(std::make_unique<running>(system, options, storage::make_memory_store())) {
+test_node::test_node(system_declaration system, const node_options& options) {
+  const std::shared_ptr<storage::store> data = storage::make_memory_store();
+  const auto backed_up = options.backup.empty() ? std::nullopt : load_backup(options.backup, system, *data);
+  running_ = std::make_unique<running>(system, options, data);
+  if (const auto start = options.start ? options.start : backed_up) running_->clock().advance(milliseconds(start->ms - now().ms));
   running_->start_and_recover();
 }
 
@@ -125,18 +164,18 @@ void test_node::send(std::uint64_t id, const any_record& command, call_site wher
 }
 
 http_response test_node::request(std::string_view method, std::string_view target, std::string_view json_body, call_site where) {
-  http_request whole{std::string(method), std::string(target), {}, std::string(json_body)};
-  if (!json_body.empty()) whole.headers.push_back({"Content-Type", "application/json"});
-  return request(whole, where);
+  return request(json_request(method, target, json_body), where);
 }
 
-http_response test_node::request(const http_request& whole, call_site where) {
-  sim::transport through(running_->node(), running_->clock(), ++running_->requests,
-                         webhook_dependencies_of(running_->shared().settings.system, running_->secrets));
-  const auto x = through.send(bytes_of(whole));
-  if (!running_->run_until([&] { return x->answer.has_value(); }))
-    throw failure(whole.method + " " + whole.target + " got no answer", where);
-  return plain(*x->answer);
+http_response test_node::request(const http_request& whole, call_site where) { return running_->send(whole, {}, where); }
+
+http_response test_node::request_with(std::string_view bearer_token, std::string_view method, std::string_view target,
+                                      std::string_view json_body, call_site where) {
+  auto whole = json_request(method, target, json_body);
+  if (!bearer_token.empty()) whole.headers.push_back({"Authorization", "Bearer " + std::string(bearer_token)});
+  http::server_settings server;
+  server.tokens = sim::required_tokens();
+  return running_->send(whole, server, where);
 }
 
 void test_node::answer_calls(std::string_view service, std::function<std::optional<http_response>(const http_request&)> respond) {
@@ -171,6 +210,7 @@ void test_node::crash_and_restart() {
 }
 
 void test_node::restart_with(system_declaration system, const node_options& options, call_site where) {
+  if (options.start || !options.backup.empty()) throw failure("a restart keeps the clock and the data; leave out start and backup", where);
   auto next = std::make_unique<running>(system, options, running_->disk());
   next->clock() = running_->clock();
   next->sink = running_->sink;

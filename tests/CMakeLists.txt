@@ -219,6 +219,7 @@ crema_pytest(kubernetes 1200)  # the first run on a machine compiles Helm and th
 crema_pytest(crash 900 --rounds 30)
 crema_pytest(crash:everyday 300 --rounds 4 EXCEPT ${default_crash})
 crema_pytest(payments 300)
+crema_pytest(subscriptions 120 ONLY examples/subscriptions/tests)
 crema_pytest(cafe 600 -k "not _pages.py" ONLY examples/cafe/tests)
 crema_pytest(cafe:proof 2700 --orders 10000 ONLY examples/cafe/tests/test_proof.py)
 # The web UI: type checks, style checks and unit tests in its build directory, and browser tests of all pages.

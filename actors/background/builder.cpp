@@ -79,7 +79,10 @@ class builder : public base_actor {
     } catch (const std::exception& e) {
       j.not_before_ms = now_ms + retry_failed_step_after.count();
       if (std::exchange(j.error, e.what()) == j.error) return std::nullopt;
-      telemetry::log(telemetry::level::error, "a build failed and is retried; if the error is in a projection, correct it and restart",
+      telemetry::log(telemetry::level::error,
+                     j.build->state().of.is_states()
+                         ? "a refold failed; if the error is in evolve, correct it, raise the context's version again and restart"
+                         : "a build failed and is retried; if the error is in a projection, correct it and restart",
                      {{"name", j.build->state().name}, {"error", j.error}});
       return j.build->note_failure();
     }
@@ -88,7 +91,10 @@ class builder : public base_actor {
   void end_turn() {
     auto& j = jobs_.front();
     if (j.build->finished()) {
-      telemetry::log(telemetry::level::info, j.removes ? "a view or finder was removed" : "a view or finder was built",
+      telemetry::log(telemetry::level::info,
+                     j.build->state().of.is_states() ? "the states of a context were folded again"
+                     : j.removes                     ? "a view or finder was removed"
+                                                     : "a view or finder was built",
                      {{"name", j.build->state().name}});
       jobs_.pop_front();
     } else {
@@ -109,7 +115,10 @@ class builder : public base_actor {
     const milliseconds elapsed(shared_.time.steady_ms() - j.logged_ms);
     j.logged_ms += elapsed.count();
     const auto done = before.phase == storage::build_phase::filling ? now.done - before.done : 0;
-    telemetry::log(telemetry::level::info, j.removes ? "a view or finder is being removed" : "a view or finder is being built",
+    telemetry::log(telemetry::level::info,
+                   now.of.is_states() ? "the states of a context are being folded again"
+                   : j.removes        ? "a view or finder is being removed"
+                                      : "a view or finder is being built",
                    {{"name", now.name}, {"progress", now.progress()}, {"time_left", time_left(elapsed, done, now.total - before.done)}});
   }
 

@@ -24,6 +24,7 @@ constexpr milliseconds between_scrubs{3600 * 1000};      // so that a small stor
 constexpr std::uint64_t damage_lines_max = 100;          // log lines per scrub round
 struct look_after {};
 struct scrub_on {};
+struct scrub_more_states {};
 struct erase_on {
   std::uint64_t timer = 0;  // 0: the eraser has asked for it
 };
@@ -40,7 +41,10 @@ class housekeeper : public base_actor {
 
   caf::behavior make_behavior() override {
     send_after(this, look_every, look_after{});
-    if (shared_.settings.scrub_bytes_per_s > 0) send_to(this, scrub_on{});
+    if (shared_.settings.scrub_bytes_per_s > 0) {
+      send_to(this, scrub_on{});
+      send_to(this, scrub_more_states{});
+    }
     eraser_.emplace(shared_.for_eraser,
                     [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), erase_on{}); });
     return handle(
@@ -61,7 +65,8 @@ class housekeeper : public base_actor {
         [this](erase_on m) {
           if (m.timer == 0 || m.timer == erase_timers_) step_eraser();
         },
-        [this](scrub_on) { send_after(this, scrub(), scrub_on{}); });
+        [this](scrub_on) { send_after(this, scrub(), scrub_on{}); },
+        [this](scrub_more_states) { send_after(this, scrub_states(), scrub_more_states{}); });
   }
 
   void on_exit() override { eraser_.reset(); }
@@ -154,7 +159,15 @@ class housekeeper : public base_actor {
     return between_scrubs;
   }
 
+  // Likewise. Its rounds take longer, so they do not hold up those of the checksums.
+  milliseconds scrub_states() {
+    if (!states_ || states_->finished()) states_.emplace(shared_.system, shared_.types, shared_.store, shared_.scrub.states);
+    const auto bytes = states_->step();
+    return states_->finished() ? between_scrubs : milliseconds(1000 * bytes / shared_.settings.scrub_bytes_per_s);
+  }
+
   const housekeeper_dependencies shared_;
+  std::optional<state_scrubber> states_;
   std::optional<eraser> eraser_;
   std::uint64_t erase_timers_ = 0;  // only the last one counts
   std::string looked_up_to_;        // key of the last entry looked at

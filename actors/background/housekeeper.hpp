@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "actors/background/eraser.hpp"
+#include "actors/background/state_scrubber.hpp"
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/record_ages.hpp"
@@ -18,9 +19,12 @@ namespace crema::actors {
 struct scrub_status {
   std::atomic<std::uint64_t> bytes{0}, rounds{0};
   std::atomic<std::uint64_t> damaged{0};  ///< the count of the last complete round, or of the current round if higher
+  synchronized<differing_states> states;  ///< likewise
 };
 
 struct housekeeper_dependencies {
+  const system_declaration& system;
+  const type_catalog& types;
   const runtime_settings& settings;
   storage::store& store;
   actors::journal& journal;

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include <crema/calendar.hpp>
 #include "base/calendar/cron_calendar.hpp"
 #include "base/telemetry/log.hpp"
 #include "core/json.hpp"
@@ -123,7 +124,7 @@ class schedule_service : public base_actor {
 
   // A retry would throw again.
   value command_for(const timetable& times, due_time due) const try {
-    due.local = shared_.settings.local_time_in(due.at, times.zone);
+    due.local = to_local(due.at, times.zone);
     due.settings = &shared_.settings.system;
     return times.declared->make(due);
   } catch (const std::exception& e) {

@@ -119,7 +119,7 @@ class sweeper : public base_actor {
     const auto finder = std::ranges::find(resource.finders, declared->finder, &finder_declaration::name);
     const auto which = static_cast<std::size_t>(finder - resource.finders.begin());
     if (const auto built = storage::read_build_state(now, {resource.id, finder->id});
-        built && built->phase != storage::build_phase::complete)
+        (built && built->phase != storage::build_phase::complete) || storage::is_refolding(now, context_))
       return false;
 
     std::vector<setting_value> given;

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <cstdlib>
 #include <map>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "actors/runtime/inbox.hpp"
@@ -14,12 +16,11 @@ namespace crema::actors {
 
 namespace {
 constexpr std::int64_t look_again_ms = 1000;  // the longest time until a jump of the wall clock is noticed
+constexpr std::size_t timers_loaded_per_step = 4096;
 struct look {
   std::uint64_t number;
 };
-struct timers_on_disk {
-  std::uint64_t barrier;
-};
+struct timers_on_disk {};
 
 class timer_service : public base_actor {
  public:
@@ -31,66 +32,76 @@ class timer_service : public base_actor {
     shared_.directory.timers.set(caf::actor_cast<caf::actor>(this));
     is_suspended_ = shared_.directory.suspension.get() != nullptr;
     jumped_ms_ = shared_.time.jumped_ms();
-    shared_.journal.after_durable(this, timers_on_disk{barriers_});
+    await_commit();
     return handle(
-        [this](timers_on_disk m) {
-          if (is_suspended_ || m.barrier != barriers_) return;
-          loaded_ = true;
-          read_up_to_ = shared_.journal.durable() - 1;
-          std::erase_if(due_, [&](const auto& entry) { return entry.first.second.sequence <= read_up_to_; });
-          std::erase_if(named_, [&](const auto& entry) { return entry.first.sequence <= read_up_to_; });
-          load();
+        [this](timers_on_disk) {
+          if (--barriers_ == 0 && unread_) load();
           fire_due();
         },
         [this](const stored_message_ptr& m) {
-          if (loaded_ && m->ref.id.sequence <= read_up_to_) return;
+          if (m->ref.id.sequence <= read_up_to_.value_or(0)) return;
           const auto now_ms = read_clock();
-          add({m, now_ms, m->due_ms, shared_.time.pending_jump_ms()}, now_ms);
-          if (loaded_) fire_due();
+          add(m->ref.id, timer_of(*m, now_ms, shared_.time.pending_jump_ms()), now_ms);
+          fire_due();
         },
         [this](const timer_cancelled& m) {
-          if (const auto named = named_.extract(m.id)) due_.erase({named.mapped(), m.id});
+          due_.erase({m.due_ms, m.id});
         },
         [this](const suspension_changed& m) {
           is_suspended_ = m.now != nullptr;
-          loaded_ = false;
           m.confirm();
-          if (!is_suspended_) shared_.journal.after_durable(this, timers_on_disk{++barriers_});
+          if (!is_suspended_) await_commit();
         },
         [this](look l) {
           if (l.number != looks_) return;  // an earlier one has replaced it
           armed_for_ms_ = 0;
-          if (loaded_) fire_due();
+          fire_due();
         });
   }
 
   const char* name() const override { return "crema.timers"; }
 
  private:
+  // Keep it small: there is one for each timer. Its message stays on disk.
   struct timer {
-    stored_message_ptr message;
-    std::int64_t set_at_ms, due_ms;
+    std::int64_t stored_due_ms, due_ms;
+    std::int64_t set_at_ms = 0;        // 0: it is due at an instant
     std::int64_t pending_jump_ms = 0;  // when it was set
   };
 
-  void add(timer t, std::int64_t now_ms) {
+  static timer timer_of(const storage::stored_message& m, std::int64_t set_at_ms, std::int64_t pending_jump_ms = 0) {
+    return m.is_due_at_instant ? timer{m.due_ms, m.due_ms} : timer{m.due_ms, m.due_ms, set_at_ms, pending_jump_ms};
+  }
+
+  void add(storage::message_id id, const timer& t, std::int64_t now_ms) {
     const auto ahead_ms = t.set_at_ms - now_ms;
-    const auto due_ms = t.due_ms - (ahead_ms > shared_.settings.clock_jump_min.count() ? ahead_ms : 0);
-    const auto id = t.message->ref.id;
-    if (!t.message->timer_name.empty()) named_[id] = due_ms;
-    due_[{due_ms, id}] = std::move(t);
+    due_[{t.due_ms - (ahead_ms > shared_.settings.clock_jump_min.count() ? ahead_ms : 0), id}] = t;
+  }
+
+  void await_commit() {
+    ++barriers_;
+    shared_.journal.after_durable(this, timers_on_disk{});
   }
 
   void load() {
+    if (!read_up_to_) {
+      read_up_to_ = shared_.journal.durable() - 1;
+      std::erase_if(due_, [&](const auto& entry) { return entry.first.second.sequence <= *read_up_to_; });
+    }
     const auto now_ms = read_clock();
     const auto stored = shared_.store.read();
     const auto at = stored->open(storage::table::timers);
-    for (bool there = at->seek({}); there; there = at->next()) {
-      const auto m = std::make_shared<storage::stored_message>(decode_waiting(at->value(), shared_.types));
-      if (m->ref.id.sequence > read_up_to_) continue;
-      const auto record = m->due_ms > now_ms ? storage::read_record(*stored, m->ref.id.sequence, shared_.types) : nullptr;
-      add({m, record ? record->at.ms : now_ms, m->due_ms}, now_ms);
+    storage::record_finder records(*stored);
+    bool there = at->seek(*unread_);
+    for (auto left = timers_loaded_per_step; there && left > 0; there = at->next(), --left) {
+      const auto m = decode_waiting(at->value(), shared_.types);
+      if (m.ref.id.sequence > *read_up_to_) continue;
+      const auto* const r = m.due_ms > now_ms && !m.is_due_at_instant ? records.find(m.ref.id.sequence) : nullptr;
+      add(m.ref.id, timer_of(m, r != nullptr ? storage::decode_head(r->sequence, r->body, shared_.types).at.ms : now_ms), now_ms);
     }
+    if (!there) return unread_.reset();
+    unread_ = at->key();
+    await_commit();
   }
 
   // After a jump, the due times are computed again from the original ones, so a jump and its correction cancel out.
@@ -104,33 +115,42 @@ class timer_service : public base_actor {
         const bool was_set_after_jump =
             t.pending_jump_ms > 0 && std::abs(t.pending_jump_ms - by_ms) <= shared_.settings.clock_jump_min.count();
         const auto moved_ms = was_set_after_jump ? by_ms : 0;
-        add({std::move(t.message), t.set_at_ms + moved_ms, t.due_ms + moved_ms}, now_ms);
+        add(key.second, {t.stored_due_ms, t.due_ms + moved_ms, t.set_at_ms + moved_ms}, now_ms);
       }
     }
     return now_ms;
   }
 
+  // One batch for each commit, so that requests never queue behind many timers that are due together.
   void fire_due() {
+    if (barriers_ > 0 || is_suspended_) return;
     const auto now = read_clock();
-    while (!due_.empty() && due_.begin()->first.first <= now) {
-      const auto m = due_.begin()->second.message;
+    for (auto left = shared_.settings.timer_batch_size; !due_.empty() && due_.begin()->first.first <= now; --left) {
+      const auto id = due_.begin()->first.second;
+      if (left == 0 || id.sequence >= shared_.journal.durable()) return await_commit();
+      const auto key = storage::timer_key(due_.begin()->second.stored_due_ms, id);
       due_.erase(due_.begin());
-      const auto r = shared_.records.new_record(m->to);
-      r->partition = m->ref.where.partition;
-      copy_origin(*r, *m);
-      r->compensating = m->compensating;
-      r->fired.emplace_back(m->due_ms, m->ref.id);
-      r->messages.push_back(*m);
-      r->messages.back().due_ms = 0;
-      r->messages.back().trace = shared_.spans.begin_trace(*m);  // the record keeps the previous trace, which links the two
-      r->messages.back().principal = r->principal = principal(principal_kind::timer, m->timer_name);
-      const bool has_name = named_.erase(m->ref.id) > 0;
-      const auto written = has_name ? shared_.dispatcher.timer_names().fire(*m, {.record = r}) : shared_.journal.append({.record = r});
-      if (!written) continue;                    // it was cancelled, or the node stops
-      --shared_.contexts[m->to.context].outbox;  // dispatch counts it again, under its new name
-      shared_.dispatcher.dispatch(written->messages.front());
+      const auto stored = shared_.store.read();
+      if (const auto entry = stored->get(storage::table::timers, key)) fire(decode_waiting(*entry, shared_.types));  // else: cancelled
     }
     arm();
+  }
+
+  void fire(const storage::stored_message& m) {
+    const auto r = shared_.records.new_record(m.to);
+    r->partition = m.ref.where.partition;
+    copy_origin(*r, m);
+    r->compensating = m.compensating;
+    r->fired.emplace_back(m.due_ms, m.ref.id);
+    r->messages.push_back(m);
+    r->messages.back().due_ms = 0;
+    r->messages.back().trace = shared_.spans.begin_trace(m);  // the record keeps the previous trace, which links the two
+    r->messages.back().principal = r->principal = principal(principal_kind::timer, m.timer_name);
+    const auto written =
+        m.timer_name.empty() ? shared_.journal.append({.record = r}) : shared_.dispatcher.timer_names().fire(m, {.record = r});
+    if (!written) return;  // it was cancelled, or the node stops
+    --shared_.contexts[m.to.context].timers;
+    shared_.dispatcher.dispatch(written->messages.front());
   }
 
   void arm() {
@@ -144,12 +164,13 @@ class timer_service : public base_actor {
 
   const timers_dependencies shared_;
   std::map<std::pair<std::int64_t, storage::message_id>, timer> due_;  // by the current wall clock
-  std::map<storage::message_id, std::int64_t> named_;                  // the due times of named timers
   std::int64_t jumped_ms_ = 0;                                         // the clock jumps already applied to due_
-  bool loaded_ = false, is_suspended_ = false;
-  std::uint64_t read_up_to_ = 0;   // timers up to this sequence were read from disk
-  std::int64_t armed_for_ms_ = 0;  // wall clock; 0: not armed
-  std::uint64_t looks_ = 0, barriers_ = 0;
+  bool is_suspended_ = false;
+  std::optional<std::string> unread_{std::in_place};  // the key at which loading continues; nullopt: it has ended
+  std::optional<std::uint64_t> read_up_to_;           // timers up to this sequence are read from disk
+  std::int64_t armed_for_ms_ = 0;                     // wall clock; 0: not armed
+  std::uint64_t looks_ = 0;
+  std::uint32_t barriers_ = 0;  // that it waits for
 };
 
 }  // namespace

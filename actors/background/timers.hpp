@@ -1,7 +1,8 @@
 // Durable timers: when one is due, its message moves from the timers to its receiver's lane, in one record, and is dispatched.
 //
 // A timer is due at its stored wall clock time, so a step forward fires the timers that it passes. If the clock is far behind the time at
-// which a timer was set, the timer's delay starts again. One that is set between a step and its adoption keeps its delay.
+// which a timer was set, the timer's delay starts again. One that is set between a step and its adoption keeps its delay. A timer at an
+// instant never moves.
 #pragma once
 
 #include <vector>

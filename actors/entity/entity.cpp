@@ -14,7 +14,8 @@ namespace crema::actors {
 
 namespace {
 
-struct go_on {};  // entity → itself: a slowed delivery is due
+struct go_on {};      // entity → itself: a slowed delivery is due
+struct load_more {};  // entity → itself: the next step of a refold
 constexpr milliseconds hang_check_interval{100};
 
 const field_spec* owner_field(const owner_claim& claim, const value& state) {
@@ -48,7 +49,8 @@ caf::behavior entity::make_behavior() {
         on_remote_state(seen);
         show_progress();
       },
-      [this](go_on) { resume_delayed(); }, [this](const reference_data::sync_result& r) { on_synced(r); },
+      [this](load_more) { resume_loading(); }, [this](go_on) { resume_delayed(); },
+      [this](const reference_data::sync_result& r) { on_synced(r); },
       [this](retire) {
         ending_ = true;
         quit();
@@ -100,23 +102,45 @@ void entity::show_progress() {
   if (!busy_ && !ending_ && backlog() == 0) who_.gauge->finished.store(taken_, std::memory_order_release);
 }
 
-void entity::load() {
-  state_.fields = value::defaults_of(*declaration().state);
-  if (!shared_.contexts[declaration().index].recorded.may_contain(who_.id)) return;  // new: there is nothing to read
-  const auto now = shared_.store.read();
-  const auto read = [&](collection_id from) {
-    const auto bytes = now->get(storage::table::state, storage::row_key(from, who_.id));
-    if (!bytes) return false;
-    auto row = storage::decode_row(*declaration().state, who_.id, *bytes);
-    state_.fields = std::move(row.row);
-    state_.version = row.version;
-    state_.created = row.created;
-    state_.last_sequence = storage::decode_row_header(*bytes).sequence;
-    state_.was_reactivated = true;
-    return true;
-  };
-  if (read(declaration().resource->id)) return;
-  if (declaration().archived && read(storage::archive_of(declaration().id))) state_.archived = true;
+// Returns false while an outdated state is being folded again. Each call takes one step of that.
+bool entity::load() {
+  auto outdated = blocked_state_ ? std::move(blocked_state_->outdated) : nullptr;
+  if (!outdated && shared_.contexts[declaration().index].recorded.may_contain(who_.id)) {
+    const auto now = shared_.store.read();
+    auto key = storage::row_key(declaration().resource->id, who_.id);
+    auto row = now->get(storage::table::state, key);
+    const bool is_archived = !row && declaration().archived;
+    if (is_archived) row = now->get(storage::table::state, key = storage::row_key(storage::archive_of(declaration().id), who_.id));
+    if (row && storage::is_outdated(declaration(), *row)) {
+      outdated = std::make_unique<storage::refold>(declaration(), shared_.types);
+      outdated->add(key, *row);
+    } else if (row) {
+      set_state(*row, is_archived);
+    }
+  }
+  if (outdated) return continue_refold(std::move(outdated));
+  if (!state_.fields) state_.fields = value::defaults_of(*declaration().state);
+  return true;
+}
+
+// The replacement precedes this aggregate's next record in the log, so the index changes of that record start from the new state.
+bool entity::continue_refold(std::unique_ptr<storage::refold> outdated) {
+  if (!outdated->advance(*shared_.store.read(), shared_.settings.build_step_size)) {
+    make_blocked_state().outdated = std::move(outdated);
+    return false;
+  }
+  const auto& folded_again = outdated->aggregates().front();
+  append_request request{.guard = who_.guard, .deferrable = true};
+  request.derived.replacements.push_back(outdated->replacement_of(folded_again));
+  shared_.journal.append(std::move(request));
+  set_state(outdated->row_of(folded_again), outdated->is_archived(folded_again));
+  return true;
+}
+
+void entity::set_state(std::string_view row, bool is_archived) {
+  const auto header = storage::decode_row_header(row);
+  state_ = {
+      storage::decode_row(*declaration().state, who_.id, row).row, header.version, header.sequence, header.created, is_archived, true};
 }
 
 void entity::begin(delivery_ptr d) {
@@ -131,9 +155,23 @@ void entity::begin(delivery_ptr d) {
   own_span_.span_id = new_span_id(random_);
   began_us_ = shared_.time.steady_us();
   record_wait(*d);
+  load_and_decide(std::move(d));
+}
+
+void entity::resume_loading() {
+  busy_ = false;
+  load_and_decide(std::exchange(blocked_state_->slowed, nullptr));
+  handle_backlog();
+  show_progress();
+}
+
+void entity::load_and_decide(delivery_ptr d) {
   if (!state_.fields) {
     try {
-      load();
+      if (!load()) {
+        stash_delivery(std::move(d));
+        return send_after(this, milliseconds(1), load_more{});  // a plain message would keep this thread from other actors
+      }
     } catch (const std::exception& e) {
       record_handled(*d, true, "its state cannot be read");
       return report_failure(std::move(d), std::string("its state cannot be read: ") + e.what());
@@ -369,6 +407,7 @@ void entity::on_remote_state(const remote_state& seen) {
   const auto& context = shared_.system.contexts[seen.partner.context];
   if (!seen.row) {
     r.refused = seen.row.why();
+    if (r.refused->kind == rejection_kind::building) r.refused->kind = rejection_kind::overloaded;  // it says nothing about the command
   } else {
     const auto& row = *seen.row;
     const auto empty = row ? object_ptr() : context.state->make();
@@ -476,6 +515,7 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
         storage::address to{p.receiver, who_.id, {}};
         if (receiver.key_of) to = {p.receiver, 0, receiver.key_of(command)};
         if (number) to.id = *number;
+        if (receiver.creates_child(command.type())) to.id = allocate_child(receiver, command);
         auto where = shared_.locations.lane_of(to);
         // A receiver with the sender's own number lives in the same shard.
         if (const auto in = shared_.settings.place; in.shards > 1 && (number || receiver.key_of))
@@ -508,10 +548,19 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
   for (const auto& t : o.timers) {
     if (!t.command && t.name.empty()) throw std::logic_error("cancelling_timer() needs a name");
     auto& m = add(self(), who_.guard.where, t.command);
-    if (t.command) m.due_ms = shared_.time.wall().ms + t.after.count();
+    if (t.command) m.due_ms = std::max<std::int64_t>(1, t.at ? t.at->ms : shared_.time.wall().ms + t.after.count());
+    m.is_due_at_instant = t.at.has_value();
     m.timer_name = t.name;
     m.compensating = d.compensating && t.name.empty();  // an undo does not wait for a named timer, which may be cancelled
   }
+}
+
+// The number becomes durable with the message that carries it, so a redelivery reaches the same child.
+std::uint64_t entity::allocate_child(const context_declaration& child, const value& command) const {
+  if (child.placement_hash(command) != who_.id)
+    throw std::logic_error("'" + std::string(command.type().name) + "' must have its parent's number in '" +
+                           std::string(child.state->fields[child.parent->field].name) + "'; use number_as<…> in the policy");
+  return shared_.contexts[child.index].allocate_id(shared_.settings.place);
 }
 
 std::shared_ptr<const storage::stored_call> entity::stored_call_of(const service_declaration& service, const value& call,
@@ -599,6 +648,8 @@ std::optional<rejection> entity::check_next_owner(const delivery& d, const value
 std::optional<rejection> entity::no_capacity(const delivery& d, const std::vector<storage::stored_message>& messages) const {
   if (d.acknowledged || d.is_durable() || d.compensating) return std::nullopt;
   for (const auto& m : messages) {
+    if (m.due_ms > 0 && std::cmp_greater_equal(shared_.contexts[m.to.context].timers.load(), shared_.settings.timers_max))
+      return rejection::overloaded("'" + shared_.system.contexts[m.to.context].name + "' has too many timers (runtime.timersMax).");
     if (const auto* full = m.payload ? shared_.dispatcher.without_capacity(m) : nullptr)
       return rejection::overloaded("Too many messages wait for '" + full->name + "' (runtime.outboxMax).");
     if (auto why = m.call ? shared_.dispatcher.rejection_of_call(m) : std::nullopt) return why;

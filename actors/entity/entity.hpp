@@ -29,6 +29,7 @@
 #include "actors/runtime/reference_data.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/settings.hpp"
+#include "storage/states/refold.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -73,6 +74,7 @@ struct entity_ended {
 /// One per node. It outlives all entities.
 struct entity_dependencies {
   const system_declaration& system;
+  const type_catalog& types;
   const runtime_settings& settings;
   const clock& time;
   storage::store& store;
@@ -132,8 +134,9 @@ class entity : public base_actor {
   // Allocated only while the entity is blocked.
   struct blocked_state {
     delivery_ptr slowed;
-    std::uint64_t hung_by = 0;        // the fault that blocks the slowed delivery
-    std::list<delivery_ptr> backlog;  // deliveries queued during a fault or a chain, in order
+    std::uint64_t hung_by = 0;                  // the fault that blocks the slowed delivery
+    std::unique_ptr<storage::refold> outdated;  // the state for which the slowed delivery waits
+    std::list<delivery_ptr> backlog;            // deliveries queued during a fault or a chain, in order
   };
 
   // The state of an aggregate in another shard, for a read-only ask.
@@ -147,7 +150,11 @@ class entity : public base_actor {
 
   // One message at a time
   void show_progress();
-  void load();
+  bool load();
+  bool continue_refold(std::unique_ptr<storage::refold> outdated);
+  void set_state(std::string_view row, bool is_archived);
+  void load_and_decide(delivery_ptr d);
+  void resume_loading();
   void receive(delivery_ptr d);
   void handle_backlog();
   void begin(delivery_ptr d);
@@ -185,6 +192,7 @@ class entity : public base_actor {
   std::shared_ptr<const storage::journal_record> append(append_request&& request, delivery& d, bool was_pending = false);
   std::shared_ptr<storage::journal_record> make_record(const delivery& d, timestamp at) const;
   void add_messages(std::vector<storage::stored_message>& all, const delivery& d, const outcome& o, timestamp at) const;
+  std::uint64_t allocate_child(const context_declaration& child, const value& command) const;
   void release_answer(append_request& request, const delivery_ptr& d);
   value folded(const outcome& o) const;
   std::optional<rejection> postcondition(const delivery& d, const outcome& o, const value& next) const;

@@ -156,6 +156,19 @@ void add_builds_health(json& components, const std::vector<storage::build_state>
   for (const auto& b : builds) components["builds"]["unfinished"].push_back(json_of(b));
 }
 
+void add_states_health(json& components, const services& shared) {
+  for (const auto& [index, found] : shared.scrub.states.get()) {
+    const auto& c = shared.system.contexts[index];
+    std::string examples;
+    for (const auto& e : found.examples) examples.append(examples.empty() ? ", such as " : ", ").append(aggregate_name(c.name, e.id));
+    components["states"]["status"] = "DOWN";
+    components["states"]["problems"].push_back(std::to_string(found.total()) + " of " + std::to_string(found.compared) +
+                                               " checked states of '" + c.name + "' differ from what their events produce" + examples +
+                                               ". If evolve has changed, declare the context with .version(" +
+                                               std::to_string(c.version + 1) + ").");
+  }
+}
+
 json health_report(const services& shared, const guarded_clock& time, bool recovered) {
   const auto usage = shared.store.usage();
   json contexts = json::object();

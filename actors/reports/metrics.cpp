@@ -33,9 +33,14 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     gauge("crema_context_active", "Aggregates in memory, by context", value_of(c.active), of);
     gauge("crema_mailbox_depth", "Messages in transit or queued, by context", value_of(c.mailbox), of);
     gauge(
-        "crema_outbox_depth", "Durable messages not consumed yet, by receiving context", [&c] { return c.all_waiting(); }, of);
+        "crema_outbox_depth", "Durable messages not consumed yet, by receiving context", [&c] { return c.undelivered(); }, of);
     counter("crema_restarts_total", "Restarts since the start of the node, by context", value_of(c.restarts), of);
     counter("crema_dead_letters_total", "Dead letters since the start of the node, by context", value_of(c.dead_letters), of);
+    if (context.resource) {
+      gauge("crema_timers_pending", "Timers that have not fired yet, by context", value_of(c.timers), of);
+      const auto differing = [&] { return shared.scrub.states.get()[context.index].total(); };
+      gauge("crema_states_differing", "Stored states that their events no longer produce, as found by the scrub", differing, of);
+    }
     if (context.service) {
       const auto is_misconfigured = [&] { return !missing_setting(shared, context).empty() || !c.service.unauthorized.get().empty(); };
       const auto age_s = [&] { return std::chrono::duration<double>(oldest_call_age(shared, context).value_or(milliseconds(0))).count(); };

@@ -51,6 +51,8 @@ nlohmann::json health_report(const services& shared, const guarded_clock& time, 
 std::vector<storage::build_state> readable_builds(const storage::store& of);
 /// Adds the component "builds", if there are any. It is UP: everything else is served meanwhile.
 void add_builds_health(nlohmann::json& components, const std::vector<storage::build_state>& builds);
+/// Adds `states` if the scrub has found states that their events no longer produce.
+void add_states_health(nlohmann::json& components, const services& shared);
 nlohmann::json circuit_breakers_report(const services& shared);
 nlohmann::json supervisors_report(const services& shared);
 nlohmann::json contexts_report(const services& shared);

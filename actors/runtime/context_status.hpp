@@ -65,6 +65,7 @@ struct context_status {
   std::atomic<std::int64_t> mailbox{0};              ///< deliveries in flight or queued
   std::atomic<std::int64_t> outbox{0};               ///< durable messages whose consumption is not on disk yet
   std::vector<std::atomic<std::int64_t>> leaving;    ///< the same for messages to this context in other shards, by shard
+  std::atomic<std::int64_t> timers{0};               ///< that have not fired
   std::atomic<std::uint64_t> restarts{0};
   std::atomic<std::uint64_t> dead_letters{0};
   std::atomic<std::uint64_t> failing_receivers{0};      ///< call receivers whose last attempt failed
@@ -85,7 +86,8 @@ struct context_status {
     const auto shard = storage::destination_shard(where);
     return shard ? leaving[*shard] : outbox;
   }
-  std::int64_t all_waiting() const noexcept {
+  std::int64_t all_waiting() const noexcept { return undelivered() + timers.load(); }
+  std::int64_t undelivered() const noexcept {
     return std::accumulate(leaving.begin(), leaving.end(), outbox.load(), [](auto sum, const auto& n) { return sum + n.load(); });
   }
 };

@@ -151,8 +151,9 @@ std::chrono::microseconds journal::commit_age() const noexcept {
 void journal::write(batch b) {
   const auto began_us = time_.steady_us();
   commit_began_us_.store(began_us, std::memory_order_relaxed);
-  const auto changing =
-      std::count_if(b.steps.begin(), b.steps.end(), [](const auto& s) { return s.record || !s.changes.empty() || !s.meta.empty(); });
+  const auto changing = std::count_if(b.steps.begin(), b.steps.end(), [](const auto& s) {
+    return s.record || !s.changes.empty() || !s.meta.empty() || !s.replacements.empty();
+  });
   try {
     if (changing > 0)
       log_.write(b.steps);

@@ -86,7 +86,7 @@ void message_dispatcher::count_stored() {
   const auto timers = now->open(storage::table::timers);
   for (bool there = timers->seek({}); there; there = timers->next()) {
     const auto m = decode_waiting(timers->value(), shared_.types);
-    ++shared_.contexts[m.to.context].outbox;
+    ++shared_.contexts[m.to.context].timers;
     if (!m.timer_name.empty()) timer_names_.add_stored(m);
   }
 }
@@ -165,7 +165,7 @@ delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
 }
 
 void message_dispatcher::dispatch(const storage::stored_message& m) {
-  ++waiting_in(m.ref.where);
+  ++(m.due_ms > 0 ? shared_.contexts[m.to.context].timers : waiting_in(m.ref.where));
   if (storage::destination_shard(m.ref.where)) return send_to(shared_.directory.relay(m.ref.where).get(), relay_wakeup{});
   if (m.sweep_cursor) return send_to(shared_.directory.sweeper(m.to.context).get(), sweeper_wakeup{});
   if (m.compensating && m.due_ms <= 0) count_compensation(m.ref, m.to, m.payload);  // a timer is under way once it is due

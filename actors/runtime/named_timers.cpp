@@ -74,8 +74,9 @@ std::shared_ptr<const storage::journal_record> named_timers::append(append_reque
     for (const auto& ref : *refs) release(ref);
   for (const auto& d : decided) erase_if_empty(d.first);
   for (const auto& old : written->cancelled) {
-    --contexts_[old.ref.where.context].outbox;
-    if (fired_.erase(old.ref) == 0) send_to(directory_.timers.get(), timer_cancelled{old.ref.id});
+    auto& status = contexts_[old.ref.where.context];
+    --(old.due_ms > 0 ? status.timers : status.outbox);
+    if (fired_.erase(old.ref) == 0) send_to(directory_.timers.get(), timer_cancelled{old.due_ms, old.ref.id});
   }
   return written;
 }

@@ -23,6 +23,7 @@ namespace crema::actors {
 
 /// To the timer service: it need not keep this timer.
 struct timer_cancelled {
+  std::int64_t due_ms = 0;
   storage::message_id id;
 };
 

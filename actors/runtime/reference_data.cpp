@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/runtime/base_actor.hpp"
+#include "storage/tables/build_state.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
@@ -14,6 +15,11 @@ const context_declaration& context_with(const system_declaration& system, const 
   if (found == system.contexts.end())
     throw std::logic_error("a rule looks up '" + std::string(state.name) + "', which is not the state of any context");
   return *found;
+}
+
+rejection not_refolded(const context_declaration& context) {
+  return rejection::overloaded("This request depends on '" + context.name + "', whose states do not all have version " +
+                               std::to_string(context.version) + " yet. Send it again later.");
 }
 
 }  // namespace
@@ -61,14 +67,19 @@ void reference_data::set_copy(shard_id owner, std::string rows) {
   ++generation_;
 }
 
-std::shared_ptr<const storage::reference_tables> reference_data::cached() {
+std::shared_ptr<const reference_data::decoded_rows> reference_data::cached() {
   const std::lock_guard lock(mutex_);
   if (const auto generation = generation_.load(); generation != cached_generation_) {
-    storage::reference_tables all;
-    storage::add_reference_rows(all, storage::read_reference_rows(*own_.read(), system_), system_);
-    for (const auto& rows : copies_) storage::add_reference_rows(all, rows, system_);
-    for (auto& [state, rows] : all) std::ranges::sort(rows, {}, &reference_row::id);
-    cached_ = std::make_shared<const storage::reference_tables>(std::move(all));
+    decoded_rows all;
+    const auto add = [&](std::string_view rows) {
+      storage::add_reference_rows(all.tables, rows, system_);
+      for (const auto& c : system_.contexts)
+        if (c.is_reference_data && storage::has_outdated_rows(c, rows)) all.outdated.insert(c.state);
+    };
+    add(storage::read_reference_rows(*own_.read(), system_));
+    for (const auto& rows : copies_) add(rows);
+    for (auto& [state, rows] : all.tables) std::ranges::sort(rows, {}, &reference_row::id);
+    cached_ = std::make_shared<const decoded_rows>(std::move(all));
     cached_generation_ = generation;
   }
   return cached_;
@@ -81,13 +92,15 @@ std::span<const reference_row> reference_data::reading::rows_of(const record_typ
     if (!needs_ && !all_.has_caught_up()) needs_ = sync_goal::catch_up;  // first: the copier may catch up between these two lines
     read_ = all_.cached();
   }
-  const auto found = read_->find(&state);
-  return found == read_->end() ? std::span<const reference_row>() : found->second;
+  if (read_->outdated.contains(&state)) failure_ = not_refolded(context_with(all_.system_, state));
+  const auto found = read_->tables.find(&state);
+  return found == read_->tables.end() ? std::span<const reference_row>() : found->second;
 }
 
 // One shard can prove "yes". Only all of them can prove "no".
 bool reference_data::reading::has_any(const record_type& state) {
   const auto& context = context_with(all_.system_, state);
+  if (context.archived && storage::is_refolding(*all_.own_.read(), context)) failure_ = not_refolded(context);
   if (has_rows(*all_.own_.read(), context)) return true;
   if (all_.settings_.place.shards == 1) return false;
   if (synced_ == nullptr || synced_->goal != sync_goal::all_shards) {

@@ -42,6 +42,10 @@ class reference_data {
     std::function<void(const sync_result&)> done;
   };
   struct wake_copier {};
+  struct decoded_rows {
+    storage::reference_tables tables;
+    std::set<const record_type*> outdated;  ///< states of which some row is from another version of its context
+  };
 
   /// `own`: this shard's state.
   reference_data(const system_declaration& system, const runtime_settings& settings, const clock& time, const storage::store& own,
@@ -67,7 +71,6 @@ class reference_data {
     reading(reference_data& all, const sync_result* synced) : all_(all), synced_(synced) {}
     std::span<const reference_row> rows_of(const record_type& state) override;
     bool has_any(const record_type& state) override;
-    timestamp local_time(timestamp t, const std::string& zone) override { return all_.settings_.local_time_in(t, zone); }
     std::string random_token() override { return all_.settings_.random_token(); }
 
     /// If set, the decision must be discarded, and repeated after sync().
@@ -78,13 +81,13 @@ class reference_data {
    private:
     reference_data& all_;
     const sync_result* const synced_;
-    std::shared_ptr<const storage::reference_tables> read_;
+    std::shared_ptr<const decoded_rows> read_;
     std::optional<sync_goal> needs_;
     std::optional<rejection> failure_;
   };
 
  private:
-  std::shared_ptr<const storage::reference_tables> cached();
+  std::shared_ptr<const decoded_rows> cached();
 
   const system_declaration& system_;
   const runtime_settings& settings_;
@@ -96,7 +99,7 @@ class reference_data {
   std::mutex mutex_;                 // guards all below
   std::vector<std::string> copies_;  // by shard; this shard's stays empty
   std::uint64_t cached_generation_ = 0;
-  std::shared_ptr<const storage::reference_tables> cached_;
+  std::shared_ptr<const decoded_rows> cached_;
   std::vector<sync_request> requests_;
 };
 

@@ -81,7 +81,7 @@ class root_supervisor : public supervisor {
     if (which == "faults") return spawn_fault_injector(*this, {s.system, s.time, s.faults, s.spans, s.contexts, s.dispatcher, s.directory});
     const eraser_dependencies for_eraser{s.system,  s.types,       s.settings,  s.time,          s.store,        s.journal,
                                          s.records, *s.references, s.directory, s.send_to_shard, s.unpurged_copy};
-    return spawn_housekeeper(*this, {s.settings, s.store, s.journal, s.ages, s.scrub, for_eraser});
+    return spawn_housekeeper(*this, {s.system, s.types, s.settings, s.store, s.journal, s.ages, s.scrub, for_eraser});
   }
 
   void escalate(std::size_t i) override { give_up_("'" + children()[i].name + "' failed more often than runtime.restartIntensity allows"); }

@@ -84,9 +84,9 @@ struct services {
   alignas(64) message_dispatcher dispatcher{{system, types, settings, time, store, journal, metrics, faults, spans, locations, contexts,
                                              holds, undos, failed, closing, directory}};
   actors::directory directory;
-  const entity_dependencies for_entities{
-      system,   settings, time,       store,    journal, faults, random, spans, records, locations, read, references, keeps_creation_times,
-      contexts, holds,    dispatcher, directory};
+  const entity_dependencies for_entities{system,   types, settings,   time,      store, journal,    faults,
+                                         random,   spans, records,    locations, read,  references, keeps_creation_times,
+                                         contexts, holds, dispatcher, directory};
 };
 
 }  // namespace crema::actors

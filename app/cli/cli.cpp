@@ -156,6 +156,7 @@ class command_line {
     add_trace();
     add_verify();
     add_backup();
+    add_check_upgrade();
     add_forget();
     add_dead_letters();
     add_faults();
@@ -669,6 +670,21 @@ class command_line {
         "  crema restore /var/backups/crema-1 --to 4711 --dry-run\n"
         "  crema restore /mnt/archive/crema-1 --data ./data-new --erasures ./data/erasures\n"
         "  crema restore ./data --data ./data-3 --shards 3            split one node's data into three shards");
+  }
+
+  void add_check_upgrade() {
+    auto& c = add_command(app_, "check-upgrade", "Report what this build would change in the data of a backup", [this] {
+      return actions_.check_upgrade({"", settings(), args_.directory, {}, {}, true, {}});
+    });
+    c.add_option("BACKUP", args_.directory, "The directory of a backup, or the backup.url of a continuous backup")->required();
+    take_settings(c);
+    c.footer(
+        "Run it with the new build, before you deploy that. It changes nothing. It reports whether a node would start,\n"
+        "what it would rebuild, and which states and view rows it computes differently, with counts and examples.\n"
+        "Exit code 1: a node would not start, a function throws, or rows differ and their version was not raised.\n"
+        "Examples:\n"
+        "  crema check-upgrade /var/backups/crema-1\n"
+        "  crema check-upgrade s3://bucket/crema --set backup.s3.credentialsFile=./key");
   }
 
   void add_forget() {

@@ -69,7 +69,7 @@ struct actions {
   std::function<config::registry(const std::string& system)> settings;
   std::function<int(const serve_options&)> serve;  ///< each returns the exit code
   std::function<int(const verify_options&)> verify;
-  std::function<int(const restore_options&)> restore;
+  std::function<int(const restore_options&)> restore, check_upgrade;
   std::function<int(const std::filesystem::path& directory, const std::vector<std::string>& names)> make_certificates;
   std::function<int(const token_options&)> make_token;
   std::function<int(const key_options&)> make_key;

@@ -28,6 +28,7 @@
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/page_damage.hpp"
 #include "storage/maintenance/shard_set.hpp"
+#include "storage/maintenance/upgrade_report.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
@@ -78,13 +79,11 @@ void require_restored(const std::filesystem::path& shard, const config::values& 
 }
 
 // `named`: by --system, or empty.
-system_declaration system_to_restore(const system_catalog& systems, const std::string& named, const storage::snapshot& from) {
+system_declaration system_of_backup(const system_catalog& systems, const std::string& named, const storage::snapshot& from) {
   const auto written_by = from.get(storage::table::meta, "system");
   if (!written_by)
     storage::throw_format_error(with_program_name("there is no crema data to restore from; give the directory that 'crema backup' made"));
-  auto system = systems.find(named.empty() ? std::string(*written_by) : named);
-  (void)storage::catalog_of_source(from, system);
-  return system;
+  return systems.find(named.empty() ? std::string(*written_by) : named);
 }
 
 // Uses the settings that are stored with the data. Other ones would give other canonical forms.
@@ -227,7 +226,7 @@ timestamp report_end(const storage::downloaded_backup& download, const storage::
 }
 
 int restore_directory(const system_catalog& systems, const cli::restore_options& options,
-                      const std::optional<storage::downloaded_backup>& download = {}) {
+                      const std::optional<storage::downloaded_backup>& download) {
   const std::filesystem::path directory = options.settings.get_text("data.directory");
   const storage::restore_target target{options.to_sequence, options.to_time};
   std::vector<std::unique_ptr<storage::store>> from, to;
@@ -237,7 +236,8 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
     if (!storage::require_readable(shard, target)) is_safe_to_copy = false;
     from.push_back(all.open_source(from.size(), to_read(options.settings)));
   }
-  auto system = system_to_restore(systems, options.system, *from.front()->read());
+  auto system = system_of_backup(systems, options.system, *from.front()->read());
+  (void)storage::catalog_of_source(*from.front()->read(), system);
   add_formats_of_source(system, module_list(systems.modules()), options.settings, *from.front());
   const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
   if (const auto why = then > 1 ? system.sharding_error() : ""; !why.empty()) storage::throw_format_error("--shards: " + why);
@@ -271,6 +271,39 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   return cli::ok;
 }
 
+int check_directory(const system_catalog& systems, const cli::restore_options& options) {
+  std::vector<std::unique_ptr<storage::store>> from;
+  const storage::shard_set all(options.backup);
+  for (const auto& shard : all_shards_in(options.backup)) {
+    if (const auto pages = storage::inspect_pages(shard); pages && !pages->sound())
+      throw storage::storage_error(storage::storage_errc::corrupt,
+                                   with_program_name("this backup is damaged; see: crema verify --data ") + options.backup.string());
+    from.push_back(all.open_source(from.size(), to_read(options.settings)));
+  }
+  auto system = system_of_backup(systems, options.system, *from.front()->read());
+  add_formats_of_source(system, module_list(systems.modules()), options.settings, *from.front());
+  const auto report = storage::check_upgrade(storage::data_source(from), system);
+  std::cout << storage::to_text(report);
+  return report.passed() ? cli::ok : cli::failed;
+}
+
+// Downloads a continuous backup before it calls `use`.
+int with_local_backup(const system_catalog& systems, const cli::restore_options& options, decltype(&restore_directory) use) {
+  auto from = config::settings_of(options.settings).backup;
+  from.url = options.backup.string();
+  if (from.url.find("://") == std::string::npos && !storage::is_continuous_backup(options.backup)) return use(systems, options, {});
+  const auto parent =
+      options.dry_run ? std::filesystem::temp_directory_path() : std::filesystem::path(options.settings.get_text("data.directory"));
+  if (!options.dry_run)
+    for (const auto& shard : {parent, parent / storage::name_of_shard(0)}) require_no_data(shard);
+  const storage::scratch_directory download(parent / (".crema-download" + (options.dry_run ? "-" + process::random_token() : "")));
+  const auto found = storage::download_backup(*offsite::open_object_store(from, 0, {}), download.path, store_options_of(options.settings),
+                                              options.to_time);
+  auto downloaded = options;
+  downloaded.backup = download.path;
+  return use(systems, downloaded, found);
+}
+
 }  // namespace
 
 int verify(const system_catalog& systems, const cli::verify_options& options) {
@@ -297,20 +330,11 @@ int verify(const system_catalog& systems, const cli::verify_options& options) {
 }
 
 int restore(const system_catalog& systems, const cli::restore_options& options) {
-  auto from = config::settings_of(options.settings).backup;
-  from.url = options.backup.string();
-  if (from.url.find("://") == std::string::npos && !storage::is_continuous_backup(options.backup))
-    return restore_directory(systems, options);
-  const auto parent =
-      options.dry_run ? std::filesystem::temp_directory_path() : std::filesystem::path(options.settings.get_text("data.directory"));
-  if (!options.dry_run)
-    for (const auto& shard : {parent, parent / storage::name_of_shard(0)}) require_no_data(shard);
-  const storage::scratch_directory download(parent / (".crema-download" + (options.dry_run ? "-" + process::random_token() : "")));
-  const auto found = storage::download_backup(*offsite::open_object_store(from, 0, {}), download.path, store_options_of(options.settings),
-                                              options.to_time);
-  auto downloaded = options;
-  downloaded.backup = download.path;
-  return restore_directory(systems, downloaded, found);
+  return with_local_backup(systems, options, restore_directory);
+}
+
+int check_upgrade(const system_catalog& systems, const cli::restore_options& options) {
+  return with_local_backup(systems, options, [](const auto& all, const auto& local, const auto&) { return check_directory(all, local); });
 }
 
 int recover(const system_catalog& systems, const config::values& settings, bool yes) {

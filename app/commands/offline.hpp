@@ -9,6 +9,8 @@ namespace crema::commands {
 
 int verify(const system_catalog& systems, const cli::verify_options& options);
 int restore(const system_catalog& systems, const cli::restore_options& options);
+/// `options` are those of a dry run.
+int check_upgrade(const system_catalog& systems, const cli::restore_options& options);
 int recover(const system_catalog& systems, const config::values& settings, bool yes);
 int make_certificates(const std::filesystem::path& directory, const std::vector<std::string>& names);
 int make_token(const cli::token_options& options);

@@ -191,7 +191,6 @@ actors::runtime_settings runtime_settings_of(const config::node_settings& s) {
   r.random_token = process::random_token;
   r.time_zone = s.time_zone;
   r.local_time = config::local_time_in(s.time_zone);
-  r.local_time_in = [](timestamp t, const std::string& zone) { return config::local_time_in(zone)(t); };
   return r;
 }
 

@@ -375,6 +375,7 @@ cli::actions actions_of(const program& p, const commands::system_catalog& catalo
           std::bind_front(run_node, std::cref(catalog), name_and_version(p)),
           std::bind_front(commands::verify, std::cref(catalog)),
           std::bind_front(commands::restore, std::cref(catalog)),
+          std::bind_front(commands::check_upgrade, std::cref(catalog)),
           commands::make_certificates,
           commands::make_token,
           commands::make_key,

@@ -39,7 +39,7 @@ enum class question : std::uint8_t {
   old_numbers,  ///< storage/tables/shard_map.hpp
   copy,         ///< of all, for a backup: is it made?
   piece,        ///< of that copy
-  view_row,     ///< as `value`, if the view is complete
+  row,          ///< as `value`, if it may be read: see derived_catalog::read_row
 };
 
 enum class call_kind : std::uint8_t { question = 1, answer = 2, refusal = 3 };  // FROZEN
@@ -117,7 +117,7 @@ class shard_server {
         [this, what, id = std::move(id), asked = std::string(asked), done = std::move(done)](std::optional<rejection> why) {
           if (why)
             done(std::move(*why));
-          else if (what == question::value || what == question::view_row)
+          else if (what == question::value || what == question::row)
             done(answer(asked));
           else
             post([this, id, asked, done, until_ms = time_.steady_ms() + ask_again_after_ms] {
@@ -182,7 +182,7 @@ class shard_server {
           const auto found = now.get(table, in.rest());
           return found ? std::string(1, '\1').append(*found) : std::string();
         });
-      case question::view_row: return view_row_of(in);
+      case question::row: return row_of(in);
       case question::entries: return queries_.query([&](const storage::snapshot& now) { return entries_of(now, in); });
       case question::last_entry: return queries_.query([&](const storage::snapshot& now) { return last_entry_of(now, in); });
       case question::count: return encode(replica_.state.read()->count(read_table(in)));
@@ -198,13 +198,14 @@ class shard_server {
   // The asking node may be of another version. Then its view or finder is not the one here, even under the same number.
   bool is_declared_alike(wire::reader& in) const { return queries_.derived().has(in.varint()); }
 
-  result<std::string> view_row_of(wire::reader& in) const {
+  result<std::string> row_of(wire::reader& in) const {
     if (!is_declared_alike(in)) return storage::declaration_mismatch();
-    const collection_id view{true, static_cast<stored_id>(in.varint())};
+    const collection_id from{in.varint() != 0, static_cast<stored_id>(in.varint())};
+    const auto id = in.varint();
     return queries_.query([&](const storage::snapshot& now) -> result<std::string> {
-      if (auto why = queries_.derived().refusal(now, view)) return std::move(*why);
-      const auto found = now.get(storage::table::views, storage::row_key(view, in.varint()));
-      return found ? std::string(1, '\1').append(*found) : std::string();
+      const auto found = queries_.derived().read_row(now, from, id);
+      if (!found) return found.why();
+      return *found ? '\1' + **found : std::string();
     });
   }
 
@@ -322,7 +323,7 @@ class shard_calls {
       return done(no_replica_answers());
     }
     const auto what = static_cast<question>(asked.front());
-    const bool is_for_row = (what == question::value || what == question::view_row) && to != parts_.node;
+    const bool is_for_row = (what == question::value || what == question::row) && to != parts_.node;
     const bool is_held = is_for_row && waiting_.find(last_for_row_) != nullptr;
     const auto number = waiting_.add({asked, std::move(done), now_ms + parts_.time_limit.count(), now_ms, is_held ? std::string() : to});
     if (is_held) return held_.push_back(number);
@@ -536,8 +537,7 @@ shard_reader::~shard_reader() { server_->stop(); }  // its threads answer throug
 
 std::string shard_reader::row_request(collection_ref from, std::uint64_t id) const {
   const auto stored = resource_of(parts_.replica.system, from).id;
-  if (from.view) return encode(question::view_row, server_->derived().fingerprint_of(stored), stored.id, id);
-  return encode(question::value, storage::table::state).append(storage::row_key(stored, id));
+  return encode(question::row, server_->derived().fingerprint_of(stored), stored.view, stored.id, id);
 }
 
 void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done) {

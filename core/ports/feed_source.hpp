@@ -26,6 +26,7 @@ struct record_head {
   std::uint64_t causation = 0;  ///< sequence of the record that caused it; 0: a request did
   std::string_view encoded;     ///< its events, for feed_source::decode; valid only during the visit
   crema::principal principal{};
+  std::uint64_t previous = 0;  ///< sequence of the aggregate's record before this one; 0: it is the first
 };
 
 /// The key prefix of the notes that a restore preserves. FROZEN.

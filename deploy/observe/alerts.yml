@@ -59,6 +59,14 @@ groups:
           description: "`crema health` names them, and the log has the error."
           runbook_url: docs/errors/node/view-incomplete.md
 
+      - alert: CremaStatesDiffer
+        expr: crema_states_differing > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} states of {{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} differ from their events"
+          description: "`crema health` has examples. If evolve has changed, raise the context's version."
+          runbook_url: docs/errors/node/states-differ.md
+
       - alert: CremaDataDamaged
         expr: crema_damaged_values > 0
         labels: {severity: critical}

@@ -1,7 +1,7 @@
 // Reading collections: pages, single rows and finders.
 #include <algorithm>
 
-#include "base/calendar/utc_offset.hpp"
+#include <crema/calendar.hpp>
 #include "base/text/text.hpp"
 #include "core/json.hpp"
 #include "core/row_order.hpp"

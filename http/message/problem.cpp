@@ -97,7 +97,8 @@ constexpr auto kinds = std::to_array<problem_kind>({
     {stopped, "stopped", 503, "Stopped", "A context that this request needs is stopped. Steps that were taken for the request are undone.",
      "Repeat later. Operators: POST /actuator/contexts/{name}/start."},
     {being_built, "being-built", 503, "Being built",
-     "The view or finder is new, has changed, or could not apply an event. It cannot be read until it is complete. The "
+     "The view or finder is new, has changed, or could not apply an event, or the context has a new version. It cannot be read until it is "
+     "complete. The "
      "detail has the progress.",
      "Wait as long as Retry-After says, and repeat. Operators: the command `health` lists the builds; docs/views.md."},
     {outcome_unknown, "outcome-unknown", 503, "Outcome unknown",

@@ -134,6 +134,25 @@ void drop_unused(json& document) {
   }
 }
 
+void replace_references(json& part, const std::map<json, json>& renamed) {
+  if (part.is_object() && part.contains("$ref") && renamed.contains(part["$ref"])) part["$ref"] = renamed.at(part["$ref"]);
+  if (part.is_structured())
+    for (auto& inner : part) replace_references(inner, renamed);
+}
+
+// A row's schema has the row's name, or gets the suffix "Row" if that is taken.
+void name_row_schemas(json& document) {
+  auto& schemas = document["components"]["schemas"].get_ref<json::object_t&>();
+  std::map<json, json> renamed;
+  for (auto at = schemas.lower_bound(row_component("")); at != schemas.end() && at->first.starts_with(row_prefix); at = schemas.erase(at)) {
+    auto name = at->first.substr(row_prefix.size());
+    while (schemas.contains(name)) at->second["title"] = name += "Row";
+    renamed[schema_ref(at->first)["$ref"]] = schema_ref(name)["$ref"];
+    schemas[name] = std::move(at->second);
+  }
+  replace_references(document, renamed);
+}
+
 // A later release may loosen them, and Python's generated clients check them in answers as well.
 void drop_limits(json& part) {
   for (const auto* rule : {"minimum", "maximum", "minLength", "maxLength", "pattern"})
@@ -184,6 +203,7 @@ nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_
   openapi::add_paths(document, paths, system, settings);
   for (const auto& extension : settings.extensions) extension->describe(document);
   openapi::drop_unused(document);
+  openapi::name_row_schemas(document);
   openapi::let_answers_grow(document);
   return document;
 }

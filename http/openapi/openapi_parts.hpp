@@ -16,6 +16,9 @@ namespace crema::http::openapi {
 using nlohmann::json;
 
 inline json schema_ref(const std::string& name) { return {{"$ref", "#/components/schemas/" + name}}; }
+/// A row may be called "session", like a built-in schema. So it has this prefix until all other names are known.
+inline constexpr std::string_view row_prefix = "row:";
+inline std::string row_component(const std::string& singular) { return std::string(row_prefix) + singular; }
 /// Generators put schemas and parameters into one namespace, and a row may be called "size".
 inline std::string parameter_component(const std::string& name) { return name + "Parameter"; }
 inline json parameter_ref(const std::string& name) { return {{"$ref", "#/components/parameters/" + parameter_component(name)}}; }

@@ -160,7 +160,7 @@ json indexed_fields(const resource_declaration& r) {
 
 // The schema of a row in a plain array or a stream. There it has an id in every system.
 std::string plain_row_name(const system_declaration& system, const resource_declaration& r) {
-  return r.singular + (system.is_spring_compatible ? "WithId" : "");
+  return system.is_spring_compatible ? r.singular + "WithId" : row_component(r.singular);
 }
 
 operation finder_operation(const system_declaration& system, const resource_declaration& r, const finder_declaration& f) {
@@ -200,7 +200,7 @@ void add_body_schemas(json& schemas, const resource_declaration& r) {
   std::vector<json> patches;
   for (const auto& v : r.verbs) {
     if (v.on == verb::remove) continue;
-    const auto body = body_schema(schemas[r.singular], v);
+    const auto body = body_schema(schemas[row_component(r.singular)], v);
     if (v.on == verb::patch) patches.push_back(body);
     schemas[schema_name(r, v)] = v.on == verb::patch && patches.size() > 1 ? merged_body_schema(patches) : body;
   }
@@ -230,14 +230,15 @@ operation command_operation(const resource_declaration& r, verb on) {
   o.parameters.push_back(parameter_ref("Idempotency-Key"));
   if (on == verb::create) {
     o.summary = "Create a resource in /" + r.collection;
-    o.responses["201"] = answer("Created and durable.", as_hal(r.singular), {"ETag", "Location", "Idempotency-Replayed"});
+    o.responses["201"] = answer("Created and durable.", as_hal(row_component(r.singular)), {"ETag", "Location", "Idempotency-Replayed"});
   } else if (on == verb::remove) {
     o.summary = "Remove or cancel a resource in /" + r.collection;
     o.responses["204"] = answer("Done, and durable.", nullptr, {"Idempotency-Replayed"});
   } else {
     o.summary = (on == verb::patch ? "Update a resource in /" : "Replace a resource in /") + r.collection;
     o.description = o.summary + ". You may send the full representation: read-only fields are ignored if they have their current values.";
-    o.responses["200"] = answer("The updated resource. The change is durable.", as_hal(r.singular), {"ETag", "Idempotency-Replayed"});
+    o.responses["200"] =
+        answer("The updated resource. The change is durable.", as_hal(row_component(r.singular)), {"ETag", "Idempotency-Replayed"});
   }
   return o;
 }
@@ -248,7 +249,8 @@ operation action_operation(const resource_declaration& r, const verb_declaration
   o.description = o.summary + ". A resource has the link `" + v.action + "` while this is possible.";
   o.parameters = json::array({parameter_ref("If-Match"), parameter_ref("If-None-Match"), parameter_ref("Idempotency-Key")});
   o.body = body_of(as_json(schema_ref(schema_name(r, v))));  // required, so that generated clients send its media type
-  o.responses["200"] = answer("The updated resource. The change is durable.", as_hal(r.singular), {"ETag", "Idempotency-Replayed"});
+  o.responses["200"] =
+      answer("The updated resource. The change is durable.", as_hal(row_component(r.singular)), {"ETag", "Idempotency-Replayed"});
   return o;
 }
 
@@ -267,11 +269,11 @@ void add_links(json& document, const system_declaration& system, json& created, 
 void add_collection(json& document, const system_declaration& system, const resource_declaration& r, const char* description) {
   add_tag(document, r.collection, description);
   auto& schemas = document["components"]["schemas"];
-  schemas[r.singular] = row_schema(system, r);
-  schemas[r.singular].erase("$schema");
-  if (const auto plain = plain_row_name(system, r); plain != r.singular)
-    schemas[plain] = with(with_id(schemas[r.singular]), "title", plain);
-  const auto embedded = object({{r.collection, list_of(schema_ref(r.singular))}});
+  schemas[row_component(r.singular)] = row_schema(system, r);
+  schemas[row_component(r.singular)].erase("$schema");
+  if (const auto plain = plain_row_name(system, r); plain != row_component(r.singular))
+    schemas[plain] = with(with_id(schemas[row_component(r.singular)]), "title", plain);
+  const auto embedded = object({{r.collection, list_of(schema_ref(row_component(r.singular)))}});
   schemas[r.collection + "Page"] = object({{"_embedded", embedded}, {"_links", schema_ref("links")}, {"page", schema_ref("page")}});
   add_body_schemas(schemas, r);
 
@@ -280,7 +282,8 @@ void add_collection(json& document, const system_declaration& system, const reso
   const auto list = conditional(page_operation(r, "List " + all, "size"));
   paths[all]["get"] = list;
   paths[item]["parameters"] = json::array({parameter_ref("id")});
-  paths[item]["get"] = conditional({r.collection, "Get a resource from " + all, ok("The resource.", as_hal(r.singular)), {404}});
+  paths[item]["get"] =
+      conditional({r.collection, "Get a resource from " + all, ok("The resource.", as_hal(row_component(r.singular))), {404}});
   add_head_and_options(paths[all]);
   add_head_and_options(paths[item]);
   paths[all]["get"] = with(with_filters(list, r), "x-crema-indexed", indexed_fields(r));  // too many to repeat for HEAD

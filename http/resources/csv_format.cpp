@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "base/calendar/utc_offset.hpp"
+#include <crema/calendar.hpp>
 #include "http/message/representation.hpp"
 
 namespace crema::http {
@@ -12,7 +12,7 @@ namespace {
 
 // With a blank in place of the T, LibreOffice 7.4 reads a text.
 std::string local_time_cell(std::int64_t ms, const std::string& time_zone) {
-  const auto text = to_iso_text({ms + utc_offset_ms(time_zone, ms)});
+  const auto text = to_iso_text(to_local({ms}, time_zone));
   return text.substr(0, text.find('.'));
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "base/calendar/utc_offset.hpp"
+#include <crema/calendar.hpp>
 #include "base/text/text.hpp"
 #include "core/json.hpp"
 #include "core/row_order.hpp"
@@ -111,7 +111,8 @@ std::optional<filter_parameter> find_filter(const std::string& name, const resou
 
 // Compares the day on which a time falls.
 void add_day_filter(const filter_parameter& p, std::int64_t yyyymmdd, const std::string& time_zone, std::vector<row_filter>& filters) {
-  const auto [begin_ms, end_ms] = day_bounds_ms(time_zone, yyyymmdd);
+  const calendar_date date{static_cast<std::int32_t>(yyyymmdd)};
+  const auto begin_ms = to_instant(date, {}, time_zone).ms, end_ms = to_instant(date, std::chrono::hours(24), time_zone).ms;
   if (p.is != comparison::less && p.is != comparison::at_most)
     filters.push_back({p.field, comparison::at_least, owned_scalar(p.is == comparison::greater ? end_ms : begin_ms)});
   if (p.is != comparison::greater && p.is != comparison::at_least)

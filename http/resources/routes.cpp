@@ -43,8 +43,10 @@ bool resource_entry::takes(verb v) const noexcept {
 
 route_table::route_table(const system_declaration& system, std::span<const fixed_path> fixed) : fixed_(fixed) {
   for (const auto& f : fixed) templates_.emplace_back(f.path);
-  for (const auto& c : system.contexts)
+  for (const auto& c : system.contexts) {
     if (c.resource) add(system, {false, c.index}, *c.resource, &c);
+    if (c.parent) resources_.back().parent = &*system.contexts[c.parent->context].resource;
+  }
   for (const auto& v : system.views) add(system, {true, v.index}, v.resource, nullptr);
   for (std::size_t i = 0; i < resources_.size(); ++i) by_collection_.emplace(resources_[i].declared->collection, i);
   for (const auto& c : system.contexts) {

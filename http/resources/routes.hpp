@@ -74,6 +74,7 @@ struct resource_entry {
   };
   std::vector<named_action> actions = {};
   std::string collection_allow = {}, item_allow = {};  ///< values of Allow
+  const resource_declaration* parent = nullptr;        ///< of a child
 
   /// The verb's declaration, or nullptr. `status` only narrows a PATCH.
   const verb_declaration* find(verb v, std::string_view status = {}) const noexcept;

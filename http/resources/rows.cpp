@@ -140,6 +140,10 @@ void append_resource(std::string& out, const resource_entry& entry, std::string_
   href();
   links.append("\"},\"").append(entry.declared->singular);
   href();
+  if (entry.parent != nullptr) {
+    links.append("\"},\"").append(entry.parent->singular).append("\":{\"href\":\"").append(base).append("/");
+    links.append(entry.parent->collection).append("/").append_number(entry.context->placement_hash(row.row).value());
+  }
   for (const auto& a : entry.actions) {
     if (a.declared->is_possible && !a.declared->is_possible(row.row.data())) continue;
     links.append("\"},\"").append(a.declared->action);

@@ -56,7 +56,6 @@ class lookups {
   virtual ~lookups() = default;
   virtual std::span<const reference_row> rows_of(const record_type& state) = 0;
   virtual bool has_any(const record_type& state) = 0;
-  virtual timestamp local_time(timestamp t, const std::string& zone) = 0;
   virtual std::string random_token() = 0;
 };
 
@@ -83,8 +82,6 @@ struct given {
   bool any() const {
     return look_up->has_any(type_of<State>());
   }
-  /// Like `local`, in the given time zone.
-  timestamp local_in(const std::string& zone) const { return look_up->local_time(now, zone); }
   /// Returns 32 unpredictable hexadecimal digits, which do not repeat after a restore. Each call returns a new token, so record it.
   std::string random_token() const { return look_up->random_token(); }
   std::int64_t number() const noexcept { return static_cast<std::int64_t>(id); }  ///< `id` as a signed field value
@@ -122,8 +119,9 @@ struct ask_request {
 /// A command to this same aggregate at a later time. Durable.
 struct timer_request {
   std::chrono::milliseconds after{};
-  value command;       ///< empty: the timer with this name is cancelled
-  std::string name{};  ///< set: it replaces the aggregate's timer with this name
+  value command;                  ///< empty: the timer with this name is cancelled
+  std::string name{};             ///< set: it replaces the aggregate's timer with this name
+  std::optional<timestamp> at{};  ///< set: it is due at this instant, and `after` is not used
 };
 
 /// A durable message to an external service (external/service_builder.hpp).
@@ -171,6 +169,16 @@ struct outcome {
   template <record Command>
   outcome then_after(std::string name, std::chrono::milliseconds delay, Command c) && {
     timers.push_back({delay, value::of(std::move(c)), std::move(name)});
+    return std::move(*this);
+  }
+  /// Like then_after(), at an instant (calendar.hpp). If that has passed, the command is sent at once.
+  template <record Command>
+  outcome then_at(timestamp instant, Command c) && {
+    return std::move(*this).then_at({}, instant, std::move(c));
+  }
+  template <record Command>
+  outcome then_at(std::string name, timestamp instant, Command c) && {
+    timers.push_back({{}, value::of(std::move(c)), std::move(name), instant});
     return std::move(*this);
   }
   /// Cancels this aggregate's timer with this name, if there is one. Its command is then never handled.

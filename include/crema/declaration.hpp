@@ -139,6 +139,12 @@ struct ask_declaration {
   bool only_reads = false;  ///< the partner records nothing
 };
 
+/// See context_builder::child_of.
+struct parent_declaration {
+  std::uint16_t context = 0;
+  std::size_t field = 0;  ///< position of the parent's number in the child's state
+};
+
 struct context_declaration {
   std::string name;                              ///< "order"; unique in the system
   std::uint16_t index = 0;                       ///< position in the system; never stored
@@ -161,7 +167,11 @@ struct context_declaration {
   std::optional<service_declaration> service;             ///< set: it stands for an external service, and has no aggregates
   std::function<bool(const void* state)> is_pending;      ///< set: a client can wait until this is false (Prefer: wait)
   std::function<bool(const system_settings&)> used_when;  ///< empty: always
+  std::uint32_t version = 1;                              ///< of `evolve` and `archived`: see context_builder::version
+  std::optional<parent_declaration> parent;               ///< set: each of `placed_commands` creates a child
+  std::vector<std::pair<const record_type*, std::size_t>> ignored_fields;  ///< an event and a position in it: see context_builder::ignores
 
+  bool creates_child(const record_type& command) const noexcept;
   /// Evaluates `used_when`, or the service's own condition for an external service.
   bool is_used(const system_settings& settings) const;
   const command_handler* handler_of(const record_type& command) const noexcept;

@@ -207,6 +207,21 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     (self().events.push_back(handler_of<Event>()), ...);
     return *this;
   }
+  /// Declares that `evolve` does not use this field of the event for the state's field of the same name. build() refuses that otherwise,
+  /// because it usually means that a new field was forgotten in `evolve`.
+  template <record Event, class Member>
+  context_builder& ignores(Member member) {
+    self().ignored_fields.emplace_back(&type_of<Event>(), detail::position_of<Event>(member));
+    return *this;
+  }
+  /// Raise it (from 1) when `evolve` or `archived` changes its logic: the states are then folded again from their events, while the node
+  /// serves (docs/schema-evolution.md).
+  context_builder& version(std::uint32_t logic_version) {
+    this->once("version");
+    if (logic_version == 0) this->report("has version 0; versions begin at 1");
+    self().version = logic_version;
+    return *this;
+  }
   template <record Command>
   context_builder& on_create() {
     return on(verb::create, {}, type_of<Command>());
@@ -270,6 +285,15 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   template <record... Command, class Member>
   context_builder& lives_with(Member number) {
     return with_placement<Member, Command...>([number](const auto& c) { return static_cast<std::uint64_t>(std::invoke(number, c)); });
+  }
+  /// Each of these commands creates an aggregate with a new number, in the shard of its parent. Only policies on the events of the context
+  /// `parent` send them. `parent_number` is a member of the commands and of the state; the resource has a link to that parent.
+  template <record... Command, class Member>
+  context_builder& child_of(std::string_view parent, Member parent_number) {
+    if (self().placement_hash) this->report("has child_of and another placement; a child lives with its one parent");
+    if (const auto index = detail::context_index(*this->system_, parent))
+      self().parent = {*index, detail::position_of<State>(parent_number)};
+    return lives_with<Command...>(parent_number);
   }
   /// Declares the commands that this context's deciders ask. The partners must be in the same shard, so that a chain is atomic.
   template <record... Command>

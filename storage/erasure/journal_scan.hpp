@@ -54,9 +54,11 @@ class journal_scan {
 /// A context's index, and a number.
 using aggregate_number = std::pair<std::uint16_t, std::uint64_t>;
 inline aggregate_number aggregate_of(const address& a) noexcept { return {a.context, a.id}; }
-/// Whether the record creates an aggregate under the number of its conversation, as an order creates its payment.
-inline bool creates_companion(const journal_record& r) noexcept {
-  return r.previous == 0 && !r.events.empty() && r.subject.key.empty() && r.subject.id == r.correlation.id;
+/// Whether the record creates an aggregate under the number of its conversation, as an order creates its payment. A child has
+/// its parent's number only by chance.
+inline bool creates_companion(const journal_record& r, const system_declaration& system) noexcept {
+  return r.previous == 0 && !r.events.empty() && r.subject.key.empty() && r.subject.id == r.correlation.id &&
+         !system.contexts[r.subject.context].parent;
 }
 
 }  // namespace crema::storage

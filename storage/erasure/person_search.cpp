@@ -32,7 +32,7 @@ void person_search::take(const journal_record& r) {
     learn(found_, aggregate_of(origin), r.at);
     if (!r.events.empty()) naming_.insert(aggregate_of(r.subject));
   }
-  if (creates_companion(r) && is_wanted(r.subject, r.at)) learn(found_, aggregate_of(origin), r.at);
+  if (creates_companion(r, system_) && is_wanted(r.subject, r.at)) learn(found_, aggregate_of(origin), r.at);
   for (const auto* const a : {&origin, &r.subject}) {
     if (a->id != 0 && is_wanted(*a, r.at)) learn(found_, aggregate_of(*a), r.at);
     if (const auto known = found_.find(aggregate_of(*a)); known != found_.end()) known->second = std::min(known->second, r.at);

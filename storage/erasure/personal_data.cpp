@@ -38,6 +38,16 @@ std::size_t find_component(std::string_view key, std::string_view text, std::siz
   return at;
 }
 
+// Whether it creates a child, or goes from a child to an aggregate with the same number. Neither has the number of the conversation.
+bool is_for_dependent(const stored_message& m, const system_declaration& system) {
+  const auto& sender = system.contexts[m.from.context];
+  const auto keeps_number = [&](const auto& p) {
+    return p.command == &m.payload.type() && !p.to && sender.evolver_of(*p.event) != nullptr;
+  };
+  return system.contexts[m.to.context].creates_child(m.payload.type()) ||
+         (sender.parent && m.to.id == m.from.id && std::ranges::any_of(system.policies, keeps_number));
+}
+
 }  // namespace
 
 personal_data::personal_data(const system_declaration& system, const erasure& of)
@@ -59,10 +69,12 @@ void personal_data::take(const journal_record& r) {
 
 void personal_data::collect(const journal_record& r) {
   const auto& subject = r.subject;
-  if (creates_companion(r) && is_own(r.correlation) && !is_own(subject)) {
+  if (creates_companion(r, system_) && is_own(r.correlation) && !is_own(subject)) {
     learn(own_, aggregate_of(subject));
     dated_.insert({system_.contexts[subject.context].id, subject.id, r.at.ms});
   }
+  for (const auto& m : r.messages)
+    if (is_for_dependent(m, system_) && is_own(m.from)) learn(own_, aggregate_of(m.to));
   if (is_own(r)) {
     reach(subject);
     if (!subject.key.empty()) learn(own_keys_, subject.context, subject.key);

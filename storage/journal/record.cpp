@@ -148,6 +148,7 @@ enum difference_flag : std::uint32_t {
   cancels_timer = 16384,
   is_sweep = 32768,
   other_principal = 65536,
+  is_due_at_instant = 131072,
 };
 constexpr unsigned conversation_flags =
     other_correlation | is_sampled | other_trace_id | other_span_id | other_trace_state | other_principal;
@@ -241,7 +242,7 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by, c
   const bearer own{m.from, m.correlation, m.trace, m.principal};
   unsigned flags = differences(own, by);
   if (m.compensating) flags |= is_compensating;
-  if (m.due_ms > 0) flags |= is_timer;
+  if (m.due_ms > 0) flags |= m.is_due_at_instant ? is_timer | is_due_at_instant : is_timer;
   if (m.ref.where.context != m.to.context) flags |= other_lane_context;
   if (m.first_id.sequence != 0) flags |= has_first_id;
   if (m.first_history != 0) flags |= has_first_history;
@@ -265,8 +266,9 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by, c
 }
 
 stored_message read_message(wire::reader& in, const bearer& by, const type_catalog& types) {
-  const auto flags = read_flags(in, conversation_flags | other_subject | is_compensating | is_timer | other_lane_context | has_first_id |
-                                        has_first_history | has_call | is_external_fact | has_timer_name | cancels_timer | is_sweep);
+  const auto flags =
+      read_flags(in, conversation_flags | other_subject | is_compensating | is_timer | other_lane_context | has_first_id |
+                         has_first_history | has_call | is_external_fact | has_timer_name | cancels_timer | is_sweep | is_due_at_instant);
   stored_message m;
   read_differences(in, flags, m.from, m, by, types);
   m.compensating = (flags & is_compensating) != 0;
@@ -279,6 +281,7 @@ stored_message read_message(wire::reader& in, const bearer& by, const type_catal
   if ((flags & other_lane_context) == 0) m.ref.where.context = m.to.context;
   m.causation = in.varint();
   if ((flags & cancels_timer) == 0) m.payload = decode_value(in, types);
+  m.is_due_at_instant = (flags & is_due_at_instant) != 0;
   m.is_external_fact = (flags & is_external_fact) != 0;
   if ((flags & has_call) != 0) m.call = std::make_shared<const stored_call>(read_call(in));
   if ((flags & has_timer_name) != 0) m.timer_name = in.bytes();
@@ -489,7 +492,8 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
     crema::principal principal;
   } r;
   read_before_parts(r, in, types);
-  record_head head{sequence, 0, r.subject.context, r.subject.id, r.at, std::move(r.trace), r.causation, in.rest(), std::move(r.principal)};
+  record_head head{sequence,           0,           r.subject.context, r.subject.id,           r.at,
+                   std::move(r.trace), r.causation, in.rest(),         std::move(r.principal), r.previous};
   for (; in.byte() == part_event; ++head.events) {
     in.bytes();  // as encode_value writes it: name, version, fields
     in.varint();

@@ -61,7 +61,9 @@ bool seek_block(cursor& at, std::uint64_t offset) {
 }
 
 void encode_subject_row(const commit_item& step, wire::writer& out) {
-  encode_row({step.record->sequence, step.row.header.version, step.row.header.created}, step.row.state, out);
+  auto header = step.row.header;
+  header.sequence = step.record->sequence;
+  encode_row(header, step.row.state, out);
 }
 
 // The last change of each key, in key order, which is fastest for the store. The changes' bytes must outlive this object.
@@ -200,6 +202,18 @@ void journal_reader::to_next_block() {
   there_ = at_->next();
 }
 
+const raw_record* record_finder::find(std::uint64_t sequence) {
+  if (records_.empty() || sequence < records_.front().sequence || sequence > records_.back().sequence) {
+    records_.clear();
+    if (!seek_block(*at_, sequence)) return nullptr;
+    const auto stored = at_->value();
+    bytes_read_ += stored.size();
+    for (block_.emplace(tail_number(at_->key()), stored); const auto r = block_->next();) records_.push_back(*r);
+  }
+  const auto found = std::ranges::lower_bound(records_, sequence, {}, &raw_record::sequence);
+  return found != records_.end() && found->sequence == sequence ? &*found : nullptr;
+}
+
 std::uint64_t next_sequence(const snapshot& s) { return read_number(s, table::meta, next_sequence_key()).value_or(1); }
 
 std::shared_ptr<journal_record> read_record(const snapshot& s, std::uint64_t sequence, const type_catalog& types) {
@@ -256,7 +270,10 @@ journal_writer::journal_writer(store& s, const system_declaration& system)
               "the journal's last record does not match its checksum; run 'crema verify', then 'crema restore' from a backup"));
   }
   next_sequence_ = crema::storage::next_sequence(*now);
-  for (const auto& c : system.contexts) counters_[c.index] = read_number(*now, table::meta, counter_key(c.id)).value_or(0);
+  for (const auto& c : system.contexts) {
+    counters_[c.index] = read_number(*now, table::meta, counter_key(c.id)).value_or(0);
+    if (c.parent) child_commands_.insert(c.placed_commands.begin(), c.placed_commands.end());
+  }
 }
 
 // The combined changes of several steps, which must outlive the batch.
@@ -269,6 +286,7 @@ class journal_writer::batch {
   }
 
   void add(const commit_item& step) {
+    for (const auto& r : step.replacements) replace(r);
     if (step.row.state) sorted_.add({table::state, row_keys_.emplace_back(row_key(step.row.where, step.record->subject.id)), {}}, &step);
     visit_changes(step.changes.view(), [this](const change& c) { sorted_.add(c); });
     if (step.record) add_record(step);
@@ -302,6 +320,12 @@ class journal_writer::batch {
 
   void put(table t, std::string_view key, std::string_view value) { append_change(own_, {t, key, value}); }
   void erase(table t, std::string_view key) { append_change(own_, {t, key, std::nullopt}); }
+
+  void replace(const row_replacement& r) {
+    if (tx_->get(table::state, r.key) != r.expected) return;
+    visit_changes(r.changes, [this](const change& c) { apply_change(*tx_, c); });
+    if (r.rows_added != 0) rows_added_[{false, collection_of_row(r.key)}] += r.rows_added;
+  }
 
   void add_record(const commit_item& step) {
     const auto& r = *step.record;
@@ -338,8 +362,13 @@ class journal_writer::batch {
     for (const auto id : r.dead_letters_removed) erase(table::deadletters, number_key(id));
     if (r.arrived_from) put(table::meta, arrivals_key(*r.arrived_from, context), arrivals_value(r.messages.back().first_id));
     // The number of the aggregate that began the conversation counts as allocated, too: a failed chain left records under it.
-    for (const auto* a : {&r.subject, &r.correlation})
-      if (a->context < log_.counters_.size()) log_.counters_[a->context] = std::max(log_.counters_[a->context], a->id);
+    for (const auto* a : {&r.subject, &r.correlation}) note_allocated(*a);
+    for (const auto& m : r.messages)
+      if (log_.child_commands_.contains(&m.payload.type())) note_allocated(m.to);
+  }
+
+  void note_allocated(const address& a) {
+    if (a.context < log_.counters_.size()) log_.counters_[a.context] = std::max(log_.counters_[a.context], a.id);
   }
 
   void close_block() {

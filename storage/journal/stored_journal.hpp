@@ -96,6 +96,22 @@ class journal_reader {
   std::optional<block_reader> block_;  // that block; empty before its first record
 };
 
+/// Reads single records, and keeps the last block unpacked. Belongs to the thread and the snapshot that it was made with.
+class record_finder {
+ public:
+  explicit record_finder(const snapshot& s) : at_(s.open(table::journal)) {}
+  /// The record that begins with this sequence, or null. It is valid until the next call. Throws storage_error (corrupt).
+  const raw_record* find(std::uint64_t sequence);
+  /// The stored size of all blocks that were read.
+  std::uint64_t bytes_read() const noexcept { return bytes_read_; }
+
+ private:
+  std::unique_ptr<cursor> at_;
+  std::optional<block_reader> block_;
+  std::vector<raw_record> records_;  // of that block
+  std::uint64_t bytes_read_ = 0;
+};
+
 /// Where the chain of the journal's records ends.
 struct chain_end {
   std::uint64_t sequence = 0;  ///< of the last record; 0: there is none
@@ -128,8 +144,9 @@ class journal_writer {
   store& store_;
   const type_catalog types_;
   chain_end chain_;
-  block_builder block_;                  ///< empty between commits
-  std::vector<std::uint64_t> counters_;  ///< highest number allocated, by context
+  block_builder block_;                          ///< empty between commits
+  std::vector<std::uint64_t> counters_;          ///< highest number allocated, by context
+  std::set<const record_type*> child_commands_;  ///< their messages allocate a number
   std::map<collection_id, std::uint64_t> row_counts_;
   std::uint64_t next_sequence_ = 1;
 };

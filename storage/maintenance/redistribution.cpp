@@ -204,7 +204,7 @@ std::vector<std::uint16_t> families_of(const system_declaration& system) {
     if (!receiver.key_of) std::replace(first.begin(), first.end(), std::max(a, b), std::min(a, b));
   };
   for (const auto& p : system.policies)
-    if (!p.to) join(*system.recorder_of(*p.event), system.contexts[p.receiver]);
+    if (!p.to && !system.contexts[p.receiver].creates_child(*p.command)) join(*system.recorder_of(*p.event), system.contexts[p.receiver]);
   const auto creates = [](const verb_declaration& v) { return v.on == verb::create; };
   for (const auto& c : system.contexts)
     for (const auto& a : c.asks)
@@ -219,12 +219,13 @@ class divided_shards {
   divided_shards(const system_declaration& system, shard_id shards, std::uint16_t partitions)
       : system_(system), shards_(shards), partitions_(partitions), families_(families_of(system)), shard_map_(system.contexts.size()) {}
 
-  // A placed aggregate's shard follows from its first event, or from the dead letter that would create it.
+  // A placed aggregate's shard follows from its first event, or from the dead letter that would create it. A child follows its
+  // parent, in look().
   void place(const journal_record& r) {
     const auto& context = system_.contexts[r.subject.context];
     if (is_dead_creation(r) && !context.key_of)
       remember(r.subject, context.shard_for(0, r.dead_lettered->message.payload, shards_).value_or(shard_of(r.subject.id, shards_)));
-    if (r.events.empty() || (!context.key_of && !context.placement_hash) || known_home(r.subject)) return;
+    if (r.events.empty() || context.parent || (!context.key_of && !context.placement_hash) || known_home(r.subject)) return;
     if (!context.placement_hash) return remember(r.subject, shard_of(crema::placement_hash(r.subject.key), shards_));
     auto state = context.state->make();
     fold(context, state.get(), r.events);
@@ -250,9 +251,12 @@ class divided_shards {
     }
     notes_.resize(r.sequence + 1);
     notes_[r.sequence] = here;
-    for (const auto& m : r.messages) waiting_.insert(m.ref.id);
-    for (const auto& m : r.messages)
+    for (const auto& m : r.messages) {
+      waiting_.insert(m.ref.id);
       if (!m.timer_name.empty()) timers_[m.ref.id] = lane_here(m);
+      if (system_.contexts[m.to.context].creates_child(m.payload.type()))
+        if (const auto of_parent = known_home(m.from)) remember(m.to, *of_parent);
+    }
     for (const auto& timer : r.cancelled) waiting_.erase(timer.ref.id);
     for (const auto& c : r.consumed) {
       waiting_.erase(c.id);

@@ -9,6 +9,7 @@
 
 #include "core/codec.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/states/row_differences.hpp"
 #include "storage/tables/derived_catalog.hpp"
 
 namespace crema::storage {
@@ -90,8 +91,9 @@ class rows_check {
 std::unique_ptr<rows_check> make_aggregates_check(const verify_context& in, std::size_t aggregates_max, unsigned share_bits,
                                                   std::size_t share);
 /// Records from `position` on are not in the view's rows yet. Beyond `rows_max` decoded rows, it uses spill_memory.
+/// If `differences` is set, it gets the rows that differ, and an error of the projection.
 std::unique_ptr<rows_check> make_view_check(const verify_context& in, const view_declaration& view, std::uint64_t position,
-                                            std::size_t rows_max);
+                                            std::size_t rows_max, row_differences* differences = nullptr);
 
 /// Fills `builds`, and notes in the report what is not built yet. Before all other checks.
 void inspect_builds(verify_context& in);

@@ -4,6 +4,7 @@
 
 #include "core/codec.hpp"
 #include "storage/maintenance/verify_parts.hpp"
+#include "storage/states/refold.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -142,20 +143,30 @@ class aggregates_check final : public rows_check {
       const auto sequence = decode_row_header(entry.row_bytes).sequence;
       if (sequence > r.sequence) return;  // the key was used again when it had grown too old: that record has its own check
       ++in_.totals.idempotency_keys;
-      const auto& type = *in_.system.contexts[r.subject.context].state;
+      const auto& context = in_.system.contexts[r.subject.context];
+      const auto& type = *context.state;
       const bool same_answer =
           entry.context == in_.types.contexts[r.subject.context] && entry.id == r.subject.id && sequence == r.sequence &&
-          encode_row({0, decode_row_header(entry.row_bytes).version}, decode_row(type, entry.id, entry.row_bytes).row) ==
-              encode_row({0, a.version}, value(type, a.state));
+          (is_outdated(context, entry.row_bytes) ||  // a retry gets the response that was first given
+           encode_row({0, decode_row_header(entry.row_bytes).version}, decode_row(type, entry.id, entry.row_bytes).row) ==
+               encode_row({0, a.version}, value(type, a.state)));
       if (!same_answer || entry.fingerprint != r.idempotency->fingerprint || entry.at != r.at)
         in_.fault(of + " has a response that differs from the journal.");
     } catch (const decode_error& e) { in_.fault(of + " cannot be read: " + e.what() + "."); }
   }
 
+  // With whether it is archived. This program cannot produce the states of another version, so these count as they are stored.
+  std::pair<value, bool> expected_state(const context_declaration& context, std::uint64_t id, const aggregate& a) const {
+    if (in_.phase_of({context.resource->id}) == build_phase::filling)
+      for (const auto where : {context.resource->id, archive_of(context.id)})
+        if (const auto row = in_.now.get(table::state, row_key(where, id)); row && is_outdated(context, *row))
+          return {decode_row(*context.state, id, *row).row, where != context.resource->id};
+    return {value(*context.state, a.state), a.version > 0 && context.archived && context.archived(a.state.get())};
+  }
+
   void compare(const name& who, const aggregate& a) {
     const auto& context = in_.system.contexts[who.first];
-    const value state(*context.state, a.state);
-    const bool archived = a.version > 0 && context.archived && context.archived(state.data());
+    const auto [state, archived] = expected_state(context, who.second, a);
     const auto where = archived ? archive_of(context.id) : context.resource->id;
     const bool in_collection = a.version > 0 && !archived;
     ++in_.totals.state_rows;
@@ -173,7 +184,7 @@ class aggregates_check final : public rows_check {
 
   void compare_row(const context_declaration& context, const name& who, const aggregate& a, const value& state,
                    std::string_view bytes) const {
-    if (encode_row({a.last, a.version, a.created}, state) == bytes) return;
+    if (encode_row({a.last, a.version, a.created, context.version}, state) == bytes) return;
     const auto of = "The state row of " + in_.name_of(who.first, who.second);
     try {
       const auto header = decode_row_header(bytes);
@@ -267,7 +278,13 @@ std::unique_ptr<rows_check> make_aggregates_check(const verify_context& in, std:
 void inspect_builds(verify_context& in) {
   const derived_catalog catalog(in.system);
   const auto note = [&](const std::string& name, const std::string& what) { in.report.notes.push_back("/" + name + " " + what); };
+  for (const auto& [what, planned] : changed_builds(in.now, in.system)) {
+    if (!what.is_states() || planned->phase == build_phase::complete) continue;
+    note(planned->name, "has another version, and its old states were not compared; a node folds them again");
+    in.builds.emplace(what, *planned);
+  }
   for (auto& state : read_build_states(in.now)) {
+    if (state.of.is_states() && !catalog.state_of(in.now, state.of)) continue;
     const auto* const declared = catalog.find(state.of);
     if (declared == nullptr) {
       note(state.name, "is no longer declared; a node deletes its remaining data");
@@ -281,7 +298,7 @@ void inspect_builds(verify_context& in) {
     in.builds.emplace(state.of, std::move(state));
   }
   for (const auto& [what, declared] : catalog.entries())
-    if (!in.builds.contains(what)) note(declared.complete.name, "is new; a node builds it");
+    if (!in.builds.contains(what) && !what.is_states()) note(declared.complete.name, "is new; a node builds it");
 }
 
 void check_totals(const verify_context& in) {

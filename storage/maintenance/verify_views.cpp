@@ -92,7 +92,20 @@ class expected_rows final : public row_store {
     unmatched_.clear();
   }
 
-  // After the last record.
+  // These two follow the last record.
+  void add_differences(row_differences& to) {
+    match_changed_rows(0);
+    for_each_row(in_, resource_, [&](std::uint64_t id, const cursor&) {
+      ++to.compared;
+      try {
+        if (!is_matched(id)) to.add(id, stored(id), get(id));
+      } catch (const decode_error&) { to.add(id, "the stored row has other fields"); }
+      spilled_.erase(id);
+    });
+    to.compared += spilled_.size();
+    for (const auto& [id, row] : spilled_) to.add(id, {}, get(id));
+  }
+
   void report_differences() {
     match_changed_rows(0);
     std::uint64_t rows = spilled_.size();
@@ -194,8 +207,9 @@ class expected_rows final : public row_store {
 
 class view_check final : public rows_check {
  public:
-  view_check(const verify_context& in, const view_declaration& view, std::uint64_t position, std::size_t rows_max)
-      : in_(in), view_(view), position_(position), rows_max_(rows_max), shown_({&view}), rows_(in, view) {}
+  view_check(const verify_context& in, const view_declaration& view, std::uint64_t position, std::size_t rows_max,
+             row_differences* differences)
+      : in_(in), view_(view), position_(position), rows_max_(rows_max), differences_(differences), shown_({&view}), rows_(in, view) {}
 
   void take(const std::shared_ptr<const journal_record>& record) override try {
     if (has_ended_ || record->sequence >= position_) return;
@@ -203,11 +217,15 @@ class view_check final : public rows_check {
     if (rows_.changes() >= std::min(changes_per_match, rows_max_)) rows_.match_changed_rows(rows_max_);
   } catch (const std::exception& e) {
     in_.fault("The view '" + view_.name + "' cannot apply " + place_of(*record) + " and was not compared: " + e.what() + ".");
+    if (differences_ != nullptr)
+      differences_->add_error("the projection throws on " + in_.name_of(record->subject.context, record->subject.id) + " at offset " +
+                              std::to_string(record->sequence) + ": " + e.what());
     has_ended_ = true;
   }
 
   bool finish() override {
-    if (!std::exchange(has_ended_, true)) in_.guarded([&] { rows_.report_differences(); });
+    if (!std::exchange(has_ended_, true))
+      in_.guarded([&] { differences_ != nullptr ? rows_.add_differences(*differences_) : rows_.report_differences(); });
     return false;
   }
 
@@ -218,6 +236,7 @@ class view_check final : public rows_check {
   const view_declaration& view_;
   const std::uint64_t position_;
   const std::size_t rows_max_;
+  row_differences* const differences_;
   visible_records shown_;
   expected_rows rows_;
   bool has_ended_ = false;
@@ -226,8 +245,8 @@ class view_check final : public rows_check {
 }  // namespace
 
 std::unique_ptr<rows_check> make_view_check(const verify_context& in, const view_declaration& view, std::uint64_t position,
-                                            std::size_t rows_max) {
-  return std::make_unique<view_check>(in, view, position, rows_max);
+                                            std::size_t rows_max, row_differences* differences) {
+  return std::make_unique<view_check>(in, view, position, rows_max, differences);
 }
 
 }  // namespace crema::storage

@@ -1,6 +1,7 @@
 #include "storage/tables/build.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 #include <utility>
 #include <vector>
 
@@ -48,6 +49,8 @@ commit_item build::step(std::uint32_t size) {
   const bool removes = state_.phase == build_phase::removing;
   if (state_.phase != build_phase::filling)
     state_ = clear(item, with_growth(size));
+  else if (state_.of.is_states())
+    state_ = fill_states(item, size);
   else
     state_ = state_.of.finder ? fill_index(item, size) : fill_view(item, with_growth(size));
   state_.failed = false;
@@ -113,6 +116,36 @@ build_state build::fill_view(commit_item& item, std::uint64_t size) {
   if (left > 0) return state.entering(build_phase::complete);
   state.done = view->position() - 1;
   view_ = std::move(view);
+  return state;
+}
+
+// An entity replaces its own row before it decides. Whichever replacement comes second finds the row changed, and is skipped.
+// After an error of `evolve`, the other rows are still replaced, but the stored position stays before that aggregate.
+build_state build::fill_states(commit_item& item, std::uint32_t size) {
+  constexpr std::uint32_t cost_of_a_record = 4;  // it is read by itself, unlike those of a view
+  const auto records = std::max(size / cost_of_a_record, 1U);
+  auto states = std::move(states_);  // an exception discards it
+  const auto now = store_.read();
+  if (!states) {
+    if (fold_error_.empty()) scanned_ = {state_.next, state_.last_id, true, state_.done};
+    if (scanned_.has_ended) throw std::runtime_error(fold_error_);
+    states = std::make_unique<refold>(*declared_->states, types_);
+    states->add_next(*now, scanned_, records);
+  }
+  if (!states->advance(*now, records)) {
+    states_ = std::move(states);
+    return state_;
+  }
+  for (const auto& a : states->aggregates()) {
+    if (a.error.empty()) item.replacements.push_back(states->replacement_of(a));
+    if (fold_error_.empty()) fold_error_ = a.error;
+  }
+  if (!fold_error_.empty()) return state_;
+  if (scanned_.has_ended) return state_.entering(build_phase::complete);
+  auto state = state_;
+  state.next = scanned_.next;
+  state.done = scanned_.examined;
+  state.total = std::max(state.total, state.done + 1);  // the estimate lacks archived rows
   return state;
 }
 

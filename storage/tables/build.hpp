@@ -1,4 +1,4 @@
-// Builds or removes one view or one finder's index in bounded steps, while commands go on. docs/adr/0094
+// Builds or removes one view or one finder's index, or refolds one context's states, in bounded steps while commands go on. docs/adr/0094
 //
 // Each step is one commit that also stores how far the build has come, so a new object goes on after a crash at any point.
 // Belongs to one thread at a time. Called by actors/background/builder.cpp.
@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 
+#include "storage/states/refold.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/projection.hpp"
 
@@ -33,6 +34,7 @@ class build {
   build_state clear(commit_item& item, std::uint64_t size) const;
   build_state fill_view(commit_item& item, std::uint64_t size);
   build_state fill_index(commit_item& item, std::uint32_t size) const;
+  build_state fill_states(commit_item& item, std::uint32_t size);
 
   build_state state_;
   const derived_catalog::entry* declared_;  // null: it is being removed
@@ -40,6 +42,9 @@ class build {
   const type_catalog& types_;
   std::optional<std::uint64_t> journal_end_;  // at the last step
   std::unique_ptr<projection> view_;          // while a view is filling
+  std::unique_ptr<refold> states_;            // those that need more than one step
+  refold::scan scanned_;                      // up to their end
+  std::string fold_error_;                    // the first one
 };
 
 /// A view that has failed becomes a failed build, which resumes at the view's checkpoint. Once this is stored, reads are refused.

@@ -41,7 +41,7 @@ std::string_view build_state::status() const noexcept {
 std::string build_state::progress() const {
   if (phase != build_phase::filling) return "deleting old entries (" + std::to_string(done) + " keys examined)";
   return std::to_string(total == 0 ? 0 : 100 * done / total) + " % (" + std::to_string(done) + " of " + std::to_string(total) +
-         (of.finder ? " rows)" : " journal offsets)");
+         (of.finder || of.is_states() ? " rows)" : " journal offsets)");
 }
 
 std::string build_state::encode() const {
@@ -71,6 +71,11 @@ std::vector<build_state> read_build_states(const snapshot& s) {
   for (bool there = at->seek(build_states_prefix); there && at->key().starts_with(build_states_prefix); there = at->next())
     all.push_back(decode_build_state(at->value()));
   return all;
+}
+
+bool is_refolding(const snapshot& s, const context_declaration& context) {
+  const auto state = read_build_state(s, {context.resource->id});
+  return state && state->phase != build_phase::complete;
 }
 
 std::vector<build_state> unfinished_builds(const snapshot& s) {

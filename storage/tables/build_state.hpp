@@ -14,11 +14,12 @@
 
 namespace crema::storage {
 
-/// A view, or the index of one finder, by the ids that its keys have.
+/// A view, a context's states, or the index of one finder, by the ids that its keys have.
 struct derived_ref {
   collection_id collection;
-  std::optional<stored_id> finder{};  ///< absent: the view itself
+  std::optional<stored_id> finder{};  ///< absent: the rows themselves
 
+  bool is_states() const noexcept { return !collection.view && !finder; }
   /// In the table `meta`.
   std::string key() const;
   friend auto operator<=>(const derived_ref&, const derived_ref&) = default;
@@ -35,13 +36,13 @@ enum class build_phase : std::uint8_t {
 struct build_state {
   derived_ref of;
   std::string name;               ///< its path: "mypages", "orders/search/findByQty"
-  std::uint64_t fingerprint = 0;  ///< of its declaration; 0 while it is being removed
+  std::uint64_t fingerprint = 0;  ///< of its declaration, or a context's version; 0 while it is being removed
   build_phase phase = build_phase::complete;
   bool failed = false;        ///< the last step failed
-  std::uint64_t done = 0;     ///< of this phase: keys examined, journal offsets of a view, rows of a finder
+  std::uint64_t done = 0;     ///< of this phase: keys examined, journal offsets of a view, or rows
   std::uint64_t total = 0;    ///< while filling: the estimate of `done` at the end
   std::string next{};         ///< where the next step begins; empty: at the beginning. A view that is filling has its checkpoint instead
-  std::uint64_t last_id = 0;  ///< of a finder that is filling: later rows get their entries when they are written
+  std::uint64_t last_id = 0;  ///< while rows are walked: later rows are complete when they are written
 
   /// The same view or finder at the beginning of a phase.
   build_state entering(build_phase next_phase) const { return {of, name, fingerprint, next_phase}; }
@@ -58,6 +59,8 @@ inline constexpr std::string_view build_states_prefix = "built/";
 /// These throw storage_error or decode_error.
 std::optional<build_state> read_build_state(const snapshot& s, const derived_ref& of);
 std::vector<build_state> read_build_states(const snapshot& s);
+/// Whether the context's states are being folded again.
+bool is_refolding(const snapshot& s, const context_declaration& context);
 /// Those that are not complete.
 std::vector<build_state> unfinished_builds(const snapshot& s);
 

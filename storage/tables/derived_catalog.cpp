@@ -5,27 +5,34 @@
 #include "core/codec.hpp"
 #include "core/derived_definition.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/states/refold.hpp"
 
 namespace crema::storage {
 
 namespace {
 
 constexpr std::int64_t read_again_after_ms = 1000;
+constexpr std::uint64_t records_folded_per_read_max = 128;  // a read runs on an io thread
 
 // `filling` is not needed where there is nothing to fill from.
 build_state first_state(const snapshot& s, const derived_catalog::entry& declared, bool has_old_entries) {
   const auto& of = declared.complete.of;
   const auto records = next_sequence(s) - 1;
   if (records == 0) return declared.complete;
-  if (has_old_entries) return declared.complete.entering(build_phase::clearing);
+  if (has_old_entries && !of.is_states()) return declared.complete.entering(build_phase::clearing);
   auto state = declared.complete.entering(build_phase::filling);
+  if (of.is_states()) {
+    state.last_id = read_number(s, table::meta, counter_key(of.collection.id)).value_or(0);
+    state.total = read_number(s, table::meta, row_count_key(of.collection)).value_or(0);
+    return state.last_id == 0 ? declared.complete : state;
+  }
   state.total = of.finder ? read_number(s, table::meta, row_count_key(of.collection)).value_or(0) : records;
   return state.total == 0 ? declared.complete : state;
 }
 
 }  // namespace
 
-derived_catalog::derived_catalog(const system_declaration& system) {
+derived_catalog::derived_catalog(const system_declaration& system) : types_(system.catalog()) {
   const auto add = [this](const derived_ref& what, std::string name, const std::string& description, entry e) {
     e.complete = {what, std::move(name), checksum(what.key() + '\n' + description, 0) | 1U};  // never 0
     entries_.emplace(what, std::move(e));
@@ -39,8 +46,12 @@ derived_catalog::derived_catalog(const system_declaration& system) {
           of_view + definition_of(*r.row, *e.finder), e);
     }
   };
-  for (const auto& c : system.contexts)
-    if (c.resource) add_finders({}, {{}, c.index, &*c.resource});
+  for (const auto& c : system.contexts) {
+    if (!c.resource) continue;
+    const derived_ref states{c.resource->id};
+    entries_.emplace(states, entry{{states, c.resource->collection, c.version}, c.index, &*c.resource, nullptr, nullptr, &c});
+    add_finders({}, {{}, c.index, &*c.resource});
+  }
   for (const auto& v : system.views) {
     if (v.source) continue;
     const entry e{{}, v.context, &v.resource, &v};
@@ -63,7 +74,7 @@ const derived_catalog::entry* derived_catalog::find(collection_id from, const fi
 
 std::uint64_t derived_catalog::fingerprint_of(collection_id from, const finder_declaration* finder) const noexcept {
   const auto* const declared = find(from, finder);
-  return declared == nullptr ? 0 : declared->complete.fingerprint;
+  return declared == nullptr || declared->states != nullptr ? 0 : declared->complete.fingerprint;
 }
 
 bool derived_catalog::has(std::uint64_t fingerprint) const noexcept {
@@ -81,12 +92,33 @@ std::optional<rejection> derived_catalog::refusal(const snapshot& s, collection_
     if (auto of_view = refusal(s, from)) return of_view;
   const auto* const declared = find(from, finder);
   if (declared == nullptr) return std::nullopt;
-  const auto state = state_of(s, declared->complete.of);
-  if (!state) return next_sequence(s) == 1 ? std::nullopt : std::optional(declaration_mismatch());
+  // States of another version can be read: they are those on which the leader decides.
+  const auto& of = declared->complete.of;
+  const auto state = of.is_states() ? read_build_state(s, of) : state_of(s, of);
+  if (!state) return of.is_states() || next_sequence(s) == 1 ? std::nullopt : std::optional(declaration_mismatch());
   if (state->phase == build_phase::complete) return std::nullopt;
   auto detail = "/" + declared->complete.name + (state->failed ? " is incomplete: " : " is being built: ") + state->progress() + ".";
   if (state->failed) detail += " The next step failed and is retried; the node's log says why.";
   return rejection{rejection_kind::building, std::move(detail), {}, read_again_after_ms};
+}
+
+result<std::optional<std::string>> derived_catalog::read_row(const snapshot& s, collection_id from, std::uint64_t id) const {
+  using found = std::optional<std::string>;
+  const auto why = refusal(s, from);
+  if (!why) return found(s.get(table_of(from), row_key(from, id)));
+  if (from.view || !state_of(s, {from})) return *why;
+  const auto& context = *find({from})->states;
+  for (const auto where : {from, archive_of(from.id)}) {
+    const auto row = s.get(table::state, row_key(where, id));
+    if (!row) continue;
+    if (!is_outdated(context, *row)) return where == from ? found(row) : found();
+    refold again(context, types_);
+    again.add(row_key(where, id), *row);
+    const auto& a = again.aggregates().front();
+    if (a.header.version > records_folded_per_read_max || !again.advance(s, records_folded_per_read_max) || !a.error.empty()) return *why;
+    return again.is_archived(a) ? found() : found(again.row_of(a));
+  }
+  return found();
 }
 
 rejection declaration_mismatch() {
@@ -97,10 +129,12 @@ rejection declaration_mismatch() {
 }
 
 // The finders of a view that is being built get their entries with its rows, so they have no build of their own.
-void plan_builds(transaction& tx, const system_declaration& system) {
+std::map<derived_ref, std::optional<build_state>> changed_builds(const snapshot& now, const system_declaration& system) {
   const derived_catalog catalog(system);
   std::map<derived_ref, build_state> stored, planned;
-  for (auto& state : read_build_states(tx)) stored.emplace(state.of, std::move(state));
+  for (auto& state : read_build_states(now)) stored.emplace(state.of, std::move(state));
+  for (const auto& [what, declared] : catalog.entries())  // a context's first version is not stored
+    if (what.is_states()) stored.try_emplace(what, build_state{what, declared.complete.name, 1});
 
   const auto finders_differ = [&](collection_id view) {
     const auto is_changed = [&](const auto& s) {
@@ -120,21 +154,32 @@ void plan_builds(transaction& tx, const system_declaration& system) {
   for (const auto& [what, declared] : catalog.entries()) {
     const auto old = stored.find(what);
     bool goes_on = old != stored.end() && old->second.fingerprint == declared.complete.fingerprint;
-    if (goes_on && !what.finder && old->second.phase == build_phase::filling) goes_on = !finders_differ(what.collection);
-    auto state = follows_its_view(what) ? declared.complete : goes_on ? old->second : first_state(tx, declared, old != stored.end());
+    if (goes_on && what.collection.view && !what.finder && old->second.phase == build_phase::filling)
+      goes_on = !finders_differ(what.collection);
+    auto state = follows_its_view(what) ? declared.complete : goes_on ? old->second : first_state(now, declared, old != stored.end());
     state.name = declared.complete.name;
     planned.emplace(what, std::move(state));
   }
+  std::map<derived_ref, std::optional<build_state>> changed;
   for (const auto& [what, old] : stored) {
     if (planned.contains(what)) continue;
-    if (follows_its_view(what) || next_sequence(tx) == 1)
-      tx.erase(table::meta, what.key());
+    if (what.is_states()) {  // of a removed context, whose rows stay: they are folded again if it comes back
+      planned.emplace(what, build_state{what, old.name});
+      continue;
+    }
+    if (follows_its_view(what) || next_sequence(now) == 1)
+      changed.emplace(what, std::nullopt);
     else
       planned.emplace(what, old.phase == build_phase::removing ? old : build_state{what, old.name, 0, build_phase::removing});
   }
   for (const auto& [what, state] : planned)
-    if (const auto old = stored.find(what); old == stored.end() || old->second.encode() != state.encode())
-      tx.put(table::meta, what.key(), state.encode());
+    if (const auto old = stored.find(what); old == stored.end() || old->second.encode() != state.encode()) changed.emplace(what, state);
+  return changed;
+}
+
+void plan_builds(transaction& tx, const system_declaration& system) {
+  for (const auto& [what, state] : changed_builds(tx, system))
+    state ? tx.put(table::meta, what.key(), state->encode()) : tx.erase(table::meta, what.key());
 }
 
 }  // namespace crema::storage

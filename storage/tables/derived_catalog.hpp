@@ -1,5 +1,5 @@
-// The views and finder indexes that a system declares, each with a fingerprint of all that its stored form depends on. Compared with the
-// stored build states, this tells what has to be built, and what may be read. docs/views.md
+// The states, views and finder indexes that a system declares, each with a fingerprint of all that its stored form depends on. Compared
+// with the stored build states, this tells what has to be built, and what may be read. docs/views.md
 //
 // Immutable: any thread may use it.
 #pragma once
@@ -22,8 +22,9 @@ class derived_catalog {
     build_state complete;       ///< what is stored once it is built
     std::uint16_t context = 0;  ///< that has the collection
     const resource_declaration* resource = nullptr;
-    const view_declaration* view = nullptr;      ///< null: of a context's collection
-    const finder_declaration* finder = nullptr;  ///< null: the view itself
+    const view_declaration* view = nullptr;       ///< null: of a context's collection
+    const finder_declaration* finder = nullptr;   ///< null: the rows themselves
+    const context_declaration* states = nullptr;  ///< set: the rows are this context's states
   };
 
   /// The system outlives it.
@@ -42,11 +43,14 @@ class derived_catalog {
   std::optional<build_state> state_of(const snapshot& s, const derived_ref& what) const;
   /// Why the collection, or one of its finders, must not be read from this snapshot. Nothing: it is complete.
   std::optional<rejection> refusal(const snapshot& s, collection_id from, const finder_declaration* finder = nullptr) const;
+  /// One encoded row, or nullopt. During a refold, an outdated state is folded for this read, unless it has many records.
+  result<std::optional<std::string>> read_row(const snapshot& s, collection_id from, std::uint64_t id) const;
 
  private:
   const entry* find(collection_id from, const finder_declaration* finder) const noexcept;
 
   std::map<derived_ref, entry> entries_;
+  type_catalog types_;
 };
 
 /// The finder whose entry this is.
@@ -55,6 +59,8 @@ inline derived_ref finder_of(const index_owner& owner) { return {{owner.kind == 
 /// For a read that reaches data, or a node, with another declaration of the view or finder.
 rejection declaration_mismatch();
 
+/// The build states that change when this system starts on the data. nullopt: the state is deleted.
+std::map<derived_ref, std::optional<build_state>> changed_builds(const snapshot& s, const system_declaration& system);
 /// Notes what has to be built or removed (build.hpp). Must be committed before any row is written under this declaration.
 void plan_builds(transaction& tx, const system_declaration& system);
 

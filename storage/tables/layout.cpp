@@ -119,7 +119,8 @@ std::size_t first_value_length(std::string_view key) {
 }
 
 // What follows a row's first varint, which has these bits below the row's version. FROZEN.
-constexpr unsigned row_has_sequence = 1, row_has_creation_time = 2, row_has_type_version = 4, row_flag_bits = 3;
+constexpr unsigned row_has_sequence = 1, row_has_creation_time = 2, row_has_versions = 4, row_flag_bits = 3;
+constexpr unsigned type_version_bits = 16;  // the context's version, minus 1, is above them
 
 // Reads up to the fields. Returns the version of their type.
 std::uint16_t read_row_header(wire::reader& in, row_header& header) {
@@ -127,7 +128,9 @@ std::uint16_t read_row_header(wire::reader& in, row_header& header) {
   header.version = first >> row_flag_bits;
   if ((first & row_has_sequence) != 0) header.sequence = in.fixed64();
   if ((first & row_has_creation_time) != 0) header.created.ms = wire::unzigzag(in.varint());
-  return (first & row_has_type_version) != 0 ? static_cast<std::uint16_t>(in.varint()) : std::uint16_t{1};
+  const auto versions = (first & row_has_versions) != 0 ? in.varint() : 1;
+  header.context_version = static_cast<std::uint32_t>(versions >> type_version_bits) + 1;
+  return static_cast<std::uint16_t>(versions);
 }
 
 std::string meta_key(std::string_view name, std::uint64_t n) { return std::string(name) + "/" + std::to_string(n); }
@@ -162,12 +165,13 @@ std::uint64_t tail_number(std::string_view key) {
 }
 
 void encode_row(const row_header& header, const value& row, wire::writer& out) {
+  const auto versions = std::uint64_t{header.context_version - 1} << type_version_bits | row.type().version;
   const auto flags = (header.sequence != 0 ? row_has_sequence : 0U) | (header.created.ms != 0 ? row_has_creation_time : 0U) |
-                     (row.type().version != 1 ? row_has_type_version : 0U);
+                     (versions != 1 ? row_has_versions : 0U);
   out.varint(header.version << row_flag_bits | flags);
   if ((flags & row_has_sequence) != 0) out.fixed64(header.sequence);
   if ((flags & row_has_creation_time) != 0) out.varint(wire::zigzag(header.created.ms));
-  if ((flags & row_has_type_version) != 0) out.varint(row.type().version);
+  if ((flags & row_has_versions) != 0) out.varint(versions);
   encode_fields(row.type(), row.data(), out);
 }
 
@@ -396,7 +400,7 @@ void derive_rows(commit_item& item, const aggregate_before& before, const value&
 
   const value none;
   require_encodable(after);
-  item.row = {is_archived ? archive : here, {0, version, before.created}, after};
+  item.row = {is_archived ? archive : here, {0, version, before.created, context.version}, after};
   if (is_archived && was_there) put_row(item, here, before.id, 0, none);
   if (!is_archived && before.archived) put_row(item, archive, before.id, 0, none);
   if (was_there == is_archived) item.row_delta.emplace_back(here, is_archived ? -1 : 1);
@@ -408,7 +412,7 @@ void derive_rows(commit_item& item, const aggregate_before& before, const value&
 
 void derive_same_row(commit_item& item, const aggregate_before& before) {
   const auto where = before.archived ? archive_of(before.context.id) : collection_id{false, before.context.id};
-  item.row = {where, {0, before.version, before.created}, before.state};
+  item.row = {where, {0, before.version, before.created, before.context.version}, before.state};
 }
 
 void fold(const context_declaration& context, void* state, const std::vector<value>& events) {

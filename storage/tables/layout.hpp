@@ -41,7 +41,8 @@ inline table table_of(collection_id c) noexcept { return c.view ? table::views :
 struct row_header {
   std::uint64_t sequence = 0;  ///< of the last record that changed it
   std::uint64_t version = 0;
-  timestamp created{};  ///< 0: not kept, see keeps_creation_times()
+  timestamp created{};                ///< 0: not kept, see keeps_creation_times()
+  std::uint32_t context_version = 1;  ///< of a state: the version whose `evolve` has produced it
 };
 void encode_row(const row_header& header, const value& row, wire::writer& out);
 std::string encode_row(const row_header& header, const value& row);
@@ -128,6 +129,13 @@ struct subject_row {
   value state{};        ///< empty: the step writes no such row; else it has a record
 };
 
+/// Replaces a state row, unless it has changed since it was read. A commit does this before all its other changes.
+struct row_replacement {
+  std::string key, expected;
+  std::string changes;  ///< of the row and its index entries, as a write set
+  int rows_added = 0;   ///< to its collection
+};
+
 /// What one step changes on disk. A step without a record (a view's progress) is derived data.
 struct commit_item {
   std::shared_ptr<const journal_record> record;  ///< with its sequence
@@ -137,6 +145,7 @@ struct commit_item {
   std::vector<std::pair<collection_id, int>> row_delta;                  ///< rows more or fewer in a collection
   std::vector<std::pair<std::string, std::uint64_t>> idempotency_erase;  ///< keys whose time is over, and the record each answers for
   std::vector<std::pair<std::string, std::string>> meta;                 ///< an empty value erases the key
+  std::vector<row_replacement> replacements;
   /// Runs in the commit's transaction, after the changes of all its steps. For writes that depend on rows that other steps may change.
   std::function<void(transaction&)> before_commit;
 };

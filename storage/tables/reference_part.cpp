@@ -5,9 +5,47 @@
 #include <algorithm>
 
 #include "core/codec.hpp"
+#include "storage/states/refold.hpp"
+#include "storage/tables/build_state.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::storage {
+
+namespace {
+
+// Reference data are small, so decisions need not wait for their refold. A row that cannot be folded stays outdated.
+std::map<std::uint64_t, std::string> current_rows(const snapshot& now, const system_declaration& system, const context_declaration& c) {
+  std::map<std::uint64_t, std::string> rows;
+  const auto prefix = collection_prefix(c.resource->id);
+  const auto at = now.open(table::state);
+  for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
+    rows.emplace(tail_number(at->key()), at->value());
+  if (!is_refolding(now, c)) return rows;
+  const auto types = system.catalog();
+  refold again(c, types);
+  refold::scan outdated{.only_outdated = true};
+  again.add_next(now, outdated, std::numeric_limits<std::uint64_t>::max());
+  again.advance(now);
+  for (const auto& a : again.aggregates()) {
+    if (a.error.empty() && again.is_archived(a))
+      rows.erase(a.id());
+    else
+      rows[a.id()] = a.error.empty() ? again.row_of(a) : a.stored;
+  }
+  return rows;
+}
+
+template <class Visit>
+void for_each_reference_row(const context_declaration& context, std::string_view rows, Visit visit) {
+  for (wire::reader in(rows); !in.done();) {
+    const auto of = static_cast<stored_id>(in.varint());
+    const auto id = in.varint();
+    const auto row = in.bytes();
+    if (of == context.id) visit(id, row);
+  }
+}
+
+}  // namespace
 
 reference_part reference_part::of(std::uint64_t number, std::string rows) {
   const auto hash = XXH3_64bits(rows.data(), rows.size());
@@ -34,12 +72,10 @@ std::string read_reference_rows(const snapshot& now, const system_declaration& s
   std::string out;
   for (const auto& c : system.contexts) {
     if (!c.is_reference_data) continue;
-    const auto prefix = collection_prefix(c.resource->id);
-    const auto at = now.open(table::state);
-    for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next()) {
+    for (const auto& [id, row] : current_rows(now, system, c)) {
       wire::put_varint(out, to_number(c.id));
-      wire::put_varint(out, tail_number(at->key()));
-      wire::put_bytes(out, at->value());
+      wire::put_varint(out, id);
+      wire::put_bytes(out, row);
     }
   }
   return out;
@@ -47,13 +83,15 @@ std::string read_reference_rows(const snapshot& now, const system_declaration& s
 
 std::vector<stored_row> reference_rows_of(const context_declaration& context, std::string_view rows) {
   std::vector<stored_row> all;
-  for (wire::reader in(rows); !in.done();) {
-    const auto of = static_cast<stored_id>(in.varint());
-    const auto id = in.varint();
-    const auto row = in.bytes();
-    if (of == context.id) all.push_back(decode_row(*context.state, id, row));
-  }
+  for_each_reference_row(context, rows,
+                         [&](std::uint64_t id, std::string_view row) { all.push_back(decode_row(*context.state, id, row)); });
   return all;
+}
+
+bool has_outdated_rows(const context_declaration& context, std::string_view rows) {
+  bool found = false;
+  for_each_reference_row(context, rows, [&](std::uint64_t, std::string_view row) { found = found || is_outdated(context, row); });
+  return found;
 }
 
 void add_reference_rows(reference_tables& to, std::string_view rows, const system_declaration& system) {

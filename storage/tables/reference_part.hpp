@@ -41,6 +41,8 @@ std::string read_reference_rows(const snapshot& now, const system_declaration& s
 void add_reference_rows(reference_tables& to, std::string_view rows, const system_declaration& system);
 /// Those of one context. Throws decode_error.
 std::vector<stored_row> reference_rows_of(const context_declaration& context, std::string_view rows);
+/// Whether another version of the context has produced one of them.
+bool has_outdated_rows(const context_declaration& context, std::string_view rows);
 /// For a restore: gives each shard the parts of all.
 void copy_reference_parts(std::span<store* const> shards, const system_declaration& system);
 

@@ -51,6 +51,10 @@ void record_restore(transaction& tx, const restore_mark& mark) {
   tx.put(table::meta, not_served_key, "1");
 }
 
+void erase_restore_mark(transaction& tx) {
+  for (const auto key : {restored_key, not_served_key}) tx.erase(table::meta, key);
+}
+
 std::optional<restore_mark> read_restore_mark(const snapshot& s) {
   const auto bytes = s.get(table::meta, restored_key);
   if (!bytes) return std::nullopt;

@@ -19,6 +19,8 @@ struct restore_mark {
 
 /// Records that changes after the last record are lost. The caller commits.
 void record_restore(transaction& tx, const restore_mark& mark);
+/// For restored data that never reach a real service: no call is paused. The caller commits.
+void erase_restore_mark(transaction& tx);
 /// Of the last restore; nothing: there was none.
 std::optional<restore_mark> read_restore_mark(const snapshot& s);
 

@@ -69,6 +69,7 @@ std::uint64_t declaration_digest(const system_declaration& system) {
     for (const auto& h : c.commands) facts.insert(c.stored_name + " handles " + std::string(h.type->stored_name));
     if (c.service)
       for (const auto& call : c.service->calls) facts.insert(c.stored_name + " is called with " + std::string(call.type->stored_name));
+    if (c.version != 1) facts.insert(c.stored_name + " has version " + std::to_string(c.version));
     if (notifies(system, c)) facts.insert(c.stored_name + " notifies");
     if (system.receives_cross_shard(c)) facts.insert(c.stored_name + " is told from other shards");
   }
@@ -77,7 +78,8 @@ std::uint64_t declaration_digest(const system_declaration& system) {
   for (const auto& n : system.notifications) facts.insert(std::string(n.event->stored_name) + " is notified");
   for (const auto& r : facts) digest = checksum(r, digest);
   const derived_catalog derived(system);
-  for (const auto& [what, e] : derived.entries()) digest = checksum(number_key(e.complete.fingerprint), digest);
+  for (const auto& [what, e] : derived.entries())
+    if (!what.is_states()) digest = checksum(number_key(e.complete.fingerprint), digest);
   return digest | 1U;
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <crema/calendar.hpp>
+#include "core/json.hpp"
 #include "testkit/rules/differences.hpp"
 #include "testkit/rules/given_lookups.hpp"
 #include "testkit/rules/map_rows.hpp"
@@ -16,8 +18,8 @@ std::string ask_line(const value& command, const value& undo) {
 
 std::string timer_line(const timer_request& t) {
   if (!t.command) return "cancels the timer '" + t.name + "'";
-  return "after " + std::to_string(t.after.count()) + " ms sends " + to_string(t.command) +
-         (t.name.empty() ? "" : ", by the timer '" + t.name + "'");
+  const auto when = t.at ? "at " + to_iso_text(*t.at) : "after " + std::to_string(t.after.count()) + " ms";
+  return when + " sends " + to_string(t.command) + (t.name.empty() ? "" : ", by the timer '" + t.name + "'");
 }
 
 std::string call_line(const value& call, std::string_view service) {
@@ -35,7 +37,8 @@ std::string explained(const value& actual, const value& expected) {
 
 void expect_timer(const result<outcome>& decided, const timer_request& expected, call_site where) {
   const auto matches = [&](const timer_request& t) {
-    return t.name == expected.name && t.after == expected.after && (expected.command ? same(t.command, expected.command) : !t.command);
+    return t.name == expected.name && t.after == expected.after && t.at == expected.at &&
+           (expected.command ? same(t.command, expected.command) : !t.command);
   };
   if (!decided.ok() || std::ranges::none_of(decided->timers, matches)) fail_decision(timer_line(expected), decided, where);
 }
@@ -89,6 +92,15 @@ const decision& decision::and_after(std::chrono::milliseconds delay, const any_r
 const decision& decision::and_after(std::string_view name, std::chrono::milliseconds delay, const any_record& command,
                                     call_site where) const {
   expect_timer(*this, {delay, command, std::string(name)}, where);
+  return *this;
+}
+
+const decision& decision::and_at(timestamp instant, const any_record& command, call_site where) const {
+  return and_at({}, instant, command, where);
+}
+
+const decision& decision::and_at(std::string_view name, timestamp instant, const any_record& command, call_site where) const {
+  expect_timer(*this, {{}, command, std::string(name), instant}, where);
   return *this;
 }
 
@@ -168,11 +180,9 @@ decision detail::decision_inputs::run(result<outcome> (*rule)(const void*, const
     auto& of_type = known.rows[&other.type()];
     of_type.push_back({of_type.size() + 1, other});
   }
-  known.ahead_of_utc = {{"", {}}, {"UTC", {}}};
-  for (const auto& [zone, by] : zones) known.ahead_of_utc[zone] = by;
   given g;
   g.now = now;
-  g.local = known.local_time(now, "");
+  g.local = to_local(now, time_zone);
   g.id = id;
   g.principal = principal;
   g.exists = exists;

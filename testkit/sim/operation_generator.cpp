@@ -25,7 +25,7 @@ std::vector<std::string> collections_that_number(const context_declaration& want
       collections.push_back(c.resource->collection);
       continue;
     }
-    if (c.key_of) continue;
+    if (c.key_of || c.parent) continue;
     for (const auto& p : system.policies)
       if (p.receiver == c.index) add(system.recorder_of(*p.event));
     for (const auto& asker : system.contexts)

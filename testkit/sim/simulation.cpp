@@ -89,7 +89,6 @@ furniture configure_system(const workload& s, std::uint64_t seed, const fault_li
   s.configure_system(n.system, random);
   // Time that is skipped for a timer also passes for a client that will ask again, and for a notification that will be tried again.
   if (s.timers_run_for) n.idempotency_ttl = n.notify_age_max = std::chrono::years(100);
-  n.local_time_in = [](timestamp t, const std::string& zone) { return config::local_time_in(zone)(t); };
   rng limits(seed_of(seed, stream::limits));
   for (const auto& c : system.contexts) {
     auto& own = n.contexts[c.name];

@@ -59,6 +59,7 @@ inline void check_at_rest(stepped_node& n) {
   for (std::size_t i = 0; i < s.contexts.size(); ++i) {
     CAPTURE(n.system().contexts[i].name);
     CHECK(s.contexts[i].outbox == 0);
+    CHECK(s.contexts[i].timers == 0);
     CHECK(s.contexts[i].mailbox == 0);
     CHECK(s.contexts[i].lanes_closed == 0);
     CHECK(s.contexts[i].bulkhead.in_flight == 0);

@@ -1,6 +1,7 @@
 // Durable timers: each fires once, in order, also when the node or the timer service was down in between.
 #include <caf/send.hpp>
 
+#include "tests/actors/club.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::timers_test {
@@ -148,6 +149,46 @@ TEST_CASE("timers: given a partner that only sets a timer, then it fires if the 
   n.advance(milliseconds(3000));
   CHECK(sent->ok() == !fails);
   CHECK(all_rows<ledger>(n, "ledger").at(1).sum == (fails ? 10 : 17));
+  check_at_rest(n);
+}
+
+TEST_CASE("timers: given a timer at an instant, when the clock is set back, then it still fires at that instant") {
+  using namespace std::chrono_literals;
+  stepped_node n(club::declaration(), {.partitions = 2, .clock_settle = 0ms});
+  n.run_until_idle();
+  n.ask("member", {}, club::join{"Ann", 1});
+  n.ask("member", 1, club::spend_at{timestamp{n.clock().wall().ms + 2000}, 1});
+  n.clock().jump(-8s);
+  if (GENERATE(false, true)) n.crash();
+  n.advance(9999ms);
+  CHECK(n.row<club::member>("member", 1)->points == 1);
+  n.advance(2ms);
+  CHECK(n.row<club::member>("member", 1)->points == 2);
+  n.ask("member", 1, club::spend_at{timestamp{-1}, 1});
+  CHECK_FALSE(n.row<club::member>("member", 1));  // an instant in the past is due at once
+}
+
+TEST_CASE("timers: given many that are due together, then they fill no outbox, and each commit fires one batch") {
+  constexpr std::uint64_t count = 4100;  // more than one step loads
+  stepped_node n(club::declaration(), {.partitions = 2, .outbox_max = 10, .timers_max = count, .timer_batch_size = 100});
+  n.run_until_idle();
+  n.ask("member", {}, club::join{"Ann", 1});
+  const club::spend_at later{timestamp{n.clock().wall().ms + 1000}, 1};
+  for (std::uint64_t i = 1; i <= count; ++i) {
+    n.send("member", 1, later);
+    if (i % 100 == 0) n.run_until_idle();
+  }
+  CHECK_THAT(n.ask("member", 1, later).refused.value().detail, Catch::Contains("runtime.timersMax"));
+  n.crash();
+  n.run_until_idle();
+  n.pass_time(milliseconds(1000));
+  for (auto left = count; left > 0; left -= 100) {
+    REQUIRE(n.rows_in(storage::table::timers) == left);
+    n.run_actors();
+    while (n.commit()) {}
+  }
+  n.run_until_idle();
+  CHECK(n.row<club::member>("member", 1)->points == count + 1);
   check_at_rest(n);
 }
 

@@ -246,7 +246,12 @@ TEST_CASE("declaration: a verb for a command that the context does not handle") 
 TEST_CASE("declaration: an evolve that loses a field which state and event share") {
   system_builder b("teahouse");
   b.context<pot>("pot", "pot", "pots").records<refilled>();
-  CHECK_THROWS_WITH(std::move(b).build(), Contains("the evolve of 'pot' loses 'price' of 'refilled'"));
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("the evolve of 'pot' loses 'price' of 'refilled'") && Contains(".ignores<"));
+  system_builder intended("teahouse"), other_field("teahouse");
+  intended.context<pot>("pot", "pot", "pots").records<refilled>().ignores<refilled>(&refilled::price);
+  CHECK_NOTHROW(std::move(intended).build());
+  other_field.context<pot>("pot", "pot", "pots").records<refilled>().ignores<refilled>(&refilled::size).ignores<poured>(&poured::size);
+  CHECK_THROWS_WITH(std::move(other_field).build(), Contains("loses 'price'") && Contains("'poured' in ignores"));
 }
 
 TEST_CASE("declaration: a policy that sends a command without a handler") {

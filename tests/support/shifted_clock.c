@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
+#include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -29,6 +30,15 @@ int clock_gettime(clockid_t clock, struct timespec* now) {
   const int result = real_gettime(clock, now);
   if (clock == CLOCK_REALTIME) now->tv_sec += *shift_s;
   return result;
+}
+
+// jemalloc's background thread takes its deadlines from here. Without the shift, they would all have passed, and it would spin.
+int gettimeofday(struct timeval* now, void* zone) {
+  (void)zone;
+  struct timespec exact;
+  clock_gettime(CLOCK_REALTIME, &exact);
+  *now = (struct timeval){exact.tv_sec, exact.tv_nsec / 1000};
+  return 0;
 }
 
 // The kernel compares a deadline with the real clock.

@@ -1,8 +1,13 @@
 #include <crema/testing/test_node.hpp>
 
 #include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
 
 #include <crema/system_builder.hpp>
+#include <crema/testing/given_when_then.hpp>
+#include "storage/node_store.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "tests/actors/stepped_node.hpp"
 #include "tests/testkit/box_office.hpp"
 
 namespace crema::box_office::test_node_test {
@@ -30,6 +35,35 @@ system_declaration retyped() {
 }
 
 }  // namespace
+
+TEST_CASE("OpenAPI: given a row with the name of a built-in schema, then the document has both") {
+  system_builder s("book");
+  s.context<text_payment>("page", "page", "pages").records<text_charged>();
+  auto schemas = nlohmann::json::parse(test_node(std::move(s).build()).request("GET", "/openapi.json").body)["components"]["schemas"];
+  CHECK(schemas["page"]["properties"].contains("totalElements"));
+  CHECK(schemas["pageRow"]["properties"].contains("total"));
+  CHECK_THAT(schemas["pagesPage"].dump(), Contains("schemas/pageRow"));
+}
+
+TEST_CASE("kit: given a backup, then a node continues from its last record, and leaves it unchanged") {
+  const tests::temporary_directory directory;
+  const auto backup = (directory.path / "backup").string();
+  stepped_node original(declare(), {.partitions = 3, .system = defaults_of(declare())},
+                        storage::open_node_store(directory.path / "data", {}));
+  original.pass_time(1000h);
+  original.run_until_idle();
+  REQUIRE_FALSE(original.ask("order", {}, one_seat).refused);
+  original.disk()->copy_to(backup, {});
+  for (int turn = 0; turn < 2; ++turn) {
+    test_node node(declare(), {.backup = backup});
+    CHECK(node.now() == original.clock().wall());
+    CHECK(node.rows<payment>().size() == 1);
+    node.advance(1000h);
+    CHECK(node.row<order>(1).status == order_status::expired);
+    CHECK(node.create(one_seat) == 2);
+  }
+  CHECK_THROWS_WITH(test_node(declare(), {.backup = backup + "-missing"}), Contains("cannot be opened"));
+}
 
 TEST_CASE("kit: given a node, when a command is sent, then rows, views, finders, events and notifications show it") {
   test_node node(declare());

@@ -113,6 +113,13 @@ tests:
       - {eval_time: 5m30s, expr: *firing, exp_samples: []}
       - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{alertname="CremaViewIncomplete", severity="critical", instance="a"}', value: 1}]}
 
+  - name: evolve has changed without a new version
+    interval: 30s
+    input_series: [{series: 'crema_states_differing{instance="a"}', values: '0x10 1x10'}]
+    promql_expr_test:
+      - {eval_time: 5m, expr: *firing, exp_samples: []}
+      - {eval_time: 6m, expr: *firing, exp_samples: [{labels: '{alertname="CremaStatesDiffer", severity="critical", instance="a"}', value: 1}]}
+
   - name: the disk has damaged a value
     interval: 30s
     input_series: [{series: 'crema_damaged_values{instance="a"}', values: '0x10 1x10'}]

@@ -172,7 +172,7 @@ TEST_CASE("payment: given a shop in Seoul, when paid at half past eight on the f
   constexpr timestamp half_an_hour_to_february{1612135800000};  // in UTC
   const auto early = payments{}.at(half_an_hour_to_february);
   CHECK(as<count_sale>(asked(early.when(pay)).command).yyyymm == "202101");
-  CHECK(as<count_sale>(asked(early.ahead_of_utc(std::chrono::hours(9)).when(pay)).command).yyyymm == "202102");
+  CHECK(as<count_sale>(asked(early.in_time_zone("Asia/Seoul").when(pay)).command).yyyymm == "202102");
 }
 
 TEST_CASE("payment: given the month turns between asking and approving, then the payment keeps the month that was counted") {

@@ -2,7 +2,7 @@
 
 from suite.rows import (access, again, author, backup, before, build, busy, cluster, connections, copy, count, cpu, curve, finder, get, growth, inflight,
                         instances, kafka, messages, outage, overload, pages, paid, post, profile, query, reconcile, restore, rival, scale, scan, single,
-                        stored, strangers, waiting)
+                        stored, strangers, subscriptions, waiting)
 
 ROWS = {
     "post": post.measure,
@@ -27,6 +27,7 @@ ROWS = {
     "ready": stored.measure_ready,
     "backup": backup.measure,
     "restore": restore.measure,
+    "subscriptions": subscriptions.measure,
     "connections": connections.measure,
     "inflight": inflight.measure,
     "overload": overload.measure,

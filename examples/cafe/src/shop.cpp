@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <crema/calendar.hpp>
 #include "order.hpp"
 
 namespace cafe {
@@ -12,7 +13,7 @@ constexpr std::int64_t minute_ms = 60'000, day_minutes = 24 * 60, week_minutes =
 
 std::int64_t minutes_of(const std::string& time_of_day) { return std::stol(time_of_day) * 60 + std::stol(time_of_day.substr(3)); }
 
-timestamp wall_clock(const shop_facts& s, const given& g) { return s.time_zone ? g.local_in(*s.time_zone) : g.local; }
+timestamp wall_clock(const shop_facts& s, const given& g) { return s.time_zone ? to_local(g.now, *s.time_zone) : g.local; }
 
 }  // namespace
 

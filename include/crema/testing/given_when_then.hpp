@@ -46,6 +46,9 @@ class [[nodiscard]] decision : public result<outcome> {
   /// The same for a timer with this name.
   const decision& and_after(std::string_view name, std::chrono::milliseconds delay, const any_record& command,
                             call_site where = call_site()) const;
+  /// Likewise for the timers of then_at().
+  const decision& and_at(timestamp instant, const any_record& command, call_site where = call_site()) const;
+  const decision& and_at(std::string_view name, timestamp instant, const any_record& command, call_site where = call_site()) const;
   const decision& and_cancels_timer(std::string_view name, call_site where = call_site()) const;
   /// Expects exactly this call to an external service. A `service` that is not empty must be named by then_call_at().
   const decision& calls(const any_record& call, std::string_view service = {}, call_site where = call_site()) const;
@@ -83,7 +86,7 @@ struct decision_inputs {
   crema::principal principal;
   system_settings settings;
   std::vector<value> replies, references;
-  std::vector<std::pair<std::string, std::chrono::milliseconds>> zones;
+  std::string time_zone = "UTC";
 
   decision run(result<outcome> (*rule)(const void*, const void*, const given&), const void* state, const void* command) const;
 };
@@ -161,9 +164,9 @@ class aggregate_fixture {
   aggregate_fixture as(const principal& sender) const {
     return changed([&](aggregate_fixture& h) { h.given_.principal = sender; });
   }
-  /// How far `given::local_in(zone)` is ahead of UTC. Without a zone: `given::local`, which is UTC by default.
-  aggregate_fixture ahead_of_utc(std::chrono::milliseconds by, const std::string& zone = {}) const {
-    return changed([&](aggregate_fixture& h) { h.given_.zones.emplace_back(zone, by); });
+  /// The node's time zone, for `given::local`: "Asia/Seoul". By default, it is UTC.
+  aggregate_fixture in_time_zone(const std::string& zone) const {
+    return changed([&](aggregate_fixture& h) { h.given_.time_zone = zone; });
   }
 
   /// Calls `decide`. The history stays as it is.

@@ -17,6 +17,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <crema/declaration.hpp>
@@ -30,11 +31,18 @@ struct node_options {
   std::string time_zone{"UTC"};  ///< of `given::local`
   /// By external service, as in {{"carrier", {{"apiKey", "k"}}}}. Calls wait while a secret that they need is missing.
   std::map<std::string, service_secrets> secrets{};
+  /// The virtual time at the start. By default, it is that of the backup's last record, or else 2021-02-25T04:00:00Z.
+  std::optional<timestamp> start{};
+  /// The directory of a backup, with any number of shards. Its journal is replayed into memory, and its files are only read.
+  std::string backup{};
 };
+
+/// A token for test_node::request_with(), as in token({"customer"}, {{"email", "ann@example.com"}}). It is valid at any virtual time.
+std::string token(const std::vector<std::string>& roles, const std::vector<std::pair<std::string, std::string>>& claims = {});
 
 class test_node final : public system_data {
  public:
-  /// Starts at 2021-02-25T04:00:00Z, without data. Throws a failure for a setting that the system does not declare or allow.
+  /// Throws a failure for a setting that the system does not declare or allow, or a backup that it cannot read.
   explicit test_node(system_declaration system, const node_options& options = {});
   ~test_node() override;
 
@@ -50,7 +58,11 @@ class test_node final : public system_data {
   /// One request to the HTTP API, without a socket or a token: request("POST", "/orders", R"({"seat": 7})").
   http_response request(std::string_view method, std::string_view target, std::string_view json_body = {}, call_site where = call_site());
 
-  /// The same with headers, such as a webhook. The bytes of the body are sent as they are.
+  /// The same as to a node that requires sign-in, so the system's grants apply. With an empty token, the request has none.
+  http_response request_with(std::string_view bearer_token, std::string_view method, std::string_view target,
+                             std::string_view json_body = {}, call_site where = call_site());
+
+  /// Like request(), with headers, such as a webhook. The bytes of the body are sent as they are.
   http_response request(const http_request& whole, call_site where = call_site());
 
   /// Simulates an external service from now on. `respond` gets each attempt of a call or a lookup, with the headers of authorized_by(). If
@@ -69,7 +81,7 @@ class test_node final : public system_data {
 
   /// Ends the node as `kill -9` does, and starts it again on the same data.
   void crash_and_restart();
-  /// Starts the next version of the system on the same data, and builds its new views and finders. If the node refuses to start, this
+  /// Starts the next version of the system on the same data and clock, and runs its builds. If the node refuses to start, this
   /// throws a failure with the node's message, and the former version runs again.
   void restart_with(system_declaration system, const node_options& options = {}, call_site where = call_site());
 

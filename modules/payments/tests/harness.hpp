@@ -70,7 +70,6 @@ struct running : lookups {
 
   std::span<const reference_row> rows_of(const record_type&) override { return {}; }
   bool has_any(const record_type&) override { return false; }
-  timestamp local_time(timestamp t, const std::string&) override { return t; }
   std::string random_token() override { return testing::random_token(++tokens); }
 
   system_settings settings;

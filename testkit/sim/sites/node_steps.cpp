@@ -31,6 +31,7 @@ std::string why_not_converged(testing::virtual_node& n) {
     const auto in = [&](auto what) { return c.name + ": " + what; };
     if (!at.running) return in("not running");
     if (at.outbox != 0) return in("outbox figure " + std::to_string(at.outbox));
+    if (at.timers != 0) return in("timers figure " + std::to_string(at.timers));
     if (at.mailbox != 0) return in("mailbox figure " + std::to_string(at.mailbox));
     if (at.lanes_closed != 0) return in("lanes closed " + std::to_string(at.lanes_closed));
     if (at.bulkhead.in_flight != 0) return in("asks in flight " + std::to_string(at.bulkhead.in_flight));

@@ -1,0 +1,57 @@
+// The invoice for one period of a subscription: its fields, events, state and commands.
+#pragma once
+
+#include "subscription.hpp"
+
+namespace domain {
+
+struct subscription_id {
+  std::int64_t subscription_id = 0;
+  static field_list fields() { return {field<&subscription_id::subscription_id>("subscriptionId")}; }
+};
+/// How the gateway names an invoice. The token stays unique if a restore reuses the number.
+struct reference {
+  std::int64_t number = 0;
+  std::string token;
+  static field_list fields() { return {field<&reference::number>("invoice").mandatory(), field<&reference::token>("token").mandatory()}; }
+};
+struct declines {
+  std::int64_t declines = 0;
+  static field_list fields() { return {field<&declines::declines>("declines")}; }
+};
+using invoice_details = facts<subscription_id, customer, price, period>;
+
+enum class invoice_status { charging, past_due, uncollectible, paid, disputed };
+constexpr auto texts(invoice_status) { return one_of("Charging", "PastDue", "Uncollectible", "Paid", "Disputed"); }
+
+struct invoice_issued : event<"InvoiceIssued", invoice_details, hidden<reference>> {};
+struct charge_declined : event<"ChargeDeclined", declines, status<invoice_status>> {};
+struct charge_retried : event<"ChargeRetried", status<invoice_status>> {};
+struct invoice_written_off : event<"InvoiceWrittenOff", subscription_id, declines, status<invoice_status>> {};
+struct invoice_paid : event<"InvoicePaid", subscription_id, price, period, status<invoice_status>> {};
+struct invoice_disputed : event<"InvoiceDisputed", price, period, status<invoice_status>> {};
+
+struct invoice : state<"invoice", invoice_details, hidden<reference>, declines, status<invoice_status>> {
+  bool is_unpaid() const { return status == invoice_status::past_due || status == invoice_status::uncollectible; }
+};
+
+struct issue_invoice : command<"issue_invoice", invoice_details> {};
+struct retry_charge : command<"retry_charge"> {};
+struct note_charge : command<"note_charge"> {};
+struct note_decline : command<"note_decline"> {};
+struct note_no_answer : command<"note_no_answer"> {};
+struct inquire : command<"inquire"> {};
+struct note_dispute : command<"note_dispute", reference> {};
+
+struct charge : call<"charge", reference, customer, price> {};
+struct inquiry : call<"inquiry", reference> {};
+
+result<outcome> decide(const invoice&, const issue_invoice&, const given&);
+result<outcome> decide(const invoice&, const retry_charge&, const given&);
+result<outcome> decide(const invoice&, const note_charge&, const given&);
+result<outcome> decide(const invoice&, const note_decline&, const given&);
+result<outcome> decide(const invoice&, const note_no_answer&, const given&);
+result<outcome> decide(const invoice&, const inquire&, const given&);
+result<outcome> decide(const invoice&, const note_dispute&, const given&);
+
+}  // namespace domain

@@ -1,0 +1,55 @@
+// The rules of a subscription. It renews at 9 o'clock in the customer's time zone, on the monthly anniversary of its first day.
+#include "subscription.hpp"
+
+#include <algorithm>
+
+#include <crema/calendar.hpp>
+
+namespace domain {
+
+namespace {
+
+timestamp renewal_time(const billing_cycle& cycle, const terms& agreed) {
+  return to_instant(add_months(cycle.first_day, cycle.months), std::chrono::hours(9), agreed.time_zone);
+}
+
+outcome begin_period(outcome so_far, const subscribed& s, const billing_cycle& cycle) {
+  const billing_cycle next{cycle.first_day, cycle.months + 1};
+  const period billed{add_months(cycle.first_day, cycle.months), add_days(add_months(next.first_day, next.months), -1)};
+  return std::move(so_far).also<period_began>(s, billed, next).then_at("renewal", renewal_time(next, s), renew{});
+}
+
+}  // namespace
+
+// One point for each euro. The first release gave one for each payment, which is why the context has version 2.
+void evolve(subscription& s, const payment_received& e) { s.points += e.price.amount / 100; }
+
+result<outcome> decide(const subscription&, const subscribe& c, const given& g) {
+  const auto plans = g.all<plan>();
+  const auto chosen = std::ranges::find(plans, static_cast<std::uint64_t>(c.plan_id), &reference_row::id);
+  if (chosen == plans.end()) return rejection::invalid("planId", "There is no such plan; choose one of /plans.");
+  const auto first = compose<subscribed>(c, *chosen->state.as<plan>());
+  return begin_period(record_event(first), first, {day_of(to_local(g.now, c.time_zone))});
+}
+
+result<outcome> decide(const subscription& s, const renew&, const given&) { return begin_period(nothing(), compose<subscribed>(s), s); }
+
+result<outcome> decide(const subscription&, const note_payment& c, const given&) { return record_event<payment_received>(c); }
+
+result<outcome> decide(const subscription& s, const pause_subscription&, const given&) {
+  return s.is_active() ? record_event<paused>(status{subscription_status::paused}).cancelling_timer("renewal") : nothing();
+}
+
+// The anniversaries that passed during the pause are not billed.
+result<outcome> decide(const subscription& s, const resume_subscription&, const given& g) {
+  if (!s.is_paused()) return rejection::conflict("This subscription is not paused.");
+  billing_cycle next{s.first_day, s.months};
+  while (renewal_time(next, s) < g.now) ++next.months;
+  return record_event<resumed>(status{subscription_status::active}, next).then_at("renewal", renewal_time(next, s), renew{});
+}
+
+result<outcome> decide(const subscription& s, const cancel_subscription&, const given& g) {
+  return record_once<canceled>(s, g, status{subscription_status::canceled}).cancelling_timer("renewal");
+}
+
+}  // namespace domain

@@ -1,0 +1,88 @@
+"""Upgrades the real program from its first release, on one node and in a cluster."""
+
+import contextlib
+import http.server
+import threading
+
+import pytest
+
+from cluster import Cluster, answered, back_up
+from crema import BINARY, Node, embedded, id_of, run, wait_until, wait_until_equal
+from gateway import Gateway
+
+OLD, NEW = BINARY.with_name("subscriptions_v1"), BINARY.with_name("subscriptions")
+
+
+@pytest.fixture
+def settings():
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Gateway) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield {"gateway.url": f"http://127.0.0.1:{server.server_port}", "runtime.buildStepSize": 2}
+        server.shutdown()
+
+
+def create(node, path, body):
+    answer = answered(lambda: node.post(path, json=body, headers={"Idempotency-Key": next(iter(body.values()))}))
+    assert answer.status_code == 201, answer.text
+    return id_of(answer.headers["Location"])
+
+
+def points(node):
+    return sorted(row["points"] for row in embedded(answered(lambda: node.get("/subscriptions")), "subscriptions"))
+
+
+def subscribe_eight(node):
+    plan = create(node, "/plans", {"name": "Monthly", "price": {"amount": 1800, "currency": "EUR"}})
+    numbers = [create(node, "/subscriptions", {"email": f"{name}@example.com", "planId": plan}) for name in ["declined", *"abcdefg"]]
+    wait_until_equal(lambda: points(node), lambda: [0] + [1] * 7, "the payments")
+    return numbers
+
+
+def check_upgrade(backup):
+    def files():
+        return {path: path.read_bytes() for path in backup.rglob("*") if path.is_file() and "lock" not in path.name}
+    before = files()
+    done = run("check-upgrade", backup, binary=NEW)
+    assert done.returncode == 0, done.stdout + done.stderr
+    for line in ["/subscriptions is folded again, as version 2", "/subscriptions: 7 of 8 rows differ", "points: 1 -> 18", "/invoices: 0 of 8"]:
+        assert line in done.stdout
+    assert files() == before
+
+
+def test_an_upgrade_does_what_its_check_reports_and_can_be_rolled_back(tmp_path, settings):
+    with contextlib.ExitStack() as stack:
+        node = Node(tmp_path, settings, system="subscriptions", binary=OLD).start()
+        stack.callback(node.kill9)
+        subscribe_eight(node)
+        back_up(node, tmp_path / "backup")
+        check_upgrade(tmp_path / "backup")
+        assert "rebuild nothing" in run("check-upgrade", tmp_path / "backup", binary=OLD).stdout
+        for node.binary, expected in (NEW, 18), (OLD, 1):
+            tag = node.get("/subscriptions/2").headers["ETag"]
+            node.restart()
+            assert node.get("/subscriptions/2", headers={"If-None-Match": tag}).json()["points"] == expected
+            assert points(node) == [0] + [expected] * 7
+        node.stop()
+        assert run("verify", "--data", node.data, binary=OLD).returncode == 0
+
+
+def test_a_rolling_upgrade_leaves_one_rule_on_every_node(tmp_path, settings):
+    cluster = Cluster(tmp_path, "subscriptions", {**settings, "cluster.shards": 2, "cluster.replicas": 2})
+    with contextlib.ExitStack() as stack:
+        stack.callback(cluster.end)
+        nodes = list(cluster.nodes.values())
+        for node in nodes:
+            node.binary = OLD
+        cluster.start()
+        numbers = subscribe_eight(nodes[0])
+        back_up(nodes[0], tmp_path / "backup")
+        check_upgrade(tmp_path / "backup")
+        for node in nodes:
+            node.binary = NEW
+            node.restart()
+        for node in nodes:
+            wait_until_equal(lambda: points(node), lambda: [0] + [18] * 7, "the refold")
+            assert [answered(lambda: node.get(f"/subscriptions/{n}")).json()["points"] for n in numbers] == [0] + [18] * 7
+            wait_until(lambda: sum(r["net"]["amount"] for r in embedded(answered(lambda: node.get("/revenues")), "revenues")) == 7 * 1800)
+            for invoice in embedded(answered(lambda: node.get("/invoices")), "invoices"):
+                assert id_of(invoice["_links"]["subscription"]["href"]) % 2 == id_of(invoice["_links"]["self"]["href"]) % 2

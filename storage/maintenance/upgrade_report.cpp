@@ -1,0 +1,160 @@
+#include "storage/maintenance/upgrade_report.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <vector>
+
+#include "core/book_sums.hpp"
+#include "storage/maintenance/progress_meter.hpp"
+#include "storage/maintenance/verify_parts.hpp"
+#include "storage/states/state_check.hpp"
+#include "storage/tables/format.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+std::string refusal_to_start(const data_source& from, const system_declaration& system) try {
+  for (const auto* const shard : from) check_format(*shard->read(), system);
+  return from.size() > 1 ? system.sharding_error() : "";
+} catch (const storage_error& e) {
+  if (e.code() != storage_errc::format) throw;
+  return e.what();
+}
+
+class shard_upgrade_check {
+ public:
+  shard_upgrade_check(const store& shard, const system_declaration& system, const job_options& job, upgrade_report& report)
+      : now_(shard.read()), system_(system), job_(job), report_(report), in_{*now_,   system, types_, partitions_of(shard),
+                                                                             faults_, totals_} {}
+
+  void run() {
+    inspect_builds(in_);
+    list_builds();
+    for (const auto& c : system_.contexts)
+      if (c.resource) compare_states(c);
+    compare_views_and_books();
+  }
+
+ private:
+  void list_builds() {
+    auto planned = changed_builds(*now_, system_);
+    for (const auto& b : unfinished_builds(*now_)) planned.try_emplace(b.of, b);
+    for (const auto& [what, b] : planned) {
+      if (!b || b->phase == build_phase::complete) continue;
+      built_.insert(what);
+      const auto action = what.is_states()                    ? " is folded again, as version " + std::to_string(b->fingerprint)
+                          : b->phase == build_phase::removing ? " is deleted"
+                          : b->phase == build_phase::clearing ? " is built again"
+                                                              : " is built";
+      report_.builds.insert("/" + b->name + action);
+    }
+  }
+
+  row_differences& differences_of(const resource_declaration& resource, const std::string& owner, std::uint32_t version) {
+    auto& found = report_.collections[resource.collection];
+    found.is_built = found.is_built || built_.contains({resource.id});  // an empty shard has nothing to build
+    found.advice = "Declare " + owner + " with .version(" + std::to_string(version + 1) + ").";
+    return found;
+  }
+
+  void compare_states(const context_declaration& c) {
+    constexpr std::uint64_t records_per_step = 100000;
+    auto& found = differences_of(*c.resource, "the context '" + c.name + "'", c.version);
+    progress_meter progress(job_, "folding " + c.resource->collection,
+                            read_number(*now_, table::meta, row_count_key(c.resource->id)).value_or(0));
+    for (state_check check(*now_, c, types_); !check.finished(); progress.reach(check.examined()))
+      check.step(*now_, records_per_step, found);
+  }
+
+  // A view is compared at its checkpoint. One that is new or unfinished gets the whole journal, so that all of its errors show.
+  std::unique_ptr<rows_check> check_of(const view_declaration& v) {
+    auto position = next_sequence(*now_);
+    if (const auto stored = read_build_state(*now_, {v.resource.id}); stored && stored->phase == build_phase::complete) {
+      const auto checkpoint = now_->get(table::meta, checkpoint_key(v.resource.id.id));
+      position = checkpoint ? wire::reader(*checkpoint).varint() : 0;
+    }
+    return make_view_check(in_, v, position, verify_aggregates_max / 10,
+                           &differences_of(v.resource, "the view '" + v.name + "'", v.version));
+  }
+
+  // Returns the sequence before which they were counted, or 0 if a node would count them anew.
+  std::uint64_t read_books(book_sums& into) {
+    const auto bytes = now_->get(table::meta, books_key());
+    if (!bytes) return 0;
+    wire::reader in(*bytes);
+    const auto position = in.varint();
+    (void)in.varint();  // its time
+    if (into.decode(in.rest())) return position;
+    report_.builds.insert("the books are counted again");
+    return 0;
+  }
+
+  void compare_views_and_books() {
+    std::vector<std::unique_ptr<rows_check>> views;
+    for (const auto& v : system_.views)
+      if (!v.source) views.push_back(check_of(v));
+    book_sums stored(system_, verify_aggregates_max), counted(system_, verify_aggregates_max);
+    const auto books_end = read_books(stored);
+    progress_meter progress(job_, "projecting the views", next_sequence(*now_));
+    for (journal_reader log(*now_, 0); const auto raw = log.next(); progress.reach(raw->sequence)) {
+      const auto r = std::make_shared<const journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types_));
+      for (const auto& view : views) view->take(r);
+      if (r->sequence < books_end)
+        for (const auto& e : r->events) counted.count(e, r->subject.id, r->at);
+    }
+    faults_ = {};  // the errors of projections are in the report
+    for (const auto& view : views) view->finish();
+    if (!faults_.clean()) throw storage_error(storage_errc::corrupt, faults_.faults.front());
+    for (std::size_t i = 0; i < system_.books.size(); ++i)
+      if (stored.fingerprint(i) != counted.fingerprint(i)) report_.differing_books.insert(system_.books[i].name);
+  }
+
+  const std::unique_ptr<snapshot> now_;
+  const system_declaration& system_;
+  const job_options& job_;
+  upgrade_report& report_;
+  const type_catalog types_ = system_.catalog();
+  verify_report faults_;
+  derived_totals totals_;
+  verify_context in_;
+  std::set<derived_ref> built_;
+};
+
+std::string describe_collection(const std::string& name, const upgrade_report::collection& c) {
+  auto out = "/" + name + ": " + std::to_string(c.differing) + " of " + std::to_string(c.compared) + " rows differ\n";
+  for (const auto& [field, rows] : c.by_field) out += "  " + std::to_string(rows) + " in '" + field + "'\n";
+  for (const auto& e : c.examples) out += "  /" + name + "/" + std::to_string(e.id) + "  " + e.change + "\n";
+  if (c.errors > 0)
+    out += "  PROBLEM: " + c.first_error + (c.errors > 1 ? " (the first of " + std::to_string(c.errors) + " errors)\n" : "\n");
+  if (c.keeps_old_rows()) out += "  PROBLEM: a node would keep the old rows. " + c.advice + "\n";
+  return out;
+}
+
+}  // namespace
+
+bool upgrade_report::passed() const {
+  const auto is_fine = [](const auto& c) { return c.second.errors == 0 && !c.second.keeps_old_rows(); };
+  return refusal.empty() && differing_books.empty() && std::ranges::all_of(collections, is_fine);
+}
+
+upgrade_report check_upgrade(const data_source& from, const system_declaration& system, const job_options& job) {
+  upgrade_report report;
+  report.refusal = refusal_to_start(from, system);
+  if (report.refusal.empty())
+    for (const auto* const shard : from) shard_upgrade_check(*shard, system, job, report).run();
+  return report;
+}
+
+std::string to_text(const upgrade_report& report) {
+  if (!report.refusal.empty()) return "failed: a node would refuse to start, because " + report.refusal + "\n";
+  std::string out = report.builds.empty() ? "A node would start, and rebuild nothing.\n" : "A node would start. While it serves:\n";
+  for (const auto& build : report.builds) out += "  " + build + "\n";
+  for (const auto& [name, found] : report.collections) out += describe_collection(name, found);
+  for (const auto& book : report.differing_books)
+    out += "PROBLEM: the book '" + book + "' would keep totals that its events no longer produce. Rename it to count it again.\n";
+  return out +
+         (report.passed() ? "passed: all states, views and books would follow from the journal\n" : "failed: see each PROBLEM above\n");
+}
+
+}  // namespace crema::storage

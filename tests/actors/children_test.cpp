@@ -1,0 +1,97 @@
+// Children: each is created once, with a new number, in its parent's shard.
+#include "tests/actors/books.hpp"
+#include "tests/actors/club.hpp"
+#include "tests/actors/stepped_shards.hpp"
+
+namespace crema::club::children_test {
+
+using namespace std::chrono_literals;
+using Catch::Contains;
+
+TEST_CASE("children: given a crash at any step, then each event has exactly one child, and no number is used twice") {
+  const bool is_stopped = GENERATE(false, true);
+  for (int steps = 0, left = 1; left > 0; ++steps) {
+    CAPTURE(is_stopped, steps);
+    testing::stepped_node n(declaration(), {.partitions = 2, .batch_items_max = 1});
+    n.run_until_idle();
+    n.ask("member", {}, join{"Ann", 1});
+    n.switch_context("visit", !is_stopped);
+    n.send("member", 1, check_in{});
+    for (int i = 0; i < steps && left > 0; ++i) left = n.step() ? 1 : 0;
+    n.crash();
+    n.run_until_idle();
+    n.ask("member", 1, check_in{});
+    n.switch_context("visit", true);
+    n.advance(20ms);
+    const auto events = n.event_names();
+    CHECK(std::ssize(n.node().list({false, 1}, {})->rows) == std::ranges::count(events, "CheckedIn"));
+    CHECK(std::ranges::count(events, "VisitBegan") == std::ranges::count(events, "CheckedIn"));
+    testing::check_at_rest(n);
+  }
+}
+
+TEST_CASE("children: given restores into other numbers of shards, then old, pending and new ones are beside their parents") {
+  testing::stepped_shards all(declaration(), {}, 1);
+  for (const auto* const who : {"Ann", "Bob", "Cy", "Dee", "Eve"}) all[0].ask("member", {}, join{who, 1});
+  std::size_t expected = 0;
+  for (const shard_id shards : {3U, 2U, 4U, 1U}) {
+    for (const bool is_running : {true, false}) {
+      for (shard_id s = 0; s < all.size(); ++s) all[s].switch_context("visit", is_running);
+      for (std::uint64_t id = 5; id > 0; --id, ++expected)
+        REQUIRE_FALSE(all.owning_shard("member", id).ask("member", id, check_in{}).refused);
+    }
+    all.restore(shards);
+    for (shard_id s = 0; s < shards; ++s) all[s].switch_context("visit", true);
+    all.wait(1s);
+    CHECK(all.rows<visit>("visit").size() == expected);
+    for (const auto& [id, v] : all.rows<visit>("visit")) {
+      CHECK(all.owning_shard("visit", id).row<visit>("visit", id));
+      CHECK(all.owning_shard("visit", id).row<member>("member", static_cast<std::uint64_t>(v.member_id)));
+    }
+    all.check_at_rest();
+  }
+}
+
+TEST_CASE("children: given an erasure of the parent, then its children lose their personal fields, too") {
+  testing::stepped_shards all(declaration(), {}, 1);
+  for (const auto* const who : {"Ann", "Bob"}) all[0].ask("member", {}, join{who, 1});
+  for (const auto id : {2U, 1U}) all[0].ask("member", id, check_in{});
+  all[0].ask("visit", 1, add_guest{"Cy"});
+  all[0].ask("visit", 2, add_guest{"Dee"});
+  all.restore(1, {}, {"member/1"});
+  CHECK(all.rows<visit>("visit").at(1).name == "Cy");
+  CHECK(all.rows<visit>("visit").at(2).name.empty());
+}
+
+TEST_CASE("children: given an erasure of a child that has its parent's number, then the parent keeps its data") {
+  testing::stepped_shards all(declaration(), {}, 1);
+  all[0].ask("member", {}, join{"Ann", 1});
+  all[0].ask("member", 1, check_in{});
+  all[0].ask("visit", 1, add_guest{"Cy"});
+  all.restore(1, {}, {"visit/1"});
+  CHECK(all.rows<visit>("visit").at(1).name.empty());
+  CHECK(all.rows<member>("member").at(1).name == "Ann");
+}
+
+TEST_CASE("children: given a policy that names another parent, then the request fails") {
+  const auto wrong = [](system_builder& s, auto&) { s.whenever<joined>().tell<begin_visit>([](const joined&) { return begin_visit{7}; }); };
+  testing::stepped_node n(declaration({.more = wrong}), {.partitions = 2, .poison_attempts = 1});
+  n.run_until_idle();
+  CHECK(n.ask("member", {}, join{"Ann", 1}).refused);
+  CHECK(n.event_names().empty());
+}
+
+TEST_CASE("children: a declaration that would confuse their numbers is refused") {
+  const auto with = [](const decltype(edition::more)& more) { return declaration({.more = more}); };
+  using visits = context_builder<visit>;
+  CHECK_THROWS_WITH(with([](auto&, visits& v) { v.on_create<begin_visit>(); }), Contains("a request cannot send 'begin_visit'"));
+  CHECK_THROWS_WITH(with([](auto&, visits& v) { v.asks<begin_visit>(); }), Contains("an ask cannot send"));
+  CHECK_THROWS_WITH(with([](auto&, visits& v) { v.on_action<add_guest>("member"); }), Contains("rename that action"));
+  CHECK_THROWS_WITH(with([](system_builder& s, auto&) { s.whenever<visit_began>().tell<begin_visit>(); }),
+                    Contains("'VisitBegan' cannot send"));
+  CHECK_THROWS_WITH(with([](system_builder& s, auto&) { s.whenever<joined>().tell<add_guest>(); }), Contains("add .at(…) to 'add_guest'"));
+  CHECK_THROWS_WITH(with([](system_builder& s, auto&) { s.whenever<guest_added>().tell<check_in>(); }),
+                    Contains("add .at(…) to 'check_in'"));
+}
+
+}  // namespace crema::club::children_test
