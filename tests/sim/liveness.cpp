@@ -133,7 +133,7 @@ class liveness_check {
   }
   void cut_at_random() {
     for (auto left = 1 + random_.below(shape_.nodes * (shape_.nodes - 1) / 2); left > 0; --left) {
-      const auto from = random_.below(shape_.nodes), to = random_.below(shape_.nodes);
+      const auto from = random_.below(shape_.nodes), to = (from + 1 + random_.below(shape_.nodes - 1)) % shape_.nodes;
       cut(from, to);
       if (random_.one_in(2)) cut(to, from);
     }
