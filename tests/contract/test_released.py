@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from crema import all_events, embedded, run
+from crema import all_events, embedded, run, wait_until
 from samples import SYSTEMS
 
 VERSIONS = ["0.1"]
@@ -39,7 +39,8 @@ def expected(released, part):
 
 def check_rows(node, released):
     for collection, rows in expected(released, "rows").items():
-        assert without_additions(embedded(node.get(f"/{collection}"), collection), rows) == rows, collection
+        answer = wait_until(lambda: node.get(f"/{collection}"), what=f"the build of {collection}")  # a changed view is rebuilt
+        assert without_additions(embedded(answer, collection), rows) == rows, collection
 
 
 def test_a_data_directory_serves_the_same_events_and_rows(make_node, released, system):
