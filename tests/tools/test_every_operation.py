@@ -77,7 +77,7 @@ def call_the_rest(client, directory):
 
 def sell_at_the_counter(client):
     now = datetime.datetime.now(datetime.UTC)
-    client.done("postShops", SHOP | {"timeZone": "UTC", "dayEndsAt": f"{(now.hour + 12) % 24:02}:00"})  # not during this test
+    client.done("postShops", SHOP | {"timeZone": "UTC", "dayEndsAt": "12:00" if now.hour == 23 else "00:00"})  # not during this test
     for name in ("coffee", "tea"):
         product = client.done("postProducts", {"productName": name, "price": won(500)})
         picture = client.done("postPictures", {"dataUrl": "data:image/png;base64,iVBORw0KGgo="})
