@@ -206,6 +206,7 @@ class shard_machine {
   void update_leadership();
   void advance_leaving();
   void rebalance_leadership();
+  void yield_to_placed_node();
   std::string preferred_leader() const;
   bool can_take_over(const std::string& node) const;
   void yield_to_relay_of(const std::string& node);

@@ -86,7 +86,8 @@ void shard_machine::rebalance_leadership() {
   if (!status_.lead.is_here || !keeps_leadership() || hand_over_ || now_ < rebalances_leadership_at_) return;
   const auto& view = status_.view;
   if (view.drained.contains(settings_.node)) return begin_transfer(candidates());
-  if (!settings_.is_one_of_several || now_ - acts_since_ < spread_after) return;
+  if (now_ - acts_since_ < spread_after) return;
+  if (!settings_.is_one_of_several) return yield_to_placed_node();
   auto next = preferred_leader();
   if (next.empty() && now_ - acts_since_ >= stand_in_for) {
     auto others = settings_.placement.among(view.nodes, view.drained);
@@ -96,6 +97,14 @@ void shard_machine::rebalance_leadership() {
   }
   if (next.empty() || next == settings_.node) return;
   if (const auto id = candidate(next)) begin_transfer({*id});
+}
+
+// A leader does not remove its own replica, so one that the placement no longer names hands over.
+void shard_machine::yield_to_placed_node() {
+  const auto placed = settings_.placement.among(status_.view.nodes, status_.view.drained);
+  if (std::ranges::count(placed, settings_.node) > 0) return;
+  for (const auto& node : placed)
+    if (const auto id = candidate(node); id && reaches_as_many(node)) return begin_transfer({*id});
 }
 
 // The operator's choice, or else the first node of the placement. Empty: neither can lead now.

@@ -438,6 +438,13 @@ TEST_CASE("a replica leaves a drained node only once another one votes in its pl
   CHECK(eventually([&] { return has_read("n3") && !std::filesystem::exists(t.directory_of("n3") / "moved"); }));
 }
 
+TEST_CASE("the leader of the only shard hands over and gives up its replica when a new node takes its place") {
+  three_nodes t({}, 10, 3);
+  REQUIRE(eventually([&] { return t.change("n3", node_change::lead).empty(); }));
+  t.start("n0");
+  CHECK(eventually([&] { return t.at("n0").has_replica() && !t.at("n3").has_replica(); }));
+}
+
 TEST_CASE("a node whose data diverge gets a copy from the other nodes") {
   three_nodes t;
   const auto odd = stopped_follower_that_has(t, "a", "right");
