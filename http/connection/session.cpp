@@ -500,7 +500,7 @@ void session::write(response r, framing f) {
   if (f == framing::length) {
     const auto bytes_min = engine_->settings.compress_bytes_min;
     const auto as = coding_for(r, request_, bytes_min);
-    validate(r, request_, engine_->systems.cache_policy_of(route_) != cache_policy::no_store, as, r.history);
+    validate(r, request_, engine_->systems.cache_policy_of(route_) != cache_policy::no_store, as, r.scope);
     if (as != coding::identity && r.body.size() >= bytes_min) return encode(std::move(r), as);  // 304 and 412 have left it
   }
   send(std::move(r), f);

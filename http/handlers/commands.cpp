@@ -165,7 +165,7 @@ std::optional<problem> take_if_match(const site& s, const resource_entry& entry,
   const auto tags = parse_tags(r.if_match);
   if (!tags) return unreadable_tags("If-Match");
   if (tags->any) return std::nullopt;
-  const auto versions = versions_in(*tags, false, s.history_for(*command.id));
+  const auto versions = versions_in(*tags, false, s.scope_of(entry, *command.id));
   if (versions.size() == 1) {
     command.expected_version = versions.front();
     return std::nullopt;
@@ -183,7 +183,7 @@ std::optional<problem> take_if_none_match(const site& s, const resource_entry& e
   const auto present = s.facade.get(entry.ref, *command.id);
   if (!present) return std::nullopt;
   if (tags->any) return problem{problem_code::stale, "The resource exists, but If-None-Match requires that it does not."};
-  const auto versions = versions_in(*tags, true, s.history_for(*command.id));
+  const auto versions = versions_in(*tags, true, s.scope_of(entry, *command.id));
   if (std::ranges::count(versions, present->version) > 0) command.expected_version = nobodys_version;
   if (!command.expected_version) command.expected_version = present->version;
   return std::nullopt;
@@ -264,9 +264,9 @@ void keep_key_for(std::string_view principal, idempotency_key& key) {
 }
 
 // Why a resource that has not changed does not meet the conditions of `r`; empty: it has changed. `present`: its version.
-std::string why_unmet(const request& r, std::uint64_t present, std::string_view history) {
+std::string why_unmet(const request& r, std::uint64_t present, version_scope scope) {
   const auto names_present = [&](const std::optional<tag_list>& sent, bool weak) {
-    return sent && std::ranges::count(versions_in(*sent, weak, history), present) > 0;
+    return sent && std::ranges::count(versions_in(*sent, weak, scope), present) > 0;
   };
   const auto version = "\"" + std::to_string(present) + "\"";
   const auto match = parse_tags(r.if_match);
@@ -275,7 +275,7 @@ std::string why_unmet(const request& r, std::uint64_t present, std::string_view 
       return "If-Match: the resource has not changed, but this ETag is weak (W/), and a weak one never matches. A proxy that compresses "
              "responses makes it weak. Send the version alone: " +
              version + ".";
-    if (versions_in(*match, true, history).empty())
+    if (versions_in(*match, true, scope).empty())
       return "If-Match: no ETag matches this resource, whose version is " + version + ". Read the resource, and send its ETag.";
     return {};
   }
@@ -288,7 +288,7 @@ problem why_refused(const site& s, const request& r, const ask_plan& plan, const
   auto p = to_problem(why);
   if (why.kind != rejection_kind::stale || !plan.command.id) return p;
   const auto present = s.facade.get(plan.entry->ref, *plan.command.id);
-  if (auto detail = present ? why_unmet(r, present->version, s.history_for(present->id)) : std::string(); !detail.empty())
+  if (auto detail = present ? why_unmet(r, present->version, s.scope_of(*plan.entry, present->id)) : std::string(); !detail.empty())
     p.detail = std::move(detail);
   return p;
 }
@@ -345,7 +345,7 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
   } else {
     const auto url_base = s.base(r);
     result.version = answer.resource.version;
-    result.history = s.history_for(answer.resource.id);
+    result.scope = s.scope_of(*plan.entry, answer.resource.id);
     if (!plan.command.id) {
       result.status = 201;
       text_appender line(result.headers);

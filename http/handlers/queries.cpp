@@ -58,7 +58,7 @@ result<csv_format> csv_format_of(const site& s, const request& r, const record_t
 response show_item(const site& s, const request& r, const resource_entry& entry, const stored_row& row) {
   response answer{200, rows_media(r.accept)};
   if (entry.context != nullptr) answer.version = row.version;  // a view's row versions do not outlive a rebuild
-  if (answer.version) answer.history = s.history_for(row.id);
+  if (answer.version) answer.scope = s.scope_of(entry, row.id);
   append_resource(answer.body, entry, s.base(r), row);
   note_applied_wait(answer, wait_s_of(s, r, entry));
   return answer;

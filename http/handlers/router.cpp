@@ -133,9 +133,9 @@ site::fallback site::fallback_for(const request& r) const {
   return is_list && prefers_partial(r.prefer) ? fallback::omission : fallback::refusal;
 }
 
-std::string_view site::history_for(std::uint64_t id) const noexcept {
+version_scope site::scope_of(const resource_entry& entry, std::uint64_t id) const noexcept {
   const auto all = facade.shards();
-  return all.empty() ? facade.history() : all[id % all.size()]->history();
+  return {all.empty() ? facade.history() : all[id % all.size()]->history(), entry.context->version};
 }
 
 std::optional<site::item> site::item_in(const request& r) const {

@@ -162,8 +162,8 @@ struct site {
   /// What a request gets of the rows of an unavailable shard.
   enum class fallback : std::uint8_t { refusal, omission, copy };
   fallback fallback_for(const request& r) const;
-  /// The history in the ETag of this aggregate: that of the shard which its number names, so no other shard is needed.
-  std::string_view history_for(std::uint64_t id) const noexcept;
+  /// For the ETag of this aggregate. The history is that of the shard which its number names, so no other shard is needed.
+  version_scope scope_of(const resource_entry& entry, std::uint64_t id) const noexcept;
   struct item {
     collection_ref of;
     std::uint64_t id = 0;

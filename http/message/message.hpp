@@ -15,6 +15,7 @@
 #include "base/telemetry/trace_context.hpp"
 #include "core/json.hpp"
 #include "core/stored.hpp"
+#include "http/message/version_scope.hpp"
 
 namespace crema::identity {
 struct principal;
@@ -92,7 +93,7 @@ struct response {
   std::string_view constant = {};                    ///< in place of `body`: bytes that are there as long as the program runs
   std::string_view encoding = {};                    ///< what the body is encoded in, as Content-Encoding names it; empty: nothing
   std::optional<std::string> signed_in_or_out = {};  ///< the principal, for the audit log
-  std::string_view history = {};                     ///< in which `version` counts
+  version_scope scope = {};                          ///< of `version`
 
   std::string_view content() const noexcept { return constant.empty() ? std::string_view(body) : constant; }
   void drop_content() noexcept {

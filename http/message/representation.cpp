@@ -75,16 +75,18 @@ bool prefers_text(std::string_view accept, std::string_view subtype) {
 
 std::string_view state_of(std::string_view tag) noexcept { return tag.substr(0, tag.find('-')); }
 
-// A tag without a history is of the present one. `history` is empty while a node does not know it.
-bool is_of_history(std::string_view tag, std::string_view history) noexcept {
+// A tag without a scope is of the present one.
+bool is_in_scope(std::string_view tag, version_scope scope) noexcept {
   take(tag, '-');
-  const auto named = state_of(tag);
-  return named.size() != history.size() || named.starts_with('h') || named == history;
+  auto named = state_of(tag);
+  const auto history = take(named, '.');
+  if (history.empty() || history.size() != scope.history.size() || history.starts_with('h')) return true;
+  return history == scope.history && parse_number(named).value_or(1) == scope.context_version;
 }
 
 // For If-Match: one of them, not a weak one, begins as this tag does: with its version, or its hash where it has none.
-bool names_state(const tag_list& list, std::string_view tag, std::string_view history) noexcept {
-  const auto names_it = [&](const auto& t) { return !t.weak && state_of(t.text) == state_of(tag) && is_of_history(t.text, history); };
+bool names_state(const tag_list& list, std::string_view tag, version_scope scope) noexcept {
+  const auto names_it = [&](const auto& t) { return !t.weak && state_of(t.text) == state_of(tag) && is_in_scope(t.text, scope); };
   return list.any || std::ranges::any_of(list.tags, names_it);
 }
 
@@ -205,12 +207,16 @@ coding preferred_coding(std::string_view accept_encoding, bool has_zstd) {
   return gzip_q > 0 && gzip_q >= identity_q ? coding::gzip : coding::identity;
 }
 
-std::string make_tag(std::optional<std::uint64_t> version, std::string_view media_type, std::string_view body, std::string_view history) {
+std::string make_tag(std::optional<std::uint64_t> version, std::string_view media_type, std::string_view body, version_scope scope) {
   auto hash = XXH3_64bits_withSeed(body.data(), body.size(), XXH3_64bits(media_type.data(), media_type.size()));
   std::string tag;
   text_appender out(tag);
   if (version) out.append_number(*version).append("-");
-  if (version && !history.empty()) out.append(history).append("-");
+  if (version && !scope.history.empty()) {
+    out.append(scope.history);
+    if (scope.context_version != 1) out.append(".").append_number(scope.context_version);
+    out.append("-");
+  }
   out.push_back('h');  // a hash of digits only must not look like a version
   constexpr std::string_view digits = "0123456789abcdef";
   for (int i = 0; i < 15; ++i, hash >>= 4) out.push_back(digits[hash & 15]);
@@ -240,10 +246,10 @@ bool names_representation(const tag_list& list, std::string_view tag) noexcept {
   return list.any || std::any_of(list.tags.begin(), list.tags.end(), [&](const auto& t) { return t.text == tag; });
 }
 
-std::vector<std::uint64_t> versions_in(const tag_list& list, bool weak, std::string_view history) {
+std::vector<std::uint64_t> versions_in(const tag_list& list, bool weak, version_scope scope) {
   std::vector<std::uint64_t> versions;
   for (const auto& t : list.tags)
-    if (const auto version = parse_number(state_of(t.text)); version && (weak || !t.weak) && is_of_history(t.text, history))
+    if (const auto version = parse_number(state_of(t.text)); version && (weak || !t.weak) && is_in_scope(t.text, scope))
       versions.push_back(*version);
   return versions;
 }
@@ -264,17 +270,17 @@ coding coding_for(const response& r, const request& q, std::size_t bytes_min) {
   return preferred_coding(q.accept_encoding);
 }
 
-void validate(response& r, const request& q, bool kept, coding as, std::string_view history) {
+void validate(response& r, const request& q, bool kept, coding as, version_scope scope) {
   const bool read = is_reading(q.verb) && r.status == 200 && kept;
   if (!read && !r.version) return;
   if (r.tag.empty()) {
-    r.tag = make_tag(r.version, r.content_type, r.body, history);
+    r.tag = make_tag(r.version, r.content_type, r.body, scope);
     if (as != coding::identity) r.tag.append("-").append(name_of(as));
   }
   if (!read) return;
   if (!q.if_match.empty()) {
     const auto wanted = parse_tags(q.if_match);
-    if (!wanted || !names_state(*wanted, r.tag, history)) {
+    if (!wanted || !names_state(*wanted, r.tag, scope)) {
       r = render(wanted ? other_state(*wanted, r.tag) : unreadable_tags("If-Match"), q);
       return;
     }

@@ -40,14 +40,12 @@ std::string compress(coding c, std::string_view text);
 /// `has_zstd`: whether zstd is available.
 coding preferred_coding(std::string_view accept_encoding, bool has_zstd = true);
 
-// An entity tag is `"<version>-<history>-<hash>"` for an aggregate, and `"<hash>"` otherwise, plus `-gzip` or `-zstd` for a compressed
+// An entity tag is `"<version>-<scope>-<hash>"` for an aggregate, and `"<hash>"` otherwise, plus `-gzip` or `-zstd` for a compressed
 // body. The hash covers media type and body. So each representation has its own tag, and a restored or rebuilt row does not get an old tag
-// just by reusing a version. If-Match compares the version, whichever representation was read. A new history reuses versions, so a tag from
-// another history matches no version.
+// just by reusing a version. If-Match compares the version, whichever representation was read. A tag from another scope matches no version.
 
 /// Without quotes.
-std::string make_tag(std::optional<std::uint64_t> version, std::string_view media_type, std::string_view body,
-                     std::string_view history = {});
+std::string make_tag(std::optional<std::uint64_t> version, std::string_view media_type, std::string_view body, version_scope scope = {});
 
 struct listed_tag {
   std::string_view text;  ///< without quotes
@@ -62,8 +60,8 @@ std::optional<tag_list> parse_tags(std::string_view header);
 
 /// For If-None-Match: one of them is this tag, W/ or not (weak comparison, RFC 9110, 8.8.3.2).
 bool names_representation(const tag_list& list, std::string_view tag) noexcept;
-/// Those versions that the list names in this history. `weak`: a W/ counts too.
-std::vector<std::uint64_t> versions_in(const tag_list& list, bool weak, std::string_view history = {});
+/// Those versions that the list names in this scope. `weak`: a W/ counts too.
+std::vector<std::uint64_t> versions_in(const tag_list& list, bool weak, version_scope scope = {});
 
 /// Which caches may store a route's GET and HEAD responses. Reads must never be stale, so caches always revalidate.
 enum class cache_policy : std::uint8_t {
@@ -81,7 +79,7 @@ inline constexpr std::string_view stream_lines = "Cache-Control: no-store\r\nVar
 /// Adds the entity tag if the response has a version or `kept` is true, and evaluates If-Match and If-None-Match for a read (RFC 9110,
 /// 13.2.2). The response may become 304, 412, or 400 for a malformed condition.
 /// `as`: the body's content coding, which is part of the tag.
-void validate(response& r, const request& q, bool kept, coding as = coding::identity, std::string_view history = {});
+void validate(response& r, const request& q, bool kept, coding as = coding::identity, version_scope scope = {});
 
 /// The coding for an answer, by its length and Accept-Encoding. `bytes_min` 0: none.
 coding coding_for(const response& r, const request& q, std::size_t bytes_min);

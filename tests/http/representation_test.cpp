@@ -91,11 +91,12 @@ TEST_CASE("conditions: a tag of another history names no version") {
   const auto status_for = [](const std::string& tag) {
     reader r;
     r.q.if_match = quoted(tag);
-    validate(r.shown, r.q, true, coding::identity, "00000000000feed1");
+    validate(r.shown, r.q, true, coding::identity, {"00000000000feed1"});
     return r.shown.status;
   };
-  CHECK(status_for(make_tag(3, content::json, "{}", "00000000000feed1")) == 200);
-  CHECK(status_for(make_tag(3, content::json, "{}", "00000000000feed2")) == 412);
+  CHECK(status_for(make_tag(3, content::json, "{}", {"00000000000feed1"})) == 200);
+  CHECK(status_for(make_tag(3, content::json, "{}", {"00000000000feed2"})) == 412);
+  CHECK(status_for(make_tag(3, content::json, "{}", {"00000000000feed1", 2})) == 412);  // another version of the context
   CHECK(status_for("3-00000000000feed1") == 200);
   CHECK(status_for("3-00000000000feed2") == 412);
   CHECK(status_for("3") == 200);
