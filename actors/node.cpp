@@ -158,7 +158,7 @@ class node::keys_in_flight {
 node::node(node_dependencies given, runtime_settings settings)
     : given_(std::move(given)),
       settings_(std::move(settings)),
-      queries_(*given_.system, *given_.store, settings_.sort_rows_max),
+      queries_(*given_.system, *given_.store, settings_),
       keys_(std::make_unique<keys_in_flight>()),
       backups_(*given_.store) {
   if (given_.manual_scheduler)

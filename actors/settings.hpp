@@ -82,8 +82,9 @@ struct runtime_settings {
   milliseconds clock_jump_min{5000};  ///< a larger change of the wall clock is a jump
   milliseconds clock_settle{10000};   ///< a jump is followed once it has persisted this long
   std::uint64_t sort_rows_max = 100000;
-  std::uint32_t build_step_size = 1000;  ///< records, rows or index entries that one commit of a build handles
-  std::uint32_t sweep_page_size = 256;   ///< aggregates per record of a sweep
+  std::uint32_t build_step_size = 1000;    ///< records, rows or index entries that one commit of a build handles
+  std::uint32_t refold_on_read_max = 128;  ///< events
+  std::uint32_t sweep_page_size = 256;     ///< aggregates per record of a sweep
   std::size_t batch_items_max = 4096;
   std::chrono::microseconds batch_wait{0};
   milliseconds linger{5};  ///< how long a deferrable step may wait to share a commit

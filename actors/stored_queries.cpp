@@ -14,7 +14,7 @@ std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t
   if (const auto view = virtual_view::of(system_, from)) return view->select(get(view->source(), id));
   const auto& resource = resource_of(system_, from);
   return query([&](const auto& now) {
-    auto row = derived_.read_row(now, resource.id, id);
+    auto row = read_row(now, resource.id, id);
     if (!row) throw query_rejected(std::move(row.why()));
     return *row ? std::optional(storage::decode_row(*resource.row, id, **row)) : std::nullopt;
   });

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
+#include "actors/settings.hpp"
 #include "core/ports/query_port.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/derived_catalog.hpp"
@@ -16,11 +17,19 @@ namespace crema::actors {
 /// or finder that is being built are rejected.
 class stored_queries {
  public:
-  /// `sort_rows_max`: as for storage::list_rows().
-  stored_queries(const system_declaration& system, const storage::store& store, std::uint64_t sort_rows_max)
-      : system_(system), types_(system.catalog()), derived_(system), store_(store), sort_rows_max_(sort_rows_max) {}
+  stored_queries(const system_declaration& system, const storage::store& store, const runtime_settings& settings)
+      : system_(system),
+        types_(system.catalog()),
+        derived_(system),
+        store_(store),
+        sort_rows_max_(settings.sort_rows_max),
+        refold_on_read_max_(settings.refold_on_read_max) {}
 
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
+  /// As get(), but encoded, and from this snapshot.
+  auto read_row(const storage::snapshot& now, collection_id from, std::uint64_t id) const {
+    return derived_.read_row(now, from, id, refold_on_read_max_);
+  }
   result<page> list(collection_ref from, const page_request& request) const;
   result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                     const page_request& request) const;
@@ -46,6 +55,7 @@ class stored_queries {
   const storage::derived_catalog derived_;
   const storage::store& store_;
   const std::uint64_t sort_rows_max_;
+  const std::uint32_t refold_on_read_max_;
 };
 
 }  // namespace crema::actors

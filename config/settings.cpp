@@ -124,8 +124,10 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
        "page number skips without an index.");
   bind(s.build_step_size, "runtime.buildStepSize", integer(1, 100000),
        "Number of records, rows or index entries per step when building a view or finder, or refolding states. Larger steps shorten the "
-       "build but delay "
-       "commands more.");
+       "build but delay commands more.");
+  bind(s.refold_on_read_max, "runtime.refoldOnReadMax", integer(0, 10000),
+       "Maximum number of events that a read folds while its context is refolded. A longer aggregate returns 503 until its turn. Such a "
+       "read delays the other requests of its thread.");
 }
 
 void bind_books(const binder& bind, actors::runtime_settings& s) {

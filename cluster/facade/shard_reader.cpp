@@ -103,7 +103,7 @@ class shard_server {
         time_(p.time),
         env_(*p.env),
         name_(p.seed),
-        queries_(replica_.system, replica_.state, p.sort_rows_max),
+        queries_(replica_.system, replica_.state, p.runtime),
         directory_(p.directory) {
     std::filesystem::remove_all(directory_);  // left by an earlier run
     for (auto& worker : workers_) worker = env_.make_loop(blocking::yes, [this] { return work(); });
@@ -203,7 +203,7 @@ class shard_server {
     const collection_id from{in.varint() != 0, static_cast<stored_id>(in.varint())};
     const auto id = in.varint();
     return queries_.query([&](const storage::snapshot& now) -> result<std::string> {
-      const auto found = queries_.derived().read_row(now, from, id);
+      const auto found = queries_.read_row(now, from, id);
       if (!found) return found.why();
       return *found ? '\1' + **found : std::string();
     });

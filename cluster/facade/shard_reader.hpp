@@ -17,6 +17,7 @@
 #include <string_view>
 
 #include "actors/runtime/clock.hpp"
+#include "actors/settings.hpp"
 #include "cluster/environment.hpp"
 #include "cluster/facade/forwarded.hpp"
 #include "core/codec.hpp"
@@ -46,7 +47,7 @@ class shard_reader final : public storage::store {
     std::string node;                                                        ///< this one
     std::function<std::string()> leader;                                     ///< empty: none is known
     std::function<void(const std::string& node, std::string message)> send;  ///< what is lost is sent again
-    std::uint64_t sort_rows_max = 0;                                         ///< as of stored_queries
+    actors::runtime_settings runtime{};                                      ///< for the limits of queries
     std::filesystem::path directory;                                         ///< its own: copies wait there until other nodes fetch them
     std::chrono::milliseconds time_limit{0};                                 ///< of each question: cluster.queryTimeoutMs
   };

@@ -28,7 +28,7 @@ shard_member::shard_member(parts p)
     : parts_(std::move(p)),
       host_(host_dependencies_of()),
       reader_(std::make_shared<shard_reader>(reader_dependencies_of())),
-      queries_(*parts_.node.system, *reader_, parts_.runtime.sort_rows_max),
+      queries_(*parts_.node.system, *reader_, parts_.runtime),
       feed_(*parts_.node.system, *reader_, [this] { return leading(); }),
       copies_(*reader_,
               {std::bind_front(&environment::spawn, parts_.env), [this](const auto& t) { parts_.env->wait(t, environment::no_limit); }}),
@@ -125,7 +125,7 @@ shard_reader::parts shard_member::reader_dependencies_of() {
           .node = parts_.cluster.node,
           .leader = [this] { return facade_.forwarder()->leader().node; },
           .send = [this](const std::string& node, std::string message) { host_.send(node, reader_channel, std::move(message)); },
-          .sort_rows_max = parts_.runtime.sort_rows_max,
+          .runtime = parts_.runtime,
           .directory = parts_.directory / "lent",
           .time_limit = parts_.cluster.query_time_limit};
 }

@@ -12,7 +12,6 @@ namespace crema::storage {
 namespace {
 
 constexpr std::int64_t read_again_after_ms = 1000;
-constexpr std::uint64_t records_folded_per_read_max = 128;  // a read runs on an io thread
 
 // `filling` is not needed where there is nothing to fill from.
 build_state first_state(const snapshot& s, const derived_catalog::entry& declared, bool has_old_entries) {
@@ -102,7 +101,8 @@ std::optional<rejection> derived_catalog::refusal(const snapshot& s, collection_
   return rejection{rejection_kind::building, std::move(detail), {}, read_again_after_ms};
 }
 
-result<std::optional<std::string>> derived_catalog::read_row(const snapshot& s, collection_id from, std::uint64_t id) const {
+result<std::optional<std::string>> derived_catalog::read_row(const snapshot& s, collection_id from, std::uint64_t id,
+                                                             std::uint32_t fold_max) const {
   using found = std::optional<std::string>;
   const auto why = refusal(s, from);
   if (!why) return found(s.get(table_of(from), row_key(from, id)));
@@ -115,7 +115,7 @@ result<std::optional<std::string>> derived_catalog::read_row(const snapshot& s, 
     refold again(context, types_);
     again.add(row_key(where, id), *row);
     const auto& a = again.aggregates().front();
-    if (a.header.version > records_folded_per_read_max || !again.advance(s, records_folded_per_read_max) || !a.error.empty()) return *why;
+    if (a.header.version > fold_max || !again.advance(s, fold_max) || !a.error.empty()) return *why;
     return again.is_archived(a) ? found() : found(again.row_of(a));
   }
   return found();

@@ -43,8 +43,9 @@ class derived_catalog {
   std::optional<build_state> state_of(const snapshot& s, const derived_ref& what) const;
   /// Why the collection, or one of its finders, must not be read from this snapshot. Nothing: it is complete.
   std::optional<rejection> refusal(const snapshot& s, collection_id from, const finder_declaration* finder = nullptr) const;
-  /// One encoded row, or nullopt. During a refold, an outdated state is folded for this read, unless it has many records.
-  result<std::optional<std::string>> read_row(const snapshot& s, collection_id from, std::uint64_t id) const;
+  /// One encoded row, or nullopt. During a refold, an outdated state is folded for this read, if it has at most `fold_max` events and
+  /// records.
+  result<std::optional<std::string>> read_row(const snapshot& s, collection_id from, std::uint64_t id, std::uint32_t fold_max) const;
 
  private:
   const entry* find(collection_id from, const finder_declaration* finder) const noexcept;

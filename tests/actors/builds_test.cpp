@@ -482,7 +482,7 @@ TEST_CASE("builds: verify finds what is missing in the part of a view or an inde
 TEST_CASE("builds: a follower of another version rejects a view or finder that the leader has not built for it") {
   const auto disk = after({.orders_by = search::by_buyer, .sales = true}, data_of({}));
   const auto system = declaration({.orders_by = search::by_price, .tickets_by_price = true, .sales = true, .wider_rows = true});
-  const actors::stored_queries follower(system, *disk, 100);
+  const actors::stored_queries follower(system, *disk, {});
   const auto refuses = [](const result<page>& read) { return !read && read.why().kind == rejection_kind::building; };
   CHECK(refuses(follower.list({true, 1}, {})));
   CHECK_THROWS_WITH(follower.get({true, 1}, 1), Contains("declares this view or finder differently"));

@@ -21,7 +21,7 @@ constexpr std::uint64_t becomes_archived = 1, comes_back = 2, regular = 3, membe
 
 struct club_node : testing::stepped_node {
   club_node(const edition& e, data disk, std::uint32_t step_size = 16)
-      : stepped_node(declaration(e), {.partitions = 2, .build_step_size = step_size}, std::move(disk)) {}
+      : stepped_node(declaration(e), {.partitions = 2, .build_step_size = step_size, .refold_on_read_max = 40}, std::move(disk)) {}
 
   std::int64_t points_of(std::uint64_t id) { return row<member>("member", id).value().points; }
   bool is_refolding() { return storage::is_refolding(*disk()->read(), system().contexts[0]); }
@@ -89,9 +89,9 @@ TEST_CASE("refold: given commands at any moment, then no decision sees an old st
   }
 }
 
-TEST_CASE("refold: given an outdated row, then a read folds it if it has at most 128 events") {
-  CHECK(club_node(second, old_data(80, 126)).points_of(regular) == 30);
-  CHECK_THROWS_AS(club_node(second, old_data(80, 127)).points_of(regular), query_rejected);
+TEST_CASE("refold: given an outdated row, then a read folds it if it has at most runtime.refoldOnReadMax events") {
+  CHECK(club_node(second, old_data(80, 38)).points_of(regular) == 30);
+  CHECK_THROWS_AS(club_node(second, old_data(80, 39)).points_of(regular), query_rejected);
 }
 
 TEST_CASE("refold: given an evolve that throws, then only that aggregate and the lists fail, and a rollback restores the old states") {

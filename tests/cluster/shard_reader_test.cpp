@@ -65,7 +65,7 @@ struct three_readers {
                                                                   name,
                                                                   [this] { return leader; },
                                                                   send,
-                                                                  10,
+                                                                  {.sort_rows_max = 10},
                                                                   directory.path / name,
                                                                   time_limit});
   }
