@@ -1,4 +1,4 @@
-// The API of the payment gateway, which charges a customer's stored card.
+// The API of the payment gateway, which charges a customer's stored card. It does not charge again for a token that is paid.
 #pragma once
 
 #include <crema/external/json_body.hpp>

@@ -5,7 +5,7 @@
 namespace domain {
 
 result<outcome> decide(const invoice&, const issue_invoice& c, const given& g) {
-  const reference own{g.number(), g.random_token()};
+  const reference own{g.number(), c.key + "-" + std::to_string(c.start.yyyymmdd)};
   return record_event<invoice_issued>(c, own).then_call<charge>(c, own);
 }
 
@@ -22,7 +22,8 @@ result<outcome> decide(const invoice& s, const note_decline&, const given&) {
   constexpr int retry_days[] = {1, 3, 7};
   if (s.status != invoice_status::charging) return nothing();
   const declines so_far{s.declines + 1};
-  if (s.declines >= std::ssize(retry_days)) return record_event<invoice_written_off>(s, so_far, status{invoice_status::uncollectible});
+  if (s.declines > std::ssize(retry_days)) return record_event<charge_declined>(so_far, status{invoice_status::uncollectible});
+  if (s.declines == std::ssize(retry_days)) return record_event<invoice_written_off>(s, so_far, status{invoice_status::uncollectible});
   return record_event<charge_declined>(so_far, status{invoice_status::past_due})
       .then_after("retry", std::chrono::days(retry_days[s.declines]), retry_charge{});
 }

@@ -9,7 +9,7 @@ struct subscription_id {
   std::int64_t subscription_id = 0;
   static field_list fields() { return {field<&subscription_id::subscription_id>("subscriptionId")}; }
 };
-/// How the gateway names an invoice. The token stays unique if a restore reuses the number.
+/// How the gateway names an invoice. If a restore issues it again, it may get another number, but it gets the same token.
 struct reference {
   std::int64_t number = 0;
   std::string token;
@@ -35,7 +35,7 @@ struct invoice : state<"invoice", invoice_details, hidden<reference>, declines, 
   bool is_unpaid() const { return status == invoice_status::past_due || status == invoice_status::uncollectible; }
 };
 
-struct issue_invoice : command<"issue_invoice", invoice_details> {};
+struct issue_invoice : command<"issue_invoice", invoice_details, billing_key> {};
 struct retry_charge : command<"retry_charge"> {};
 struct note_charge : command<"note_charge"> {};
 struct note_decline : command<"note_decline"> {};

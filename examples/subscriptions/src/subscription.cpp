@@ -16,7 +16,7 @@ timestamp renewal_time(const billing_cycle& cycle, const terms& agreed) {
 outcome begin_period(outcome so_far, const subscribed& s, const billing_cycle& cycle) {
   const billing_cycle next{cycle.first_day, cycle.months + 1};
   const period billed{add_months(cycle.first_day, cycle.months), add_days(add_months(next.first_day, next.months), -1)};
-  return std::move(so_far).also<period_began>(s, billed, next).then_at("renewal", renewal_time(next, s), renew{});
+  return std::move(so_far).also<period_began>(s, billed, next).then_at("renewal", renewal_time(next, s), compose<renew>(next));
 }
 
 }  // namespace
@@ -28,11 +28,15 @@ result<outcome> decide(const subscription&, const subscribe& c, const given& g) 
   const auto plans = g.all<plan>();
   const auto chosen = std::ranges::find(plans, static_cast<std::uint64_t>(c.plan_id), &reference_row::id);
   if (chosen == plans.end()) return rejection::invalid("planId", "There is no such plan; choose one of /plans.");
-  const auto first = compose<subscribed>(c, *chosen->state.as<plan>());
+  const auto first = compose<subscribed>(c, *chosen->state.as<plan>(), billing_key{g.random_token()});
   return begin_period(record_event(first), first, {day_of(to_local(g.now, c.time_zone))});
 }
 
-result<outcome> decide(const subscription& s, const renew&, const given&) { return begin_period(nothing(), compose<subscribed>(s), s); }
+// A renewal that became a dead letter may be replayed at any later time.
+result<outcome> decide(const subscription& s, const renew& c, const given&) {
+  const bool is_current = s.is_active() && c.first_day == s.first_day && c.months == s.months;
+  return is_current ? begin_period(nothing(), compose<subscribed>(s), s) : nothing();
+}
 
 result<outcome> decide(const subscription&, const note_payment& c, const given&) { return record_event<payment_received>(c); }
 
@@ -40,12 +44,12 @@ result<outcome> decide(const subscription& s, const pause_subscription&, const g
   return s.is_active() ? record_event<paused>(status{subscription_status::paused}).cancelling_timer("renewal") : nothing();
 }
 
-// The anniversaries that passed during the pause are not billed.
+// If the last period has ended during the pause, a new billing cycle begins today.
 result<outcome> decide(const subscription& s, const resume_subscription&, const given& g) {
   if (!s.is_paused()) return rejection::conflict("This subscription is not paused.");
-  billing_cycle next{s.first_day, s.months};
-  while (renewal_time(next, s) < g.now) ++next.months;
-  return record_event<resumed>(status{subscription_status::active}, next).then_at("renewal", renewal_time(next, s), renew{});
+  auto active = record_event<resumed>(status{subscription_status::active});
+  if (const auto due = renewal_time(s, s); g.now < due) return std::move(active).then_at("renewal", due, compose<renew>(s));
+  return begin_period(std::move(active), compose<subscribed>(s), {day_of(to_local(g.now, s.time_zone))});
 }
 
 result<outcome> decide(const subscription& s, const cancel_subscription&, const given& g) {

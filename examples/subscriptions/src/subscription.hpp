@@ -27,6 +27,11 @@ struct period {
   calendar_date start, end;
   static field_list fields() { return {field<&period::start>("periodStart"), field<&period::end>("periodEnd")}; }
 };
+/// Random, so it stays unique if a restore reuses the subscription's number.
+struct billing_key {
+  std::string key;
+  static field_list fields() { return {field<&billing_key::key>("billingKey")}; }
+};
 struct loyalty {
   std::int64_t points = 0;
   static field_list fields() { return {field<&loyalty::points>("points")}; }
@@ -35,20 +40,21 @@ struct loyalty {
 enum class subscription_status { active, paused, canceled };
 constexpr auto texts(subscription_status) { return one_of("Active", "Paused", "Canceled"); }
 
-struct subscribed : event<"Subscribed", customer, terms, price> {};
-struct period_began : event<"PeriodBegan", customer, price, period, billing_cycle> {};
+struct subscribed : event<"Subscribed", customer, terms, price, hidden<billing_key>> {};
+struct period_began : event<"PeriodBegan", customer, price, period, billing_cycle, hidden<billing_key>> {};
 struct payment_received : event<"PaymentReceived", price> {};
 struct paused : event<"Paused", status<subscription_status>> {};
-struct resumed : event<"Resumed", status<subscription_status>, billing_cycle> {};
+struct resumed : event<"Resumed", status<subscription_status>> {};
 struct canceled : event<"Canceled", status<subscription_status>> {};
 
-struct subscription : state<"subscription", customer, terms, price, billing_cycle, period, loyalty, status<subscription_status>> {
+struct subscription
+    : state<"subscription", customer, terms, price, hidden<billing_key>, billing_cycle, period, loyalty, status<subscription_status>> {
   bool is_active() const { return status == subscription_status::active; }
   bool is_paused() const { return status == subscription_status::paused; }
 };
 
 struct subscribe : command<"subscribe", customer, terms> {};
-struct renew : command<"renew"> {};
+struct renew : command<"renew", billing_cycle> {};
 struct note_payment : command<"note_payment", price> {};
 struct pause_subscription : command<"pause_subscription"> {};
 struct resume_subscription : command<"resume_subscription"> {};

@@ -11,10 +11,14 @@ class Gateway(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         charge = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        self.answer(self.results.setdefault(self.headers["Idempotency-Key"], {**charge, "paid": not charge["email"].startswith("declined")}))
+        result = {**charge, "paid": not charge["email"].startswith("declined")}
+        self.answer(self.payment(charge["token"]) or self.results.setdefault(self.headers["Idempotency-Key"], result))
 
     def do_GET(self):
-        self.answer({"paid": any(r["paid"] and self.path == "/invoices/" + r["token"] for r in list(self.results.values()))})
+        self.answer(self.payment(self.path.removeprefix("/invoices/")) or {"paid": False})
+
+    def payment(self, token):
+        return next((r for r in list(self.results.values()) if r["paid"] and r["token"] == token), None)
 
     def answer(self, result):
         self.send_response(200)

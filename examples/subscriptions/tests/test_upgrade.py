@@ -1,13 +1,14 @@
-"""Upgrades the real program from its first release, on one node and in a cluster."""
+"""Upgrades the real program from its first release, on one node and in a cluster, and restores it."""
 
 import contextlib
+import datetime
 import http.server
 import threading
 
 import pytest
 
 from cluster import Cluster, answered, back_up
-from crema import BINARY, Node, embedded, id_of, run, wait_until, wait_until_equal
+from crema import BINARY, SETTABLE_CLOCK, Node, embedded, id_of, run, set_clock, wait_until, wait_until_equal
 from gateway import Gateway
 
 OLD, NEW = BINARY.with_name("subscriptions_v1"), BINARY.with_name("subscriptions")
@@ -15,6 +16,7 @@ OLD, NEW = BINARY.with_name("subscriptions_v1"), BINARY.with_name("subscriptions
 
 @pytest.fixture
 def settings():
+    Gateway.results.clear()
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Gateway) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield {"gateway.url": f"http://127.0.0.1:{server.server_port}", "runtime.buildStepSize": 2}
@@ -62,8 +64,29 @@ def test_an_upgrade_does_what_its_check_reports_and_can_be_rolled_back(tmp_path,
             node.restart()
             assert node.get("/subscriptions/2", headers={"If-None-Match": tag}).json()["points"] == expected
             assert points(node) == [0] + [expected] * 7
+            assert node.post("/subscriptions/2/cancel", headers={"If-Match": tag}).status_code == 412
+            assert node.post("/subscriptions/2/cancel", headers={"If-Match": node.get("/subscriptions/2").headers["ETag"]}).ok
         node.stop()
         assert run("verify", "--data", node.data, binary=OLD).returncode == 0
+
+
+def test_the_renewals_that_a_restore_repeats_are_charged_once(tmp_path, settings):
+    next_month = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=40)
+    with contextlib.ExitStack() as stack:
+        node = Node(tmp_path, settings | SETTABLE_CLOCK, system="subscriptions", binary=OLD).start()
+        stack.callback(node.kill9)
+        subscribe_eight(node)
+        back_up(node, tmp_path / "backup", "--token", SETTABLE_CLOCK["http.managementToken"])
+        set_clock(node, next_month)
+        wait_until_equal(lambda: points(node), lambda: [0] + [2] * 7, "the renewals")
+        node.kill9()
+        node.data.rename(tmp_path / "lost")
+        run("restore", tmp_path / "backup", "--data", node.data, binary=OLD, check=True)
+        node.start()
+        set_clock(node, next_month)
+        assert node.post("/actuator/calls/resume?service=gateway", json={}, headers=node.as_manager).ok
+        wait_until_equal(lambda: points(node), lambda: [0] + [2] * 7, "the repeated renewals")
+    assert sum(result["paid"] for result in Gateway.results.values()) == 2 * 7
 
 
 def test_a_rolling_upgrade_leaves_one_rule_on_every_node(tmp_path, settings):

@@ -22,7 +22,7 @@ http_request dispute_of(const reference& charged) {
   return {"POST", "/webhooks/disputes", {{"Signature", hmac_sha256_hex("w", body)}}, body};
 }
 
-// The gateway's own records.
+// The gateway's own records. It would charge a paid token again, so that check() sees every such request.
 struct ledger {
   std::map<std::string, gateway::charge_result> results;  // by idempotency key
   std::multiset<std::string> payments;                    // the tokens of their invoices
@@ -50,17 +50,38 @@ struct ledger {
   }
 };
 
+const auto first = compose<subscribed>(in_berlin("ann@example.com"), monthly, billing_key{random_token()});
+const auto january = compose<period_began>(first, period{{20270131}, {20270227}}, billing_cycle{{20270131}, 1});
+const auto february = compose<period_began>(first, period{{20270228}, {20270330}}, billing_cycle{{20270131}, 2});
+const auto was_paused = compose<paused>(status{subscription_status::paused});
+const auto was_resumed = compose<resumed>(status{subscription_status::active});
+
 void a_renewal_returns_to_the_anniversary_in_summer_time() {
-  const auto first = compose<subscribed>(in_berlin("ann@example.com"), monthly);
-  const auto january = compose<period_began>(first, period{{20270131}, {20270227}}, billing_cycle{{20270131}, 1});
-  const auto february = compose<period_began>(first, period{{20270228}, {20270330}}, billing_cycle{{20270131}, 2});
   aggregate_fixture<subscription>()
       .with_reference(compose<plan>(monthly))
       .at(utc(20270130, 23h + 30min))
       .when(in_berlin("ann@example.com"))
       .then({first, january})
-      .and_at("renewal", utc(20270228, 8h), renew{});
-  aggregate_fixture<subscription>::of(first, january).when(renew{}).then(february).and_at("renewal", utc(20270331, 7h), renew{});
+      .and_at("renewal", utc(20270228, 8h), compose<renew>(january));
+  aggregate_fixture<subscription>::of(first, january)
+      .when(compose<renew>(january))
+      .then(february)
+      .and_at("renewal", utc(20270331, 7h), compose<renew>(february));
+}
+
+void an_outdated_renewal_bills_nothing() {
+  aggregate_fixture<subscription>::of(first, january, was_paused).when(compose<renew>(january)).then_nothing();
+  aggregate_fixture<subscription>::of(first, january, february).when(compose<renew>(january)).then_nothing();
+}
+
+void a_short_pause_gives_no_free_month() {
+  const auto due = utc(20270228, 8h);
+  const auto anew = compose<period_began>(first, period{{20270228}, {20270327}}, billing_cycle{{20270228}, 1});
+  const auto resume_at = [](timestamp t) {
+    return aggregate_fixture<subscription>::of(first, january, was_paused).at(t).when(resume_subscription{});
+  };
+  resume_at({due.ms - 1}).then(was_resumed).and_at("renewal", due, compose<renew>(january));
+  resume_at(due).then({was_resumed, anew}).and_at("renewal", utc(20270328, 7h), compose<renew>(anew));
 }
 
 void customers_see_only_their_own_invoices() {
@@ -114,6 +135,10 @@ void three_years() {
   expect_equal(node.row<invoice>(unpaid).declines, 3);
   live_until(20280211);
   expect(node.row<subscription>(cy).is_paused(), "the fourth decline, after 11 days, pauses the subscription");
+  node.send(unpaid, retry_charge{});
+  node.advance(1h);
+  expect_equal(node.row<invoice>(unpaid).declines, 5);
+  expect_equal(std::ssize(node.events<invoice_written_off>()), 1);
   card_has_expired = false;
   expect_equal(node.request("POST", "/invoices/" + std::to_string(unpaid) + "/retry").status, 200);
   node.send(cy, cancel_subscription{});
@@ -121,7 +146,7 @@ void three_years() {
 
   live_until(20300115);
   expect_equal(std::ssize(invoices_of(ann)), 36);
-  expect_equal(std::ssize(invoices_of(bob)), 33);
+  expect_equal(std::ssize(invoices_of(bob)), 34);
   expect_equal(std::ssize(invoices_of(cy)), 13);
   for (const auto& [id, i] : invoices_of(ann)) expect(add_days(i.start, 1).yyyymmdd % 100 == 1, "a period begins on a month's last day");
   expect_equal(node.row<subscription>(ann).points, 36L * 18);
@@ -162,6 +187,8 @@ int main(int argc, char** argv) {
   return run_tests(argc, argv,
                    {
                        {"rule: a renewal returns to the anniversary, in summer time", a_renewal_returns_to_the_anniversary_in_summer_time},
+                       {"rule: an outdated renewal bills nothing", an_outdated_renewal_bills_nothing},
+                       {"rule: a short pause gives no free month", a_short_pause_gives_no_free_month},
                        {"node: customers see only their own invoices", customers_see_only_their_own_invoices},
                        {"node: three years, with faults and a change of evolve", three_years},
                        {"simulation: one node, with one shard or three", simulate},
