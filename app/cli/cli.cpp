@@ -351,11 +351,12 @@ class command_line {
   }
 
   void add_health() {
-    auto& c = add_remote(app_, "health", "Check a running node's readiness and list problems; usable as a probe",
+    auto& c = add_remote(app_, "health", "Check a running node's health and list its problems",
                          [this] { return show_health(node(), args_.live); });
     c.add_flag("--live", args_.live, "Check liveness only; a node that fails this check needs a restart");
     c.footer(
-        "Exit code 0: healthy. 1: unhealthy, or no response.\nExamples:\n  crema health\n  crema health --live --url "
+        "Exit code 0: healthy. 1: unhealthy, or no response. An unhealthy node may still serve, so a probe should use --live or "
+        "/actuator/health/readiness.\nExamples:\n  crema health\n  crema health --live --url "
         "http://127.0.0.1:8081");
   }
 

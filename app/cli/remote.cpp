@@ -344,7 +344,8 @@ int forget(const remote& node, const std::vector<std::string>& subjects, const s
   const auto& aggregates = member_at(erasure, "aggregates");
   if (aggregates == 0) throw command_failed("No data matches, so nobody was forgotten. Check the spelling.");
   return node.print(erasure, [&](const json&) {
-    node.out << "Forgotten. Aggregates of this person: " << dump_json(aggregates) << ". Older backups still have the data.\n";
+    node.out << "Forgotten. Aggregates that matched, without their children: " << dump_json(aggregates)
+             << ". Older backups still have the data.\n";
   });
 }
 

@@ -517,7 +517,8 @@ void append_list(std::string& out, std::string_view name, const std::vector<std:
 std::string advice_on(const verify_report& report) {
   if (report.clean() || !report.advice.empty()) return report.advice;
   return with_program_name(
-      "views are repaired by 'crema verify --rebuild-views', anything else by 'crema restore --replay' from a backup or from this "
+      "views are repaired by 'crema verify --rebuild-views', states of an earlier evolve by raising their context's version, anything else "
+      "by 'crema restore --replay' from a backup or from this "
       "directory");
 }
 
