@@ -215,9 +215,7 @@ bool parse_iso_text(std::string_view text, timestamp& out) {
   return true;
 }
 
-std::string detail::write_json(const field_spec& body, const void* object) {
-  return to_json_text(body, body.get(object));
-}
+std::string detail::write_json(const field_spec& body, const void* object) { return to_json_text(body, body.get(object)); }
 
 void append_json_text(std::string& out, std::string_view text) {
   text_appender pieces(out);

@@ -43,7 +43,7 @@ std::string whole(double n) { return std::to_string(static_cast<std::int64_t>(n)
 
 // The step's cause: "make_drink", "asked", "undo unbook"; empty for a recorded request.
 std::string cause_words(const json& step) {
-  const auto cause = text_in(step, "cause"), message = text_in(step, "message");
+  auto cause = text_in(step, "cause"), message = text_in(step, "message");
   if (cause == "request") return message;
   if (cause == "ask") return "asked";
   if (cause == "message") return message.empty() ? cause : message;

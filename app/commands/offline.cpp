@@ -152,6 +152,7 @@ void repeat_erasures(const std::vector<std::filesystem::path>& shards, const con
   options.log.flush_in_background = options.log.log.ahead = false;
   options.log.purge.on_error = options.log.on_disk_full = options.log.on_failure = [&error](const std::string& why) { error = why; };
   std::vector<std::unique_ptr<storage::store>> stores;
+  stores.reserve(shards.size());
   for (const auto& shard : shards) stores.push_back(storage::open_node_store(shard, options));
   const storage::data_target restored(stores);
   if (const auto left = storage::restore_erasures(restored, system, erasures, now); left > 0)

@@ -23,6 +23,7 @@ add_custom_target(check_layering COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/te
 # Tests are left out: Catch's macros trip half of the checks.
 set(tidy_stamps)
 list(TRANSFORM public_headers PREPEND -I OUTPUT_VARIABLE include_options)
+list(APPEND include_options -I${CMAKE_SOURCE_DIR}/examples/subscriptions/src)
 foreach(file ${check_files})
   file(RELATIVE_PATH name ${CMAKE_SOURCE_DIR} ${file})
   if(NOT name MATCHES "\\.cpp$" OR name MATCHES "(^|/)(tests|testkit)/")
