@@ -158,7 +158,12 @@ instant sharded_member::step_levelling() {
   auto cuts = std::exchange(cuts_, {});
   lock.unlock();
   std::vector<std::uint64_t> offsets;
-  for (auto& s : shards_) offsets.push_back(s.facade().next_offset());
+  try {
+    for (auto& s : shards_) offsets.push_back(s.facade().next_offset());
+  } catch (const storage::storage_error& e) {  // the shard's host reports it, and stops the node or rebuilds the replica
+    for (const auto& c : cuts) c.go(rejection::stopped(e.what()));
+    return event_loop::when_woken;
+  }
   for (auto& s : shards_)
     if (const auto node = s.leading().here) node->skip_to(std::ranges::max(offsets));
   for (auto& c : cuts) switch (c.cut.step(offsets, now)) {
