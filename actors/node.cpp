@@ -20,12 +20,14 @@
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/reference_message.hpp"
 #include "actors/reports/reports.hpp"
+#include "actors/runtime/actor_scheduler.hpp"
 #include "actors/runtime/guarded_clock.hpp"
-#include "actors/runtime/scheduler_policy.hpp"
 #include "actors/supervision/root_supervisor.hpp"
 #include "actors/supervision/services.hpp"
 #include "actors/view_copier.hpp"
 #include "base/process/process.hpp"
+#include "base/process/step.hpp"
+#include "base/process/watchdog.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
@@ -157,17 +159,21 @@ class node::keys_in_flight {
 
 node::node(node_dependencies given, runtime_settings settings)
     : given_(std::move(given)),
-      settings_(std::move(settings)),
+      owned_settings_(std::make_unique<runtime_settings>(std::move(settings))),
       queries_(*given_.system, *given_.store, settings_),
       keys_(std::make_unique<keys_in_flight>()),
       backups_(*given_.store) {
   if (given_.manual_scheduler)
     config_.set("scheduler.policy", caf::atom("testing"));
   else
-    use_scheduler_policy(config_, settings_.threads > 0 ? settings_.threads : process::available_cores());
+    actor_scheduler::configure(config_, settings_.threads > 0 ? settings_.threads : process::available_cores());
 }
 
-node::~node() { stop(); }
+node::~node() {
+  stop();
+  if (!given_.manual_scheduler && process::watchdog::lost_threads() > 0)
+    std::ignore = owned_settings_.release();  // their steps can read them
+}
 
 void node::start() {
   if (settings_.faults_enabled) prepare_faults();
@@ -185,6 +191,8 @@ void node::start() {
   journal_->on_failure(give_up);
   journal_->confirm_by(given_.confirm_leadership);
   actors_ = std::make_unique<caf::actor_system>(config_);
+  if (auto* const workers = actor_scheduler::pool_of(*actors_))
+    for (const auto& c : system().contexts) workers->add_group(c.name);
   shared_ = std::make_unique<services>(*given_.system, settings_, *given_.time, *given_.store, *journal_, *given_.metrics, *given_.traces,
                                        faults_, given_.shard_map);
   if (given_.read)
@@ -222,6 +230,10 @@ void node::stop() {
   answers_.close();
   // The journal first commits its queue and runs the callbacks. Then appends are refused, and the actors terminate.
   shared_->closing = true;
+  if (auto* const workers = actor_scheduler::pool_of(*actors_)) {
+    workers->prepare_to_stop();
+    faults_.clear();  // they may hold threads
+  }
   if (!given_.manual_scheduler) journal_->stop();  // in virtual time, unwritten steps are discarded
   if (root_) caf::anon_send_exit(root_, caf::exit_reason::kill);
   root_ = nullptr;
@@ -273,13 +285,17 @@ void node::ask(command_request r, response_handler on_answer) {
       shared_->dispatcher, delivery::request{creates, r.expected_version, std::move(r.read_only), r.idempotency, std::move(r.owners)});
   d->to = {r.context, r.id.value_or(0), {}};
   const auto& context = given_.system->contexts[r.context];
-  if (context.key_of && creates)
-    d->to.key = context.key_of(r.command);
-  else if (creates)
-    d->to.id = shared_->contexts[r.context].allocate_id(shared_->settings.place);
   d->payload = std::move(r.command);
   d->trace = r.trace;
   d->principal = std::move(r.principal);
+  if (creates && !context.key_of) d->to.id = shared_->contexts[r.context].allocate_id(shared_->settings.place);
+  if (creates && context.key_of) try {
+      d->to.key = process::run_step({command_name(d->payload), context.name, 0, d->identity()}, [&] { return context.key_of(d->payload); });
+    } catch (const std::exception& e) {
+      telemetry::log(telemetry::level::error, "the key of a command cannot be computed", {{"context", context.name}, {"error", e.what()}});
+      d->acknowledged = true;
+      return on_answer({rejection::failed("The '" + context.name + "' failed to handle the request."), {}, false});
+    }
   d->client = r.client && r.idempotency ? keys_->callers_of(*r.idempotency, std::move(r.client)) : std::move(r.client);
   d->correlation = d->to;
   submit(std::move(d), r.time_limit, std::move(on_answer));
@@ -451,6 +467,12 @@ json node::inspect(std::string_view report) const {
     return all;
   }
   throw std::out_of_range("a node has no report '" + std::string(report) + "'");
+}
+
+void node::survey_actors(const actor_filter& filter, std::function<void(json)> done) {
+  const auto running = answers_.enter();
+  if (!running) throw query_rejected(rejection::stopped("The node is stopping."));
+  actors::survey_actors(*shared_, actor_scheduler::pool_of(*actors_), filter, std::move(done));
 }
 
 json node::traces(std::string_view trace_id) const { return recent_spans(*given_.traces, trace_id); }

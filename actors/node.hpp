@@ -105,6 +105,7 @@ class node final : public shard_facade {
   nlohmann::json health() const override;
   nlohmann::json cluster_status() const override;
   nlohmann::json inspect(std::string_view report) const override;
+  void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override;
   nlohmann::json traces(std::string_view trace_id) const override;
   nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const override;
   nlohmann::json holds(std::optional<std::uint16_t> context) const override;
@@ -147,7 +148,8 @@ class node final : public shard_facade {
   void prepare_faults();
 
   node_dependencies given_;
-  runtime_settings settings_;  // does not change after start()
+  std::unique_ptr<runtime_settings> owned_settings_;
+  runtime_settings& settings_ = *owned_settings_;  // does not change after start()
   const stored_queries queries_;
   mutable fault_registry faults_;
   std::unique_ptr<clock> jumping_;          // replaces the given clock if fault injection is enabled

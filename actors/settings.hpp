@@ -73,6 +73,7 @@ struct runtime_settings {
   std::uint32_t timer_batch_size = 8;   ///< timers that fire for each commit
   std::uint32_t backlog_change_max = 10000;
   milliseconds ask_time_limit{2000};
+  milliseconds step_timeout{10000};  ///< for the process's watchdog
   std::uint32_t poison_attempts = 5;
   std::uint32_t restart_intensity = 10;
   milliseconds restart_period{10000};

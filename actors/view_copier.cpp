@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/process/process.hpp"
+#include "base/process/watched_thread.hpp"
 #include "base/telemetry/log.hpp"
 #include "core/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -37,6 +38,7 @@ view_copier::view_copier(const system_declaration& system, const storage::store&
     lag->set(static_cast<double>(behind()));
   });
   thread_ = std::jthread([this](const std::stop_token& stop) {
+    const process::watched_thread watched("view copier");
     process::schedule_as_batch();
     run(stop);
     to_.close();

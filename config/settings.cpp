@@ -107,6 +107,9 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
        "Maximum time that a context waits for another context's reply.");
   bind(http.request_time_limit_ms, "runtime.requestTimeoutMs", integer(1, 10 * minute_ms, "ms"),
        "Maximum duration of a request, including all its steps. After this time, the request is undone and returns 504.");
+  bind(s.step_timeout, "runtime.stepTimeoutMs", integer(100, hour_ms, "ms"),
+       "Maximum time for one call of a rule, policy, projection or reader. After it, the thread is replaced and the message becomes a "
+       "dead letter.");
   bind(s.poison_attempts, "runtime.poisonAttempts", integer(1, 1000),
        "Number of failed attempts after which a message becomes a dead letter. An undo is instead retried with backoff until it succeeds.");
   bind(s.undo_retry_max, "runtime.undoRetryMaxMs", integer(s.undo_retry_min.count(), 24 * hour_ms, "ms"),
@@ -343,7 +346,8 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
 
 void bind_bulkhead(const binder& bind, const std::string& name, actors::bulkhead_settings& s) {
   const auto at = name + ".bulkhead.";
-  bind(s.concurrent_max, at + "maxConcurrent", integer(1, 1000000), "Maximum number of concurrent calls to " + name + ".");
+  bind(s.concurrent_max, at + "maxConcurrent", integer(1, 1000000),
+       "Maximum number of concurrent calls to " + name + ". Calls that wait for the same aggregate count as one.");
   bind(s.queued_max, at + "maxQueued", integer(0, 1000000),
        "Maximum number of calls waiting for a concurrency slot. Further calls are rejected immediately, as are calls that could not finish "
        "in time.");

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <ctime>
 
+#include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 
 namespace crema::feed {
@@ -98,6 +99,7 @@ void event_feed::stop() {
 }
 
 void event_feed::run() {
+  process::name_thread("event feed");
   std::vector<std::unique_ptr<subscription>> subscriptions;
   for (const auto& s : systems_) subscriptions.push_back(s.facade->subscribe([to = mailbox_] { to->notify_of_events(); }));
   while (auto next = await_turn()) {

@@ -15,6 +15,7 @@
 
 #include "base/process/process.hpp"
 #include "base/process/wake_batch.hpp"
+#include "base/process/watched_thread.hpp"
 #include "base/telemetry/log.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/connection/request_telemetry.hpp"
@@ -75,6 +76,7 @@ void io_loop::start() {
 
 // A round is what is ready at one time.
 void io_loop::run() {
+  const process::watched_thread watched("http");
   const process::wake_batch round([this] { net::post(ioc_, &process::wake_batch::flush); });
   while (true) {
     try {
@@ -126,6 +128,7 @@ engine::engine(server_settings s, const std::vector<mounted>& served, telemetry:
       seed_(process::random_number()),
       tls_(make_tls(settings)) {
   scans_->post(process::lower_thread_priority);
+  net::post(handshakes, [] { process::name_thread("handshakes"); });
 }
 
 std::shared_ptr<net::ssl::context> engine::tls() const {
@@ -355,7 +358,8 @@ void engine::stop() {
   });
   told.get_future().wait();  // work that is posted to a stopped loop never runs, and would leak its session and so the engine
   for (std::size_t i = loops_.size(); i-- > 0;) loops_[i].end();  // the first one last: a connection's end is told there
-  slow.reset();                                                   // tasks posted after join() hold their sessions, and so this engine
+  readers.stop();
+  slow.reset();  // tasks posted after join() hold their sessions, and so this engine
   scans_.reset();
   budgeted.reset();
   handshakes.join();

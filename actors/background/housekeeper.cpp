@@ -69,7 +69,9 @@ class housekeeper : public base_actor {
         [this](scrub_more_states) { send_after(this, scrub_states(), scrub_more_states{}); });
   }
 
-  void on_exit() override { eraser_.reset(); }
+  void on_exit() override {
+    if (!is_abandoned()) eraser_.reset();
+  }
 
   const char* name() const override { return "crema.housekeeper"; }
 

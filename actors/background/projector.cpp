@@ -34,7 +34,9 @@ struct look_for_built_views {};
 class projector : public base_actor {
  public:
   projector(caf::actor_config& cfg, const projector_dependencies& shared, const context_declaration& context, fence guard)
-      : base_actor(cfg), shared_(shared), context_(context), guard_(guard) {}
+      : base_actor(cfg), shared_(shared), context_(context), guard_(guard) {
+    run_in_context(context.index);
+  }
 
   caf::behavior make_behavior() override {
     shared_.directory.projector(context_.index).set(caf::actor_cast<caf::actor>(this));

@@ -9,6 +9,7 @@
 
 #include <crema/calendar.hpp>
 #include "base/calendar/cron_calendar.hpp"
+#include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
 #include "core/json.hpp"
 #include "storage/tables/restore_marks.hpp"
@@ -126,7 +127,9 @@ class schedule_service : public base_actor {
   value command_for(const timetable& times, due_time due) const try {
     due.local = to_local(due.at, times.zone);
     due.settings = &shared_.settings.system;
-    return times.declared->make(due);
+    const auto& declared = *times.declared;
+    return process::run_step({declared.command->name, declared.name, 0, static_cast<std::uint64_t>(due.at.ms)},
+                             [&] { return declared.make(due); });
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a schedule could not create its command, and skips this due time",
                    {{"schedule", times.declared->name}, {"due", to_iso_text(due.at)}, {"error", e.what()}});

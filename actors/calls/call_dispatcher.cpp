@@ -14,6 +14,7 @@
 #include "actors/calls/rate_limiter.hpp"
 #include "actors/messaging/circuit_breaker.hpp"
 #include "actors/runtime/inbox.hpp"
+#include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
@@ -96,18 +97,12 @@ struct call_attempt {
   }
 };
 
-// Calls the declaration's response reader. An unreadable response proves nothing, so the call is retried.
-template <class Read>
-call_verdict verdict_or_retry(Read read) {
-  try {
-    return read();
-  } catch (const std::exception& e) { return call_verdict::retry(std::string("the response cannot be read: ") + e.what()); }
-}
-
 class call_dispatcher : public base_actor {
  public:
   call_dispatcher(caf::actor_config& cfg, const call_dispatcher_dependencies& shared, const context_declaration& context, fence guard)
-      : base_actor(cfg), shared_(shared), context_(context), guard_(guard), inbox_(guard_.where, shared.first_sequence) {}
+      : base_actor(cfg), shared_(shared), context_(context), guard_(guard), inbox_(guard_.where, shared.first_sequence) {
+    run_in_context(context.index);
+  }
 
   caf::behavior make_behavior() override {
     // Register before the barrier, so that later messages have a receiver.
@@ -163,7 +158,7 @@ class call_dispatcher : public base_actor {
   }
 
   void on_exit() override {
-    if (reply_to_) reply_to_->close();
+    if (reply_to_) std::exchange(reply_to_, nullptr)->close();
     stash_.clear();
     waiting_.clear();
     in_flight_.clear();
@@ -222,6 +217,7 @@ class call_dispatcher : public base_actor {
   }
 
   void send_ready() {
+    if (breaker_.state() == circuit_state::open) breaker_.advance(shared_.time.steady_ms());
     while (in_flight_.size() < slots_ && (!ready_.empty() || take_one())) {
       if (ready_.empty()) continue;
       auto& next = ready_.front();
@@ -472,8 +468,20 @@ class call_dispatcher : public base_actor {
     return c.lookup.has_value();
   }
 
+  // Runs one of the call's own functions, with the call and its context. An unreadable response proves nothing, so the call is retried. A
+  // response with another status is another input, which may be readable.
+  template <class Read>
+  call_verdict verdict_or_retry(const call_attempt& c, unsigned status, const Read& read) const try {
+    const auto m = c.message;  // `c` may be in a queue, which on_exit() clears
+    const auto given = context_of(c);
+    const auto identity = process::mix(std::hash<std::string>()(m->call->key), 2 * status + (c.lookup ? 1 : 0));
+    return process::run_step({m->payload.type().name, shared_.system.contexts[m->from.context].name, m->from.id, identity},
+                             [&] { return read(m->payload.data(), given); });
+  } catch (const std::exception& e) { return call_verdict::retry(std::string("the response cannot be read: ") + e.what()); }
+
   call_verdict first_lookup(const call_attempt& c) const {
-    return verdict_or_retry([&] { return call_verdict::follow(declared(c).make_lookup(c.message->payload.data(), context_of(c))); });
+    const auto& make = declared(c).make_lookup;
+    return verdict_or_retry(c, 0, [&](const void* call, const call_context& given) { return call_verdict::follow(make(call, given)); });
   }
 
   bool admit() {
@@ -482,10 +490,7 @@ class call_dispatcher : public base_actor {
       wake_at(now_ms + (wait_us + 999) / 1000);
       return false;
     }
-    if (!breaker_.admit(now_ms)) {
-      if (const auto open_for = breaker_.open_for_ms(now_ms); open_for > 0) wake_at(now_ms + open_for);
-      return false;
-    }
+    if (!breaker_.admit(now_ms)) return false;
     rate_.take(now_us);
     admission_.on_started(now_us);
     ++status_.bulkhead.passed;
@@ -496,7 +501,8 @@ class call_dispatcher : public base_actor {
     if (!report.response)
       return report.is_misconfigured ? call_verdict::unauthorized(report.failure_reason) : call_verdict::retry(report.failure_reason);
     const auto& read = c.lookup ? declared(c).read_lookup : declared(c).read_response;
-    return verdict_or_retry([&] { return read(c.message->payload.data(), *report.response, context_of(c)); });
+    return verdict_or_retry(c, static_cast<unsigned>(report.response->status),
+                            [&](const void* call, const call_context& given) { return read(call, *report.response, given); });
   }
 
   // A call that has failed before may fail for its own reasons, so it never counts against the service.
@@ -613,7 +619,10 @@ class call_dispatcher : public base_actor {
       telemetry::log(
           telemetry::level::error, "the result of a call is unknown",
           {{"service", context_.name}, {"call", std::string(m.payload.type().name)}, {"key", m.call->key}, {"reason", v.reason}});
-      if (!v.result) v.result = verdict_or_retry([&] { return call_verdict{v.is, call->make_unknown(m.payload.data())}; }).result;
+      if (!v.result)
+        v.result = verdict_or_retry(c, 1, [&](const void* sent, const call_context&) {
+                     return call_verdict{v.is, call->make_unknown(sent)};
+                   }).result;
     }
     const auto& sender = shared_.system.contexts[m.from.context];
     if (v.result && sender.handler_of(v.result.type()) == nullptr)
@@ -718,6 +727,7 @@ class call_dispatcher : public base_actor {
     status_.failing_receivers.store(calls_.receivers_in_backoff(), std::memory_order_relaxed);
     status_.waiting_for_receivers.store(calls_.waiting_for_receivers(), std::memory_order_relaxed);
     if (!context_.service) return;
+    if (breaker_.state() == circuit_state::open && reply_to_) wake_at(breaker_.open_until_ms());
     publish_circuit(breaker_, status_.bulkhead, context_.name, shared_.time, last_error_);
     status_.bulkhead.in_flight.store(static_cast<std::uint32_t>(in_flight_.size()), std::memory_order_relaxed);
     status_.bulkhead.queued.store(static_cast<std::uint32_t>(ready_.size() + calls_.released() + waiting_.size()),

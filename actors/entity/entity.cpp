@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "actors/runtime/actor_scheduler.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
 #include "core/nested.hpp"
@@ -18,6 +19,12 @@ struct go_on {};      // entity → itself: a slowed delivery is due
 struct load_more {};  // entity → itself: the next step of a refold
 constexpr milliseconds hang_check_interval{100};
 
+// A caller's chain is not retried. The partners' steps are undone automatically, and a retry could overtake those undos.
+handler_failed::cause cause_of(const std::exception& e, const delivery& d, bool has_asked) {
+  const bool is_fatal = dynamic_cast<const process::quarantined*>(&e) != nullptr || (has_asked && !d.is_durable());
+  return is_fatal ? handler_failed::cause::fatal : handler_failed::cause::error;
+}
+
 const field_spec* owner_field(const owner_claim& claim, const value& state) {
   const auto& fields = state.type().fields;
   const auto f = std::ranges::find(fields, claim.field, &field_spec::id);
@@ -27,7 +34,9 @@ const field_spec* owner_field(const owner_claim& claim, const value& state) {
 }  // namespace
 
 entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, identity who, caf::actor supervisor)
-    : base_actor(cfg), shared_(shared), who_(std::move(who)), supervisor_(std::move(supervisor)) {}
+    : base_actor(cfg), shared_(shared), who_(std::move(who)), supervisor_(std::move(supervisor)) {
+  run_in_context(who_.guard.where.context);
+}
 
 caf::behavior entity::make_behavior() {
   return handle(
@@ -72,22 +81,28 @@ void entity::on_exit() {
   if (!ending_) send_to(supervisor_, entity_ended{who_.id, who_.incarnation});
 }
 
+// The delivery and the chain stay on the lost thread's stack, where the step may still read the command and the replies.
+void entity::on_abandoned(const std::string& report) {
+  auto d = std::make_shared<delivery>(std::move(*current_));
+  current_->payload = d->payload;
+  current_->acknowledged = true;
+  if (deciding_ != nullptr) deciding_->held.clear();
+  chain_.reset();
+  record_handled(*d, true, "the handler did not return");
+  report_failure(std::move(d), report, handler_failed::cause::fatal);
+}
+
 void entity::receive(delivery_ptr d) {
   if (ending_) return;  // goes back to the supervisor
   ++taken_;
-  if (!busy_) {
-    begin(std::move(d));
-    handle_backlog();
-  } else if (backlog() < shared_.settings.mailbox_max || d->is_durable()) {
-    make_blocked_state().backlog.push_back(std::move(d));
-  } else {
-    shared_.dispatcher.refuse(*d, rejection::overloaded("Too many requests wait for " + declaration().name + " " + std::to_string(who_.id) +
-                                                        " (runtime.mailboxMax)."));
-  }
+  if (busy_) return make_blocked_state().backlog.push_back(std::move(d));
+  begin(std::move(d));
+  handle_backlog();
 }
 
 void entity::handle_backlog() {
   while (!busy_ && !ending_ && backlog() > 0) {
+    show_progress();
     auto next = std::move(blocked_state_->backlog.front());
     blocked_state_->backlog.pop_front();
     if (backlog() == 0) blocked_state_.reset();
@@ -99,7 +114,11 @@ void entity::handle_backlog() {
 }
 
 void entity::show_progress() {
-  if (!busy_ && !ending_ && backlog() == 0) who_.gauge->finished.store(taken_, std::memory_order_release);
+  auto& gauge = *who_.gauge;
+  if (ending_ || busy_) return;
+  if (gauge.step_began_us.exchange(0, std::memory_order_relaxed) != 0 && !was_late_ && gauge.is_timed.load(std::memory_order_relaxed))
+    gauge.last_step_us.store(shared_.time.steady_us() - began_us_, std::memory_order_relaxed);
+  gauge.finished.store(taken_ - backlog(), std::memory_order_release);
 }
 
 // Returns false while an outdated state is being folded again. Each call takes one step of that.
@@ -146,6 +165,10 @@ void entity::set_state(std::string_view row, bool is_archived) {
 void entity::begin(delivery_ptr d) {
   assert_that(!busy_ && !chain_, "an aggregate handles one delivery at a time");
   assert_that(d->to.id == who_.id && d->epoch == who_.guard.epoch, "a delivery reaches its own aggregate, through its partition");
+  if (shared_.dispatcher.is_closing()) {  // its step could not be recorded, and may be slow
+    ending_ = true;
+    return quit();
+  }
   if (d->is_named_timer()) switch (shared_.dispatcher.timer_names().classify(d->ref())) {
       case named_timers::verdict::handle: break;
       case named_timers::verdict::wait: return shared_.dispatcher.park(std::move(d));
@@ -154,6 +177,12 @@ void entity::begin(delivery_ptr d) {
   own_span_ = d->trace;
   own_span_.span_id = new_span_id(random_);
   began_us_ = shared_.time.steady_us();
+  who_.gauge->step_began_us.store(began_us_, std::memory_order_relaxed);
+  was_late_ = d->deadline_ms != 0 && began_us_ / 1000 >= d->deadline_ms;
+  if (!was_late_) d->start_own_time(began_us_);
+  current_ = d.get();
+  deciding_ = nullptr;
+  step_ = {command_name(d->payload), declaration().name, who_.id, d->identity()};
   record_wait(*d);
   load_and_decide(std::move(d));
 }
@@ -177,6 +206,7 @@ void entity::load_and_decide(delivery_ptr d) {
       return report_failure(std::move(d), std::string("its state cannot be read: ") + e.what());
     }
   }
+  if (was_late_) return decide_and_act(std::move(d), nullptr);
   if (shared_.faults.watching() && intercept_by_fault(d)) return;
   const auto& s = shared_.contexts[declaration().index].settings;
   if (d->is_durable() || s.slow_max.count() <= 0) return decide_and_act(std::move(d), nullptr);
@@ -219,6 +249,8 @@ bool entity::intercept_by_fault(delivery_ptr& d) {
   const auto hit = shared_.faults.at_handler(declaration().index, who_.id, shared_.time.steady_ms());
   if (!hit) return false;
   shared_.spans.mark(hit->kind == fault_kind::crash ? mark_kind::crash : mark_kind::fault, *d, note_of(*hit));
+  // Virtual time has no thread to hold and no process to crash, so there these faults are imitated.
+  if (is_real_bug(hit->kind) && actor_scheduler::pool_of(home_system()) != nullptr) return misbehave_in_step(*hit, d);
   switch (hit->kind) {
     case fault_kind::throws: {
       const auto error = "the injected fault " + std::to_string(hit->fault) + " threw";
@@ -226,6 +258,7 @@ bool entity::intercept_by_fault(delivery_ptr& d) {
       report_failure(std::move(d), error);
       break;
     }
+    case fault_kind::segfault:
     case fault_kind::crash:
       // The supervisor must learn of the termination before the delivery returns to it.
       ending_ = true;
@@ -235,9 +268,18 @@ bool entity::intercept_by_fault(delivery_ptr& d) {
       break;
     default:
       stash_delivery(std::move(d));
-      blocked_state_->hung_by = hit->kind == fault_kind::hang ? hit->fault : 0;
+      blocked_state_->hung_by = hit->kind == fault_kind::hang || hit->kind == fault_kind::loop ? hit->fault : 0;
       send_after(this, blocked_state_->hung_by != 0 ? hang_check_interval : milliseconds(hit->delay_ms), go_on{});
   }
+  return true;
+}
+
+// Returns true if the delivery is quarantined.
+bool entity::misbehave_in_step(const fired_fault& f, delivery_ptr& d) try {
+  run_step([&f, now_ms = shared_.time.steady_ms()] { misbehave(f, now_ms); });
+  return false;
+} catch (const process::quarantined& e) {
+  report_failure(std::move(d), e.what(), handler_failed::cause::fatal);
   return true;
 }
 
@@ -274,7 +316,9 @@ std::optional<rejection> entity::precondition(const delivery& d) const {
 
 void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const reference_data::sync_result* synced) {
   busy_ = false;
-  if (!so_far) {
+  deciding_ = so_far.get();
+  const bool has_asked = so_far != nullptr;
+  if (!has_asked) {
     if (auto why = precondition(*d)) {
       record_handled(*d, is_operational_error(why->kind), name_of(why->kind));
       return refuse(d, std::move(*why));
@@ -289,16 +333,17 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
     if (handler == nullptr) throw std::logic_error("no context handles " + std::string(d->payload.type().name));
     reference_data::reading references(*shared_.references, synced);
     const auto g = decision_inputs(*d, who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
-    auto decided = handler->decide(state_.fields.data(), d->payload.data(), g);
+    auto decided = run_step([&] { return handler->decide(state_.fields.data(), d->payload.data(), g); });
     if (decided && !so_far && d->is<delivery::request>() && !d->as<delivery::request>().creates)
-      if (const auto* action = declaration().impossible_action(d->payload.type(), state_.fields.data()))
+      if (const auto* action =
+              run_step([&, &own = declaration()] { return own.impossible_action(d->payload.type(), state_.fields.data()); }))
         decided = rejection::conflict("In its current state, " + declaration().resource->singular + " " + std::to_string(who_.id) +
                                       " does not offer '" + action->action + "'. Its _links name the actions that it offers.");
     if (const auto goal = references.needs()) {
       await_sync(*goal, d, std::move(so_far));
     } else if (const auto& failure = references.failure()) {
       record_handled(*d, true, name_of(failure->kind));
-      d->is_durable() ? report_failure(std::move(d), failure->detail, false) : refuse(d, *failure);
+      d->is_durable() ? report_failure(std::move(d), failure->detail, handler_failed::cause::partner_unavailable) : refuse(d, *failure);
     } else if (!decided) {
       record_handled(*d, false, name_of(decided.why().kind));
       refuse(d, std::move(decided.why()));
@@ -309,14 +354,15 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
       record_handled(*d, false, name_of(why->kind));
       refuse(d, std::move(*why));
     } else {
-      const bool taken = record(d, *decided, std::move(next), so_far ? std::move(so_far->held) : tickets{}, g.now);
+      static const tickets no_tickets;
+      const bool taken = record(d, *decided, std::move(next), so_far ? so_far->held : no_tickets, g.now);
+      so_far.reset();
       record_handled(*d, !taken, taken ? std::string_view() : name_of(rejection_kind::overloaded));
     }
   } catch (const std::exception& e) {
     record_handled(*d, true, "the handler threw an exception");
-    // A caller's chain is not retried. The partners' steps are undone automatically, and a retry could overtake those undos.
-    if (so_far && !d->is_durable()) d->attempts = shared_.settings.poison_attempts;
-    report_failure(std::move(d), e.what());
+    const auto cause = cause_of(e, *d, has_asked);
+    report_failure(std::move(d), e.what(), cause);
   }
 }
 
@@ -326,10 +372,11 @@ given entity::decision_inputs(const delivery& d, std::uint64_t id, bool is_there
   return {now, s.local_time(now), id, is_there, &s.system, replies, &look_up, d.principal};
 }
 
-void entity::report_failure(delivery_ptr d, const std::string& error, bool counts) {
-  shared_.spans.mark(mark_kind::crash, *d, counts ? "its handler failed" : "a partner was unavailable");
+void entity::report_failure(delivery_ptr d, const std::string& error, handler_failed::cause is) {
+  shared_.spans.mark(mark_kind::crash, *d,
+                     is == handler_failed::cause::partner_unavailable ? "a partner was unavailable" : "its handler failed");
   ending_ = true;
-  send_to(supervisor_, handler_failed{who_.id, who_.incarnation, std::move(d), error, counts});
+  send_to(supervisor_, handler_failed{who_.id, who_.incarnation, std::move(d), error, is});
   quit(caf::sec::runtime_error);
 }
 
@@ -353,10 +400,11 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     if (request.to && receiver->key_of)
       throw std::logic_error("'" + receiver->name + "' is found by a key, not by a number: ask for " + std::string(command) +
                              " without .at()");
+    auto key = key_of(*receiver, request.command);
     const auto number = ++asks_;
     auto a = std::make_shared<delivery>(shared_.dispatcher, delivery::ask{this, number, std::bit_cast<std::uint64_t>(own_span_.span_id),
-                                                                          std::move(request.undo), continues_work});
-    a->to = {receiver->index, request.to.value_or(who_.id), receiver->key_of ? receiver->key_of(request.command) : std::string()};
+                                                                          std::move(request.undo), continues_work, step_.identity});
+    a->to = {receiver->index, request.to.value_or(who_.id), std::move(key)};
     if (receiver->key_of) a->to.id = 0;
     a->from = self();
     a->payload = std::move(request.command);
@@ -378,10 +426,15 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     else
       shared_.dispatcher.deliver(std::move(a));
   }
+  d->stop_own_time();
   c.if_rejected = std::move(o.if_rejected);
   c.cause = std::move(d);
   chain_ = std::move(under_way);
   busy_ = true;
+}
+
+std::string entity::key_of(const context_declaration& receiver, const value& command) const {
+  return receiver.key_of ? run_step([&] { return receiver.key_of(command); }) : std::string();
 }
 
 // False: the partner lives in this shard.
@@ -403,6 +456,7 @@ bool entity::ask_remote_shard(const delivery& asked, const ask_declaration& decl
 // Runs the partner's decider locally, which is safe because it records nothing.
 void entity::on_remote_state(const remote_state& seen) {
   if (!chain_) return;
+  deciding_ = chain_.get();
   ask_reply r{.ask = seen.ask};
   const auto& context = shared_.system.contexts[seen.partner.context];
   if (!seen.row) {
@@ -413,7 +467,16 @@ void entity::on_remote_state(const remote_state& seen) {
     const auto empty = row ? object_ptr() : context.state->make();
     reference_data::reading references(*shared_.references, seen.synced ? &*seen.synced : nullptr);
     const auto g = decision_inputs(*chain_->cause, seen.partner.id, row.has_value(), {}, references);
-    auto decided = context.handler_of(seen.command.type())->decide(row ? row->row.data() : empty.get(), seen.command.data(), g);
+    const auto* const handler = context.handler_of(seen.command.type());
+    auto decided = [&]() -> result<outcome> {
+      try {
+        return run_step([&] { return handler->decide(row ? row->row.data() : empty.get(), seen.command.data(), g); });
+      } catch (const std::exception& e) {
+        telemetry::log(telemetry::level::warn, "a handler failed",
+                       {{"message", std::string(seen.command.type().name)}, {"error", e.what()}});
+        return rejection::failed("The '" + context.name + "' failed to handle the request.");
+      }
+    }();
     if (const auto goal = references.needs())
       return shared_.references->sync(*goal, [self = caf::actor_cast<caf::actor_addr>(this), again = seen](const auto& synced) mutable {
         again.synced = synced;
@@ -439,7 +502,7 @@ void entity::on_reply(ask_reply& r) {
   chain_->cause->depends_on = std::max(chain_->cause->depends_on, r.depends_on);
   if (!chain_->refused) chain_->refused = std::move(r.refused);
   *(chain_->replies.end() - (chain_->questions.end() - at)) = std::move(r.answer);
-  if (r.ticket) chain_->held.push_back(r.ticket);
+  if (r.ticket) chain_->held.push_back(std::move(r.ticket));
   // Wait for all asks even after a rejection. A retry could otherwise overtake an open ask, and see its step before the undo.
   if (--chain_->open > 0) return;
   auto complete = std::move(chain_);
@@ -448,6 +511,7 @@ void entity::on_reply(ask_reply& r) {
     fail_chain(*complete, *complete->refused);
   } else {
     auto cause = std::move(complete->cause);
+    if (cause->is<delivery::ask>()) cause->start_own_time(shared_.time.steady_us());
     decide_and_act(std::move(cause), std::move(complete));
   }
   handle_backlog();
@@ -455,17 +519,20 @@ void entity::on_reply(ask_reply& r) {
 
 void entity::fail_chain(chain& c, const rejection& why) {
   c.held.clear();  // undoes the successful steps
+  deciding_ = nullptr;
   record_handled(*c.cause, is_operational_error(why.kind), name_of(why.kind));
   // A partner's failure does not consume a durable message. It is redelivered, and eventually dead-lettered. A stopped or overloaded
   // partner does not count as a failed attempt.
   const bool out_of_reach = why.kind == rejection_kind::stopped || why.kind == rejection_kind::overloaded;
-  if (c.cause->is_durable() && is_operational_error(why.kind)) return report_failure(std::move(c.cause), why.detail, !out_of_reach);
+  if (c.cause->is_durable() && is_operational_error(why.kind))
+    return report_failure(std::move(c.cause), why.detail,
+                          out_of_reach ? handler_failed::cause::partner_unavailable : handler_failed::cause::error);
   if (c.if_rejected.empty()) return refuse(c.cause, why);
   try {
     record_rejected_chain(c.cause, std::move(c.if_rejected), why);
   } catch (const std::exception& e) {
-    if (!c.cause->is_durable()) c.cause->attempts = shared_.settings.poison_attempts;
-    report_failure(std::move(c.cause), e.what());
+    const auto cause = cause_of(e, *c.cause, true);
+    report_failure(std::move(c.cause), e.what(), cause);
   }
 }
 
@@ -511,9 +578,9 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
     for (const auto& p : shared_.system.policies) {
       if (p.event != &event.type()) continue;
       const auto& receiver = shared_.system.contexts[p.receiver];
-      for (auto& [command, number] : p.commands_for(event.data(), meta)) {
+      for (auto& [command, number] : run_step([&] { return p.commands_for(event.data(), meta); })) {
         storage::address to{p.receiver, who_.id, {}};
-        if (receiver.key_of) to = {p.receiver, 0, receiver.key_of(command)};
+        if (receiver.key_of) to = {p.receiver, 0, key_of(receiver, command)};
         if (number) to.id = *number;
         if (receiver.creates_child(command.type())) to.id = allocate_child(receiver, command);
         auto where = shared_.locations.lane_of(to);
@@ -525,18 +592,18 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
       }
     }
     for (const auto& s : shared_.system.sweeps) {
-      const auto command = s.event == &event.type() ? s.make(event.data(), meta) : value();
+      const auto command = s.event == &event.type() ? run_step([&] { return s.make(event.data(), meta); }) : value();
       for (shard_id shard = 0; command && shard < shared_.settings.place.shards; ++shard) {
         const bool is_here = shard == shared_.settings.place.shard;
         auto& m = add({s.receiver, 0, {}},
                       is_here ? storage::lane{s.receiver, storage::sweep_partition} : storage::lane_to_shard(s.receiver, shard), command);
         m.compensating = false;
-        m.sweep_cursor = std::make_shared<const std::string>(storage::first_cursor(s, command));
+        m.sweep_cursor = std::make_shared<const std::string>(run_step([&] { return storage::first_cursor(s, command); }));
       }
     }
     if (d.compensating) continue;  // no notifications for compensating steps
     for (const auto& n : shared_.system.notifications) {
-      auto text = n.event == &event.type() ? n.make(event.data(), meta) : std::nullopt;
+      auto text = n.event == &event.type() ? run_step([&] { return n.make(event.data(), meta); }) : std::nullopt;
       if (!text) continue;
       if (const auto& service = shared_.settings.notification_service; !service.empty() && !text->to.empty())
         add_call({value::of(std::move(*text)), service});
@@ -566,7 +633,8 @@ std::uint64_t entity::allocate_child(const context_declaration& child, const val
 std::shared_ptr<const storage::stored_call> entity::stored_call_of(const service_declaration& service, const value& call,
                                                                    timestamp at) const {
   auto stored = std::make_shared<storage::stored_call>(storage::stored_call{shared_.settings.random_token(), at, {}});
-  stored->request = service.call_of(call.type())->make_request(call.data(), {stored->key, at, at, &shared_.settings.system});
+  const call_context context{stored->key, at, at, &shared_.settings.system};
+  stored->request = run_step([&] { return service.call_of(call.type())->make_request(call.data(), context); });
   if (!stored->request.target.starts_with('/'))
     throw std::logic_error("the target of the call '" + std::string(call.type().name) + "' must begin with /");
   return stored;
@@ -618,8 +686,12 @@ std::shared_ptr<const storage::journal_record> entity::append(append_request&& r
 value entity::folded(const outcome& o) const {
   if (o.events.empty()) return state_.fields;
   auto next = declaration().state->copy(state_.fields.data());
-  storage::fold(declaration(), next.get(), o.events);
+  run_step([&, &own = declaration()] { storage::fold(own, next.get(), o.events); });
   return {*declaration().state, std::move(next)};
+}
+
+bool entity::satisfies(const std::function<bool(const void* state)>& predicate, const value& state) const {
+  return predicate && run_step([&] { return predicate(state.data()); });
 }
 
 std::optional<rejection> entity::postcondition(const delivery& d, const outcome& o, const value& next) const {
@@ -633,9 +705,9 @@ std::optional<rejection> entity::postcondition(const delivery& d, const outcome&
 std::optional<rejection> entity::check_next_owner(const delivery& d, const value& next) const {
   if (!d.is<delivery::request>()) return std::nullopt;
   const auto& owners = d.as<delivery::request>().owners;
-  const auto holds = [&](const owner_claim& claim) { return claim.matches(next, shared_.system.formats); };
-  if (owners.empty() || std::ranges::any_of(owners, holds)) return std::nullopt;
-  if (exists() && declaration().archived && declaration().archived(next.data())) return std::nullopt;
+  const auto matches = [&](const owner_claim& claim) { return claim.matches(next, shared_.system.formats); };
+  if (owners.empty() || std::ranges::any_of(owners, matches)) return std::nullopt;
+  if (exists() && satisfies(declaration().archived, next)) return std::nullopt;
   rejection why{rejection_kind::forbidden, "After this request, the " + declaration().resource->singular + " would not be yours.", {}};
   if (const auto* const f = owner_field(owners.front(), next); f != nullptr && !f->hidden) {
     why.field = f->name;
@@ -682,16 +754,17 @@ bool entity::record(const delivery_ptr& d, outcome& o, value next, const tickets
   }
   r.idempotency = d->idempotency();
   if (state_.version == 0 && shared_.keeps_creation_times) state_.created = r.at;
+  const bool is_archived = satisfies(declaration().archived, next);
   storage::derive_rows(request.derived, current_aggregate(), next, r.version);
 
-  const bool was_pending = d->is_durable() && declaration().is_pending && declaration().is_pending(state_.fields.data());
+  const bool was_pending = d->is_durable() && satisfies(declaration().is_pending, state_.fields);
   state_.fields = std::move(next);
   state_.version = r.version;
   if (declaration().is_reference_data) request.on_durable.push_back([all = shared_.references] { all->note_change(); });
   release_answer(request, d);
   const auto written = append(std::move(request), *d, was_pending);
   if (!written) return true;
-  state_.archived = declaration().archived && declaration().archived(state_.fields.data());
+  state_.archived = is_archived;
   state_.last_sequence = written->sequence;
   for (const auto& t : held) t->confirm();
   conclude(*d, written, o.answer ? o.answer : written->events.front());

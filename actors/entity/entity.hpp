@@ -2,7 +2,7 @@
 // passivation it is pooled and reused, because spawning and terminating an actor costs more than its work for an order.
 //
 // Spawned by its partition supervisor, which sends it all messages except partners' replies. Loads its state row on its first message.
-// While a decision waits for partners, later messages wait here, in order, up to mailbox_max.
+// While a decision waits for partners, later messages wait here, in order.
 #pragma once
 
 #include <array>
@@ -29,6 +29,7 @@
 #include "actors/runtime/reference_data.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/settings.hpp"
+#include "base/process/step.hpp"
 #include "storage/states/refold.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
@@ -48,7 +49,10 @@ struct aggregate_state {
 /// Progress that an entity publishes to its supervisor. An entity that has finished all its deliveries can be passivated without a message.
 struct entity_gauge {
   std::atomic<std::uint64_t> last_appended{0};  ///< sequence of its last record, of whichever aggregate
-  std::atomic<std::uint64_t> finished{0};       ///< the number of deliveries received, updated only when idle; written last
+  std::atomic<std::uint64_t> finished{0};       ///< the number of deliveries; written last
+  std::atomic<std::int64_t> step_began_us{0};   ///< 0: between two deliveries
+  std::atomic<bool> is_timed{false};            ///< set by the supervisor while deliveries wait
+  std::atomic<std::int64_t> last_step_us{-1};   ///< the duration of a timed step; the supervisor takes it, and leaves -1
   aggregate_state state;                        ///< owned by the entity; by its supervisor from passivation until the next delivery
 };
 /// supervisor → pooled entity, with its first delivery: from now on it is this aggregate.
@@ -64,7 +68,11 @@ struct handler_failed {
   std::uint64_t id = 0, incarnation = 0;
   delivery_ptr with;
   std::string error;
-  bool counts = true;  ///< counts as an attempt; false if a partner was unavailable
+  enum class cause : std::uint8_t {
+    error,                ///< counts as an attempt
+    partner_unavailable,  ///< does not count
+    fatal,                ///< no further attempt may be made
+  } is = cause::error;
 };
 /// entity → supervisor, on any termination. Carries the number of its last aggregate.
 struct entity_ended {
@@ -148,6 +156,8 @@ class entity : public base_actor {
     std::optional<reference_data::sync_result> synced = {};
   };
 
+  void on_abandoned(const std::string& report) override;
+
   // One message at a time
   void show_progress();
   bool load();
@@ -159,6 +169,7 @@ class entity : public base_actor {
   void handle_backlog();
   void begin(delivery_ptr d);
   bool intercept_by_fault(delivery_ptr& d);
+  bool misbehave_in_step(const fired_fault& f, delivery_ptr& d);
   void stash_delivery(delivery_ptr d);
   void resume_delayed();
   std::optional<rejection> precondition(const delivery& d) const;
@@ -168,13 +179,14 @@ class entity : public base_actor {
   given decision_inputs(const delivery& d, std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const;
   void await_sync(reference_data::sync_goal goal, delivery_ptr d, std::unique_ptr<chain> so_far);
   void on_synced(const reference_data::sync_result& synced);
-  void report_failure(delivery_ptr d, const std::string& error, bool counts = true);
+  void report_failure(delivery_ptr d, const std::string& error, handler_failed::cause is = handler_failed::cause::error);
   void record_wait(const delivery& d);
   void record_handled(const delivery& d, bool failed, std::string_view note = {});
   void record_answered(const delivery& asker, const question& q, const ask_reply& r);
 
   // Asking partners
   void send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under_way);
+  std::string key_of(const context_declaration& receiver, const value& command) const;
   bool ask_remote_shard(const delivery& asked, const ask_declaration& declared);
   void on_remote_state(const remote_state& seen);
   void on_reply(ask_reply& r);
@@ -195,9 +207,15 @@ class entity : public base_actor {
   std::uint64_t allocate_child(const context_declaration& child, const value& command) const;
   void release_answer(append_request& request, const delivery_ptr& d);
   value folded(const outcome& o) const;
+  bool satisfies(const std::function<bool(const void* state)>& predicate, const value& state) const;
   std::optional<rejection> postcondition(const delivery& d, const outcome& o, const value& next) const;
   std::optional<rejection> check_next_owner(const delivery& d, const value& next) const;
 
+  // Every call of an author's code goes through here.
+  template <class Code>
+  decltype(auto) run_step(const Code& code) const {
+    return process::run_step(step_, code);
+  }
   const context_declaration& declaration() const noexcept { return shared_.system.contexts[who_.guard.where.context]; }
   blocked_state& make_blocked_state() {
     if (!blocked_state_) blocked_state_ = std::make_unique<blocked_state>();
@@ -221,9 +239,13 @@ class entity : public base_actor {
   random_source random_{shared_.random.next()};  // for span ids; a shared source would bounce between cores
   std::unique_ptr<chain> chain_;
   std::unique_ptr<blocked_state> blocked_state_;
+  delivery* current_ = nullptr;  // valid in a step, like the next two
+  chain* deciding_ = nullptr;    // null before the first ask
+  process::step_label step_;
   std::int64_t began_us_ = 0;  // when the current step began
   trace_context own_span_;     // the current step's span
   bool busy_ = false;          // a chain or a slowed delivery is under way
+  bool was_late_ = false;      // the current delivery had missed its deadline when it began
   bool ending_ = false;
 };
 

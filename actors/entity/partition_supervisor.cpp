@@ -13,7 +13,10 @@
 #include <utility>
 #include <vector>
 
+#include "actors/entity/actor_survey.hpp"
 #include "actors/entity/entity.hpp"
+#include "actors/entity/mailbox.hpp"
+#include "actors/runtime/actor_scheduler.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
@@ -28,8 +31,13 @@ constexpr std::size_t stash_max = 10000;  // messages kept in memory while the l
 constexpr milliseconds sweep_every{500};
 constexpr std::size_t pooled_max = 32;
 constexpr milliseconds unused_under_pressure{500};
+// While a context's own threads are behind, its further messages activate no aggregates, and its callers are refused.
+constexpr std::size_t waiting_actors_max = 256;
+constexpr std::chrono::seconds wait_for_thread_max{1};
+constexpr milliseconds look_at_backlog_every{5};
 
 struct barrier_passed {};
+struct look_at_backlog {};
 struct read_more {};
 struct sweep_now {};
 struct restart_now {
@@ -90,6 +98,9 @@ class active_entities {
     const auto at = activate(d->to.id, d->to.key);
     touch(at);
     auto& s = *at;
+    if (auto why = d->is_durable() || d->returns > 0 ? std::nullopt : lack_of_room(s, *d))
+      return shared_.dispatcher.refuse(*d, std::move(*why));
+    if (s.state == slot_state::restarting) d->stop_own_time();
     if (s.state == slot_state::active) return hand_over(s, std::move(d));
     // Merge redelivered and new messages by log position, which preserves each sender's order.
     const auto comes_after_it = [&](const delivery_ptr& other) {
@@ -115,13 +126,29 @@ class active_entities {
       if (s.waiting) s.waiting->remove_if(visit);
   }
 
-  /// Notes that the aggregate's actor terminated, and returns its recent failure count. restart() reactivates it.
-  std::uint32_t mark_failed(std::uint64_t id) {
+  /// Notes that the aggregate's actor terminated. restart() reactivates it. Returns how often the message that comes first then has failed:
+  /// 0 if the one that failed `is_given_up`.
+  std::uint32_t mark_failed(std::uint64_t id, bool is_given_up) {
     const auto p = slots_.at(id);
+    if (p->by.gauge && p->by.gauge->finished.load() > p->finished_at_start) p->failures = 0;
     p->state = slot_state::restarting;
     p->by = {};
+    p->deliveries = {};
+    ++p->restarts;
     to_the_back(p);
-    return ++p->failures;
+    return p->failures = is_given_up ? 0 : p->failures + 1;
+  }
+
+  actor_survey::part survey(std::uint64_t only) const {
+    actor_survey::part found{context_.index};
+    for (const auto& s : by_use_) {
+      if (only != 0 && s.id != only) continue;
+      const auto& a = found.worst.emplace_back(describe(s, only != 0 ? actor_survey::listed_max : 1));
+      if (!a.messages.empty()) found.oldest_sent_us = std::min(found.oldest_sent_us, a.messages.front().sent_us);
+    }
+    found.active = found.worst.size();
+    actor_survey::keep_worst(found.worst);
+    return found;
   }
 
   void restart(std::uint64_t id) {
@@ -183,16 +210,23 @@ class active_entities {
     std::uint64_t sent = 0;        // deliveries, over the actor's lifetime
     bool knows_aggregate = false;  // the first delivery assigns the aggregate
   };
-  // Keep it small: there is one per active aggregate. With its list pointers, it fills 128 bytes.
+  // Keep it small: there is one per active aggregate.
   struct slot {
     std::uint64_t id = 0;
     worker by;
     slot_state state = slot_state::active;
-    std::uint32_t failures = 0;
+    std::uint32_t failures = 0;  // in a row, of one message
+    std::uint32_t restarts = 0;
+    std::uint64_t finished_at_start = 0;  // by its actor, for earlier aggregates
+    mailbox deliveries;
     std::string key;
     std::int64_t used_ms = 0;
     std::unique_ptr<std::list<delivery_ptr>> waiting;  // while it is not active
 
+    std::uint64_t unfinished() const {
+      if (state == slot_state::restarting) return waiting ? waiting->size() : 0;
+      return by.sent - by.gauge->finished.load(std::memory_order_acquire);
+    }
     std::list<delivery_ptr>& waiting_list() {
       if (!waiting) waiting = std::make_unique<std::list<delivery_ptr>>();
       return *waiting;
@@ -236,6 +270,7 @@ class active_entities {
       pooled_.pop_back();
       s.by.knows_aggregate = false;
     }
+    s.finished_at_start = s.by.sent;
     if (const auto cached = cached_.find(s.id); cached != cached_.end()) {
       s.by.gauge->state = std::move(cached->second);
       cached_.erase(cached);
@@ -248,6 +283,10 @@ class active_entities {
   }
 
   void hand_over(slot& s, delivery_ptr d) {
+    const auto unfinished = s.unfinished();
+    s.deliveries.add(*d, unfinished, shared_.settings.ask_time_limit.count() * 1000);
+    s.by.gauge->is_timed.store(unfinished > 0, std::memory_order_relaxed);
+    if (unfinished > 0) d->stop_own_time();
     ++s.by.sent;
     if (std::exchange(s.by.knows_aggregate, true))
       send_to(s.by.handle, std::move(d));
@@ -255,10 +294,35 @@ class active_entities {
       send_to(s.by.handle, become_aggregate{s.id, s.key, std::move(d)});
   }
 
+  std::optional<rejection> lack_of_room(slot& s, const delivery& d) const {
+    const auto unfinished = s.unfinished();
+    if (unfinished == 0) return std::nullopt;
+    const auto too_many = [&](const char* end) {
+      return rejection::overloaded("Too many requests wait for " + context_.name + " " + std::to_string(s.id) + end);
+    };
+    if (unfinished > shared_.settings.mailbox_max) return too_many(" (runtime.mailboxMax).");
+    if (s.state == slot_state::restarting || d.deadline_ms == 0) return std::nullopt;
+    auto& gauge = *s.by.gauge;
+    const mailbox::progress seen{unfinished, gauge.step_began_us.load(), gauge.last_step_us.exchange(-1)};
+    return s.deliveries.has_room(seen, shared_.time.steady_us(), d.deadline_ms * 1000) ? std::nullopt : std::optional(too_many("."));
+  }
+
+  actor_survey::actor describe(const slot& s, std::size_t messages_max) const {
+    actor_survey::actor a{guard_.where, s.id, "restarting", s.unfinished(), s.restarts, 0, {}};
+    const auto listed = std::min<std::size_t>(a.unfinished, messages_max);
+    if (s.state == slot_state::restarting) {
+      for (auto at = listed > 0 ? s.waiting->begin() : std::list<delivery_ptr>::iterator(); a.messages.size() < listed; ++at)
+        a.messages.push_back(mailbox::entry::of(**at));
+      return a;
+    }
+    while (a.messages.size() < listed) a.messages.push_back(s.deliveries.at(a.messages.size(), a.unfinished));
+    a.step_began_us = s.by.gauge->step_began_us.load(std::memory_order_relaxed);
+    a.state = a.unfinished == 0 ? "idle" : a.step_began_us == 0 ? "queued" : "running";
+    return a;
+  }
+
   void touch(place p) {
-    const auto now = shared_.time.steady_ms();
-    if (now - p->used_ms > shared_.settings.restart_period.count()) p->failures = 0;
-    p->used_ms = now;
+    p->used_ms = shared_.time.steady_ms();
     to_the_back(p);
   }
 
@@ -287,6 +351,7 @@ class active_entities {
     // Most aggregates are never needed again. One that has come back once will probably do so again.
     if (auto state = std::exchange(p->by.gauge->state, {}); state.was_reactivated && make_room_in(cached_))
       cached_.emplace(p->id, std::move(state));
+    p->by.gauge->last_step_us.store(-1, std::memory_order_relaxed);
     if (pooled_.size() < pooled_max)
       pooled_.push_back(std::move(p->by));
     else
@@ -331,14 +396,15 @@ class partition_supervisor : public base_actor {
     send_after(this, sweep_every, sweep_now{});
     return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](handler_failed& m) { on_handler_failed(m); },
                   [this](const entity_ended& m) {
-                    if (const auto id = entities_.ended(m)) restart_later(*id);
+                    if (const auto id = entities_.ended(m)) restart_later(*id, false);
                   },
                   [this](barrier_passed) {
                     inbox_.barrier_passed(shared_.journal.durable() - 1);
                     if (admit_requests()) read_lane();
                   },
                   [this](read_more) { read_lane(); }, [this](restart_now m) { restart(m); },
-                  [this](waiting_change& m) { change_waiting(m); },
+                  [this](waiting_change& m) { change_waiting(m); }, [this](look_at_backlog) { release_held_back(); },
+                  [this](const std::shared_ptr<actor_survey>& s) { add_to(*s); },
                   [this](const undo_again& m) {
                     const auto at = failing_undos_.find(m.ref);
                     if (at != failing_undos_.end()) forward(std::move(failing_undos_.extract(at).mapped()));
@@ -355,6 +421,7 @@ class partition_supervisor : public base_actor {
     if (!admits_requests_) --shared_.contexts[context_.index].lanes_closed;
     entities_.kill_all();
     stash_.clear();
+    held_back_.clear();
     suspended_.clear();
     failing_undos_.clear();
   }
@@ -362,6 +429,12 @@ class partition_supervisor : public base_actor {
   const char* name() const override { return "crema.partition"; }
 
  private:
+  void add_to(actor_survey& survey) const {
+    auto part = entities_.survey(survey.only());
+    if (survey.only() == 0 && !held_back_.empty()) part.oldest_sent_us = std::min(part.oldest_sent_us, held_back_.front()->sent_us);
+    survey.add(std::move(part));
+  }
+
   void on_suspension(const suspension_changed& m) {
     suspension_ = m.now;
     entities_.clear_cached_keys();
@@ -380,6 +453,7 @@ class partition_supervisor : public base_actor {
 
   void read_lane() {
     if (inbox_.state() != inbox::phase::reading) return;
+    if (!held_back_.empty()) return send_after(this, look_at_backlog_every, read_more{});
     std::vector<storage::stored_message> messages;
     try {
       messages = inbox_.read(*shared_.store.read(), shared_.types, read_chunk);
@@ -404,7 +478,7 @@ class partition_supervisor : public base_actor {
     shared_.entities.spans.mark(mark_kind::restart, *d, "its partition started, and read it from the outbox");
     d->sent_us = shared_.time.steady_us();
     ++shared_.contexts[context_.index].mailbox;
-    forward(std::move(d));
+    admit(std::move(d));
   }
 
   void go_live() {
@@ -412,7 +486,7 @@ class partition_supervisor : public base_actor {
       if (d->is<delivery::message>() && inbox_.was_read(d->ref()))
         shared_.dispatcher.acknowledge(*d);
       else
-        forward(std::move(d));
+        admit(std::move(d));
     }
     receive_parked();
   }
@@ -467,10 +541,10 @@ class partition_supervisor : public base_actor {
     if (!d->is<delivery::message>() && !admits_requests_) {
       stash_.push_back(std::move(d));
     } else if (!d->is<delivery::message>() || returned_from_here) {
-      forward(std::move(d));
+      admit(std::move(d));
     } else {
       switch (inbox_.classify(d->ref())) {
-        case inbox::verdict::now: forward(std::move(d)); break;
+        case inbox::verdict::now: admit(std::move(d)); break;
         case inbox::verdict::never: shared_.dispatcher.acknowledge(*d); break;
         case inbox::verdict::later:
           stash_.push_back(std::move(d));
@@ -483,6 +557,28 @@ class partition_supervisor : public base_actor {
           });
       }
     }
+  }
+
+  process::worker_pool::backlog backlog() const {
+    return workers_ != nullptr ? workers_->backlog_of(actor_scheduler::group_of(context_.index)) : process::worker_pool::backlog{};
+  }
+
+  // A slow context must not use up runtime.activeMax or runtime.inFlightMax, which all contexts share.
+  void admit(delivery_ptr d) {
+    if (d->epoch == guard_.epoch || d->is<delivery::undo>()) return forward(std::move(d));
+    const auto behind = backlog();
+    if (!d->is_durable() && behind.longest_wait >= wait_for_thread_max)
+      return shared_.dispatcher.refuse(*d, rejection::overloaded("The rules of '" + context_.name + "' are too slow for its requests."));
+    if (!d->is_durable() || (held_back_.empty() && behind.jobs < waiting_actors_max)) return forward(std::move(d));
+    if (held_back_.empty()) send_after(this, look_at_backlog_every, look_at_backlog{});
+    held_back_.push_back(std::move(d));
+  }
+
+  void release_held_back() {
+    const auto room = waiting_actors_max - std::min(waiting_actors_max, backlog().jobs);
+    for (auto left = std::min(held_back_.size(), room / 2); left > 0; --left, held_back_.pop_front())
+      forward(std::move(held_back_.front()));
+    if (!held_back_.empty()) send_after(this, look_at_backlog_every, look_at_backlog{});
   }
 
   void forward(delivery_ptr d) {
@@ -514,8 +610,9 @@ class partition_supervisor : public base_actor {
                     {"message", std::string(command_name(d.payload))},
                     {"error", m.error},
                     {"attempt", std::to_string(d.attempts + 1)}});
-    if (m.counts) ++d.attempts;
-    if (d.attempts < shared_.settings.poison_attempts) {
+    if (m.is != handler_failed::cause::partner_unavailable) ++d.attempts;
+    const bool is_given_up = m.is == handler_failed::cause::fatal || d.attempts >= shared_.settings.poison_attempts;
+    if (!is_given_up) {
       if (d.compensating && d.is_durable())
         shared_.undos.failed(d.ref(), m.error);
       else if (d.is_durable())
@@ -525,7 +622,7 @@ class partition_supervisor : public base_actor {
     } else {
       give_up(std::move(m.with), m.error);
     }
-    restart_later(m.id);
+    restart_later(m.id, is_given_up);
   }
 
   void give_up(delivery_ptr d, const std::string& error) {
@@ -551,10 +648,10 @@ class partition_supervisor : public base_actor {
     failing_undos_.emplace(d->ref(), std::move(d));
   }
 
-  void restart_later(std::uint64_t id) {
+  void restart_later(std::uint64_t id, bool is_given_up) {
     ++shared_.contexts[context_.index].restarts;
     const auto& s = shared_.settings;
-    restart_after(id, backoff(entities_.mark_failed(id), s.backoff_min, s.backoff_max, shared_.random.next()));
+    restart_after(id, backoff(std::max(1U, entities_.mark_failed(id, is_given_up)), s.backoff_min, s.backoff_max, shared_.random.next()));
   }
 
   // Restarts after a barrier: the aggregate reloads its durable state, and its last record may not be durable yet.
@@ -628,6 +725,8 @@ class partition_supervisor : public base_actor {
   const fence guard_;
   inbox inbox_;
   std::deque<delivery_ptr> stash_;  // until the reading from disk is done
+  const process::worker_pool* const workers_ = actor_scheduler::pool_of(home_system());
+  std::deque<delivery_ptr> held_back_;  // messages, until the context's threads have caught up
   suspension_ptr suspension_;
   std::vector<delivery_ptr> suspended_;  // until it ends
   active_entities entities_;

@@ -2,7 +2,8 @@
 // can be restarted without loss.
 //
 // Every message to an aggregate comes through here, so that there is one writer for each. A failed aggregate restarts from its
-// durable state with a back-off and gets the message again; a message that fails too often goes to the dead letters.
+// durable state with a back-off and gets the message again; a message that fails too often goes to the dead letters. A request or an ask
+// that its aggregate could not finish in time is refused.
 #pragma once
 
 #include <atomic>

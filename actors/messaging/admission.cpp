@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <deque>
 
-#include "actors/runtime/scheduler_policy.hpp"
+#include "actors/runtime/actor_scheduler.hpp"
 #include "core/admission_control.hpp"
 
 namespace crema::actors {
@@ -22,7 +22,9 @@ class admission : public base_actor {
     return handle([this](queued_request& r) { receive(std::move(r)); }, [this](requests_answered) { start_requests(0); },
                   [this](check_again) {
                     will_check_ = false;
-                    const bool is_idle = is_only_runnable_actor(home_system()) && shared_.journal.depth() < shared_.settings.queue_above;
+                    const auto* const pool = actor_scheduler::pool_of(home_system());  // virtual time passes only while actors are idle
+                    const bool is_idle =
+                        (pool == nullptr || pool->runs_only_caller()) && shared_.journal.depth() < shared_.settings.queue_above;
                     start_requests(is_idle ? running_max_ / 2 + 1 : 0);
                   });
   }

@@ -1,6 +1,7 @@
 #include "actors/messaging/circuit_breaker.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/telemetry/log.hpp"
 
@@ -10,27 +11,30 @@ namespace {
 constexpr std::size_t window_calls_max = 10000;  // by count as well as by time, so that a burst does not grow it
 }  // namespace
 
+void circuit_breaker::advance(std::int64_t now_ms) {
+  if (state_ != circuit_state::open || open_for_ms(now_ms) > 0) return;
+  state_ = circuit_state::half_open;
+  half_opened_ms_ = now_ms;
+  probes_out_ = probes_good_ = 0;
+}
+
 bool circuit_breaker::admit(std::int64_t now_ms) {
-  if (state_ == circuit_state::open && now_ms - opened_ms_ >= settings_.open_time.count()) {
-    state_ = circuit_state::half_open;
-    half_opened_ms_ = now_ms;
-    probes_out_ = probes_good_ = 0;
-  }
+  advance(now_ms);
   if (state_ == circuit_state::closed) return true;
   if (state_ == circuit_state::open || probes_out_ >= settings_.half_open_probes) return false;
   ++probes_out_;
   return true;
 }
 
-void circuit_breaker::report(std::int64_t now_ms, call_result result, std::int64_t duration_ms) {
-  if (state_ == circuit_state::open) return;                                                 // a call from before it opened
-  if (state_ == circuit_state::half_open && now_ms - duration_ms < half_opened_ms_) return;  // likewise: no probe
-  if (result == call_result::neutral) {
+void circuit_breaker::report(std::int64_t now_ms, call_result result, std::int64_t duration_ms, std::optional<receiver> of) {
+  if (state_ == circuit_state::open) return;  // a call from before it opened
+  if (state_ == circuit_state::half_open && (of ? of->admitted_ms : now_ms - duration_ms) < half_opened_ms_) return;  // likewise: no probe
+  const bool failed = result == call_result::failure;
+  const bool slow = duration_ms >= settings_.slow_call.count();
+  if (result == call_result::neutral || ((failed || slow) && of && was_charged(of->aggregate, now_ms))) {
     if (state_ == circuit_state::half_open && probes_out_ > 0) --probes_out_;
     return;
   }
-  const bool failed = result == call_result::failure;
-  const bool slow = duration_ms >= settings_.slow_call.count();
   if (state_ == circuit_state::half_open) {
     if (failed || slow) {
       counts_ = {1, failed ? 1U : 0U, slow ? 1U : 0U};
@@ -47,11 +51,19 @@ void circuit_breaker::report(std::int64_t now_ms, call_result result, std::int64
   counts_.failed += failed ? 1U : 0U;
   counts_.slow += slow ? 1U : 0U;
   drop_older_than(now_ms - settings_.window.count());
-  if (too_many(now_ms)) open(now_ms);
+  if (!too_many(now_ms)) return;
+  open(now_ms);
+  charged_until_ms_.clear();  // any of them may fail a probe, once
+}
+
+// Charges it. An aggregate is forgotten when it has not failed for a window, not counting the time in which the circuit may be open.
+bool circuit_breaker::was_charged(std::uint64_t aggregate, std::int64_t now_ms) {
+  if (charged_until_ms_.size() >= window_calls_max) charged_until_ms_.clear();
+  return std::exchange(charged_until_ms_[aggregate], now_ms + (settings_.window + settings_.open_time).count()) > now_ms;
 }
 
 std::int64_t circuit_breaker::open_for_ms(std::int64_t now_ms) const noexcept {
-  return state_ == circuit_state::open ? std::max<std::int64_t>(0, opened_ms_ + settings_.open_time.count() - now_ms) : 0;
+  return state_ == circuit_state::open ? std::max<std::int64_t>(0, open_until_ms() - now_ms) : 0;
 }
 
 void circuit_breaker::drop_older_than(std::int64_t ms) {

@@ -1,8 +1,12 @@
 // A circuit breaker: stops asks to a failing or slow partner for a while. Pure: time is passed in. Not thread-safe.
+//
+// The circuit judges the partner as a whole. So an aggregate that keeps failing, or keeps being slow, counts once.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <map>
+#include <optional>
 #include <string>
 
 #include "actors/runtime/clock.hpp"
@@ -21,12 +25,20 @@ class circuit_breaker {
  public:
   explicit circuit_breaker(const bulkhead_settings& s) : settings_(s) {}
 
+  /// An open circuit becomes half open when its time has passed.
+  void advance(std::int64_t now_ms);
   /// Whether a call may proceed now. A half-open circuit limits concurrent probes.
   bool admit(std::int64_t now_ms);
-  /// Each admitted call reports once.
-  void report(std::int64_t now_ms, call_result result, std::int64_t duration_ms);
+  struct receiver {
+    std::uint64_t aggregate = 0;  ///< any number that identifies it
+    std::int64_t admitted_ms = 0;
+  };
+  /// Each admitted call reports once. `duration_ms`: the partner's own time.
+  void report(std::int64_t now_ms, call_result result, std::int64_t duration_ms, std::optional<receiver> of = {});
 
   circuit_state state() const noexcept { return state_; }
+  /// Of a circuit that is open.
+  std::int64_t open_until_ms() const noexcept { return opened_ms_ + settings_.open_time.count(); }
   /// The remaining open time, or 0 if the circuit is not open.
   std::int64_t open_for_ms(std::int64_t now_ms) const noexcept;
 
@@ -40,6 +52,7 @@ class circuit_breaker {
     bool failed;
     bool slow;
   };
+  bool was_charged(std::uint64_t aggregate, std::int64_t now_ms);
   void drop_older_than(std::int64_t ms);
   bool too_many(std::int64_t now_ms) const noexcept;
   void open(std::int64_t now_ms);
@@ -48,6 +61,7 @@ class circuit_breaker {
   const bulkhead_settings settings_;
   circuit_state state_ = circuit_state::closed;
   std::deque<call> calls_;
+  std::map<std::uint64_t, std::int64_t> charged_until_ms_;  // by aggregate
   circuit_counts counts_, at_opening_;
   std::uint32_t errors_in_a_row_ = 0;
   std::int64_t last_success_ms_ = 0;

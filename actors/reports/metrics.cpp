@@ -55,7 +55,7 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
       gauge("crema_notifications_waiting", "Notifications waiting for a retry to their recipient", value_of(c.waiting_for_receivers), of);
     }
     gauge("crema_bulkhead_state", "0 closed, 1 open, 2 half open", value_of(c.bulkhead.state), of);
-    gauge("crema_bulkhead_in_flight", "Asks being handled", value_of(c.bulkhead.in_flight), of);
+    gauge("crema_bulkhead_in_flight", "Slots in use", value_of(c.bulkhead.in_flight), of);
     gauge("crema_bulkhead_queued", "Asks queued in the bulkhead", value_of(c.bulkhead.queued), of);
   }
   gauge("crema_active_aggregates", "Aggregates in memory", value_of(shared.active));

@@ -3,6 +3,8 @@
 #include <caf/actor_clock.hpp>
 #include <caf/actor_system.hpp>
 
+#include "actors/runtime/actor_scheduler.hpp"
+
 #if defined(__SANITIZE_THREAD__)
 #include <sanitizer/tsan_interface.h>
 #endif
@@ -49,11 +51,19 @@ caf::behavior base_actor::stay_alive() {
   return urgent.empty() ? std::get<normal_queue_index>(mailbox_.queue().queues()).take_front() : urgent.take_front();
 }
 
+void base_actor::run_in_context(std::uint16_t context) noexcept { group_ = actor_scheduler::group_of(context); }
+
 // Once the mailbox is blocked, another thread may run this actor.
 caf::resumable::resume_result base_actor::resume(caf::execution_unit* host, std::size_t messages_max) {
   happens_after(this);
   if (!activate(host)) return done;
-  for (std::size_t taken = 0; taken < messages_max; ++taken) {
+  if (abandoned_with_) {
+    on_abandoned(*abandoned_with_);
+    quit(caf::sec::runtime_error);
+    finalize();
+    return done;
+  }
+  for (std::size_t taken = 0; taken < messages_max && process::worker_pool::may_continue(group_); ++taken) {
     if (const auto message = next_message()) {
       const auto result = reactivate(*message);
       if (result == activation_result::terminated || (result != activation_result::success && finalize())) return done;

@@ -10,6 +10,8 @@
 #include <caf/mailbox_element.hpp>
 #include <chrono>
 #include <functional>
+#include <memory>
+#include <string>
 #include <typeinfo>
 #include <utility>
 
@@ -52,6 +54,8 @@ class base_actor : public caf::event_based_actor {
 
   resume_result resume(caf::execution_unit* host, std::size_t messages_max) override;
   caf::invoke_message_result consume(caf::mailbox_element& element) override;
+  /// Its present message will never finish, because the watchdog has abandoned a step. The next resume() terminates the actor.
+  void abandon(const std::string& report) { abandoned_with_ = std::make_unique<std::string>(report); }
 
 #if defined(__SANITIZE_THREAD__)
   void launch(caf::execution_unit* host, bool lazy, bool hide) override;
@@ -61,6 +65,12 @@ class base_actor : public caf::event_based_actor {
 #endif
 
  protected:
+  /// For an actor that runs an author's code: while the steps of this context are slow, it runs on the context's own threads.
+  void run_in_context(std::uint16_t context) noexcept;
+  /// Precedes on_exit() of an abandoned actor. Neither may free what the step can still see.
+  virtual void on_abandoned(const std::string& /*report*/) {}
+  bool is_abandoned() const noexcept { return abandoned_with_ != nullptr; }
+
   /// For make_behavior(). Each handler takes messages of one value, by its type; the most frequent comes first.
   template <class... Handler>
   caf::behavior handle(Handler... handlers) {
@@ -81,6 +91,8 @@ class base_actor : public caf::event_based_actor {
   caf::mailbox_element_ptr next_message();
 
   std::function<bool(caf::mailbox_element&)> dispatch_;
+  std::unique_ptr<std::string> abandoned_with_;
+  std::size_t group_ = 0;  // in the worker pool
 };
 
 /// After this returns, all writes of the actors are visible to the caller.

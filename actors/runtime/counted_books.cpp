@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
 #include "core/codec.hpp"
 #include "storage/tables/layout.hpp"
@@ -82,7 +83,7 @@ void counted_books::count_record(const storage::journal_record& r) {
   position_ = r.sequence + r.width();
   at_ = r.at;
   for (const auto& e : r.events) try {
-      sums_.count(e, r.subject.id, r.at);
+      process::run_step({e.type().name, "the books", 0, r.sequence, true}, [&] { sums_.count(e, r.subject.id, r.at); });
     } catch (const std::exception& why) {  // a book's own function must not end the journal's thread
       telemetry::log(telemetry::level::error, "the books skip an unreadable event", {{"error", why.what()}});
     }

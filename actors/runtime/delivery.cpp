@@ -1,11 +1,28 @@
 #include "actors/runtime/delivery.hpp"
 
+#include <bit>
+
 #include "actors/runtime/message_dispatcher.hpp"
+#include "base/process/step_label.hpp"
 
 namespace crema::actors {
 
 delivery::~delivery() {
   if (!acknowledged) dispatcher->redeliver(std::move(*this));
+}
+
+// A position in the journal is used again if its record was never committed, so the trace is part of a message's identity.
+std::uint64_t delivery::identity() const noexcept {
+  using process::mix;
+  const auto number_of = [](const std::array<std::uint8_t, 16>& id) {
+    const auto halves = std::bit_cast<std::array<std::uint64_t, 2>>(id);
+    return mix(halves[0], halves[1]);
+  };
+  if (is<ask>()) return as<ask>().origin;
+  if (is_durable()) return mix(mix(number_of(trace.trace_id), ref().id.sequence), ref().id.index);
+  const auto& r = as<request>();
+  if (r.idempotency) return mix(mix(number_of(r.idempotency->key), r.idempotency->fingerprint), r.replays);
+  return mix(number_of(trace.trace_id), std::bit_cast<std::uint64_t>(trace.span_id));
 }
 
 storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::uint32_t attempts, storage::lane where, timestamp at) {

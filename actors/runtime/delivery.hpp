@@ -2,6 +2,7 @@
 // rejects an unanswered ask. Any actor can therefore be killed at any time.
 #pragma once
 
+#include <atomic>
 #include <caf/actor.hpp>
 #include <cstdint>
 #include <memory>
@@ -39,6 +40,10 @@ struct delivery {
     std::uint64_t chain = 0;   ///< shared by all asks of one step
     value undo_command = {};
     bool continues_work = false;  ///< an earlier step has already been done for it, so it is served before new work
+    std::uint64_t origin = 0;     ///< the identity() of the request or message that began the chain
+    /// Shared with the bulkhead: since when the receiver itself has been at work on it, on the steady clock. 0 while it waits behind other
+    /// deliveries, or for the receiver's own partners.
+    std::shared_ptr<std::atomic<std::int64_t>> own_time_since_us = {};
   };
   /// Durable: consumed by the receiver's record.
   struct message {
@@ -82,6 +87,19 @@ struct delivery {
   std::optional<idempotency_key> idempotency() const { return is<request>() ? as<request>().idempotency : std::nullopt; }
   /// Whether nobody waits for it any more. Ask only after it has waited in a queue: see caller::has_gone().
   bool is_abandoned() const { return client && client->has_gone(); }
+
+  /// Recognizes it when it is delivered again, also by another node or after a client's retry with the same key. Replaying a dead letter
+  /// changes it.
+  std::uint64_t identity() const noexcept;
+  /// See ask::own_time_since_us. These do nothing for other kinds. A time that is already running is not started again.
+  void stop_own_time() const noexcept {
+    if (auto* const since_us = own_time_since_us()) since_us->store(0, std::memory_order_relaxed);
+  }
+  void start_own_time(std::int64_t now_us) const noexcept {
+    if (auto* const since_us = own_time_since_us(); since_us != nullptr && *since_us == 0)
+      since_us->store(now_us, std::memory_order_relaxed);
+  }
+  std::atomic<std::int64_t>* own_time_since_us() const noexcept { return is<ask>() ? as<ask>().own_time_since_us.get() : nullptr; }
 
   message_dispatcher* dispatcher;
   any_kind kind;

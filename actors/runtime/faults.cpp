@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include <crema/text.hpp>
 #include "core/json.hpp"
@@ -31,6 +32,9 @@ rule rule_of(fault_kind k) {
           {target_kind::aggregate, target_kind::context, target_kind::child},
           "an aggregate (payment/17), a context (payment) or a supervised actor (payment/partition-3, payment/supervisor, timers, root)"};
     case fault_kind::throws:
+    case fault_kind::block:
+    case fault_kind::loop:
+    case fault_kind::segfault:
     case fault_kind::hang: return {{target_kind::aggregate, target_kind::context}, "an aggregate (payment/17) or a context (payment)"};
     case fault_kind::slow:
     case fault_kind::full:
@@ -104,7 +108,7 @@ result<fault_target> parse_child(std::string_view text, const context_declaratio
 // Checks the fields that the kind requires besides its target.
 std::optional<rejection> misfit(const fault_request& a) {
   const bool has_chance = a.kind != fault_kind::stall && !is_state(a.kind);
-  const bool needs_delay = a.kind == fault_kind::slow || a.kind == fault_kind::delay;
+  const bool needs_delay = a.kind == fault_kind::slow || a.kind == fault_kind::block || a.kind == fault_kind::delay;
   const auto meaningless = "does not apply to " + std::string(name_of(a.kind)) + "; leave it out.";
   if (a.rate <= decimal{}) return bad("rate", "must be above 0; leave it out to fire every time.");
   if (!has_chance && a.rate < decimal{1}) return bad("rate", meaningless);
@@ -117,8 +121,6 @@ std::optional<rejection> misfit(const fault_request& a) {
   if (a.kind != fault_kind::jump && a.by_ms != 0) return bad("byMs", "applies only to jump; leave it out.");
   return std::nullopt;
 }
-
-bool is_one_of(fault_kind k, std::initializer_list<fault_kind> some) { return std::find(some.begin(), some.end(), k) != some.end(); }
 
 bool covers(const fault_target& t, std::uint16_t context, std::uint64_t id) {
   if (t.context != context) return false;
@@ -208,6 +210,17 @@ nlohmann::json to_json(const fault& f) {
 
 std::string note_of(const fired_fault& f) {
   return "injected fault " + std::to_string(f.fault) + " (" + std::string(name_of(f.kind)) + ")";
+}
+
+void misbehave(const fired_fault& f, std::int64_t now_ms) {
+  using std::chrono::steady_clock;
+  constexpr std::chrono::milliseconds nap{5};
+  if (volatile int* volatile nowhere = nullptr; f.kind == fault_kind::segfault)
+    *nowhere = 1;  // NOLINT(clang-analyzer-core.NullDereference)
+  const auto lasts_ms = f.kind == fault_kind::block ? f.delay_ms : f.ends_ms != 0 ? f.ends_ms - now_ms : 366 * day_ms;
+  const auto end = steady_clock::now() + std::chrono::milliseconds(lasts_ms);
+  while (!f.listed.expired() && steady_clock::now() < end)
+    if (f.kind != fault_kind::loop) std::this_thread::sleep_until(std::min(end, steady_clock::now() + nap));
 }
 
 void fault_registry::on_fired(observer tell) {
@@ -316,23 +329,20 @@ template <class Match>
 std::optional<fired_fault> fault_registry::ask(std::int64_t now_ms, Match fires_here) {
   if (!watching()) return std::nullopt;
   std::unique_lock lock(mutex_);
-  entry* chosen = nullptr;
+  std::shared_ptr<entry> chosen;
   for (auto& e : entries_) {
     if (!e->of.lives(now_ms) || !fires_here(e->of) || !hits(*e)) continue;
-    if (chosen == nullptr || e->of.asked.rate < chosen->of.asked.rate) chosen = e.get();
+    if (chosen == nullptr || e->of.asked.rate < chosen->of.asked.rate) chosen = e;
   }
   if (chosen == nullptr) return std::nullopt;
   const auto& f = chosen->of;
-  const fired_fault s{f.id, f.asked.kind, chosen->rng.between(f.asked.delay_min_ms, f.asked.delay_max_ms)};
+  const fired_fault s{f.id, f.asked.kind, chosen->rng.between(f.asked.delay_min_ms, f.asked.delay_max_ms), f.ends_ms(), chosen};
   fire(*chosen, now_ms, lock);
   return s;
 }
 
 std::optional<fired_fault> fault_registry::at_handler(std::uint16_t context, std::uint64_t id, std::int64_t now_ms) {
-  return ask(now_ms, [&](const fault& f) {
-    return covers(f.target, context, id) &&
-           is_one_of(f.asked.kind, {fault_kind::crash, fault_kind::throws, fault_kind::slow, fault_kind::hang});
-  });
+  return ask(now_ms, [&](const fault& f) { return covers(f.target, context, id) && f.asked.kind != fault_kind::full; });
 }
 
 std::optional<fired_fault> fault_registry::at_mailbox(std::uint16_t context, std::uint64_t id, std::int64_t now_ms) {

@@ -19,25 +19,28 @@
 namespace crema::actors {
 
 enum class fault_kind : std::uint8_t {
-  crash,    ///< the actor ends in the middle of a message (aggregates), or is killed whenever it runs (supervised actors)
-  throws,   ///< the handler throws: counts as an attempt of the message
-  slow,     ///< the handler, or the commit, takes longer
-  hang,     ///< the handler does not return while the fault lasts
-  drop,     ///< lost in transit: a durable message is resent; an ask or a call attempt times out
-  delay,    ///< delayed in transit
-  repeat,   ///< delivered twice
-  reorder,  ///< overtaken by the next message on the same route
-  full,     ///< the mailbox refuses callers, or the disk is full
-  stall,    ///< the projector pauses while the fault lasts
-  fail,     ///< a commit fails
-  torn,     ///< the process dies in the middle of a commit
-  jump,     ///< the wall clock is offset while the fault lasts
-  kill,     ///< the process is killed
-  zombie    ///< liveness fails while everything runs
+  crash,     ///< the actor ends in the middle of a message (aggregates), or is killed whenever it runs (supervised actors)
+  throws,    ///< the handler throws: counts as an attempt of the message
+  slow,      ///< the handler, or the commit, takes longer
+  hang,      ///< the handler sleeps while the fault lasts, and holds its thread
+  block,     ///< likewise, for the delay
+  loop,      ///< the handler spins while the fault lasts
+  segfault,  ///< the handler writes through a null pointer
+  drop,      ///< lost in transit: a durable message is resent; an ask or a call attempt times out
+  delay,     ///< delayed in transit
+  repeat,    ///< delivered twice
+  reorder,   ///< overtaken by the next message on the same route
+  full,      ///< the mailbox refuses callers, or the disk is full
+  stall,     ///< the projector pauses while the fault lasts
+  fail,      ///< a commit fails
+  torn,      ///< the process dies in the middle of a commit
+  jump,      ///< the wall clock is offset while the fault lasts
+  kill,      ///< the process is killed
+  zombie     ///< liveness fails while everything runs
 };
 constexpr auto texts(fault_kind) {
-  return one_of("crash", "throw", "slow", "hang", "drop", "delay", "repeat", "reorder", "full", "stall", "fail", "torn", "jump", "kill",
-                "zombie");
+  return one_of("crash", "throw", "slow", "hang", "block", "loop", "segfault", "drop", "delay", "repeat", "reorder", "full", "stall",
+                "fail", "torn", "jump", "kill", "zombie");
 }
 inline constexpr std::size_t fault_kind_count = literals_of<fault_kind>.size();
 inline std::string_view name_of(fault_kind k) noexcept { return literal_of(k); }
@@ -94,7 +97,14 @@ struct fired_fault {
   std::uint64_t fault = 0;
   fault_kind kind = fault_kind::slow;
   std::int64_t delay_ms = 0;
+  std::int64_t ends_ms = 0;          ///< see fault::ends_ms()
+  std::weak_ptr<const void> listed;  ///< expires when the fault is removed
 };
+constexpr bool is_real_bug(fault_kind k) noexcept {
+  return k == fault_kind::hang || k == fault_kind::block || k == fault_kind::loop || k == fault_kind::segfault;
+}
+/// Does what such a bug does. Call it in a step; it uses nothing of the node.
+void misbehave(const fired_fault& f, std::int64_t now_ms);
 /// For a trace: "injected fault 7 (drop)".
 std::string note_of(const fired_fault& f);
 
@@ -145,7 +155,7 @@ class fault_registry {
     random_source rng;
     std::optional<std::int64_t> logged_ms = {};
   };
-  using entries = std::vector<std::unique_ptr<entry>>;  // random_source is not movable
+  using entries = std::vector<std::shared_ptr<entry>>;
 
   template <class Match>
   std::optional<fired_fault> ask(std::int64_t now_ms, Match fires_here);

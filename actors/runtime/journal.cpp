@@ -5,6 +5,7 @@
 
 #include "base/process/assertion.hpp"
 #include "base/process/wake_batch.hpp"
+#include "base/process/watched_thread.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/store.hpp"
 
@@ -87,7 +88,10 @@ void journal::remove_listener(int id) {
 }
 
 void journal::start() {
-  thread_ = std::thread([this] { work(); });
+  thread_ = std::thread([this] {
+    const process::watched_thread watched("journal");  // it counts the books
+    work();
+  });
 }
 
 void journal::stop() {

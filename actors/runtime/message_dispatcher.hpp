@@ -124,6 +124,7 @@ class message_dispatcher {
   void count_consumed(const committed_batch& done) noexcept;
   /// The consumption of a compensating message is appended.
   void compensated(const storage::outbox_ref& ref);
+  bool is_closing() const noexcept { return shared_.closing; }
   /// Compensating messages under way.
   std::int64_t compensations() const noexcept { return compensations_.load(); }
 

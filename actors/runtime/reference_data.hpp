@@ -71,7 +71,7 @@ class reference_data {
     reading(reference_data& all, const sync_result* synced) : all_(all), synced_(synced) {}
     std::span<const reference_row> rows_of(const record_type& state) override;
     bool has_any(const record_type& state) override;
-    std::string random_token() override { return all_.settings_.random_token(); }
+    std::string random_token() override;
 
     /// If set, the decision must be discarded, and repeated after sync().
     std::optional<sync_goal> needs() const noexcept { return needs_; }

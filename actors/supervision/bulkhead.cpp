@@ -47,6 +47,7 @@ class bulkhead : public supervisor {
     const auto stopped = not_running(context_, context);
     for (auto& [number, c] : calls_) send_reply(c.asker, {c.ask, context.stopped ? stopped : rejection::failed(restarted)});
     calls_.clear();
+    slots_.clear();
     refuse_all(context.stopped ? stopped : rejection::overloaded(restarted));
     if (!owns_partitions_) {
       --context.lanes_closed;
@@ -67,8 +68,15 @@ class bulkhead : public supervisor {
   struct call {
     caf::actor asker;       // empty once it was told of the timeout
     std::uint64_t ask = 0;  // the asker's own number
+    std::uint64_t aggregate = 0;
     std::int64_t began_us = 0;
     std::int64_t deadline_ms = 0;  // the asker's, and after that the partner's
+    std::shared_ptr<const std::atomic<std::int64_t>> own_time_since_us;
+    std::optional<call_result> verdict = {};  // set when the partner's time has ended; it has no deadline then
+  };
+  struct slot {
+    std::uint32_t calls = 0, overdue = 0;
+    std::int64_t since_us = 0;  // when it was taken, or its last call ended
   };
   struct queued_ask {
     delivery_ptr ask;
@@ -134,25 +142,24 @@ class bulkhead : public supervisor {
 
   void admit(queued_ask q, std::int64_t now_us) {
     if (breaker_.open_for_ms(now_us / 1000) > 0) return refuse(q, circuit_is_open(now_us));
-    if (calls_.size() < settings_.concurrent_max) {
+    if (slots_.size() < settings_.concurrent_max) {
       // The mean, because an idle slot costs nothing. A partner that is not called for a while gets a new chance.
       if (q.ask->deadline_ms * 1000 - now_us < admission_.recent_mean_us(now_us)) return refuse(q, too_little_time());
       return start_call(std::move(q), now_us);
     }
-    const auto wait_us = latest_start_us(q) - now_us;
+    const auto wait_us = latest_start_us(q, now_us) - now_us;
     const bool continues_work = q.ask->as<delivery::ask>().continues_work;
-    const bool has_room = continues_work ? continued_.size() < admission_.room_within(wait_us, calls_.size())
-                                         : continued_.size() + new_.size() < admission_.room_for_new_work(now_us, wait_us, calls_.size());
+    const bool has_room = continues_work ? continued_.size() < admission_.room_within(now_us, wait_us, slots_.size())
+                                         : continued_.size() + new_.size() < admission_.room_for_new_work(now_us, wait_us, slots_.size());
     if (!has_room || queued() >= settings_.queued_max) {
       admission_.on_refused(now_us, queued());
-      return refuse(q, too_many_waiting());
+      return refuse_for_lack_of_slots(q, now_us);
     }
-    auto& queue = continues_work ? continued_ : new_;
-    add_to_queue(queue, std::move(q));
+    add_to_queue(continues_work ? continued_ : new_, std::move(q), now_us);
   }
 
-  void add_to_queue(ask_queue& queue, queued_ask q) {
-    queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q) / 1000 + 1);
+  void add_to_queue(ask_queue& queue, queued_ask q, std::int64_t now_us) {
+    queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q, now_us) / 1000 + 1);
     q.has_waited = true;
     queue.push_back(std::move(q));
     publish();
@@ -162,18 +169,19 @@ class bulkhead : public supervisor {
   // Holds the ask if the partition will be back in time.
   void await_restart(queued_ask q, std::size_t p, std::int64_t now_us) {
     auto& restart = restarts_[p];
-    if (restart.at_ms * 1000 < latest_start_us(q) && queued() < settings_.queued_max) return add_to_queue(restart.waiting, std::move(q));
+    if (restart.at_ms * 1000 < latest_start_us(q, now_us) && queued() < settings_.queued_max)
+      return add_to_queue(restart.waiting, std::move(q), now_us);
     refuse(q, rejection::overloaded("'" + context_.name + "/" + children()[p].name + "' has crashed, and waits to be restarted.",
                                     std::max<std::int64_t>(1, restart.at_ms - now_us / 1000)));
   }
 
   void start_queued(std::int64_t now_us) {
     if (breaker_.open_for_ms(now_us / 1000) > 0) refuse_all(circuit_is_open(now_us));
-    while (calls_.size() < settings_.concurrent_max && !(continued_.empty() && new_.empty())) {
+    while (slots_.size() < settings_.concurrent_max && !(continued_.empty() && new_.empty())) {
       auto& queue = continued_.empty() ? new_ : continued_;
       auto q = std::move(queue.front());
       queue.pop_front();
-      if (latest_start_us(q) < now_us)
+      if (latest_start_us(q, now_us) < now_us)
         refuse(q, too_many_waiting());
       else if (q.ask->is_abandoned())
         refuse(q, caller_has_gone());
@@ -183,7 +191,9 @@ class bulkhead : public supervisor {
     publish();
   }
 
-  std::int64_t latest_start_us(const queued_ask& q) const { return q.ask->deadline_ms * 1000 - admission_.needed_us(); }
+  std::int64_t latest_start_us(const queued_ask& q, std::int64_t now_us) const {
+    return q.ask->deadline_ms * 1000 - admission_.needed_us(now_us);
+  }
 
   template <class Visit>
   void for_each_queue(Visit visit) {
@@ -209,9 +219,13 @@ class bulkhead : public supervisor {
     admission_.on_started(now_us);
     const auto number = ++numbers_;
     auto& ask = d.as<delivery::ask>();
-    calls_.emplace(number, call{std::exchange(ask.reply_to, this), std::exchange(ask.number, number), now_us, d.deadline_ms});
+    const auto aggregate = d.to.key.empty() ? d.to.id : std::hash<std::string>()(d.to.key);
+    ask.own_time_since_us = std::make_shared<std::atomic<std::int64_t>>(now_us);
+    calls_.emplace(number, call{std::exchange(ask.reply_to, this), std::exchange(ask.number, number), aggregate, now_us, d.deadline_ms,
+                                ask.own_time_since_us});
+    ++slots_.try_emplace(aggregate, slot{.since_us = now_us}).first->second.calls;
     deadlines_.emplace(d.deadline_ms, number);
-    assert_that(calls_.size() <= settings_.concurrent_max && deadlines_.size() == calls_.size(), "each open ask has a slot and a deadline");
+    assert_that(slots_.size() <= settings_.concurrent_max && deadlines_.size() <= calls_.size(), "each open ask has a slot");
     ++status_.passed;
     publish();
     arm();
@@ -219,15 +233,18 @@ class bulkhead : public supervisor {
   }
 
   void on_reply(ask_reply_ptr reply) {
-    const auto number = reply->ask;
-    const auto at = calls_.find(number);
-    if (at == calls_.end()) return;  // it has timed out; a success is undone by its ticket
-    const auto& c = at->second;
+    const auto at = calls_.find(reply->ask);
+    if (at == calls_.end()) return;  // a predecessor's; a success is undone by its ticket
+    auto c = std::move(at->second);
     const auto now_us = shared_.time.steady_us();
-    const auto result = result_of(*reply, c, now_us / 1000);
-    const bool was_turned_away = result == call_result::neutral && reply->refused->kind != rejection_kind::timed_out;
-    if (result != call_result::failure && !was_turned_away) admission_.on_finished(now_us, now_us - c.began_us);
-    if (result == call_result::failure) last_error_ = reply->refused->detail;
+    const auto result = c.verdict.value_or(result_of(*reply, c, now_us));
+    const bool has_worked =
+        result == call_result::success || (reply->refused && reply->refused->kind == rejection_kind::timed_out && own_time_ms(c, now_us));
+    if (!c.verdict) {
+      deadlines_.erase({c.deadline_ms, at->first});
+      judge(c, result, now_us, result == call_result::failure ? reply->refused->detail : std::string_view());
+    }
+    calls_.erase(at);
     if (c.asker) {
       if (result == call_result::failure) ++status_.failed;
       (result == call_result::failure ? failed_counter_ : answered_counter_).add();
@@ -235,34 +252,44 @@ class bulkhead : public supervisor {
       send_to(c.asker, std::move(reply));
     }
     reply.reset();  // the undo of a late success precedes the next call
-    finish(number, result, now_us);
+    leave_slot(c, has_worked && result != call_result::failure, now_us);
+    start_queued(now_us);
+  }
+
+  static std::optional<std::int64_t> own_time_ms(const call& c, std::int64_t now_us) {
+    const auto since_us = c.own_time_since_us->load(std::memory_order_relaxed);
+    return since_us == 0 ? std::nullopt : std::optional(now_us / 1000 - since_us / 1000);
   }
 
   // A partner does not handle an ask whose deadline has passed. That is no failure of its own unless it has had its whole time.
-  call_result result_of(const ask_reply& r, const call& c, std::int64_t now_ms) const {
+  call_result result_of(const ask_reply& r, const call& c, std::int64_t now_us) const {
     if (!r.refused || !is_operational_error(r.refused->kind)) return call_result::success;
-    if (r.refused->kind != rejection_kind::timed_out)
-      return r.refused->kind == rejection_kind::failed ? call_result::failure : call_result::neutral;
-    const bool asker_gave_up = !c.asker || now_ms >= c.deadline_ms;
-    return asker_gave_up && now_ms < partner_deadline_ms(c) ? call_result::neutral : call_result::failure;
+    const auto own_ms = own_time_ms(c, now_us);
+    const bool was_too_slow = r.refused->kind == rejection_kind::timed_out && own_ms >= partner_time_.count();
+    return own_ms && (r.refused->kind == rejection_kind::failed || was_too_slow) ? call_result::failure : call_result::neutral;
   }
 
-  std::int64_t partner_deadline_ms(const call& c) const { return c.began_us / 1000 + partner_time_.count(); }
+  void judge(const call& c, call_result result, std::int64_t now_us, std::string_view error) {
+    if (result == call_result::failure) last_error_ = error;
+    breaker_.report(now_us / 1000, result, own_time_ms(c, now_us).value_or(0), {{c.aggregate, c.began_us / 1000}});
+  }
 
-  void finish(std::uint64_t number, call_result result, std::int64_t now_us) {
-    const auto at = calls_.find(number);
-    breaker_.report(now_us / 1000, result, now_us / 1000 - at->second.began_us / 1000);
-    deadlines_.erase({at->second.deadline_ms, number});
-    calls_.erase(at);
+  void leave_slot(const call& c, bool is_sample, std::int64_t now_us) {
+    const auto at = slots_.find(c.aggregate);
+    auto& s = at->second;
+    if (is_sample) admission_.on_finished(now_us, now_us - std::exchange(s.since_us, now_us));
+    if (c.verdict == call_result::failure && --s.overdue == 0) --overdue_slots_;
+    if (--s.calls == 0) slots_.erase(at);
     if (continued_.empty() && new_.empty()) admission_.on_idle();
-    start_queued(now_us);
   }
 
   void on_deadline(std::int64_t due_ms) {
     const auto now_us = shared_.time.steady_us(), now_ms = now_us / 1000;
     if (armed_for_ms_ == due_ms) armed_for_ms_ = never_ms;
+    breaker_.advance(now_ms);
     while (!deadlines_.empty() && deadlines_.begin()->first <= now_ms) time_out(deadlines_.begin()->second, now_us);
     if (queue_deadline_ms_ <= now_ms) expire_queued(now_us);
+    start_queued(now_us);
     arm();
   }
 
@@ -274,33 +301,36 @@ class bulkhead : public supervisor {
       timed_out_counter_.add();
       send_reply(asker, {c.ask, rejection::timed_out(late)});
     }
-    if (now_us / 1000 >= partner_deadline_ms(c)) {
-      last_error_ = late;
-      return finish(number, call_result::failure, now_us);
-    }
     deadlines_.erase({c.deadline_ms, number});
-    c.deadline_ms = partner_deadline_ms(c);
-    deadlines_.emplace(c.deadline_ms, number);
+    const auto own_ms = own_time_ms(c, now_us);
+    if (own_ms && *own_ms < partner_time_.count()) {
+      c.deadline_ms = now_us / 1000 + partner_time_.count() - *own_ms;
+      deadlines_.emplace(c.deadline_ms, number);
+      return;
+    }
+    c.verdict = own_ms ? call_result::failure : call_result::neutral;
+    judge(c, *c.verdict, now_us, late);
+    if (own_ms && slots_.at(c.aggregate).overdue++ == 0) ++overdue_slots_;
   }
 
   void expire_queued(std::int64_t now_us) {
     queue_deadline_ms_ = never_ms;
     for_each_queue([&](ask_queue& queue) {
       for (auto& q : std::exchange(queue, {})) {
-        if (latest_start_us(q) < now_us) {
-          refuse(q, too_many_waiting());
+        if (latest_start_us(q, now_us) < now_us) {
+          refuse_for_lack_of_slots(q, now_us);
         } else {
-          queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q) / 1000 + 1);
+          queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q, now_us) / 1000 + 1);
           queue.push_back(std::move(q));
         }
       }
     });
-    publish();
   }
 
   // Keeps one timer, for the earliest deadline. Obsolete timers are not cancelled, since firing them is harmless.
   void arm() {
-    const auto next = std::min(queue_deadline_ms_, deadlines_.empty() ? never_ms : deadlines_.begin()->first);
+    auto next = std::min(queue_deadline_ms_, deadlines_.empty() ? never_ms : deadlines_.begin()->first);
+    if (breaker_.state() == circuit_state::open) next = std::min(next, breaker_.open_until_ms());
     if (armed_for_ms_ <= next) return;
     armed_for_ms_ = next;
     send_after(this, milliseconds(std::max<std::int64_t>(next - shared_.time.steady_ms(), 1)), check_deadlines{next});
@@ -324,6 +354,14 @@ class bulkhead : public supervisor {
     shared_.dispatcher.refuse(*q.ask, std::move(why));
   }
 
+  // No call can reach a partner whose slots are all stuck, so none could fail and open the circuit.
+  void refuse_for_lack_of_slots(const queued_ask& q, std::int64_t now_us) {
+    refuse(q, too_many_waiting());
+    if (overdue_slots_ < settings_.concurrent_max || !breaker_.admit(now_us / 1000)) return;
+    breaker_.report(now_us / 1000, call_result::failure, 0);
+    publish();
+  }
+
   void refuse_all(const rejection& why) {
     for_each_queue([&](ask_queue& queue) {
       for (const auto& q : std::exchange(queue, {})) refuse(q, why);
@@ -336,8 +374,9 @@ class bulkhead : public supervisor {
 
   void publish() {
     if (!owns_partitions_) return;
+    if (breaker_.state() == circuit_state::open && !children().empty()) arm();
     publish_circuit(breaker_, status_, context_.name, shared_.time, last_error_);
-    status_.in_flight.store(static_cast<std::uint32_t>(calls_.size()), std::memory_order_relaxed);
+    status_.in_flight.store(static_cast<std::uint32_t>(slots_.size()), std::memory_order_relaxed);
     status_.queued.store(static_cast<std::uint32_t>(queued()), std::memory_order_relaxed);
   }
 
@@ -354,6 +393,8 @@ class bulkhead : public supervisor {
   ask_queue continued_, new_;  // asks that continue work are served first
 
   boost::unordered_flat_map<std::uint64_t, call> calls_;
+  boost::unordered_flat_map<std::uint64_t, slot> slots_;  // by aggregate
+  std::uint32_t overdue_slots_ = 0;
   std::uint64_t numbers_ = 0;
   std::set<std::pair<std::int64_t, std::uint64_t>> deadlines_;  // of the calls
   std::int64_t queue_deadline_ms_ = never_ms;                   // when the first queued ask can no longer finish

@@ -3,8 +3,11 @@
 // It has a limited number of slots, a queue, a timeout and a circuit breaker. Every ask has exactly one outcome: a reply, a rejection or a
 // timeout. An ask that could not finish in time is refused at once (core/admission_control.hpp).
 //
-// The circuit judges only the partner's own time. A caller whose time ends gets its timeout, but the call keeps its slot until the partner
-// replies or has had the whole call timeout. A crash of a partition counts as a failed call.
+// A slot stands for an aggregate that is at work. All calls to one aggregate share it, and it is held until their work ends, also after
+// their callers have timed out.
+//
+// The circuit judges only the partner's own time: not the wait in a mailbox, and not the time or the failure of the partner's partners. A
+// crash of a partition counts as a failed call, and so does a refusal while every slot is held by a call that has timed out.
 #pragma once
 
 #include <crema/declaration.hpp>

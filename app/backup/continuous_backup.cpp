@@ -72,7 +72,10 @@ void continuous_backup::start() {
   for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
     std::filesystem::remove_all(parts_.shards[shard].directory / storage::base_backup_directory_name);
     follow_leadership(shard);
-    threads_.push_back(std::async(std::launch::async, [this, shard] { follow_commits(shard); }));
+    threads_.push_back(std::async(std::launch::async, [this, shard] {
+      process::name_thread("backup");
+      follow_commits(shard);
+    }));
   }
   repeat_for_shards([this](std::size_t shard) {
     expire(shard);
@@ -83,6 +86,7 @@ void continuous_backup::start() {
 
 void continuous_backup::repeat_for_shards(std::function<void(std::size_t)> work) {
   threads_.push_back(std::async(std::launch::async, [this, work = std::move(work)] {
+    process::name_thread("backup");
     repeat_until(stopping_.get_token(), send_interval / 4, [&] {
       for (std::size_t shard = 0; shard < shards_.size(); ++shard) work(shard);
     });

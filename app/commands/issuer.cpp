@@ -8,6 +8,7 @@
 #include <stop_token>
 #include <utility>
 
+#include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "http/identity/tokens.hpp"
 #include "storage/kv/directory/durable_file.hpp"
@@ -74,6 +75,7 @@ std::string issuer_keys::fetch(bool& changed) const {
 
 std::jthread issuer_keys::refresh_periodically(std::chrono::seconds every, std::function<void()> on_change) const {
   return std::jthread([this, every, on_change = std::move(on_change)](const std::stop_token& stop) {
+    process::name_thread("issuer keys");
     std::mutex mutex;
     std::condition_variable_any ended;
     for (std::unique_lock lock(mutex); !ended.wait_for(lock, stop, every, [&] { return stop.stop_requested(); });) {

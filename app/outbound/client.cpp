@@ -5,6 +5,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
 
+#include <pthread.h>
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
@@ -452,6 +453,7 @@ class client::loop {
 
  private:
   void run() {
+    ::pthread_setname_np(::pthread_self(), "outbound");
     while (!stopping_) {
       begin_handed_over();
       call_due();

@@ -27,6 +27,8 @@
 #include "app/outbound/client.hpp"
 #include "base/process/crash_report.hpp"
 #include "base/process/process.hpp"
+#include "base/process/quarantine.hpp"
+#include "base/process/watchdog.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/text/program_name.hpp"
@@ -156,6 +158,7 @@ void sample_metrics(served_systems& systems, const commands::shared_dependencies
 std::jthread start_metrics_sampler(served_systems& systems, const commands::shared_dependencies& shared) {
   sample_metrics(systems, shared);
   return std::jthread([&systems, &shared](const std::stop_token& stop) {
+    process::name_thread("metrics");
     std::mutex mutex;
     std::condition_variable_any ended;
     std::unique_lock lock(mutex);
@@ -234,6 +237,27 @@ void let_probes_notice(std::chrono::milliseconds delay, const process::signals& 
     if (signals.wait_for(std::chrono::ceil<std::chrono::milliseconds>(end - now)) == process::request::end) return;
 }
 
+// A node that has lost too many threads stops as on SIGTERM, so it hands over its leadership first.
+void watch_steps(const config::node_settings& s) {
+  process::quarantine::open(s.log.directory / "crashes.log");
+  const auto log_stuck = [](const process::stuck_step& step) {
+    telemetry::log(level::error, step.is_abandoned ? "a step was abandoned, and its thread is lost" : "a step is stuck",
+                   {{"step", step.name()}, {"age_ms", std::to_string(step.age.count())}, {"stack", step.stack_text()}});
+  };
+  process::watchdog::configure({s.runtime.step_timeout, log_stuck, [] {
+                                  telemetry::log(level::error, "too many threads are lost; the node stops, and must be started again");
+                                  ::kill(::getpid(), SIGTERM);
+                                }});
+}
+
+// A lost thread may still use the declaration, so nothing more may be destroyed.
+void exit_if_threads_are_lost() {
+  const auto lost = process::watchdog::lost_threads();
+  if (lost == 0) return;
+  telemetry::stop_logging();
+  std::_Exit(lost < process::watchdog::lost_threads_max ? cli::ok : cli::failed);
+}
+
 // Requests in flight finish, and no new ones come.
 void drain(http::server& server) {
   std::promise<void> drained;
@@ -264,6 +288,7 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   served_systems systems(std::move(declared), options.system.empty(), options.settings, shared, signals);
   settings.log.directory = directory / "logs";
   telemetry::start_logging(settings.log);  // only now: another process's directory has its own log files
+  watch_steps(settings);
   log_missing_settings(systems);
   if (settings.http.insecure)
     telemetry::log(level::warn,
@@ -322,6 +347,7 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   for (auto& s : systems.all) s.backup.reset();
   for (const auto& task : tasks) task->on_stopped();
   telemetry::log(level::info, "stopped; everything is on disk");
+  exit_if_threads_are_lost();
 }
 
 int run_node(const commands::system_catalog& catalog, const std::string& version, const cli::serve_options& options) {

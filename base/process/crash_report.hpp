@@ -4,7 +4,8 @@
 namespace crema::process {
 
 /// After this call, a fatal signal or std::terminate writes the failing thread's stack to standard error. The signal then ends the process
-/// as usual. Existing handlers, such as a sanitizer's, are kept. Call it before starting threads.
+/// as usual. A step that crashed is quarantined (quarantine.hpp). Existing handlers, such as a sanitizer's, are kept. Call it before
+/// starting threads.
 void report_crashes();
 
 }  // namespace crema::process

@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -77,6 +78,8 @@ void open_standard_streams() {
     if (open("/dev/null", O_RDWR) != stream) std::abort();  // the lowest free number is the closed one
   }
 }
+
+void name_thread(const std::string& name) noexcept { ::prctl(PR_SET_NAME, name.c_str()); }
 
 void schedule_as_batch() noexcept {
   const sched_param none{};

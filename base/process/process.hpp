@@ -20,6 +20,8 @@ void pause_soon(std::chrono::milliseconds time);
 /// terminal output. Call before any file is opened.
 void open_standard_streams();
 
+/// Names this thread for `top -H` and debuggers. Linux keeps 15 characters.
+void name_thread(const std::string& name) noexcept;
 /// Gives this thread batch scheduling (docs/adr/0030): it may wait for a free core instead of preempting the thread that wakes it. Its CPU
 /// share is unchanged. Does nothing if the OS refuses.
 void schedule_as_batch() noexcept;

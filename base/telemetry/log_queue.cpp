@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <pthread.h>
 #include <algorithm>
 #include <cstdio>
 #include <exception>
@@ -126,6 +127,7 @@ bool log_queue::put(spdlog::sinks::sink* to, const spdlog::details::log_msg& lin
 }
 
 void log_queue::run() {
+  ::pthread_setname_np(::pthread_self(), "logging");
   constexpr std::size_t dirty_bytes_max = 512U << 10U;
   std::size_t dirty_bytes = 0;
   round taken;

@@ -82,6 +82,14 @@ nlohmann::json cluster_facade::health() const {
   return all;
 }
 
+void cluster_facade::survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) {
+  leader_here()->survey_actors(filter, [node = parts_.node, tell = std::move(done)](nlohmann::json report) {
+    for (const auto* const list : {"actors", "stuck"})
+      for (auto& entry : report[list]) entry["node"] = node;
+    tell(std::move(report));
+  });
+}
+
 void cluster_facade::switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) {
   if (const auto here = forwarder_->leader().here) return here->switch_context(name, running, std::move(done));
   done(ask_remote_shard());

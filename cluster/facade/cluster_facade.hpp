@@ -116,6 +116,7 @@ class cluster_facade final : public shard_facade {
   nlohmann::json cluster_status() const override { return parts_.host.status(); }
   /// For a report that needs the leader's actors, other nodes throw query_rejected, which names the node to ask.
   nlohmann::json inspect(std::string_view report) const override { return leader_here()->inspect(report); }
+  void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override;
   void change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) override;
   std::string metrics() const override { return parts_.metrics(); }
   nlohmann::json traces(std::string_view trace_id) const override { return parts_.traces(trace_id); }

@@ -41,8 +41,10 @@ void fitness_monitor::measure(const std::function<void()>& sync) {
 
 void fitness_monitor::receive(const std::string& node, std::string_view report) {
   const auto wall_ms = machine_.wall().ms;
+  auto received = decode<fitness_report>(report);
+  for (auto& c : std::exchange(received.crashes, {})) process::quarantine::add(std::move(c));  // a new leader waits for such reports
   const std::lock_guard lock(mutex_);
-  detector_.receive(node, decode<fitness_report>(report), wall_ms, env_->now());
+  detector_.receive(node, std::move(received), wall_ms, env_->now());
 }
 
 std::shared_ptr<const fitness_view> fitness_monitor::view() const {
@@ -59,6 +61,7 @@ bool fitness_monitor::claim_balancing(instant now) {
 
 instant fitness_monitor::step() {
   constexpr std::chrono::milliseconds interval{250};
+  constexpr std::chrono::minutes tells_crashes_for{1};
   const auto now = env_->now();
   auto seen = observe(now);
   std::unique_lock lock(mutex_);
@@ -68,7 +71,10 @@ instant fitness_monitor::step() {
   const auto before = std::exchange(view_, after);
   lock.unlock();
   const process::wake_batch together;
-  const auto report = encode(after->reports.at(settings_.node));
+  auto own = after->reports.at(settings_.node);
+  if (now.time_since_epoch() < tells_crashes_for)
+    for (auto& c : process::quarantine::recent_crashes()) own.crashes.push_back({std::move(c)});
+  const auto report = encode(own);
   for (const auto& node : seen.reachable) ports_.send(node, report);
   show(*before, *after);
   return now + interval;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/process/quarantine.hpp"
 #include "cluster/byte_layout.hpp"
 
 namespace crema::cluster {
@@ -38,6 +39,9 @@ struct clock_reading {
 };
 void layout(auto& io, is<clock_reading> auto& r) { io(r.node, r.ahead_ms); }
 
+struct crash : process::quarantine::entry {};
+void layout(auto& io, is<crash> auto& c) { io(c.build, c.names, c.identity, c.report); }
+
 struct fitness_report {
   std::int64_t wall_ms = 0;
   std::vector<clock_reading> clocks = {};
@@ -46,7 +50,10 @@ struct fitness_report {
   shard_bits leads = 0;
   bool is_ready = false;
   std::vector<std::string> warnings = {};  ///< sentences for the status, about problems that leave the node fit
+  std::vector<crash> crashes = {};         ///< of its earlier runs; only in the first minute of this one
 };
-void layout(auto& io, is<fitness_report> auto& r) { io(r.wall_ms, r.clocks, r.sync_us, r.findings, r.leads, r.is_ready, r.warnings); }
+void layout(auto& io, is<fitness_report> auto& r) {
+  io(r.wall_ms, r.clocks, r.sync_us, r.findings, r.leads, r.is_ready, r.warnings, r.crashes);
+}
 
 }  // namespace crema::cluster

@@ -47,6 +47,7 @@ class thread_loop final : public event_loop {
 
  private:
   void run() {
+    process::name_thread("cluster");
     for (auto due = when_woken;; due = step_()) {
       std::unique_lock lock(mutex_);
       const auto is_called = [this] { return std::exchange(is_woken_, false) || is_stopped_; };

@@ -14,7 +14,9 @@
 #include <thread>
 #include <utility>
 
+#include "base/process/process.hpp"
 #include "base/process/wake_batch.hpp"
+#include "base/process/watched_thread.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/tls/certificates.hpp"
 #include "cluster/transport/connection.hpp"
@@ -480,6 +482,8 @@ class tcp_transport final : public peer_transport {
 
  private:
   void run() {
+    const process::watched_thread watched("peers");  // it finds the keys of forwarded commands
+    net::post(engine_.disk, [] { process::name_thread("peer files"); });
     const process::wake_batch round([this] { net::post(engine_.io, &process::wake_batch::flush); });
     while (true) {
       try {

@@ -24,6 +24,11 @@ enum class node_change : std::uint8_t {
   lead     ///< transfer leadership to it
 };
 
+struct actor_filter {
+  std::optional<std::uint16_t> context = {};
+  std::uint64_t id = 0;  ///< of one aggregate of that context; 0: all
+};
+
 class shard_operations {
  public:
   virtual ~shard_operations() = default;
@@ -31,6 +36,8 @@ class shard_operations {
   /// A report, by the end of its path: "circuitbreakers", "supervisors", "books", "contexts", "erasures" or "faults". Throws
   /// std::out_of_range for any other.
   virtual nlohmann::json inspect(std::string_view report) const = 0;
+  /// Lists the active aggregates, the worst first. `done` is called once, on any thread.
+  virtual void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) = 0;
   /// Every conversation in which an aggregate of the context took part; null where it never recorded anything. May take seconds.
   virtual nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const = 0;
   /// List the pending steps and the unconsumed durable messages, each with its reason and age. At most 100 entries:

@@ -30,6 +30,7 @@
 #include "http/access/budget_report.hpp"
 #include "http/access/issuer.hpp"
 #include "http/connection/query_pool.hpp"
+#include "http/connection/reader_pool.hpp"
 #include "http/connection/request_telemetry.hpp"
 #include "http/handlers/pending_rows.hpp"
 #include "http/handlers/router.hpp"
@@ -116,6 +117,7 @@ class engine : public std::enable_shared_from_this<engine> {
   /// For clients with a budget, so that staff never wait behind them.
   std::optional<query_pool> budgeted{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
   net::thread_pool handshakes{1};  ///< of strangers
+  reader_pool readers;
   /// The pool for queries that must not run on an I/O thread. Queries that wait for other nodes have a separate pool.
   query_pool& pool_for(const query_port& facade);
   /// Likewise for scans and exports. Local ones have a thread with a low priority, so that they delay no other work.

@@ -3,6 +3,8 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "base/process/process.hpp"
+
 namespace crema::http {
 
 namespace {
@@ -38,6 +40,7 @@ void query_pool::enqueue(std::deque<task>& queue, task work) {
 }
 
 void query_pool::run_next() {
+  if (thread_local bool is_named = false; !std::exchange(is_named, true)) process::name_thread("queries");
   std::unique_lock lock(mutex_);
   auto& queue = continued_.empty() || (continued_last_ && !new_.empty()) ? new_ : continued_;
   continued_last_ = &queue == &continued_;

@@ -390,6 +390,7 @@ response session::failed(const std::exception& why) const {
 void session::execute_action(action a) {
   route_ = static_cast<route_id>((at_ != nullptr ? at_->first_route : 0) + a.route);
   if (auto* ready = std::get_if<response>(&a.what)) return write(std::move(*ready));
+  if (auto* plan = std::get_if<reader_plan>(&a.what)) return run_reader(std::move(*plan));
   if (!pay_for_write(a)) return;
   if (auto* stream = std::get_if<stream_plan>(&a.what)) return start_stream(std::move(*stream));
   if (!try_enter(engine_->in_flight, engine_->settings.in_flight_max))
@@ -448,6 +449,18 @@ void session::end_wait_early() {
 void session::run_in_background(background_plan plan) {
   auto work = [this, run = std::move(plan.run)] { return guarded(run); };
   start_off_loop(pool_for(plan.is_scan), std::move(work), [this](response r) { answer_waiting(std::move(r)); });
+}
+
+void session::run_reader(reader_plan plan) {
+  begin_waiting();
+  no_deadline();  // the step timeout applies
+  auto read = [who = payer_, unmetered = std::move(plan.read)] {
+    const processor_meter meter(who);
+    return unmetered();
+  };
+  engine_->readers.post({std::move(read), back_on_loop([this, then = std::move(plan.then)](result<webhook_verdict> verdict) {
+                           execute_action(guarded([&] { return then(request_, std::move(verdict)); }));
+                         })});
 }
 
 void session::operate(operation_plan plan) {

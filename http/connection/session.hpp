@@ -77,6 +77,7 @@ class session : public std::enable_shared_from_this<session> {
   void ask(ask_plan plan);
   void on_answer(const command_response& answer);
   void run_in_background(background_plan plan);
+  void run_reader(reader_plan plan);
   void operate(operation_plan plan);
   void await_result(wait_plan plan);
   void end_wait_early();

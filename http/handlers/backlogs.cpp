@@ -23,6 +23,22 @@ std::string read_entry_ids(std::string_view text, std::set<entry_id>& ids) {
   return {};
 }
 
+json backlog_document(const backlog_outcome& outcome, bool is_dry_run) {
+  json entries = json::array();
+  for (const auto& e : outcome.entries) {
+    const auto is = completion_of(e.refused);
+    auto& j = entries.emplace_back(json{{"id", e.id.text()}, {"outcome", is == completion::not_done ? "skipped" : name_of(is)}});
+    if (!e.message.empty()) j["message"] = e.message;
+    if (!e.from.empty()) j["from"] = e.from;
+    if (!e.to.empty()) j["to"] = e.to;
+    if (e.refused) j["reason"] = e.refused->detail;
+  }
+  return {{"dryRun", is_dry_run}, {"done", outcome.done},          {"skipped", outcome.skipped},   {"unknown", outcome.unknown},
+          {"more", outcome.more}, {"entries", std::move(entries)}, {"failedShards", json::array()}};
+}
+
+}  // namespace
+
 std::string read_backlog_condition(const system_declaration& system, const std::string& name, const std::string& text, backlog_filter& f) {
   if (name == "id") return read_entry_ids(text, f.ids);
   if (name == "context") {
@@ -52,22 +68,6 @@ std::string read_backlog_condition(const system_declaration& system, const std::
   }
   return {};
 }
-
-json backlog_document(const backlog_outcome& outcome, bool is_dry_run) {
-  json entries = json::array();
-  for (const auto& e : outcome.entries) {
-    const auto is = completion_of(e.refused);
-    auto& j = entries.emplace_back(json{{"id", e.id.text()}, {"outcome", is == completion::not_done ? "skipped" : name_of(is)}});
-    if (!e.message.empty()) j["message"] = e.message;
-    if (!e.from.empty()) j["from"] = e.from;
-    if (!e.to.empty()) j["to"] = e.to;
-    if (e.refused) j["reason"] = e.refused->detail;
-  }
-  return {{"dryRun", is_dry_run}, {"done", outcome.done},          {"skipped", outcome.skipped},   {"unknown", outcome.unknown},
-          {"more", outcome.more}, {"entries", std::move(entries)}, {"failedShards", json::array()}};
-}
-
-}  // namespace
 
 // Nothing is ignored: a misspelled, empty or misplaced condition would select more than the operator meant.
 std::optional<problem> read_backlog_request(const site& s, const call& c, backlog_change& wanted) {

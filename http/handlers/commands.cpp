@@ -367,7 +367,7 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
 
 std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_plan& plan, const command_response& answer) {
   if (plan.wait_s == 0 || answer.refused || r.verb == method::remove || !answer.resource.row) return std::nullopt;
-  if (!plan.entry->context->is_pending(answer.resource.row.data())) return std::nullopt;
+  if (!satisfies(answer.resource, *plan.entry->context, "pending", plan.entry->context->is_pending)) return std::nullopt;
   return wait_plan{plan.entry->context, answer.resource, plan.wait_s, [&s, &r, &plan, answer](const std::optional<stored_row>& now) {
                      return answered(s, r, plan, {std::nullopt, now.value_or(answer.resource), answer.replayed, answer.pending_shards});
                    }};

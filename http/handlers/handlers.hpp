@@ -78,6 +78,8 @@ std::vector<fixed_path> fixed_paths(const server_settings& settings);
 response describe_problems(const request& r, const std::string* slug);
 
 // backlogs.cpp
+/// Adds the parameter's condition to `f`. Returns what is wrong with it, or nothing.
+std::string read_backlog_condition(const system_declaration& system, const std::string& name, const std::string& text, backlog_filter& f);
 std::optional<problem> read_backlog_request(const site& s, const call& c, backlog_change& wanted);
 action list_backlog(const site& s, const call_ptr& c);
 action change_backlog(const site& s, const call_ptr& c);

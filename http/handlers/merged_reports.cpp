@@ -33,6 +33,9 @@ void merge_reports(nlohmann::json& into, const nlohmann::json& other) {
       else if (!into.contains(key) || std::ranges::count(names_of_limits, key) == 0)
         merge_reports(into[key], value);
     }
+    if (const auto actors = into.find("actors"); actors != into.end())
+      std::stable_sort(actors->begin(), actors->end(),
+                       [](const auto& a, const auto& b) { return b.at("oldestAgeMs") < a.at("oldestAgeMs"); });
   } else if (into.is_array() && other.is_array()) {
     for (const auto& item : other) {
       const auto same = !item.contains("name")

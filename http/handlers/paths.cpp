@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include <crema/declaration.hpp>
+#include "base/process/watchdog.hpp"
 #include "base/tls/certificate_expiries.hpp"
 #include "core/json.hpp"
 #include "core/permissions.hpp"
@@ -59,8 +60,25 @@ action handle_page(const site& s, const call_ptr& c) { return s.files.answer(c->
 
 bool is_down(const json& component) { return component.is_object() && component.value("status", "UP") == "DOWN"; }
 
+// Of the whole process: a follower may have lost threads while it led.
+void add_threads_health(json& components) {
+  const auto steps = process::watchdog::stuck_steps();
+  if (steps.empty()) return;
+  const auto lost = static_cast<std::size_t>(std::ranges::count(steps, true, &process::stuck_step::is_abandoned));
+  json problems = json::array();
+  for (const auto& step : steps)
+    problems.push_back(step.name() + (step.is_abandoned ? " did not return, and its thread is lost until the node restarts."
+                                                        : " has been running for " + std::to_string(step.age.count()) + " ms."));
+  components["threads"] = {{"status", lost < steps.size() ? "DOWN" : "DEGRADED"},
+                           {"lost", lost},
+                           {"lostMax", process::watchdog::lost_threads_max},
+                           {"problems", problems},
+                           {"stuck", steps}};
+}
+
 json health_components(const site& s, const request& r) {
   auto components = s.facade.health();
+  add_threads_health(components);
   if (auto exceeded = s.budgets != nullptr ? s.budgets->health(r.ticks_ms) : json(); !exceeded.is_null())
     components["budgets"] = std::move(exceeded);
   if (s.settings.backup_health) components["backup"] = json::parse(s.settings.backup_health(s.prefix));
@@ -124,6 +142,19 @@ action handle_holds(const site& s, const call_ptr& c) {
   std::optional<std::uint16_t> context;
   if (const auto p = read_context(s.facade.system(), c->target, context)) return render(*p, c->r);
   return background_plan{[&s, context] { return json_document(s.shard().holds(context)); }};
+}
+
+action handle_actors(const site& s, const call_ptr& c) {
+  backlog_filter named;
+  for (const std::string name : {"context", "aggregate"})
+    if (const auto* const text = c->target.parameter(name))
+      if (const auto why = read_backlog_condition(s.facade.system(), name, *text, named); !why.empty())
+        return render(bad_parameter(name, why), c->r);
+  const auto filter = named.aggregate ? actor_filter{named.aggregate->first, named.aggregate->second} : actor_filter{named.context};
+  return operation_plan{[&s, filter](const std::function<void(make_response)>& done) {
+    s.shard().survey_actors(filter,
+                            [done](json report) { done([all = std::move(report)](const request&) { return json_document(all); }); });
+  }};
 }
 
 action handle_traces(const site& s, const call_ptr& c) {
@@ -278,6 +309,7 @@ constexpr std::array all{
     fixed_path{"/actuator/permissions", is_operation, read_only, handle_permissions, "The permissions of each role", "permissions"},
     fixed_path{"/actuator/circuitbreakers", asked_of_leader, read_only, inspect, "Bulkheads and their circuits", "circuitBreakers"},
     fixed_path{"/actuator/supervisors", asked_of_leader, read_only, inspect, "The supervision tree", "supervisionTree"},
+    fixed_path{"/actuator/actors", asked_of_leader, read_only, handle_actors, "The active actors, the worst first", "actors"},
     fixed_path{"/actuator/books", asked_of_leader, read_only, inspect, "The books, and whether they balance", "books"},
     fixed_path{"/actuator/holds", asked_of_leader, read_only, handle_holds, "Pending steps: neither confirmed nor undone yet", "holds"},
     fixed_path{"/actuator/outbox", asked_of_leader, read_only, list_backlog, "Durable messages not yet consumed", "outbox"},

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/telemetry/log.hpp"
+#include "http/resources/rows.hpp"
 
 namespace crema::http {
 
@@ -125,7 +126,8 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
   }
 
   void take_row(aggregate of, const std::optional<stored_row>& row) {
-    const bool is_pending = row && shard_.system().contexts[of.first].is_pending(row->row.data());
+    const auto& context = shard_.system().contexts[of.first];
+    const bool is_pending = row && satisfies(*row, context, "pending", context.is_pending);
     std::vector<result_handler> to_tell;
     {
       const std::lock_guard lock(mutex_);

@@ -220,7 +220,7 @@ action read_item(const site& s, const call_ptr& c, const resource_entry& entry, 
   auto row = visible_row(s, *c, entry, id);
   if (!row) return render(no_such_resource(), c->r);
   const auto wait_s = wait_s_of(s, c->r, entry);
-  if (wait_s == 0 || !entry.context->is_pending(row->row.data())) return show_item(s, c->r, entry, *row);
+  if (wait_s == 0 || !satisfies(*row, *entry.context, "pending", entry.context->is_pending)) return show_item(s, c->r, entry, *row);
   return wait_plan{entry.context, std::move(*row), wait_s, [&s, c, &entry](const std::optional<stored_row>& now) {
                      return now && is_visible_to(s, *c, entry, *now) ? show_item(s, c->r, entry, *now) : render(no_such_resource(), c->r);
                    }};

@@ -95,9 +95,16 @@ struct chunked_plan {
   chunk_producer next;
 };
 
+struct action;
+/// A webhook. Its reader is an author's code, which may be slow or never return.
+struct reader_plan {
+  std::function<result<webhook_verdict>()> read;  ///< owns all that it uses; any thread
+  std::function<action(const request&, result<webhook_verdict>)> then;
+};
+
 /// A handler's plan for a request, which the session executes.
 struct action {
-  std::variant<response, ask_plan, background_plan, operation_plan, stream_plan, chunked_plan, wait_plan> what;
+  std::variant<response, ask_plan, background_plan, operation_plan, stream_plan, chunked_plan, wait_plan, reader_plan> what;
   route_id route = unmatched;  ///< filled in by the router
 
   action() = default;

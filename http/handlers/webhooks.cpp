@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/text.hpp"
 #include "http/handlers/handlers.hpp"
@@ -14,8 +15,13 @@ namespace crema::http {
 
 namespace {
 
-webhook_verdict read_webhook(const webhook_declaration& declared, const webhook_context& given) try {
-  return declared.read(given);
+result<webhook_verdict> read_webhook(const webhook_entry& entry, const webhook_context& given) try {
+  const std::hash<std::string> hash;
+  return process::run_step(
+      {entry.declared->path, entry.service->name, 0, process::mix(hash(given.request.target), hash(given.request.body))},
+      [&] { return entry.declared->read(given); });
+} catch (const process::quarantined&) {
+  return rejection::failed("The reader of this request has crashed or hung before.");
 } catch (const std::exception&) {  // its text may quote the request
   return webhook_verdict::refused("The request cannot be read.");
 }
@@ -76,8 +82,18 @@ action webhook_handler::handle(const site& s, const request& r, const webhook_en
     const auto why = "The request cannot be checked: the secret in " + entry.service->name + "." + needed.name + "File is missing.";
     return conclude(r, entry, webhook_result::unavailable, {}, problem{problem_code::stopped, why, {}, 60000});
   }
-  const http_request raw{entry.declared->method, r.target.substr(s.prefix.size()), r.all_headers, r.body};
-  auto verdict = read_webhook(*entry.declared, {raw, r.now, secrets, settings_});
+  http_request raw{entry.declared->method, r.target.substr(s.prefix.size()), r.all_headers, r.body};
+  return reader_plan{[this, &entry, raw = std::move(raw), now = r.now, secrets] {
+                       return read_webhook(entry, {raw, now, secrets, settings_});
+                     },
+                     [this, &s, &entry](const request& now, result<webhook_verdict> read) {
+                       if (!read)
+                         return on_route(entry.route, conclude(now, entry, webhook_result::unavailable, {}, to_problem(read.why())));
+                       return on_route(entry.route, follow(s, now, entry, std::move(*read)));
+                     }};
+}
+
+action webhook_handler::follow(const site& s, const request& r, const webhook_entry& entry, webhook_verdict verdict) const {
   if (verdict.is == webhook_verdict::kind::ignored) return conclude(r, entry, webhook_result::ignored, verdict.redirect);
   if (verdict.is == webhook_verdict::kind::refused)
     return conclude(r, entry, webhook_result::refused, verdict.redirect, problem{problem_code::webhook_refused, verdict.reason});

@@ -36,6 +36,7 @@ class webhook_handler {
   static constexpr std::array result_names{"accepted", "unreadable", "hint", "declined", "ignored", "refused", "unavailable"};
 
   action handle(const site& s, const request& r, const webhook_entry& entry) const;
+  action follow(const site& s, const request& r, const webhook_entry& entry, webhook_verdict verdict) const;
   action plan_command(const site& s, const request& r, const webhook_entry& entry, webhook_verdict verdict) const;
   /// Counts the request. `redirect`, if set, takes the place of any other answer.
   response conclude(const request& r, const webhook_entry& entry, webhook_result result, const std::string& redirect,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/process/step.hpp"
 #include "base/text/text.hpp"
 #include "core/json.hpp"
 
@@ -145,7 +146,7 @@ void append_resource(std::string& out, const resource_entry& entry, std::string_
     links.append(entry.parent->collection).append("/").append_number(entry.context->placement_hash(row.row).value());
   }
   for (const auto& a : entry.actions) {
-    if (a.declared->is_possible && !a.declared->is_possible(row.row.data())) continue;
+    if (a.declared->is_possible && !satisfies(row, *entry.context, a.declared->action, a.declared->is_possible)) continue;
     links.append("\"},\"").append(a.declared->action);
     href();
     links.append("/").append(a.declared->action);
@@ -204,6 +205,11 @@ std::string links_body(const route_table& table, std::string_view base, std::str
   }
   append_link(out, "self", path.empty() ? url + "/" : url);
   return out.append("}}");
+}
+
+bool satisfies(const stored_row& row, const context_declaration& context, std::string_view name,
+               const std::function<bool(const void* state)>& predicate) {
+  return process::run_step({name, context.name, row.id, process::mix(row.id, row.version)}, [&] { return predicate(row.row.data()); });
 }
 
 }  // namespace crema::http

@@ -57,4 +57,8 @@ std::string search_body(const resource_entry& entry, std::string_view base);
 /// GET / and GET /profile; `path` is "" or "/profile".
 std::string links_body(const route_table& table, std::string_view base, std::string_view path);
 
+/// Evaluates an author's predicate on the row, in a step (base/process/step.hpp). `name`: of the predicate or its action.
+bool satisfies(const stored_row& row, const context_declaration& context, std::string_view name,
+               const std::function<bool(const void* state)>& predicate);
+
 }  // namespace crema::http

@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <set>
 
+#include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "http/connection/transport.hpp"
 #include "modules/kafka/requests.hpp"
@@ -21,6 +22,7 @@ struct sockets : std::enable_shared_from_this<sockets> {
         open_gauge(metrics.make_gauge("crema_kafka_connections", "Open connections of Kafka clients")) {}
   void accept();
   void run() {
+    process::name_thread("kafka");
     while (!io.stopped()) try {
         io.run();
       } catch (const std::exception& e) { telemetry::log(telemetry::level::error, "an io handler failed", {{"what", e.what()}}); }

@@ -5,8 +5,10 @@
 #include <sstream>
 #include <utility>
 
+#include "base/process/step.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/history.hpp"
+#include "storage/tables/projection.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -39,8 +41,7 @@ class projection_probe {
   struct scratch_rows final : row_store {
     void apply(const view_declaration& view, const journal_record& r) {
       for (std::size_t i = 0; i < r.events.size(); ++i)
-        if (const auto* const p = view.projection_of(r.events[i].type()))
-          p->apply(*this, r.events[i].data(), {r.subject.id, r.sequence + i, r.at, r.principal});
+        if (const auto* const p = view.projection_of(r.events[i].type())) project(view, *p, *this, r, i);
     }
     value get(std::uint64_t id) override { return all.contains(id) ? all.at(id) : value(); }
     void put(std::uint64_t id, value row) override { all[id] = std::move(row); }
@@ -148,7 +149,7 @@ class redaction_planner {
       append_change(changes(), {table::index, unique_key(context.id, r.subject.key), number_key(r.subject.id)});
     }
     if (!state) state = context.state->make();
-    fold(context, state.get(), r.events);
+    process::run_step({"evolve", context.name, r.subject.id, r.sequence}, [&] { fold(context, state.get(), r.events); });
   }
 
   void replace_response(const journal_record& r) {

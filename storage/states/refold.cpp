@@ -2,6 +2,7 @@
 
 #include <stdexcept>
 
+#include "base/process/step.hpp"
 #include "base/text/program_name.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/write_set.hpp"
@@ -65,7 +66,7 @@ void refold::fold_records(std::uint64_t records_max) {
     try {
       events.clear();
       for (std::string_view encoded = unfolded_.back().first; !encoded.empty();) events.push_back(decode_next_event(encoded, types_));
-      fold(context_, a.state.get(), events);
+      process::run_step({"evolve", context_.name, a.id(), a.id()}, [&] { fold(context_, a.state.get(), events); });
       require_encodable(state_of(a));
     } catch (const std::exception& e) { a.error = "the events of " + name_of(a) + " cannot be folded: " + e.what(); }
   }

@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "base/process/step.hpp"
 #include "base/text/program_name.hpp"
 #include "core/codec.hpp"
 #include "storage/tables/derived_catalog.hpp"
@@ -17,6 +18,38 @@
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
+
+void project(const view_declaration& view, const projection_declaration& projection, row_store& rows, const journal_record& r,
+             std::size_t event) {
+  struct guarded_rows final : row_store {
+    explicit guarded_rows(row_store& of_engine) : all(of_engine) {}
+    value get(std::uint64_t id) override {
+      const process::engine_call from_step;
+      return all.get(id);
+    }
+    void put(std::uint64_t id, value row) override {
+      const process::engine_call from_step;
+      all.put(id, std::move(row));
+    }
+    void erase(std::uint64_t id) override {
+      const process::engine_call from_step;
+      all.erase(id);
+    }
+    std::uint64_t next_id() override {
+      const process::engine_call from_step;
+      return all.next_id();
+    }
+    value last(std::string_view finder, const std::vector<scalar>& arguments) override {
+      const process::engine_call from_step;
+      return all.last(finder, arguments);
+    }
+    row_store& all;
+  } guarded(rows);
+  const auto shown = r.events[event];
+  const event_meta meta{r.subject.id, r.sequence + event, r.at, r.principal};
+  const auto identity = process::mix(process::mix(static_cast<std::uint64_t>(r.at.ms), r.subject.id), meta.offset);
+  process::run_step({shown.type().name, view.name, 0, identity}, [&] { projection.apply(guarded, shown.data(), meta); });
+}
 
 bool is_store_failure(const std::exception& e) noexcept {
   const auto* const of_store = dynamic_cast<const storage_error*>(&e);

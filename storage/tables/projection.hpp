@@ -34,6 +34,10 @@ struct view_failure : std::runtime_error {
 /// Whether the store as a whole failed, or a read expired. That is no view_failure.
 bool is_store_failure(const std::exception& e) noexcept;
 
+/// Applies one event of the record to a view, in a step (base/process/step.hpp).
+void project(const view_declaration& view, const projection_declaration& projection, row_store& rows, const journal_record& r,
+             std::size_t event);
+
 /// Which records views may show, and when: the one rule for views in the store and copies elsewhere (actors/view_copier.hpp).
 ///
 /// A step taken for a caller (a record with a hold) is shown only when a later record confirms it; a step that was undone, and what undid
@@ -59,7 +63,7 @@ class visible_records {
       for (const auto* const v : views_)
         if (const auto* p = v->projection_of(r.events[i].type())) {
           auto&& rows = rows_of(*v);
-          p->apply(rows, r.events[i].data(), event_meta{r.subject.id, r.sequence + i, r.at, r.principal});
+          project(*v, *p, rows, r, i);
         }
   }
 

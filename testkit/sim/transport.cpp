@@ -107,6 +107,7 @@ void transport::route(const exchange_ptr& x) try {
 }
 
 void transport::execute_action(const exchange_ptr& x, action todo) {
+  if (auto* plan = std::get_if<reader_plan>(&todo.what)) return execute_action(x, plan->then(x->request, plan->read()));
   x->kept = systems_.cache_policy_of(todo.route) != cache_policy::no_store && !std::holds_alternative<stream_plan>(todo.what);
   if (auto* plan = std::get_if<ask_plan>(&todo.what)) return ask(x, std::move(*plan));
   if (auto* plan = std::get_if<operation_plan>(&todo.what)) return operate(x, *plan);

@@ -116,6 +116,34 @@ TEST_CASE("bulkhead: given an ask that times out because it was queued, then it 
   check_at_rest(n);
 }
 
+TEST_CASE("bulkhead: given handlers that hang, then they keep their slots, and the refusals open the circuit") {
+  auto s = gated(milliseconds(0), 2, 0);
+  s.faults_enabled = true;
+  bulkhead_node n(s);
+  REQUIRE(n.node().add_fault({{"target", "ledger"}, {"kind", "hang"}}));
+  for (int i = 0; i < 8; ++i) {
+    transfer_of_a_new_account(n, "l" + std::to_string(i));
+    n.advance(milliseconds(200));
+  }
+  CHECK(n.bulkhead().passed == 2);
+  CHECK(n.bulkhead().in_flight == 2);
+  CHECK(n.bulkhead().opening.get());
+  n.node().remove_faults({});
+  n.advance(milliseconds(200));
+  CHECK(n.bulkhead().in_flight == 0);
+  check_accounts(n);
+  check_at_rest(n);
+}
+
+TEST_CASE("bulkhead: given an open circuit and no call, then it shows half open when its time has passed") {
+  bulkhead_node n(gated(milliseconds(600), 100, 100));
+  for (int i = 0; i < 4; ++i) transfer_of_a_new_account(n, "l" + std::to_string(i));
+  n.advance(milliseconds(1499));
+  CHECK(n.bulkhead().state == actors::circuit_state::open);
+  n.advance(milliseconds(1));
+  CHECK(n.bulkhead().state == actors::circuit_state::half_open);
+}
+
 TEST_CASE("bulkhead: given queued work whose client has gone, then it is dropped, in the bulkhead and behind a busy aggregate") {
   bulkhead_node n(gated(milliseconds(100)));
   const auto client = std::make_shared<leaving_caller>();

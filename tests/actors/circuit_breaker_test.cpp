@@ -46,6 +46,28 @@ TEST_CASE("circuit breaker: given only failures for a whole call timeout, then e
   CHECK(b.state() == circuit_state::open);
 }
 
+TEST_CASE("circuit breaker: an aggregate that keeps failing or is slow counts once, and ten different ones open it") {
+  circuit_breaker b(figures());
+  const auto [result, took] = GENERATE(std::pair(call_result::failure, 1), std::pair(call_result::success, 100));
+  for (int i = 0; i < 100; ++i) b.report(0, result, took, {{1, 0}});
+  CHECK(b.window().calls == 1);
+  for (std::uint64_t aggregate = 2; aggregate <= 10; ++aggregate) b.report(0, result, took, {{aggregate, 0}});
+  CHECK(b.state() == circuit_state::open);
+}
+
+TEST_CASE("circuit breaker: given a recovered partner with one sick aggregate, then that fails only one probe") {
+  auto b = opened(figures());
+  const auto probe = [&](std::int64_t now, std::uint64_t aggregate, call_result result) {
+    REQUIRE(b.admit(now));
+    b.report(now, result, 0, {{aggregate, now}});
+  };
+  probe(500, 1, call_result::failure);
+  CHECK(b.state() == circuit_state::open);
+  probe(1000, 1, call_result::failure);
+  for (std::uint64_t aggregate = 2; aggregate <= 4; ++aggregate) probe(1000, aggregate, call_result::success);
+  CHECK(b.state() == circuit_state::closed);
+}
+
 TEST_CASE("circuit breaker: given fewer calls than the rates need, when all of them fail, then it stays closed, the next one opens it") {
   circuit_breaker b(figures());
   report(b, 0, 9, call_result::failure);

@@ -190,6 +190,7 @@ class facade : public shard_facade {
   bool live() const noexcept override { return injected.empty() || injected.back().at("kind") != "zombie"; }
   nlohmann::json health() const override { return inspect("health"); }
   nlohmann::json cluster_status() const override { return nullptr; }
+  void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override { done({{"id", filter.id}}); }
   nlohmann::json inspect(std::string_view report) const override {
     if (report == "faults") return injected;
     if (report == "books") return {{"status", "balanced"}, {"behind", 0}, {"books", nlohmann::json::array()}};

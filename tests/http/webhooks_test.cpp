@@ -25,6 +25,7 @@ struct setup {
     r.origin = "https://other.example";
     r.all_headers = std::move(headers);
     auto todo = route(*served, r);
+    if (const auto* reader = std::get_if<reader_plan>(&todo.what)) todo = reader->then(r, reader->read());
     if (auto* ready = std::get_if<response>(&todo.what)) return *ready;
     const auto& plan = std::get<ask_plan>(todo.what);
     response answer;

@@ -129,6 +129,7 @@ class segment_supply {
   std::size_t spent_max() const noexcept { return recycles_ ? 3 : 0; }  // kept to be used again
 
   void work() {
+    process::name_thread("log segments");
     process::schedule_as_batch();
     std::unique_lock lock(mutex_);
     for (;;) {

@@ -182,6 +182,7 @@ void flusher::try_again() noexcept {
 }
 
 void flusher::work() {
+  process::name_thread("flusher");
   process::schedule_as_batch();
   for (;;) {
     {

@@ -92,6 +92,7 @@ void purger::poll() noexcept try {
 }
 
 void purger::work(const std::stop_token& stop) {
+  process::name_thread("purger");
   constexpr std::chrono::milliseconds poll_every{100}, retry_after{30'000};
   process::schedule_as_batch();
   std::mutex unshared;

@@ -8,11 +8,15 @@
 
 #include <catch2/catch.hpp>
 #include <csignal>
+#include <functional>
 #include <stdexcept>
 #include <string>
 #include <thread>
 
 #include "base/process/assertion.hpp"
+#include "base/process/step.hpp"
+#include "base/process/watchdog.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::process::crash_report_test {
 
@@ -24,7 +28,7 @@ struct ended_process {
 };
 
 // Runs `fail` on a thread of a child process. Reads the child's standard error only after it has ended.
-ended_process crash_with(void (*fail)()) {
+ended_process crash_with(const std::function<void()>& fail) {
   int ends[2];
   REQUIRE(::pipe(ends) == 0);
   const auto child = ::fork();
@@ -68,6 +72,47 @@ TEST_CASE("crash report: a failed assertion names its invariant and ends the pro
   });
   CHECK(WTERMSIG(ended.status) == SIGABRT);
   CHECK_THAT(ended.output, Contains("report this as a defect: coffee is hot") && !Contains("water"));
+}
+
+int overflow_the_stack(int depth) {
+  const volatile int here = depth;
+  return here < 0 ? 0 : overflow_the_stack(here + 1) + here;
+}
+
+// Crashes in a step, and returns what that step throws in the next run; empty if it runs.
+std::string report_after(const std::function<void()>& fail, std::uint64_t identity) {
+  const tests::temporary_directory logs;
+  const step_label label{"brew", "drink", 7, identity};
+  crash_with([&] {
+    quarantine::open(logs.path / "crashes.log");
+    const watched_thread watched("test");
+    run_step(label, fail);
+  });
+  quarantine::open(logs.path / "crashes.log");
+  CHECK_NOTHROW(run_step({"pour", "drink", 7, identity}, [] {}));
+  try {
+    run_step(label, [] {});
+    return {};
+  } catch (const quarantined& e) { return e.what(); }
+}
+
+TEST_CASE("crash report: a step that kills the process is quarantined in the next run, with its stack") {
+  CHECK_THAT(report_after(write_to_protected_page, 11), Contains("SIGSEGV in brew of drink/7") && Contains("write_to_protected_page"));
+  CHECK(quarantine::recent_crashes().size() == 1);
+  CHECK_THAT(report_after([] { overflow_the_stack(0); }, 12), Contains("SIGSEGV in brew") && Contains("overflow_the_stack"));
+  CHECK_THAT(report_after([] { std::abort(); }, 13), Contains("SIGABRT in brew"));
+  CHECK_THAT(report_after([] { std::exit(0); }, 14), Contains("SIGABRT in brew"));  // NOLINT(concurrency-mt-unsafe)
+}
+
+TEST_CASE("crash report: a step that only ran beside the crash is not quarantined") {
+  CHECK(report_after([] { std::thread(write_to_protected_page).join(); }, 15).empty());
+}
+
+TEST_CASE("crash report: the crash of another build does not keep a step from running") {
+  const step_label label{"brew", "drink", 7, 16};
+  REQUIRE(quarantine::build_id() != 0);
+  quarantine::add({quarantine::build_id() + 1, quarantine::names_of(label), label.identity, "it crashed"});
+  CHECK_NOTHROW(run_step(label, [] {}));
 }
 
 TEST_CASE("crash report: the process ends even if standard error is a full pipe") {

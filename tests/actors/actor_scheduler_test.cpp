@@ -1,4 +1,4 @@
-#include "actors/runtime/scheduler_policy.hpp"
+#include "actors/runtime/actor_scheduler.hpp"
 
 #include <sched.h>
 
@@ -12,14 +12,12 @@
 #include <string>
 #include <thread>
 
-namespace crema::scheduler_policy_test {
-
-using crema::actors::use_scheduler_policy;
+namespace crema::actor_scheduler_test {
 
 namespace {
 
 struct config : caf::actor_system_config {
-  explicit config(std::size_t workers) { use_scheduler_policy(*this, workers); }
+  explicit config(std::size_t workers) { actors::actor_scheduler::configure(*this, workers); }
 };
 
 struct notes {
@@ -55,7 +53,7 @@ caf::behavior player(caf::event_based_actor* self, std::atomic<bool>* heard, std
 }  // namespace
 
 TEST_CASE(
-    "scheduler policy: given one worker and queued actors, when an actor wakes three, then the queued ones run first, and the first of the "
+    "scheduler: given one worker and queued actors, when an actor wakes three, then the queued ones run first, and the first of the "
     "three last") {
   notes book;
   config settings(1);
@@ -69,7 +67,7 @@ TEST_CASE(
   CHECK(book.text == "wqbca");
 }
 
-TEST_CASE("scheduler policy: given two workers and an empty queue, when an actor wakes another, then that actor runs on the same thread") {
+TEST_CASE("scheduler: given two workers and an empty queue, when an actor wakes another, then that actor runs on the same thread") {
   std::thread::id first, second;
   config settings(2);
   {
@@ -87,7 +85,7 @@ TEST_CASE("scheduler policy: given two workers and an empty queue, when an actor
   CHECK(first == second);
 }
 
-TEST_CASE("scheduler policy: given one worker, then two actors that keep waking each other do not starve a third") {
+TEST_CASE("scheduler: given one worker, then two actors that keep waking each other do not starve a third") {
   std::atomic<bool> heard = false;
   std::atomic<int> hops = 0;
   config settings(1);
@@ -102,7 +100,7 @@ TEST_CASE("scheduler policy: given one worker, then two actors that keep waking 
   CHECK(hops < 10'000'000);
 }
 
-TEST_CASE("scheduler policy: given one worker, then an actor that is always busy does not starve an actor that it wakes") {
+TEST_CASE("scheduler: given one worker, then an actor that is always busy does not starve an actor that it wakes") {
   std::atomic<bool> heard = false;
   std::atomic<int> rounds = 0;
   config settings(1);
@@ -121,7 +119,7 @@ TEST_CASE("scheduler policy: given one worker, then an actor that is always busy
   CHECK(rounds <= 101);  // those of its first turn, and the last one sent in it
 }
 
-TEST_CASE("scheduler policy: a worker thread does not preempt the threads that wake it") {
+TEST_CASE("scheduler: a worker thread does not preempt the threads that wake it") {
   std::atomic<int> policy = -1;
   config settings(1);
   {
@@ -131,7 +129,7 @@ TEST_CASE("scheduler policy: a worker thread does not preempt the threads that w
   CHECK(policy == SCHED_BATCH);
 }
 
-TEST_CASE("scheduler policy: given more actors than workers, when all idle actors get a message simultaneously, then all of them run") {
+TEST_CASE("scheduler: given more actors than workers, when all idle actors get a message simultaneously, then all of them run") {
   constexpr int rounds = 2000;
   std::atomic<int> heard = 0;
   config settings(3);
@@ -148,7 +146,7 @@ TEST_CASE("scheduler policy: given more actors than workers, when all idle actor
   CHECK(heard == rounds * 8);
 }
 
-TEST_CASE("scheduler policy: given several workers, when many chains begin simultaneously, then every step of every chain runs") {
+TEST_CASE("scheduler: given several workers, when many chains begin simultaneously, then every step of every chain runs") {
   constexpr int chains = 200, steps = 500;
   std::atomic<int> taken = 0;
   config settings(4);
@@ -166,4 +164,4 @@ TEST_CASE("scheduler policy: given several workers, when many chains begin simul
   CHECK(taken == chains * steps);
 }
 
-}  // namespace crema::scheduler_policy_test
+}  // namespace crema::actor_scheduler_test

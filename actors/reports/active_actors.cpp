@@ -1,0 +1,75 @@
+// The report of the active actors. The partitions answer at once, because they run none of an author's code.
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "actors/entity/actor_survey.hpp"
+#include "actors/reports/reports.hpp"
+#include "actors/supervision/services.hpp"
+#include "base/process/watchdog.hpp"
+
+namespace crema::actors {
+
+using nlohmann::json;
+
+namespace {
+
+std::int64_t age_ms(const services& shared, std::int64_t since_us) {
+  return std::max<std::int64_t>(0, shared.time.steady_us() - since_us) / 1000;
+}
+
+json json_of(const services& shared, const actor_survey::actor& a, const std::vector<process::stuck_step>& stuck, bool lists_messages) {
+  constexpr std::array<std::string_view, std::variant_size_v<delivery::any_kind>> kinds{"request", "ask", "message", "undo"};
+  const auto name = aggregate_name(shared.system.contexts[a.where.context].name, a.id);
+  const bool is_stuck = std::ranges::any_of(stuck, [&](const auto& s) { return !s.is_abandoned && s.subject() == name; });
+  json j{{"aggregate", name},
+         {"partition", a.where.partition},
+         {"state", is_stuck && a.state == "running" ? "stuck" : a.state},
+         {"mailbox", a.unfinished},
+         {"oldestAgeMs", a.messages.empty() ? 0 : age_ms(shared, a.messages.front().sent_us)},
+         {"restarts", a.restarts}};
+  if (shared.settings.place.shards > 1) j["shard"] = shared.settings.place.shard;
+  if (a.state == "running") j["step"] = {{"message", a.messages.front().message}, {"ageMs", age_ms(shared, a.step_began_us)}};
+  if (!lists_messages) return j;
+  j["messages"] = json::array();
+  for (const auto& m : a.messages)
+    j["messages"].push_back({{"message", m.message}, {"kind", kinds.at(m.kind)}, {"ageMs", age_ms(shared, m.sent_us)}});
+  return j;
+}
+
+json report_of(const services& shared, const actor_filter& filter, std::vector<actor_survey::part> parts,
+               const std::vector<process::stuck_step>& stuck) {
+  json report{{"actors", json::array()}, {"contexts", json::array()}, {"stuck", stuck}};
+  std::vector<actor_survey::actor> worst;
+  std::vector<std::int64_t> oldest_ms(shared.contexts.size());
+  std::size_t active = 0;
+  for (auto& p : parts) {
+    std::ranges::move(p.worst, std::back_inserter(worst));
+    oldest_ms[p.context] = std::max(oldest_ms[p.context], age_ms(shared, std::min(p.oldest_sent_us, shared.time.steady_us())));
+    active += p.active;
+  }
+  actor_survey::keep_worst(worst);
+  for (const auto& a : worst) report["actors"].push_back(json_of(shared, a, stuck, filter.id != 0));
+  report["more"] = active - worst.size();
+  for (const auto& c : shared.system.contexts)
+    if (c.resource && filter.context.value_or(c.index) == c.index && is_shown(shared, c))
+      report["contexts"].push_back(
+          {{"name", c.name}, {"waiting", shared.contexts[c.index].mailbox.load()}, {"oldestAgeMs", oldest_ms[c.index]}});
+  return report;
+}
+
+}  // namespace
+
+void survey_actors(services& shared, const process::worker_pool* workers, const actor_filter& filter, std::function<void(json)> done) {
+  auto stuck = workers != nullptr ? process::watchdog::stuck_steps(workers) : std::vector<process::stuck_step>();
+  std::erase_if(stuck, [&](const auto& s) {
+    return filter.context && (s.context != shared.system.contexts[*filter.context].name || (filter.id != 0 && s.aggregate != filter.id));
+  });
+  const auto survey = std::make_shared<actor_survey>(filter.id, [&shared, filter, stuck, tell = std::move(done)](auto parts) {
+    tell(report_of(shared, filter, std::move(parts), stuck));
+  });
+  for (const auto& c : shared.system.contexts)
+    for (std::uint16_t p = 0; p < shared.settings.partitions && filter.context.value_or(c.index) == c.index; ++p)
+      send_to(shared.directory.partition({c.index, p}).get(), survey);
+}
+
+}  // namespace crema::actors

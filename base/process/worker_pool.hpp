@@ -1,0 +1,140 @@
+// Threads for jobs that run steps (step.hpp). No group of jobs can take them all (docs/adr/0136).
+//
+// Workers share one FIFO queue. While it is empty, a worker continues with the job that it has just submitted, because waking another
+// thread takes longer than most jobs. Under load, that job goes to the end of the queue, so chains of jobs that start together advance
+// together while their code is in the processor's cache (docs/adr/0027).
+//
+// A worker that spends 20 ms in the steps of one group is replaced, and ends after its job. The group is then isolated: its jobs run on
+// threads of its own, until its steps have been quick for a second.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace crema::process {
+
+class watched_thread;
+
+class worker_pool {
+ public:
+  using job = void*;
+  /// Counts from 1, in the order of add_group().
+  using group_id = std::size_t;
+  static constexpr group_id no_group = 0;
+  static constexpr std::size_t threads_per_group_max = 16;
+
+  /// `name`: of its threads. A derived class calls start(), and stop() before it is destroyed.
+  explicit worker_pool(std::string name);
+  virtual ~worker_pool() = default;
+
+  /// Call it before any job runs.
+  void add_group(const std::string& name);
+  void start(std::size_t workers);
+  /// From now on, a thread that is busy with steps for watchdog::stuck_after is abandoned, so that stop() need not wait for the timeout.
+  void prepare_to_stop() noexcept { is_stopping_ = true; }
+  bool is_stopping() const noexcept { return is_stopping_; }
+  /// Waits until no job is left, then ends the threads. Jobs that are submitted later do not run: see take_leftovers().
+  void stop();
+  std::vector<job> take_leftovers();
+
+  /// Any thread.
+  void submit(job j);
+  /// A job calls this before each unit of work that may run a step. If it is false, run() must return true without that work: the job
+  /// then continues on a thread that may run it. Always true outside a pool.
+  static bool may_continue(group_id group) noexcept {
+    if (current == nullptr) return true;
+    current->group.store(group, std::memory_order_relaxed);
+    return (current->home == nullptr && current->pool->isolated_.load(std::memory_order_relaxed) == 0 &&
+            !current->is_replaced.load(std::memory_order_relaxed)) ||
+           current->pool->may_continue_slowly(*current, group);
+  }
+
+  /// Whether the calling job is the only one that runs on a shared worker, or waits for one.
+  bool runs_only_caller() const;
+  struct backlog {
+    std::size_t jobs = 0;
+    std::chrono::steady_clock::duration longest_wait{0};
+  };
+  /// What waits for the threads of an isolated group.
+  backlog backlog_of(group_id group) const;
+
+  // By the watchdog's thread.
+  /// After each round of samples.
+  void supervise();
+  /// The thread will never return from its step.
+  void replace(const watched_thread& lost, const std::string& report);
+
+ protected:
+  /// Returns true if the job is to run again.
+  virtual bool run(job j) = 0;
+  /// run() will never return. Called by the watchdog's thread, so it must not block. It may submit jobs.
+  virtual void on_abandoned(job j, const std::string& report) = 0;
+
+ private:
+  struct worker;
+  struct lane {
+    explicit lane(std::string of_threads) : name(std::move(of_threads)) {}
+    std::string name;
+    std::size_t workers_wanted = 0, workers = 0;
+    std::size_t replaced = 0;  // threads that are still in a slow job of this group
+    std::deque<job> queue;
+    std::vector<worker*> sleepers;  // in LIFO order
+    // Of a group
+    std::deque<std::chrono::steady_clock::time_point> queued_at;
+    std::chrono::steady_clock::time_point slow_at;
+    std::atomic<bool> is_isolated{false};
+  };
+  struct worker {
+    worker(worker_pool* of, lane* in) : pool(of), home(in) {}
+    worker_pool* pool;
+    lane* home;                             // null: the shared queue
+    std::atomic<job> next{nullptr};         // the first that its present job has submitted
+    std::atomic<group_id> group{no_group};  // of its present job
+    std::atomic<bool> is_replaced{false};
+    bool has_worked = false;  // in this turn of its job
+    // Under the lock
+    job running = nullptr;
+    lane* slowed_by = nullptr;
+    watched_thread* watched = nullptr;
+    group_id sampled_group = no_group;
+    std::uint32_t samples_in_group = 0;
+    bool is_called = false, has_ended = false;
+    // One for each worker. With a shared one, a notifying thread would wait for the workers that were notified before.
+    std::shared_ptr<std::condition_variable> wakes = std::make_shared<std::condition_variable>();
+    std::thread thread;
+  };
+
+  bool may_continue_slowly(worker& w, group_id group) const noexcept;
+  void work(worker& w);
+  job take(worker& w, std::unique_lock<std::mutex>& lock);
+  void supervise(worker& w, std::chrono::steady_clock::time_point now);
+  void share(lane& to, job j, std::unique_lock<std::mutex> lock);
+  void wake_one(lane& in);
+  void set_aside(worker& w);
+  void hire(lane& in);
+  lane& lane_of(const worker& w) noexcept { return w.home != nullptr ? *w.home : shared_; }
+  bool is_idle() const;
+
+  static constinit inline thread_local worker* current = nullptr;
+
+  mutable std::mutex mutex_;
+  std::deque<lane> lanes_;  // by group; the first is the shared one
+  lane& shared_;
+  std::list<worker> workers_;
+  std::condition_variable idle_;
+  bool awaits_idle_ = false, has_stopped_ = false;
+  std::atomic<std::size_t> isolated_{0};  // groups
+  std::atomic<bool> is_stopping_{false};
+};
+
+}  // namespace crema::process
