@@ -35,6 +35,7 @@ definition::definition(const std::string& name) : system(name) {
   breaker.settings = embedded_json(breaker.config).front();
   b.at("customers").get_to(breaker.customers);
   breaker.pause_max = std::chrono::milliseconds(b.at("pauseMsMax").get<int>());
+  breaker.original_load = b.value("originalLoad", "");
   breaker.times_out = b.value("timesOut", false);
   original = j.at("original");
 }

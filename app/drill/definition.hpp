@@ -29,7 +29,8 @@ struct definition {
     json settings;               ///< of the one context in that file
     std::vector<int> customers;  ///< one measurement for each
     std::chrono::milliseconds pause_max{};
-    bool times_out = false;  ///< so many calls take longer than the timeout that the partner is not healthy
+    std::string original_load;  ///< the command of the original's authors; empty: unknown
+    bool times_out = false;     ///< so many calls take longer than the timeout that the partner is not healthy
   } breaker;
 
   json original;  ///< {drill: [{label, percent, perSecond, meanMs}]}: the reported results; only `label` is required

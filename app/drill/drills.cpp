@@ -23,7 +23,7 @@ constexpr int seconds_max = 600;
 // About 100 requests per second. The cafeteria's original handled 89 during its rolling update.
 constexpr int steady_customers = 100;
 constexpr milliseconds steady_pause_max{2000};
-// A share of accepted requests is compared only after this many requests, so that chance changes it by a few percent at most.
+// Accepted requests are compared only after this many requests, so that chance changes the result by a few percent at most.
 constexpr std::size_t sample_requests_min = 200;
 
 // A phase lasts for its time, and then until it has shown its effect. So a slow machine makes a drill longer, but does not fail it.
@@ -49,27 +49,55 @@ json circuit_of(const deployment& nodes, const std::string& context) {
 
 bool has_opened(const deployment& nodes, const std::string& context) { return circuit_of(nodes, context).contains("opened"); }
 
+// The calls per second that the partner completes while all its slots are busy.
+double capacity_per_s(const definition::overload& overload) {
+  const auto& slow = overload.settings.at("slow");
+  const auto mean_call_ms = (slow.at("minMs").get<double>() + slow.at("maxMs").get<double>()) / 2;
+  return 1000 * overload.settings.at("bulkhead").at("maxConcurrent").get<double>() / mean_call_ms;
+}
+
+std::string share_of_capacity(const std::string& partner, const definition::overload& overload, const tally& counted) {
+  const auto capacity = capacity_per_s(overload);
+  return decimal(100 * counted.accepted_per_second() / capacity, 0) + " % of the capacity of " + partner + ": " +
+         decimal(counted.accepted_per_second(), 1) + " of " + decimal(capacity, 1) + " requests per second";
+}
+
+// Requests arrive at random, so even a good node leaves some slots idle.
+void check_capacity(const std::string& partner, const definition::overload& overload, const tally& counted, report& out) {
+  out.check(counted.accepted_per_second() >= capacity_per_s(overload) * 2 / 3,
+            "The node uses at least two thirds of its capacity (" + share_of_capacity(partner, overload, counted) + ")");
+}
+
+void describe_load(const definition::overload& overload, report& out) {
+  out.add_note("The success rate depends on the load. These customers pause for up to " + std::to_string(overload.pause_max.count()) +
+               " ms, and their orders are spread over many keys.");
+  if (!overload.original_load.empty())
+    out.add_note("The original's load was `" + overload.original_load + "`, which repeats one order without a pause.");
+  out.add_note(
+      "Without pauses, a rejected customer sends again at once. The success rate is then far lower, but the capacity is the same.");
+}
+
 void overload_partner(deployment& nodes, workload& load, const definition& system, milliseconds time, report& out) {
   const auto& overload = system.breaker;
-  const auto original = system.original.value(json::json_pointer("/breaker/0/percent"), json());
+  const bool is_compared = system.original.contains(json::json_pointer("/breaker/0/percent"));
   for (const int customers : overload.customers) {
     const auto has_effect = [&] {
       const auto so_far = load.so_far();
       if (customers == 1) return so_far.requests() > 0;
-      if (!original.is_null() && so_far.requests() < sample_requests_min) return false;
+      if (is_compared && so_far.requests() < sample_requests_min) return false;
       return so_far.rejected > 0 && (overload.times_out ? has_opened(nodes, system.partner) : so_far.accepted > 0);
     };
     const auto counted =
         load.run(customers, overload.pause_max, [&] { run_phase(nodes, time / std::ssize(overload.customers), has_effect); });
-    out.add_row(std::to_string(customers) + (customers == 1 ? " customer" : " customers"), counted);
+    const auto label = std::to_string(customers) + (customers == 1 ? " customer" : " customers");
+    out.add_row(label, counted);
+    out.add_note("Accepted from " + label + ": " + share_of_capacity(system.partner, overload, counted) + ".");
     if (customers == 1) {
       out.check(counted.all_accepted(), "All requests of a single customer are accepted");
       continue;
     }
     out.check(counted.rejected > 0, "Excess requests are rejected with 503");
-    if (!original.is_null())
-      out.check(counted.accepted_percent() >= original.get<double>(),
-                "At least the original's " + decimal(original, 2) + " % are accepted (" + decimal(counted.accepted_percent(), 2) + " %)");
+    if (is_compared) check_capacity(system.partner, overload, counted, out);
   }
 }
 
@@ -107,19 +135,9 @@ void breaker(const definition& system, milliseconds time, report& out) {
     hang_partner(nodes, load, system, time / 10, out);
   }
   load.verify(out);
+  describe_load(system.breaker, out);
   out.add_note("Each time the circuit opens, it rejects all requests for " + circuit_of(nodes, partner).at("limits").at("openMs").dump() +
                " ms.");
-  out.add_note("The success rate follows from the configured limits and the customers' pauses. It is not a benchmark.");
-}
-
-// A gain over a node that wastes its slots would prove nothing. Requests arrive at random, so even a good node leaves some slots idle.
-void check_baseline(const deployment& node, const std::string& partner, const json& settings, const tally& counted, report& out) {
-  const auto mean_call_ms = (settings.at("slow").at("minMs").get<double>() + settings.at("slow").at("maxMs").get<double>()) / 2;
-  const auto capacity_per_s = 1000 * settings.at("bulkhead").at("maxConcurrent").get<double>() / mean_call_ms;
-  out.check(!has_opened(node, partner), "The circuit of the single node stays closed");
-  out.check(counted.accepted_per_second() >= capacity_per_s * 2 / 3, "The single node uses at least two thirds of its capacity (" +
-                                                                         decimal(counted.accepted_per_second(), 1) + " of " +
-                                                                         decimal(capacity_per_s, 1) + " requests per second)");
 }
 
 // Figures for scaling out are known only of the cafeteria's original, so all systems use its limits and its load.
@@ -138,7 +156,9 @@ void scale(const definition& system, milliseconds time, report& out) {
     out.add_row(count == 1 ? "1 node" : std::to_string(count) + " nodes and shards", counted);
     if (count == 1) {
       single = counted;
-      check_baseline(nodes, system.partner, overload.settings, single, out);
+      // A gain over a node that wastes its slots would prove nothing.
+      out.check(!has_opened(nodes, system.partner), "The circuit of the single node stays closed");
+      check_capacity(system.partner, overload, single, out);
     } else {
       out.check(load.shards_used(count) == count, "Every shard accepts requests");
       out.check(counted.accepted_percent() > single.accepted_percent(), "The cluster accepts a larger share than the single node");
@@ -334,23 +354,23 @@ void disk_loss(const definition& system, milliseconds time, report& out) {
     restorable_until = asked_at - milliseconds(backup.at("ageMs").get<std::int64_t>() + 1);
     return backup.at("status") == "UP" && restorable_until > moment;
   };
-  out.add_row("until the disk is lost", load.run(steady_customers, steady_pause_max, [&] {
+  const auto counted = load.run(steady_customers, steady_pause_max, [&] {
     const bool accepts = keep_accepting(node, load, milliseconds(0));
     out.check(accepts && run_phase(node, time, std::bind_front(has_backup_of, steady_clock::now())), "Orders are accepted and backed up");
     node.wait_until(restorable_until + milliseconds(850));  // near the worst moment: shortly before the next upload
     print_line("Killing the node, and deleting its data directory");
     lost_at = steady_clock::now();
     node.lose_disk();
-  }));
+  });
+  out.add_row("until the disk is lost", counted);
   print_line("Restoring from the continuous backup");
   node.restore();
   const auto missing = load.write_off_missing();
   const auto first_missing = missing.empty() ? lost_at : std::min(lost_at, missing.front());
   out.check(first_missing >= restorable_until, "No order is missing that the node had reported as backed up");
-  print_line("Checking the orders that are not missing");
   load.verify(out);
-  out.add_note("Missing: " + std::to_string(missing.size()) + " accepted orders, from the last " +
-               decimal(elapsed(lost_at - first_missing).count(), 2) + " s.");
+  out.add_note("Missing: " + std::to_string(missing.size()) + " of " + std::to_string(counted.accepted) +
+               " accepted orders, from the last " + decimal(elapsed(lost_at - first_missing).count(), 2) + " s.");
 }
 
 struct experiment {

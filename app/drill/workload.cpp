@@ -140,7 +140,7 @@ std::vector<std::uint64_t> workload::stored_ids() const {
 std::vector<steady_clock::time_point> workload::write_off_missing() {
   auto missing = accepted_at_;
   for (const auto id : stored_ids()) missing.erase(id);
-  std::erase_if(accepted_ids_, [&](std::uint64_t id) { return missing.contains(id); });
+  lost_ += std::erase_if(accepted_ids_, [&](std::uint64_t id) { return missing.contains(id); });
   std::vector<steady_clock::time_point> times;
   for (const auto& [id, at] : missing) times.push_back(at);
   std::ranges::sort(times);
@@ -158,8 +158,10 @@ void workload::verify(report& to) {
   std::vector<std::uint64_t> found;  // an id that was returned twice is found once
   std::ranges::set_intersection(accepted_ids_, stored, std::back_inserter(found));
   const auto others = stored.size() - found.size();
+  const auto share = " (" + std::to_string(found.size()) + " of " + std::to_string(accepted_ids_.size() + lost_) + ")";
   to.check(found.size() == accepted_ids_.size(),
-           "Every accepted request is stored (" + std::to_string(found.size()) + " of " + std::to_string(accepted_ids_.size()) + ")");
+           lost_ == 0 ? "Every accepted request is stored" + share
+                      : std::to_string(lost_) + " accepted requests are lost, and the rest is stored" + share);
   to.check(others <= unknown_outcomes_, unknown_outcomes_ == 0
                                             ? "No request is stored twice, and no other request is stored"
                                             : "Other requests are stored only if their outcome was unknown (" + std::to_string(others) +

@@ -36,7 +36,7 @@ class workload {
   tally so_far() const;
   /// The number of shards that have accepted a request.
   std::size_t shards_used(std::size_t shards) const;
-  /// When each request was accepted that is not stored, oldest first. verify() then no longer expects these.
+  /// When each request was accepted that is not stored, oldest first. verify() then reports these as lost, and passes.
   std::vector<steady_clock::time_point> write_off_missing();
   /// Checks that the stored rows match the responses of all runs, and that the books balance.
   void verify(report& to);
@@ -61,7 +61,7 @@ class workload {
   tally tally_;
   std::vector<std::uint64_t> accepted_ids_;
   std::map<std::uint64_t, steady_clock::time_point> accepted_at_;  ///< by id
-  std::size_t unknown_outcomes_ = 0;
+  std::size_t unknown_outcomes_ = 0, lost_ = 0;
   std::exception_ptr error_;  ///< of a customer; run() throws it
 };
 

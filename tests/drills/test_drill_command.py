@@ -65,6 +65,9 @@ def test_passes(tmp_path, name, measurements, system):
     for result in DEFINITIONS[system]["original"].get(name, [{"label": "no result is known"}]):
         figure = f".* {result['percent']:.2f} %" if "percent" in result else ""
         assert re.search("original: " + re.escape(result["label"]) + figure, done.stdout)
+    if name == "breaker":
+        assert len(re.findall(r"^Accepted from .* % of the capacity of", done.stdout, re.MULTILINE)) == len(overload["customers"])
+        assert f"pause for up to {overload['pauseMsMax']} ms" in done.stdout and overload.get("originalLoad", "") in done.stdout
     if name == "supervisor":
         partner = DEFINITIONS[system].get("followUp", DEFINITIONS[system])["partner"]
         restart, escalation = "restarts it after", "has exceeded"
@@ -76,8 +79,10 @@ def test_passes(tmp_path, name, measurements, system):
 def test_a_lost_disk_is_restored_and_the_missing_orders_are_counted(tmp_path):
     done = run("drill", "disk-loss", "--seconds", SECONDS, env={**os.environ, "TMPDIR": str(tmp_path)}, timeout=300)
     assert done.returncode == 0 and leftovers(tmp_path) == [], done.stdout + done.stderr
-    stored, missing = (int(re.search(pattern, done.stdout)[1]) for pattern in (r"is stored \((\d+) of", r"Missing: (\d+)"))
-    assert stored > 0 and stored + missing == int(ROW.search(done.stdout)[1])
+    accepted = int(ROW.search(done.stdout)[1])
+    stored, missing = (int(re.search(rf"{text}(\d+) of {accepted}\b", done.stdout)[1]) for text in (r"is stored \(", "Missing: "))
+    assert stored > 0 and stored + missing == accepted
+    assert (f"{missing} accepted requests are lost" if missing else "Every accepted request is stored") in done.stdout
 
 
 @pytest.mark.parametrize("send, number", [(os.killpg, signal.SIGINT), (os.kill, signal.SIGKILL), (os.killpg, signal.SIGKILL)],
@@ -120,11 +125,11 @@ def first_failure(drill):
     return next((line for line in drill.stdout if "FAILED" in line), "")
 
 
-@pytest.mark.parametrize("name, expectation", [("breaker", "At least the original's 39.58 % are accepted"), ("scale", "two thirds of its capacity")])
-def test_a_node_that_rejects_what_it_could_serve_fails_the_drill(tmp_path, name, expectation):
+@pytest.mark.parametrize("name", ["breaker", "scale"])
+def test_a_node_that_rejects_what_it_could_serve_fails_the_drill(tmp_path, name):
     with under_load(tmp_path, name, "--seconds", "16") as drill:
         inject(tmp_path, target="order", kind="full")
-        assert expectation in first_failure(drill)
+        assert "two thirds of its capacity" in first_failure(drill)
 
 
 def test_a_supervisor_that_escalates_too_early_fails_the_drill(tmp_path):
