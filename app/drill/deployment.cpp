@@ -134,6 +134,16 @@ void deployment::restart(std::size_t index, int signal) {
   auto& n = nodes_.at(index);
   kill(n.pid, signal);
   if (await_exit(std::exchange(n.pid, 0), n.name) != 0 && signal != SIGKILL) fail(n.name, "did not shut down cleanly");
+  start_again(n);
+}
+
+void deployment::restart_after_crash(std::size_t index) {
+  auto& n = nodes_.at(index);
+  await_exit(std::exchange(n.pid, 0), n.name);
+  start_again(n);
+}
+
+void deployment::start_again(node& n) {
   n.is_ready = false;
   n.pid = workspace_.spawn(n.arguments, n.name + ".log");
   await_ready(n);
@@ -151,8 +161,7 @@ void deployment::restore() {
   auto& n = nodes_.front();
   if (await_exit(workspace_.spawn({"restore", backup_directory, "--data=" + n.name}, "restore.log"), "restore") != 0)
     fail("restore", "failed");
-  n.pid = workspace_.spawn(n.arguments, n.name + ".log");
-  await_ready(n);
+  start_again(n);
 }
 
 std::vector<json> deployment::log_of(std::size_t index) const {

@@ -37,6 +37,8 @@ class deployment {
   void wait_until(steady_clock::time_point end);
   /// Sends the signal, waits for the exit, starts the node again, and waits until it is ready.
   void restart(std::size_t index, int signal);
+  /// The same for a node that is about to end by itself.
+  void restart_after_crash(std::size_t index);
   /// Kills the only node, and deletes its data directory.
   void lose_disk();
   /// Restores that directory from the continuous backup, and starts the node.
@@ -57,6 +59,7 @@ class deployment {
   void configure_cluster();
   bool has_balanced_leaders() const;
   void probe();
+  void start_again(node& n);
   void await_ready(const node& n);
   int await_exit(pid_t child, const std::string& name);
   response send_to(const node& n, const std::string& method, const std::string& path, const json& body) const;

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <csignal>
 #include <iostream>
+#include <sstream>
 
 #include "app/drill/definition.hpp"
 #include "app/drill/deployment.hpp"
@@ -20,6 +21,8 @@ using std::chrono::milliseconds;
 
 constexpr std::size_t cluster_size = 3;
 constexpr int seconds_max = 600;
+// A handler that hangs in `breaker` must keep its thread until the drill clears the fault.
+constexpr int long_step_timeout_ms = 1000 * seconds_max;
 // About 100 requests per second. The cafeteria's original handled 89 during its rolling update.
 constexpr int steady_customers = 100;
 constexpr milliseconds steady_pause_max{2000};
@@ -124,7 +127,7 @@ void hang_partner(deployment& nodes, workload& load, const definition& system, m
 void breaker(const definition& system, milliseconds time, report& out) {
   const auto& partner = system.partner;
   describe_overload(partner, system.breaker);
-  deployment nodes(system.system, 1, {{partner, system.breaker.settings}});
+  deployment nodes(system.system, 1, {{partner, system.breaker.settings}, {"runtime", {{"stepTimeoutMs", long_step_timeout_ms}}}});
   workload load(nodes, system, workload::kind::partner_calls);
   if (system.breaker.times_out) {
     overload_partner(nodes, load, system, time, out);
@@ -309,7 +312,7 @@ void crash_and_observe(deployment& nodes, const std::string& context, const cras
   out.check(recovered && observed == c.expected, c.expectation);
 }
 
-void supervisor(const definition& system, milliseconds time, report& out) {
+void crash_actors(const definition& system, milliseconds time, report& out) {
   const auto& context = system.partner;
   const auto partition = context + "/partition-0", bulkhead = context + "/bulkhead";
   std::vector<std::string> escalation(restart_intensity, "restart " + partition);
@@ -339,7 +342,104 @@ void supervisor(const definition& system, milliseconds time, report& out) {
     }));
   }
   load.verify(out);
-  out.add_note("Each row covers the time before and after one crash. A request that the crash interrupts may fail, and is then undone.");
+}
+
+// A step is reported as stuck after two seconds, and abandoned a second later.
+constexpr int short_step_timeout_ms = 3000;
+constexpr int block_ms = 500;
+
+void print_indented(const std::string& text) {
+  constexpr int lines_max = 6;
+  constexpr std::size_t columns_max = 130;
+  std::istringstream lines(text);
+  std::string line;
+  for (int i = 0; i < lines_max && std::getline(lines, line); ++i) print_line("          " + line.substr(0, columns_max));
+}
+
+bool is_delivered(deployment& node, const std::string& context) {
+  return node.eventually([&] { return context_status(node, context).at("outbox") == 0; });
+}
+
+void check_dead_letter(deployment& node, const std::string& context, const std::string& cause, report& out) {
+  json letters;
+  node.eventually([&] { return !(letters = node.request("GET", "/actuator/deadletters")).empty(); });
+  for (const auto& letter : letters) print_indented(letter.at("error"));
+  const std::string error = letters.size() == 1 && letters.front().at("context") == context ? letters.front().at("error") : "";
+  const auto cause_at = error.find(cause);
+  out.check(cause_at != std::string::npos && error.find('\n', cause_at) != std::string::npos,
+            "Only this message is a dead letter, with its stack");
+}
+
+void replay_dead_letter(deployment& node, const std::string& context, report& out) {
+  print_line("Clearing the fault, and replaying the dead letter");
+  node.request("DELETE", "/actuator/faults");
+  const auto replayed = node.request("POST", "/actuator/deadletters/replay", json::object());
+  out.check(replayed.at("done") == 1 && is_delivered(node, context) && node.request("GET", "/actuator/deadletters").empty(),
+            "The message is handled");
+}
+
+bool is_named_as_stuck(const deployment& node, const std::string& aggregate) {
+  const auto stuck = node.send("GET", "/actuator/health").body.value(json::json_pointer("/components/threads/stuck"), json::array());
+  const auto is_logged = [&](const json& line) {
+    return line.value("message", "") == "a step is stuck" && line.value("step", "").ends_with(" of " + aggregate);
+  };
+  return stuck.size() == 1 && stuck.front().at("aggregate") == aggregate && std::ranges::any_of(node.log_of(0), is_logged);
+}
+
+// The node must be new: then one of the first orders creates the aggregate.
+void loop_in_one_aggregate(deployment& node, workload& load, const std::string& context, milliseconds time, report& out) {
+  const auto aggregate = context + "/5";
+  print_line("Injecting a fault: a rule of " + aggregate + " never returns");
+  node.request("POST", "/actuator/faults", {{"target", aggregate}, {"kind", "loop"}, {"count", 1}});
+  const auto counted = load.run(steady_customers, steady_pause_max, [&] {
+    out.check(node.eventually([&] { return is_named_as_stuck(node, aggregate); }), "The log and the health endpoint name the step");
+    check_dead_letter(node, context, "did not return", out);
+    keep_accepting(node, load, time);
+  });
+  out.add_row(aggregate + " loops", counted);
+  out.check(counted.all_accepted(), "All requests are accepted");
+  out.check(is_delivered(node, context), "The other messages to " + context + " are handled");
+  replay_dead_letter(node, context, out);
+}
+
+void block_context(deployment& node, workload& load, const std::string& context, milliseconds time, report& out) {
+  print_line("Injecting a fault: every rule of " + context + " blocks its thread for " + std::to_string(block_ms) + " ms");
+  node.request("POST", "/actuator/faults", {{"target", context}, {"kind", "block"}, {"delayMinMs", block_ms}, {"delayMaxMs", block_ms}});
+  const auto counted = load.run(steady_customers, steady_pause_max, [&] {
+    out.check(run_phase(node, time, [&] { return context_status(node, context).at("outbox") >= steady_customers; }),
+              "Messages wait for " + context);
+  });
+  out.add_row(context + " blocks", counted);
+  out.check(counted.all_accepted(), "All requests are accepted");
+  print_line("Clearing the fault");
+  node.request("DELETE", "/actuator/faults");
+  out.check(is_delivered(node, context), "All messages are handled");
+}
+
+void crash_process(deployment& node, workload& load, const std::string& context, milliseconds time, report& out) {
+  out.add_row(context + " crashes", load.run(steady_customers, steady_pause_max, [&] {
+    keep_accepting(node, load, time / 2);
+    print_line("Injecting a fault: a rule of " + context + " crashes the process. The drill starts it again");
+    node.send("POST", "/actuator/faults", {{"target", context}, {"kind", "segfault"}, {"count", 1}});  // it may die before it responds
+    node.restart_after_crash(0);
+    check_dead_letter(node, context, "crashed with SIGSEGV", out);
+    out.check(keep_accepting(node, load, time / 2), "Requests are accepted again");
+  }));
+  replay_dead_letter(node, context, out);
+}
+
+// No order waits for this context, so none of its bugs may fail one while the process lives.
+void break_rules(const definition& system, milliseconds time, report& out) {
+  deployment node(system.system, 1, {{"runtime", {{"stepTimeoutMs", short_step_timeout_ms}}}});
+  workload load(node, system, workload::kind::orders);
+  for (const auto step : {loop_in_one_aggregate, block_context, crash_process}) step(node, load, system.later, time / 3, out);
+  load.verify(out);
+}
+
+void supervisor(const definition& system, milliseconds time, report& out) {
+  crash_actors(system, time * 2 / 3, out);
+  break_rules(system, time / 3, out);
+  out.add_note("Each row covers the time around one fault. A request that a crash interrupts may fail, and is then undone.");
 }
 
 // The check is against the node's own claim, so that a slow machine does not fail it.
@@ -379,7 +479,7 @@ struct experiment {
   void (*run)(const definition&, milliseconds, report&);
 };
 constexpr experiment experiments[] = {{"breaker", 20, breaker},   {"scale", 24, scale},  {"rolling", 8, rolling},
-                                      {"down", 9, down},          {"zombie", 8, zombie}, {"supervisor", 10, supervisor},
+                                      {"down", 9, down},          {"zombie", 8, zombie}, {"supervisor", 15, supervisor},
                                       {"disk-loss", 8, disk_loss}};
 
 int run_drill(const std::string& name, const std::string& system_name, const std::string& seconds_text) {
@@ -404,7 +504,7 @@ constexpr const char* help_footer = R"(Drills:
   rolling     Restart the three nodes of a cluster under load, one at a time.
   down        Stop a context that is called synchronously, then one that works asynchronously.
   zombie      Make the liveness probe fail, then kill and restart the node.
-  supervisor  Crash actors under load, and watch their supervisors restart them or escalate.
+  supervisor  Crash actors under load, and watch their supervisors. Then let a rule loop, block, and crash the process.
   disk-loss   Kill the node under load, delete its data, restore its continuous backup, and count the missing orders.
 
 The example systems reimplement projects that were built with Spring and Kafka: the originals.

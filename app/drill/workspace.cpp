@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -96,6 +97,8 @@ pid_t workspace::spawn(std::vector<std::string> arguments, const std::string& lo
 
   // Other threads may have held locks at the fork, so only system calls are safe here.
   prctl(PR_SET_PDEATHSIG, SIGKILL);
+  const rlimit no_core_dump{};  // a drill crashes nodes on purpose
+  setrlimit(RLIMIT_CORE, &no_core_dump);
   if (getppid() != parent || chdir(directory_.c_str()) != 0) _exit(EXIT_FAILURE);
   const int output = open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, S_IRUSR | S_IWUSR);
   if (dup2(output, STDOUT_FILENO) >= 0 && dup2(output, STDERR_FILENO) >= 0) execve(argv[0], argv.data(), environment.data());

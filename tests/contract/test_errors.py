@@ -222,7 +222,8 @@ def test_a_partner_that_times_out_is_504_and_nothing_remains(make_node):
 
 def test_an_overloaded_partner_is_503_with_retry_after(make_node):
     full = make_node({"faults.enabled": "true", "http.managementToken": "t", "payment.bulkhead.maxConcurrent": 1, "payment.bulkhead.maxQueued": 0,
-                      "payment.bulkhead.callTimeoutMs": 20000, "runtime.askTimeoutMs": 20000, "runtime.requestTimeoutMs": 20000})
+                      "payment.bulkhead.callTimeoutMs": 20000, "runtime.askTimeoutMs": 20000, "runtime.requestTimeoutMs": 20000,
+                      "runtime.stepTimeoutMs": 60000})
     hang = full.post("/actuator/faults", json={"target": "payment", "kind": "hang", "count": 1}, headers=full.as_manager).headers["Location"]
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         first = pool.submit(full.post, "/orders", json=order_body())

@@ -50,7 +50,7 @@ def under_load(directory, *arguments):
 
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("name, measurements", [pytest.param(name, count, id=name) for name, count in
-                                                {"breaker": None, "scale": 2, "rolling": 1, "down": 3, "zombie": 1, "supervisor": 5}.items()])
+                                                {"breaker": None, "scale": 2, "rolling": 1, "down": 3, "zombie": 1, "supervisor": 8}.items()])
 def test_passes(tmp_path, name, measurements, system):
     ignored = {"CREMA_PAYMENT__PROVIDER": "invalid", "http_proxy": "http://127.0.0.1:1", "no_proxy": ""}
     done = run("drill", name, system, "--seconds", SECONDS, env={**os.environ, **ignored, "TMPDIR": str(tmp_path)}, timeout=300)
@@ -74,6 +74,7 @@ def test_passes(tmp_path, name, measurements, system):
         assert re.findall(f"(\\S+) ended: (\\S+) ({restart}|{escalation})", done.stdout.replace(f"{partner}/", "")) == [
             ("partition-0", "bulkhead", restart), ("bulkhead", "supervisor", restart), ("supervisor", "root", restart),
             *[("partition-0", "bulkhead", restart)] * 3, ("partition-0", "bulkhead", escalation), ("bulkhead", "supervisor", restart)]
+        assert re.findall("did not return|crashed with SIGSEGV", done.stdout) == ["did not return", "crashed with SIGSEGV"]
 
 
 def test_a_lost_disk_is_restored_and_the_missing_orders_are_counted(tmp_path):
