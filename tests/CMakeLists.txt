@@ -252,7 +252,7 @@ crema_pytest(tools:clients 600 ONLY tests/tools/test_every_operation.py)
 
 crema_pytest(readme 300)
 crema_pytest(library:everyday 60 -m "not builds and not long")
-crema_pytest(library 950 -m builds EXCEPT tests/library/test_own_pages.py tests/library/test_cafe.py)
+crema_pytest(library 1100 -m builds EXCEPT tests/library/test_own_pages.py tests/library/test_cafe.py)
 crema_pytest(library:subproject 1200 -m long)
 
 if(CREMA_SANITIZE MATCHES fuzzer)

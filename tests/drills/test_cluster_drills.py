@@ -11,7 +11,7 @@ import time
 import pytest
 import requests
 
-from cluster import Cluster, answered, back_up, place_with_key
+from cluster import Cluster, answered, back_up, place_with_key, transfer_leadership
 from crema import ANSWER_DEADLINE_S, BINARY, drink_of, mypages, order_body, place, run, total, wait_until
 
 
@@ -20,13 +20,6 @@ def cluster(tmp_path):
     made = Cluster(tmp_path)
     yield made.start()
     made.end()
-
-
-def transfer_leadership(cluster, name, via):
-    """A transfer fails if the new leader stalls for an election timeout."""
-    def leads():
-        return run("cluster", "lead", name, "--url", via.base).returncode == 0 and cluster.leader() is cluster.nodes[name]
-    wait_until(leads, 30, f"{name} leads")
 
 
 def wait_for_log(node, text):

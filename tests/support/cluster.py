@@ -43,6 +43,13 @@ def back_up(node, directory, *options):
     wait_until(is_made, 60, "a backup")
 
 
+def transfer_leadership(cluster, name, via):
+    """A transfer fails if the new leader stalls for an election timeout."""
+    def leads():
+        return run("cluster", "lead", name, "--url", via.base).returncode == 0 and cluster.leader() is cluster.nodes[name]
+    wait_until(leads, 30, f"{name} leads")
+
+
 def shards_led(node):
     """The shards that the node leads. Requires a cluster with several shards."""
     return {int(shard) for shard in re.findall(r'^crema_cluster_leads{shard="(\d+)"} 1$', node.get("/actuator/prometheus").text, re.MULTILINE)}
