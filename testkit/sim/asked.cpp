@@ -17,6 +17,19 @@ trace_context asked::trace() const {
   return t;
 }
 
+std::string asked::bytes() const {
+  std::string out(http::name_of(verb));
+  out.append(" ").append(path).append(" HTTP/1.1\r\nHost: localhost\r\n");
+  out.append("traceparent: ").append(to_traceparent(trace())).append("\r\n");
+  if (!token.empty()) out.append("Authorization: Bearer ").append(token).append("\r\n");
+  if (keyed) out.append("Idempotency-Key: ").append(key()).append("\r\n");
+  if (if_match) out.append("If-Match: \"").append(std::to_string(*if_match)).append("\"\r\n");
+  if (body.is_null()) return out.append("\r\n");
+  const auto text = body.dump();
+  out.append("Content-Type: application/json\r\nContent-Length: ").append(std::to_string(text.size())).append("\r\n\r\n");
+  return out.append(text);
+}
+
 std::size_t asked::number_of(const std::array<std::uint8_t, 16>& trace_id) noexcept {
   std::size_t n = 0;
   for (std::size_t i = 8; i < 16; ++i) n = (n << 8U) | trace_id[i];

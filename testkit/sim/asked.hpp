@@ -44,6 +44,8 @@ struct asked {
 
   std::string key() const { return "sim-" + std::to_string(number); }
   trace_context trace() const;
+  /// The HTTP request.
+  std::string bytes() const;
   /// The request number that a trace id carries.
   static std::size_t number_of(const std::array<std::uint8_t, 16>& trace_id) noexcept;
 };

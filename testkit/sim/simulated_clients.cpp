@@ -107,24 +107,11 @@ void simulated_clients::sign(asked& a, const client_operation& w) const {
   a.token = w.role.empty() ? staff_token() : token_for({w.role}, owned);
 }
 
-std::string simulated_clients::bytes_of(const asked& a) const {
-  std::string out(http::name_of(a.verb));
-  out.append(" ").append(a.path).append(" HTTP/1.1\r\nHost: localhost\r\n");
-  out.append("traceparent: ").append(to_traceparent(a.trace())).append("\r\n");
-  if (!a.token.empty()) out.append("Authorization: Bearer ").append(a.token).append("\r\n");
-  if (a.keyed) out.append("Idempotency-Key: ").append(a.key()).append("\r\n");
-  if (a.if_match) out.append("If-Match: \"").append(std::to_string(*a.if_match)).append("\"\r\n");
-  if (a.body.is_null()) return out.append("\r\n");
-  const auto body = a.body.dump();
-  out.append("Content-Type: application/json\r\nContent-Length: ").append(std::to_string(body.size())).append("\r\n\r\n");
-  return out.append(body);
-}
-
 void simulated_clients::send(person& p, transport& through, std::int64_t now_ms) {
   auto& a = asked_[*p.asking];
   ++a.sent;
   transcript_.append(std::to_string(now_ms)).append(" > ").append(std::to_string(a.number)).append("\n");
-  p.x = through.send(bytes_of(a));
+  p.x = through.send(a.bytes());
   p.times_out_at_ms = now_ms + patience_ms;
   exchanges_.push_back(p.x);
 }

@@ -57,7 +57,6 @@ class simulated_clients {
   void expect_events(const person& p, const asked& a, const http::response& r);
   void take_grant(asked& a, const http::response& r);
   void check_reading(const person& p, asked& a, const http::response& r);
-  std::string bytes_of(const asked& a) const;
   bool stays(const std::string& path) const;
   /// The workload depends on its opening requests, so they are retried until they succeed.
   bool is_opening(const asked& a) const { return a.number <= workload_.opening.size(); }

@@ -9,6 +9,7 @@
 
 #include "examples/cafe/tests/workload.hpp"
 #include "testkit/sim/shrink.hpp"
+#include "tests/sim/isolation.hpp"
 #include "tests/sim/liveness.hpp"
 #include "tests/sim/shards.hpp"
 
@@ -79,6 +80,18 @@ void tell_journal(std::ostream& out, const final_state& end) {
     out << '\n';
   }
   for (const auto& line : end.of_services) out << line << '\n';
+}
+
+// Eleven has no factor in common with the number of systems, so each gets its share.
+bool passes_isolation(const campaign& c, const workload& s, std::uint64_t seed, std::ostream& out) {
+  constexpr std::uint64_t one_in = 11;
+  if (seed % one_in != 0 || c.nodes > 1 || c.payments || c.faults || c.broken) return true;
+  const auto found = run_isolation(s, seed);
+  if (found.none()) return true;
+  out << "seed " << seed << " of " << s.system << " fails:\n";
+  for (const auto& text : found.all()) out << "  " << text << '\n';
+  out << "again:  crema-sim --system " << s.system << " --replay " << seed << std::endl;
+  return false;
 }
 
 // Lasts until the last seed has run and the time has elapsed.
@@ -198,9 +211,8 @@ std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out) 
     if (c.verbose)
       out << s.system << " seed " << seed << (plan.on_files ? " on files: " : ": ") << r.requests << " requests, " << r.records
           << " records, hash " << std::hex << r.hash << std::dec << ", struck by " << to_text(r.fired_faults) << std::endl;
-    if (r.found.none()) continue;
-    tell_failure(out, s, plan, r);
-    return seed;
+    if (!r.found.none()) tell_failure(out, s, plan, r);
+    if (!r.found.none() || !passes_isolation(c, s, seed, out)) return seed;
   }
   tell(out, all, time.seconds());
   return std::nullopt;
