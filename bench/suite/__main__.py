@@ -29,7 +29,7 @@ def options_of(arguments):
                         help="the data directory, on the disk to be measured")
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a Crema setting for every row")
     parser.add_argument("--before", type=pathlib.Path, metavar="PROGRAM",
-                        help="for the rows restore, before, cpu and overload, instead of building an earlier commit; count, scale and outage then measure it, too")
+                        help="for the rows restore, before, cpu, overload and isolation, instead of building an earlier commit; count, scale and outage then measure it, too")
     options = parser.parse_args(arguments)
     if options.before and not options.before.is_file():
         parser.error(f"--before: there is no file {options.before}")

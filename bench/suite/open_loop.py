@@ -21,7 +21,7 @@ class Answer:
 
 
 async def offer(port, per_second, seconds, seed, headers="", basket=None):
-    """Sends a Poisson stream of orders, and returns the Answers that arrived within `seconds`. `basket`: the order, for a café."""
+    """Sends a Poisson stream of orders, and returns the Answers that arrived within `seconds`. `basket`: the body of every order."""
     clock, draw = asyncio.get_running_loop().time, random.Random(seed)
     began, idle, writers, answers, orders = clock(), [], [], [], []
 

@@ -1,8 +1,8 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
 from suite.rows import (access, again, author, backup, before, build, busy, cluster, connections, copy, count, cpu, curve, finder, get, growth, inflight,
-                        instances, kafka, messages, outage, overload, pages, paid, post, profile, query, reconcile, restore, rival, scale, scan, single,
-                        stored, strangers, subscriptions, waiting)
+                        instances, isolation, kafka, messages, outage, overload, pages, paid, post, profile, query, reconcile, restore, rival, scale, scan,
+                        single, stored, strangers, subscriptions, waiting)
 
 ROWS = {
     "post": post.measure,
@@ -31,6 +31,7 @@ ROWS = {
     "connections": connections.measure,
     "inflight": inflight.measure,
     "overload": overload.measure,
+    "isolation": isolation.measure,
     "access": access.measure,
     "strangers": strangers.measure,
     "costs": strangers.measure_costs,
