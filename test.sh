@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Installs missing packages, builds, and runs the tests. The exit code is 0 only if every test passed.
-#   ./test.sh                             rules, storage, Raft, simulations, and the real program: HTTP API, kill -9, failover
+#   ./test.sh                             rules, actors and their supervision, simulations, and the real program: HTTP API, kill -9, failover
 #   ./test.sh -R storage                  in any mode, ctest's arguments select among that mode's tests
-#   ./test.sh --all                       what CI runs: also the other unit tests and suites, the browser, third-party tools and sanitizers
+#   ./test.sh --all                       what CI runs: also storage, Raft, the other unit tests and suites, the browser, third-party
+#                                         tools and sanitizers
 #   ./test.sh --soak                      every test, as each night: also thousands of seeds, many crashes, a million events for each of Kafka's
 #                                         clients, 10,000 paid orders, fuzzers, mutants, instruction counts, every page, containers, the installed package
 #                                         and Kubernetes
