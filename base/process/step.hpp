@@ -12,7 +12,6 @@
 #include <stdexcept>
 #include <string_view>
 
-#include "base/process/assertion.hpp"
 #include "base/process/quarantine.hpp"
 #include "base/process/step_label.hpp"
 #include "base/process/watched_thread.hpp"
@@ -25,13 +24,12 @@ class step {
   /// Throws quarantined.
   explicit step(const step_label& label) {
     if (quarantine::may_contain(label.identity)) quarantine::check(label);
-    assert_that(current == nullptr, "steps do not nest");
     current = &label;
-    if (thread_ != nullptr) thread_->enter_step(label);
+    if (thread_ != nullptr) outer_ == nullptr ? thread_->enter_step(label) : thread_->enter_inner_step(label);
   }
   ~step() {
-    if (thread_ != nullptr) thread_->leave_step();
-    current = nullptr;
+    if (thread_ != nullptr) outer_ == nullptr ? thread_->leave_step() : thread_->leave_inner_step(*outer_);
+    current = outer_;
   }
   step(const step&) = delete;
   step& operator=(const step&) = delete;
@@ -40,6 +38,7 @@ class step {
   static constinit inline thread_local const step_label* current = nullptr;
 
  private:
+  const step_label* const outer_ = current;  // steps nest only within an engine_call
   watched_thread* const thread_ = watched_thread::current;
 };
 

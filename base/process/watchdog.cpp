@@ -82,7 +82,7 @@ class watch {
     step.is_abandoned = true;
     if (settings.on_stuck) settings.on_stuck(step);
     const auto pool = std::ranges::find(pools, e.thread->pool());
-    if (pool == pools.end() || label.holds_lock) return e.thread->abort_step();
+    if (pool == pools.end() || e.thread->may_hold_lock()) return e.thread->abort_step();
     const auto report = step.name() + " did not return within " + std::to_string(settings.step_timeout.count()) +
                         " ms (runtime.stepTimeoutMs). Stack trace:" + step.stack_text();
     if (has_timed_out) quarantine::add({quarantine::build_id(), quarantine::names_of(label), label.identity, report});

@@ -39,6 +39,17 @@ class watched_thread {
   void leave_step() noexcept { change_state(-in_step); }
   void enter_engine() noexcept { change_state(next_call + in_engine); }
   void leave_engine() noexcept { change_state(-in_engine); }
+  // The engine may hold a lock around an inner step.
+  void enter_inner_step(const step_label& label) noexcept {
+    label_ = &label;
+    is_in_inner_step_ = true;
+    leave_engine();
+  }
+  void leave_inner_step(const step_label& outer) noexcept {
+    enter_engine();
+    is_in_inner_step_ = false;
+    label_ = &outer;
+  }
 
   // By the watchdog's thread.
   /// Takes a sample, `elapsed` after the last one. Returns whether any step has run meanwhile.
@@ -55,6 +66,8 @@ class watched_thread {
   std::optional<stuck_step> describe_step();
   /// Makes sure that the present step never returns. Returns its label once the thread can no longer touch the engine; else null.
   const step_label* abandon_step() noexcept;
+  /// Of an abandoned step.
+  bool may_hold_lock() const noexcept { return is_in_inner_step_ || label_.load()->holds_lock; }
   /// Crashes the process in this thread, so that the step is quarantined.
   void abort_step() const noexcept;
   /// Lowers the thread's priority for good if its present step keeps a core busy. Call it with each sample.
@@ -73,6 +86,7 @@ class watched_thread {
 
   std::atomic<std::uint64_t> state_{0};
   std::atomic<const step_label*> label_{nullptr};
+  std::atomic<bool> is_in_inner_step_{false};
   const worker_pool* const pool_;
   const pthread_t handle_ = ::pthread_self();
   const pid_t id_;

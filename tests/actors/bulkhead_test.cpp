@@ -279,7 +279,7 @@ TEST_CASE("bulkhead: given an open circuit and no free slot, then an ask is reje
   bulkhead_node n(s);
   // Two asks time out first, and open the circuit while the other slots are in use.
   std::vector<std::shared_ptr<stepped_node::pending>> slow;
-  for (int i = 0; i < 2; ++i) slow.push_back(transfer_of_a_new_account(n, "l"));
+  for (int i = 0; i < 2; ++i) slow.push_back(transfer_of_a_new_account(n, "k" + std::to_string(i)));
   n.advance(milliseconds(450));
   for (int i = 0; i < 8; ++i) slow.push_back(transfer_of_a_new_account(n, "l" + std::to_string(i)));
   CHECK(n.bulkhead().in_flight == 5);

@@ -20,6 +20,7 @@ actors::runtime_settings with_faults() {
 /// The regular customer has the first sale.
 struct cafe : stepped_node {
   explicit cafe(actors::runtime_settings s = with_faults()) : stepped_node(cafeteria::cafeteria(), std::move(s)) {
+    run_until_idle();
     order(regular);
     run_until_idle();
   }
@@ -60,6 +61,7 @@ TEST_CASE("isolation: given a busy aggregate, then it serves what it can, refuse
   REQUIRE(n.node().add_fault({{"target", "sale/1"}, {"kind", "slow"}, {"delayMinMs", 40}, {"delayMaxMs", 60}, {"seed", 1}}));
   n.offer(per_second);
   CHECK(count_ok(n.of_regular) >= 190);
+  CHECK(count_ok(n.of_regular) <= 205);
   const auto has_timed_out = [](const auto& p) { return p->done() && !p->ok() && p->answer->refused->kind == rejection_kind::timed_out; };
   CHECK(std::ranges::count_if(n.of_regular, has_timed_out) <= 10);
   n.check_others_are_served();
@@ -77,6 +79,7 @@ TEST_CASE("isolation: given a sick aggregate, then only its callers fail, and no
 
 TEST_CASE("isolation: given several poison messages to one aggregate, then each delays the next by its own retries only") {
   stepped_node n(test_system(), few_partitions());
+  n.run_until_idle();
   const fault always("note:bad");
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "first"}).refused);
   for (int i = 0; i < 5; ++i)
@@ -110,6 +113,7 @@ TEST_CASE("isolation: the list of actors has the worst first, and one actor open
 
 TEST_CASE("isolation: the list of actors has at most 100, and counts the others") {
   stepped_node n(test_system(), few_partitions());
+  n.run_until_idle();
   const auto accounts = GENERATE(100, 101);
   for (int i = 0; i < accounts; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "d"}).refused);
   json report;

@@ -204,6 +204,15 @@ TEST_CASE("watchdog: a pool that stops does not wait for the timeout, and does n
             .get() == "done");
 }
 
+TEST_CASE("step: the engine may run a step within a call from another") {
+  task_pool pool;
+  const auto code = [] {
+    const engine_call from_step;
+    run_step({"evolve", "menu"}, [] {});
+  };
+  for (int i = 0; i < 2; ++i) CHECK(pool.post(task_pool::quick, code).get() == "done");
+}
+
 TEST_CASE("step: an object that is no std::exception becomes one") {
   CHECK_THROWS_AS(run_step({"brew", "drink"}, [] { throw 42; }), std::runtime_error);
 }
