@@ -546,14 +546,19 @@ constexpr std::pair<const char*, const char*> backlog_changes[] = {
     {"/actuator/calls/retry", "Retry the matching calls now"},
     {"/actuator/calls/drop", "Move the matching calls to the dead letters"}};
 
-void add_backlog_parameters(json& paths, const system_declaration& system) {
+// "order/11"
+json aggregate_names(const system_declaration& system) {
   std::string contexts;
   for (const auto& c : system.contexts) contexts += (contexts.empty() ? "" : "|") + c.name;
+  return matching("^(" + contexts + ")/[1-9][0-9]{0,17}$");
+}
+
+void add_backlog_parameters(json& paths, const system_declaration& system) {
   const std::string id = "[0-9]{1,18}(-[1-9][0-9]{0,8})?";
   auto all = json::array(
       {query("id", matching("^" + id + "(," + id + ")*$"), "Only the entries with these ids, separated by commas."),
        query("context", context_names(system), "Only entries for this context or external service."),
-       query("aggregate", matching("^(" + contexts + ")/[1-9][0-9]{0,17}$"), "Only entries from or to this aggregate."),
+       query("aggregate", aggregate_names(system), "Only entries from or to this aggregate."),
        query("kind", one_of(std::vector<std::string>(backlog_kinds.begin(), backlog_kinds.end())), "Only entries of this kind."),
        query("message", not_empty, "Only commands or calls of this name."),
        query("error", not_empty, "Only entries whose last error contains this text."),
@@ -649,6 +654,8 @@ void add_parameters(json& paths, const system_declaration& system) {
       {"/actuator/history",
        query("last", with(positive, "default", telemetry::time_series::points_max), "The number of most recent values to return.")},
       {"/actuator/holds", context},
+      {"/actuator/actors", context},
+      {"/actuator/actors", query("aggregate", aggregate_names(system), "Only this aggregate, with the messages in its mailbox.")},
       {"/actuator/traces/{id}", parameter("path", "id", true, trace_id, "The id of the trace.")},
       {"/actuator/contexts/{name}", parameter("path", "name", true, not_empty, "The name of the context.")},
       {"/actuator/cluster/{node}", parameter("path", "node", true, not_empty, "The name of the node.")},

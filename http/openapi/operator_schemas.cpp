@@ -54,6 +54,10 @@ json health_schema() {
               {{"shortage", one_of({"disk", "mapBytesMax"})}})},
       {"recovery", object({status, {"pendingUndos", number}})},
       {"undos", object({status, {"failing", number}})},
+      {"threads", object({{"status", one_of({"DOWN", "DEGRADED"})},
+                          {{"lost", "lostMax"}, number},
+                          {"problems", list_of(text)},
+                          {"stuck", several("stuckStep")}})},
       {"outbox", object({status, {"full", list_of(text)}, {"limit", number}})},
       {"notifications", object({status, {{"failingReceivers", "waitingForRetry"}, number}})},
       {"services",
@@ -90,6 +94,29 @@ void add_supervision_schemas(json& all) {
                               {"slots", object({{{"inFlight", "maxConcurrent", "queued"}, number}})},
                               {"running", boolean_schema}});
   all["failingUndo"] = object({{{"aggregate", "undo", "lastError"}, text}, {"tries", number}}, {{"nextTryInMs", number}, {"since", text}});
+}
+
+void add_actor_schemas(json& all) {
+  const members age{"ageMs", number}, oldest{"oldestAgeMs", number};
+  const auto message = object({{"message", text}, {"kind", one_of({"request", "ask", "message", "undo"})}, age});
+  all["activeActor"] = object({{"aggregate", text},
+                               {"state", one_of({"stuck", "running", "queued", "restarting", "idle"})},
+                               {"mailbox", described(number, "Unfinished messages, including the running one.")},
+                               {{"partition", "restarts"}, number},
+                               oldest},
+                              {{"node", text},
+                               {"shard", number},
+                               {"step", object({{"message", text}, age})},
+                               {"messages", described(list_of(message), "The oldest 100, if the request names an aggregate.")}});
+  all["stuckStep"] = object({{{"step", "context", "message"}, text},
+                             age,
+                             {"abandoned", described(boolean_schema, "It exceeded runtime.stepTimeoutMs, and its thread is lost.")},
+                             {"stack", list_of(text)}},
+                            {{{"aggregate", "node"}, text}, {"shard", number}});
+  all["actors"] = object({{"actors", described(several("activeActor"), "At most 100 of each shard, the oldest message first.")},
+                          {"more", number},
+                          {"contexts", list_of(object({{"name", text}, {"waiting", number}, oldest}))},
+                          {"stuck", several("stuckStep")}});
 }
 
 void add_context_schemas(json& all) {
@@ -265,6 +292,7 @@ json operator_schemas() {
   all["backupRequest"] = all["backup"] = open_object({{"directory", described(not_empty, "A new or empty directory.")}}, {});
   add_trace_schemas(all);
   add_supervision_schemas(all);
+  add_actor_schemas(all);
   add_context_schemas(all);
   add_waiting_schemas(all);
   add_call_schemas(all);

@@ -3,6 +3,52 @@ export type paths = Record<string, never>;
 export type webhooks = Record<string, never>;
 export type components = {
     schemas: {
+        activeActor: {
+            aggregate: string;
+            /**
+             * Format: int64
+             * @description Unfinished messages, including the running one.
+             */
+            mailbox: number;
+            /** @description The oldest 100, if the request names an aggregate. */
+            messages?: {
+                /** Format: int64 */
+                ageMs: number;
+                /** @enum {string} */
+                kind: "request" | "ask" | "message" | "undo";
+                message: string;
+            }[];
+            node?: string;
+            /** Format: int64 */
+            oldestAgeMs: number;
+            /** Format: int64 */
+            partition: number;
+            /** Format: int64 */
+            restarts: number;
+            /** Format: int64 */
+            shard?: number;
+            /** @enum {string} */
+            state: "stuck" | "running" | "queued" | "restarting" | "idle";
+            step?: {
+                /** Format: int64 */
+                ageMs: number;
+                message: string;
+            };
+        };
+        actors: {
+            /** @description At most 100 of each shard, the oldest message first. */
+            actors: components["schemas"]["activeActor"][];
+            contexts: {
+                name: string;
+                /** Format: int64 */
+                oldestAgeMs: number;
+                /** Format: int64 */
+                waiting: number;
+            }[];
+            /** Format: int64 */
+            more: number;
+            stuck: components["schemas"]["stuckStep"][];
+        };
         backlogEntry: {
             from?: string;
             id: string;
@@ -617,6 +663,16 @@ export type components = {
                     /** @enum {string} */
                     status: "UP" | "DOWN";
                 };
+                threads?: {
+                    /** Format: int64 */
+                    lost: number;
+                    /** Format: int64 */
+                    lostMax: number;
+                    problems: string[];
+                    /** @enum {string} */
+                    status: "DOWN" | "DEGRADED";
+                    stuck: components["schemas"]["stuckStep"][];
+                };
                 undos?: {
                     /** Format: int64 */
                     failing: number;
@@ -876,6 +932,20 @@ export type components = {
         status: {
             /** @enum {string} */
             status: "UP" | "DOWN";
+        };
+        stuckStep: {
+            /** @description It exceeded runtime.stepTimeoutMs, and its thread is lost. */
+            abandoned: boolean;
+            /** Format: int64 */
+            ageMs: number;
+            aggregate?: string;
+            context: string;
+            message: string;
+            node?: string;
+            /** Format: int64 */
+            shard?: number;
+            stack: string[];
+            step: string;
         };
         supervised: {
             /** Format: int64 */
