@@ -1,10 +1,12 @@
-// Retries and drops dead letters, calls and waiting messages, and prints what happened to each.
+// Lists dead letters. Retries and drops them, calls and waiting messages, and prints what happened to each.
 #include <map>
 #include <nlohmann/json.hpp>
 #include <ostream>
 
 #include "app/cli/remote.hpp"
 #include "base/text/program_name.hpp"
+#include "base/text/text.hpp"
+#include "core/json.hpp"
 
 namespace crema::cli {
 
@@ -57,6 +59,28 @@ std::string backlog_options::query() const {
   for (const auto& [name, wanted] : conditions)
     if (!wanted.empty()) text.append(text.empty() ? "?" : "&").append(name).append("=").append(encoded(wanted));
   return text;
+}
+
+int show_dead_letters(const remote& node, const backlog_options& o) {
+  const auto query = o.query();
+  return node.print(node.fetch("/actuator/deadletters" + query), [&](const json& document) {
+    auto rows = document.is_array() ? document : array_at(document, "deadLetters");
+    std::vector<std::pair<std::string, std::string>> shortened;  // id and whole error
+    for (auto& row : rows) {
+      if (!member_at(row, "error").is_string()) continue;
+      const auto error = row["error"].get<std::string>();
+      const auto first_line = error.substr(0, error.find('\n'));
+      row["error"] = first_line;
+      if (one_line(first_line) != error) shortened.emplace_back(dump_json(member_at(row, "id")), error);
+    }
+    print_table(node.out, rows, {"id", "shard", "at", "context", "aggregate", "kind", "message", "state", "attempts", "error", "reason"},
+                query.empty() ? "There are no dead letters." : "No dead letter matches.");
+    if (!o.ids.empty())
+      for (const auto& [id, error] : shortened) node.out << "\nDead letter " << id << ": " << visible(error, "\n") << '\n';
+    else if (!shortened.empty())
+      node.out << with_program_name("\nSome errors are shortened. To see a whole one: crema deadletters list ") << shortened[0].first
+               << '\n';
+  });
 }
 
 int change_backlog(const remote& node, const std::string& list, const std::string& action, const backlog_options& o) {

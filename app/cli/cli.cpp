@@ -34,6 +34,7 @@ constexpr auto examples = R"(Examples:
   crema config explain                              every setting: meaning, default, bounds, value, origin
   crema events --follow                             print new events as they are recorded
   crema supervisors                                 the supervision tree, with circuits, slots and restarts
+  crema actors --watch                              the active actors and their mailboxes, worst first
   crema outbox                                      waiting messages, with reason and age; crema holds: pending steps
   crema calls list                                  external services, and their pending calls
   crema books                                       check that orders, payments and other totals balance
@@ -120,7 +121,7 @@ struct arguments {
 
   std::string context;
   event_options events;
-  std::string traced;
+  std::string traced, actors;
   bool mermaid = false;
   bool rebuild_views = false, dry_run = false, repair = false, yes = false, replay = false;
   std::string directory, restore_to;
@@ -142,6 +143,7 @@ class command_line {
     add_context();
     add_health();
     add_supervisors();
+    add_actors();
     add_cluster();
     add_certs();
     add_token();
@@ -365,6 +367,28 @@ class command_line {
                          [this] { return show_supervisors(node(), args_.all); });
     c.add_flag("--all", args_.all, "Also list the children that have nothing to report");
     c.footer("Examples:\n  crema supervisors\n  crema supervisors --all --json");
+  }
+
+  void add_actors() {
+    auto& c = add_remote(app_, "actors", "List a running node's active actors and stuck steps, worst first",
+                         [this] { return show_actors(node(), args_.actors, args_.watch, err_); });
+    c.add_option("WHAT", args_.actors, "Only the actors of this context, or one aggregate with its mailbox")
+        ->type_name("CONTEXT|CONTEXT/NUMBER");
+    c.add_flag("--watch", args_.watch, "Refresh every second");
+    c.footer(
+        "The actor with the oldest unfinished message comes first. Its mailbox includes the message that it is handling.\n"
+        "States:\n"
+        "  stuck       its step has held a thread for over 2 s; the stack shows where\n"
+        "  running     it is in a step, and may be waiting for a partner\n"
+        "  queued      it has messages, and waits for a thread\n"
+        "  restarting  it has failed, and waits for its restart\n"
+        "  idle        its mailbox is empty\n"
+        "A step is abandoned after runtime.stepTimeoutMs: its thread is lost, and its message becomes a dead letter.\n"
+        "Examples:\n"
+        "  crema actors --watch\n"
+        "  crema actors drink\n"
+        "  crema actors drink/17\n"
+        "  crema actors --json | jq .stuck");
   }
 
   void add_cluster() {
@@ -707,17 +731,14 @@ class command_line {
 
   void add_dead_letters() {
     auto& group = add_group("deadletters", "List, replay and drop dead letters (messages that could not be handled)");
-    take_filter(add_remote(group, "list", "List the oldest 1,000 dead letters of each shard, with their errors", [this] {
-      const auto query = args_.backlog.query();
-      return node().list("/actuator/deadletters" + query, "deadLetters",
-                         {"id", "shard", "at", "context", "aggregate", "kind", "message", "state", "attempts", "error", "reason"},
-                         query.empty() ? "There are no dead letters." : "No dead letter matches.");
-    }));
+    take_filter(add_remote(group, "list", "List the oldest 1,000 dead letters of each shard, with their errors",
+                           [this] { return show_dead_letters(node(), args_.backlog); }));
     add_change(group, "replay", "Replay the matching dead letters, oldest first");
     add_change(group, "drop", "Discard the matching dead letters permanently");
     group.footer(
         "Examples:\n"
         "  crema deadletters list\n"
+        "  crema deadletters list 3    its whole error, with the stack trace of a crash\n"
         "  crema deadletters replay 3\n"
         "  crema deadletters replay --context drink --error timeout --dry-run\n"
         "  crema deadletters drop --older-than 30d");
@@ -730,14 +751,15 @@ class command_line {
     a.add_option("TARGET", f.target,
                  "payment, payment/17, payment/partition-3, payment/supervisor, 'order->payment', stripe/requests, journal, node, node/n2")
         ->required();
-    a.add_option("--kind", f.kind,
-                 "crash, throw, slow, hang, drop, delay, repeat, reorder, full, stall, fail, torn, jump, kill, zombie; "
-                 "in a cluster: cut, pause, step-down, slow-disk, hung-disk, wrong-clock, damage, expired-certificate, duplicate")
+    a.add_option(
+         "--kind", f.kind,
+         "crash, throw, slow, block, hang, loop, segfault, drop, delay, repeat, reorder, full, stall, fail, torn, jump, kill, zombie; "
+         "in a cluster: cut, pause, step-down, slow-disk, hung-disk, wrong-clock, damage, expired-certificate, duplicate")
         ->required();
     a.add_option("--rate", f.rate, "Probability that the fault fires, such as 0.1; default: always");
     a.add_option("--count", f.count, "Maximum number of times that the fault fires");
     a.add_option("--for", f.lasts, "Duration: 500ms, 30s, 2m; default: until the fault is removed");
-    a.add_option("--delay", f.delay, "slow, slow-disk, delay, reorder: the delay in ms: 400-620");
+    a.add_option("--delay", f.delay, "slow, block, slow-disk, delay, reorder: the delay in ms: 400-620");
     a.add_option("--by", f.by, "jump, wrong-clock: the offset of the wall clock: 1h, --by=-90s");
     a.add_option("--seed", f.seed, "Random seed, for repeatable faults");
     a.add_option("--note", f.note, "A note to show in the list of faults");
@@ -745,6 +767,7 @@ class command_line {
     a.footer(
         "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n"
         "  crema fault add 'order->payment' --kind drop --rate 0.1\n  crema fault add payment/17 --kind throw --count 3\n"
+        "  crema fault add drink --kind block --delay 500\n  crema fault add drink/17 --kind loop --for 30s\n"
         "  crema fault add drink/partition-3 --kind crash --count 2\n  crema fault add journal --kind slow --delay 50\n"
         "  crema fault add stripe/responses --kind drop --count 1\n  crema fault add node --kind kill");
     add_remote(group, "list", "List the faults and how often each fired", [this] {

@@ -122,6 +122,8 @@ struct backlog_options {
   /// "?context=drink"; empty without a filter. Throws usage_error.
   std::string query() const;
 };
+/// Prints a table with the first line of each error. For letters that were chosen by id, the whole errors follow.
+int show_dead_letters(const remote& node, const backlog_options& o);
 /// `list` and `action` are the last segments of the path. Throws command_failed if an outcome is unknown, a shard has failed, or an entry
 /// that was chosen by its id was skipped.
 int change_backlog(const remote& node, const std::string& list, const std::string& action, const backlog_options& o);
@@ -130,6 +132,9 @@ int change_backlog(const remote& node, const std::string& list, const std::strin
 int show_health(const remote& node, bool live);
 /// Prints the supervision tree. `all` also lists large groups of children with nothing to report.
 int show_supervisors(const remote& node, bool all);
+/// Prints the active actors, worst first, and the stuck steps. `what`: a context, an aggregate ("drink/17"), or "" for all. `watch`
+/// refreshes every second until interrupted.
+int show_actors(const remote& node, const std::string& what, bool watch, std::ostream& err);
 /// Prints the pending steps of one context, or of all ("").
 int show_holds(const remote& node, const std::string& context);
 int show_outbox(const remote& node, const backlog_options& o);

@@ -1,4 +1,4 @@
-// Formats a running node's reports for the terminal: health, supervisors, pending work, books and the cluster.
+// Formats a running node's reports for the terminal: health, supervisors, actors, pending work, books and the cluster.
 #include <algorithm>
 #include <cmath>
 #include <iomanip>
@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 #include <thread>
+#include <utility>
 
 #include "app/cli/remote.hpp"
 #include "app/cli/terminal.hpp"
@@ -207,6 +208,66 @@ void print_calls(std::ostream& out, const json& document) {
   out << with_program_name("\n\nCalls are retried automatically. To try one now: crema calls retry ") << text_at(calls[0], "id") << '\n';
 }
 
+// Each step with its stack. Steps that are stuck at the same place share one.
+void print_stuck_steps(std::ostream& out, const json& steps) {
+  std::vector<std::pair<json, std::string>> by_stack;
+  for (const auto& s : steps) {
+    const auto& stack = array_at(s, "stack");
+    auto same = std::find_if(by_stack.begin(), by_stack.end(), [&](const auto& known) { return known.first == stack; });
+    auto& lines = same == by_stack.end() ? by_stack.emplace_back(stack, "").second : same->second;
+    lines += "! " + text_at(s, "step") + (s.contains("node") ? " on " + text_at(s, "node") : "") + " has held a thread for " +
+             age_of(number_at(s, "ageMs")) + (member_at(s, "abandoned") == true ? ", and was abandoned\n" : "\n");
+  }
+  for (const auto& [stack, lines] : by_stack) {
+    out << '\n' << lines;
+    for (const auto& frame : stack)
+      if (frame.is_string()) out << "    at " << one_line(frame.get<std::string>(), long_text) << '\n';
+  }
+}
+
+json row_of_actor(const json& actor) {
+  const auto& step = member_at(actor, "step");
+  json row{{"actor", text_at(actor, "aggregate")},
+           {"state", text_at(actor, "state")},
+           {"mailbox", number_at(actor, "mailbox")},
+           {"oldest", number_at(actor, "mailbox") > 0 ? age_of(number_at(actor, "oldestAgeMs")) : ""},
+           {"step", step.is_object() ? text_at(step, "message") + " for " + age_of(number_at(step, "ageMs")) : ""},
+           {"restarts", number_at(actor, "restarts")}};
+  for (const auto* const place : {"node", "shard"})
+    if (actor.contains(place)) row[place] = actor[place];
+  return row;
+}
+
+void print_mailbox(std::ostream& out, const json& actor) {
+  json rows = json::array();
+  for (const auto& m : array_at(actor, "messages"))
+    rows.push_back({{"message", text_at(m, "message")}, {"kind", text_at(m, "kind")}, {"age", age_of(number_at(m, "ageMs"))}});
+  out << '\n';
+  print_table(out, rows, {"message", "kind", "age"}, "Its mailbox is empty.");
+  if (const auto all = number_at(actor, "mailbox"); all > rows.size()) out << "… and " << all - rows.size() << " more\n";
+}
+
+// Prints at most `rows_max` actors. `aggregate`: the one that was asked for, or empty.
+void print_actors(std::ostream& out, const json& document, const std::string& aggregate, std::size_t rows_max) {
+  const auto& actors = array_at(document, "actors");
+  json rows = json::array();
+  for (const auto& actor : actors)
+    if (rows.size() < rows_max) rows.push_back(row_of_actor(actor));
+  print_table(out, rows, {"actor", "node", "shard", "state", "mailbox", "oldest", "step", "restarts"},
+              aggregate.empty() ? "No actor is active." : one_line(aggregate) + " is not active. Its next message activates it.");
+  if (const auto more = number_at(document, "more") + actors.size() - rows.size(); more > 0) out << "… and " << more << " more\n";
+  if (aggregate.empty()) {
+    const char* gap = "\n";
+    for (const auto& c : array_at(document, "contexts"))
+      if (const auto waiting = number_at(c, "waiting"); waiting > 0)
+        out << std::exchange(gap, "") << text_at(c, "name") << ": " << counted(waiting, "message waits", "messages wait")
+            << ", the oldest for " << age_of(number_at(c, "oldestAgeMs")) << '\n';
+  } else if (!actors.empty()) {
+    print_mailbox(out, actors[0]);
+  }
+  print_stuck_steps(out, array_at(document, "stuck"));
+}
+
 std::string amount_at(const json& j, const char* key) { return member_at(j, key).is_number_integer() ? dump_json(j[key]) : "?"; }
 
 // "orders 12"
@@ -324,6 +385,25 @@ void print_cluster(std::ostream& out, const json& document) {
       out << name << with_program_name(" was chosen to lead; 'crema cluster add ") << name << "' balances leadership again.\n";
 }
 
+// Redraws the report at `target` every second, until the process is interrupted.
+int watch_report(const remote& node, const std::string& target, std::ostream& err,
+                 const std::function<void(std::ostream&, const json&)>& for_people) {
+  for (;;) {
+    std::ostringstream shown;
+    try {
+      const auto document = node.fetch(target);
+      if (node.prints_json)
+        shown << dump_json(document, 2) << '\n';
+      else
+        for_people(shown, document);
+      node.require_all_shards();
+    } catch (const command_failed& e) { (node.prints_json ? err : shown) << e.what() << '\n'; }
+    clear_terminal();
+    node.out << shown.str() << std::endl;
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
+}
+
 }  // namespace
 
 int show_health(const remote& node, bool live) {
@@ -356,6 +436,23 @@ int show_supervisors(const remote& node, bool all) {
   });
 }
 
+int show_actors(const remote& node, const std::string& what, bool watch, std::ostream& err) {
+  constexpr std::size_t watched_rows_max = 15;  // with more, the worst would scroll off the screen
+  const auto aggregate = what.find('/') == std::string::npos ? std::string() : what;
+  const auto target = "/actuator/actors" + (what.empty() ? "" : (aggregate.empty() ? "?context=" : "?aggregate=") + encoded(what));
+  const auto print = [&](std::ostream& out, const json& document) {
+    const auto& actors = array_at(document, "actors");
+    print_actors(out, document, aggregate, watch ? watched_rows_max : actors.size());
+    if (!aggregate.empty())
+      out << "\nIts state: " << node.request("GET", "/ui/console/supervision/" + aggregate).url
+          << with_program_name("\nIts trace: crema trace ") << aggregate << '\n';
+    else if (!actors.empty() && number_at(actors[0], "mailbox") > 0)
+      out << with_program_name("\nThe mailbox of the first: crema actors ") << text_at(actors[0], "aggregate") << '\n';
+  };
+  if (watch) return watch_report(node, target, err, print);
+  return node.print(node.fetch(target), [&](const json& document) { print(node.out, document); });
+}
+
 int show_holds(const remote& node, const std::string& context) {
   const auto nothing = with_program_name("No step is pending. Waiting messages: crema outbox");
   return show_waiting(node, {"/actuator/holds", "holds", "aggregate", "aggregate", words_of_hold, nothing.c_str()},
@@ -382,22 +479,6 @@ int show_cluster(const remote& node) {
   return node.print(node.fetch("/actuator/cluster"), [&](const json& document) { print_cluster(node.out, document); });
 }
 
-int watch_cluster(const remote& node, std::ostream& err) {
-  for (;;) {
-    std::ostringstream shown;
-    try {
-      const auto document = node.fetch("/actuator/cluster");
-      if (node.prints_json)
-        shown << dump_json(document, 2) << '\n';
-      else
-        print_cluster(shown, document);
-    } catch (const unreachable& e) { shown << e.what() << '\n'; } catch (const command_failed& e) {
-      err << program_name() << ": " << e.what() << '\n';
-    }
-    clear_terminal();
-    node.out << shown.str() << std::endl;
-    std::this_thread::sleep_for(std::chrono::seconds(1));
-  }
-}
+int watch_cluster(const remote& node, std::ostream& err) { return watch_report(node, "/actuator/cluster", err, print_cluster); }
 
 }  // namespace crema::cli

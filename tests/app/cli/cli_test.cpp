@@ -330,6 +330,51 @@ TEST_CASE("cli: supervisors as a tree, in which the healthy ones of a kind are o
   CHECK_THAT(crema({"supervisors", "--url", other.url()}).err, Contains("is it a Crema node?"));
 }
 
+TEST_CASE("cli: actors as a table, with what waits for each context, and each stack once") {
+  canned_node node("200 OK", R"json({"more": 412, "actors": [
+    {"aggregate": "drink/17", "partition": 3, "node": "n1", "state": "stuck", "mailbox": 351, "oldestAgeMs": 12034, "restarts": 2,
+     "step": {"message": "make_drink", "ageMs": 3050}},
+    {"aggregate": "order/4", "partition": 0, "node": "n2", "state": "idle", "mailbox": 0, "oldestAgeMs": 0, "restarts": 0}],
+    "contexts": [{"name": "order", "waiting": 0, "oldestAgeMs": 0}, {"name": "drink", "waiting": 351, "oldestAgeMs": 12034}],
+    "stuck": [{"step": "make_drink of drink/17", "node": "n1", "ageMs": 3050, "abandoned": false, "stack": ["decide()", "run()"]},
+              {"step": "make_drink of drink/9", "node": "n1", "ageMs": 15000, "abandoned": true, "stack": ["decide()", "run()"]}]})json");
+  const auto all = crema({"actors", "--url", node.url()});
+  CHECK(all.code == 0);
+  CHECK_THAT(node.request(), Catch::Matchers::StartsWith("GET /actuator/actors "));
+  CHECK(all.out ==
+        "actor     node  state  mailbox  oldest  step                  restarts\n"
+        "drink/17  n1    stuck  351      12.0 s  make_drink for 3.0 s  2\n"
+        "order/4   n2    idle   0                                      0\n"
+        "… and 412 more\n"
+        "\n"
+        "drink: 351 messages wait, the oldest for 12.0 s\n"
+        "\n"
+        "! make_drink of drink/17 on n1 has held a thread for 3.0 s\n"
+        "! make_drink of drink/9 on n1 has held a thread for 15 s, and was abandoned\n"
+        "    at decide()\n"
+        "    at run()\n"
+        "\n"
+        "The mailbox of the first: crema actors drink/17\n");
+  canned_node none("200 OK", R"({"actors": [], "more": 0, "contexts": [], "stuck": []})");
+  CHECK(crema({"actors", "drink", "--url", none.url()}).out == "No actor is active.\n");
+  CHECK_THAT(none.request(), Catch::Matchers::StartsWith("GET /actuator/actors?context=drink "));
+}
+
+TEST_CASE("cli: one actor is shown with its mailbox, and with the way to its state and trace") {
+  canned_node node("200 OK", R"({"more": 0, "contexts": [], "stuck": [], "actors": [
+    {"aggregate": "drink/17", "state": "queued", "mailbox": 3, "oldestAgeMs": 2000, "restarts": 0, "messages": [
+      {"message": "make_drink", "kind": "message", "ageMs": 2000}, {"message": "cancel_drink", "kind": "request", "ageMs": 300}]}]})");
+  const auto one = crema({"actors", "drink/17", "--url", node.url()});
+  CHECK_THAT(node.request(), Catch::Matchers::StartsWith("GET /actuator/actors?aggregate=drink%2F17 "));
+  CHECK_THAT(one.out, Contains("message       kind     age\n"
+                               "make_drink    message  2 s\n"
+                               "cancel_drink  request  0.3 s\n"
+                               "… and 1 more\n"));
+  CHECK_THAT(one.out, Contains("Its state: " + node.url() + "/ui/console/supervision/drink/17\nIts trace: crema trace drink/17\n"));
+  canned_node passive("200 OK", R"({"actors": [], "more": 0, "contexts": [], "stuck": []})");
+  CHECK_THAT(crema({"actors", "drink/17", "--url", passive.url()}).out, Contains("drink/17 is not active.") && Contains("Its trace"));
+}
+
 TEST_CASE("cli: without a node, the operator is told how to start one") {
   const auto r = crema({"context", "list", "--url", "http://127.0.0.1:1"});
   CHECK(r.code == 1);
@@ -607,6 +652,18 @@ TEST_CASE("cli: the dead letter list shows which can be replayed, and why others
     "state": "given up", "error": "it threw", "attempts": 5, "at": "2021-01-19T13:01:59Z", "reason": "it is an ask."}])");
   CHECK_THAT(crema({"deadletters", "list", "--url", node.url()}).out,
              Contains("approve_payment") && Contains("given up") && Contains("it threw") && Contains("it is an ask."));
+}
+
+TEST_CASE("cli: the dead letter list has the first line of a crash report, and all of it for a letter that is chosen by id") {
+  const std::string body =
+      R"json([{"id": 3, "error": "The process died.\n  at decide()\n  at run()"}, {"id": 4, "error": "it threw"}])json";
+  canned_node node("200 OK", body);
+  const std::string table = "id  error\n3   The process died.\n4   it threw\n\n";
+  CHECK(crema({"deadletters", "list", "--url", node.url()}).out ==
+        table + "Some errors are shortened. To see a whole one: crema deadletters list 3\n");
+  canned_node again("200 OK", body);
+  CHECK(crema({"deadletters", "list", "3", "4", "--url", again.url()}).out ==
+        table + "Dead letter 3: The process died.\n  at decide()\n  at run()\n");
 }
 
 TEST_CASE("cli: a server that is not Crema is detected") {
