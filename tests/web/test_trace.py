@@ -25,6 +25,19 @@ def test_from_a_phone_number_to_an_event(node, visit, phone):
     expect(shared.get_by_text('"eventType": "DrinkOrdered"')).to_be_visible()
 
 
+def test_the_recent_requests_leave_out_those_of_the_console(make_node, visit):
+    node = make_node()
+    order_id = place(node)
+    expect(visit(node).get_by_role("button", name="Order a coffee")).to_be_visible()
+    expect(visit(node, f"console/data/orders/{order_id}").get_by_role("link", name="Trace").last).to_be_visible()
+    expect(visit(node, f"console/trace/order/{order_id}").get_by_role("heading", name="Ordered")).to_be_visible()
+    requests = visit(node, "console/trace").locator(".recent tr")
+    expect(requests.filter(has_text="POST /orders")).to_have_count(1)
+    # A read that takes trace.slowMs is kept, whoever has sent it.
+    spans = node.get("/actuator/traces").json()["spans"]
+    assert [s["name"] for s in spans if s["name"].startswith("GET ") and s["durationUs"] < 1_000_000] == []
+
+
 def test_a_trace_id_leads_to_its_conversation_alone(node, visit, phone):
     order_id = place(node, phone)
     nothing_under_way(node)

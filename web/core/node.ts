@@ -3,6 +3,7 @@
 import { signal } from "@preact/signals";
 import { ANSWERED_WITHIN_MS, type Command, carryOut, resume } from "./intents";
 import { asProblem, Problem } from "./problem";
+import { place } from "./router";
 import { prefix } from "./site";
 
 export { asProblem, Problem };
@@ -48,12 +49,21 @@ const isManagement = (path: string) => path.startsWith("/actuator/") && manageme
  */
 export const withHeader = (name: string, value: string, path: string) => `${name}:${value}${path}`;
 
+const randomHex = (bytes: number) =>
+  Array.from(crypto.getRandomValues(new Uint8Array(bytes)), byte => byte.toString(16).padStart(2, "0")).join("");
+
+/** The console and the first page only observe the system. Their reads would push its requests out of the recent traces. */
+const onlyObserves = ({ method = "GET" }: RequestInit) =>
+  method === "GET" && /^(console(\/|$)|$)/.test(place.peek().path);
+
 /** Sends one request. Throws a Problem unless it succeeds; status 0 means no response. */
 export async function ask(target: string, init: RequestInit = {}): Promise<Response> {
   const [, name, value, path = target] = target.match(/^([\w-]+):(\w+)(.*)$/) ?? [];
   const headers = new Headers(init.headers);
   if (name && value) headers.set(name, value);
   if (isManagement(path)) headers.set("Authorization", `Bearer ${managementToken.peek()}`);
+  // Not sampled, so the node keeps the span only if the read fails or is slow.
+  if (onlyObserves(init)) headers.set("traceparent", `00-${randomHex(16)}-${randomHex(8)}-00`);
   let answer: Response;
   try {
     answer = await fetch(prefix + path, { credentials: "same-origin", ...init, headers });
