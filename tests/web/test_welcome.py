@@ -1,5 +1,7 @@
 """The welcome page: a one-click order, its steps, recovery from a failure, and sign-in."""
 
+from types import SimpleNamespace
+
 import pytest
 from chromium import PHONE, TOUCH
 from crema import all_events, run
@@ -60,6 +62,17 @@ def test_no_sample_order_is_placed_once_the_system_is_set_up(make_node, visit, s
     expect(page.get_by_text("places no sample order")).to_be_visible()
     expect(button).to_have_count(0)
     assert len(all_events(node)) == before
+
+
+def test_of_several_systems_each_first_page_links_to_all(make_node, visit, check_accessibility):
+    node = make_node(system="--all")
+    page = visit(SimpleNamespace(base=f"{node.base}/cafeteria"), size=PHONE)
+    systems = page.get_by_role("navigation", name="Systems on this node").get_by_role("link")
+    expect(systems).to_have_text(sorted(FIRST))
+    check_accessibility(page)
+    systems.filter(has_text="hotel").click()
+    expect(page.get_by_role("button", name=FIRST["hotel"][0])).to_be_visible()
+    expect(systems.filter(has_text="hotel")).to_have_attribute("aria-current", "true")
 
 
 def test_a_killed_node_comes_back_with_the_order(make_node, visit):

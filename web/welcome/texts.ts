@@ -66,6 +66,7 @@ export const say = texts({
     "노드가 사라졌다가 돌아왔습니다. 주문은 그대로 있습니다.",
   ],
 
+  systems: ["Systems on this node", "이 노드의 시스템"],
   lookAround: ["Look around", "둘러보기"],
   noFirst: [
     "This system has no pages of its own yet. Its data, events and traces are in the console.",

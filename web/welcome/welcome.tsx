@@ -10,6 +10,7 @@ import { request } from "../core/node";
 import { href, place, setQuery } from "../core/router";
 import { create } from "../core/rows";
 import { hasRole } from "../core/session";
+import { prefix, systemName } from "../core/site";
 import { type FirstOrder, firstOrder, isListed, pagesOfSystem } from "../pages";
 import { Act } from "../parts/act";
 import { notify } from "../parts/notices";
@@ -154,6 +155,29 @@ function LookAround() {
   );
 }
 
+/** A node that serves several systems has each below its name, and lists them at its root. */
+function Systems() {
+  const isOneOfSeveral = prefix.endsWith(`/${systemName}`);
+  const [root] = useLoaded<{ _links?: object }>(isOneOfSeveral ? "/../" : undefined, { isConstant: true });
+  const names = Object.keys(root.value.data?._links ?? {});
+  if (!names.includes(systemName)) return null; // a proxy's prefix can look the same
+  return (
+    <nav class="row systems" aria-label={say("systems")}>
+      <span>{say("systems")}</span>
+      {names.map(name => (
+        <a
+          key={name}
+          class="button"
+          href={`${prefix.slice(0, -systemName.length)}${name}/ui/`}
+          aria-current={name === systemName || undefined}
+        >
+          {name}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
 const SOON_MS = 1000; // polls for notifications, which have no event
 
 /** Whether the picture may still change without an event. */
@@ -249,6 +273,7 @@ function Trial({ first }: { first: FirstOrder }) {
 export default function Welcome() {
   return (
     <div class="welcome">
+      <Systems />
       {firstOrder ? <Trial first={firstOrder} /> : <Invitation />}
       {pagesOfSystem.length === 0 && <p>{say("noFirst")}</p>}
       <LookAround />
