@@ -113,14 +113,13 @@ def test_books_in_korean(node, visit):
 def test_a_restart_is_told_when_it_happens(make_node, visit):
     node = make_node(DRILL)
     page = visit(node, "console/supervision")
-    expect(page.get_by_text("No failures.")).to_be_visible()
+    expect(page.get_by_text("No supervisor was restarted.")).to_be_visible()
     inject(node, target="payment/partition-3", kind="crash", count=2)
     changes = page.get_by_role("region", name="Since you opened this page")
     expect(changes.get_by_text("payment/partition-3").first).to_be_visible()
     expect(changes.get_by_text("was restarted").first).to_be_visible()
-    bulkhead = page.get_by_role("listitem").filter(has=page.get_by_role("list", name="Partitions of payment")).last
-    expect(bulkhead).to_contain_text(re.compile(r"^bulkhead.*circuit closed.*0/\d+ slots in use, 0 queued"))
-    expect(bulkhead.get_by_title(re.compile(r"^partition-3, running.*restarted \d"))).to_be_visible()
+    bulkhead = page.get_by_role("listitem").filter(has_text="slots in use").filter(has_text="partition-3").last
+    expect(bulkhead).to_contain_text(re.compile(r"^bulkhead.*circuit closed.*0/\d+ slots in use, 0 queued.*partition-3.*restarted \d"))
 
 
 def test_a_context_is_stopped_only_after_a_question(make_node, visit):

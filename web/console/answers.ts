@@ -33,6 +33,9 @@ export type Supervised = Pick<Schemas["supervised"], "name"> &
 export const actorsIn = ({ children = [] }: Supervised): Supervised[] =>
   children.flatMap(child => [child, ...actorsIn(child)]);
 export type FailingUndo = Schemas["failingUndo"];
+export type Actors = Schemas["actors"];
+export type ActiveActor = Schemas["activeActor"];
+export type StuckStep = Schemas["stuckStep"];
 
 export type ClusterState = Schemas["cluster"];
 export type ClusterNode = Schemas["clusterNode"];

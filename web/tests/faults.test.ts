@@ -38,5 +38,8 @@ test("a form asks only for what means something to the kind", () => {
   assert.deepEqual(names("member", "slow-disk"), ["target", "delayMaxMs", "durationMs", "note"]);
   assert.deepEqual(names("member", "damage"), ["target", "note"]);
   assert.deepEqual(names("node", "kill"), ["target", "note"]);
+  assert.deepEqual(names("handler", "block"), names("handler", "slow"));
+  assert.deepEqual(names("handler", "segfault"), ["target", "note"]);
+  assert.deepEqual([endsTheNode("handler", "segfault"), endsTheNode("handler", "loop")], [true, false]);
   assert.deepEqual([endsTheNode("journal", "torn"), endsTheNode("journal", "slow")], [true, false]);
 });

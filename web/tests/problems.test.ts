@@ -147,3 +147,14 @@ test("an external service is a problem when its calls are held, or have waited f
   assert.match(missing?.text ?? "", /stripe\.apiKeyFile/);
   assert.equal(missing?.page, "services");
 });
+
+test("the step that has been stuck longest is named, and lost threads are counted", () => {
+  const step = (name: string, ageMs: number, abandoned = false) => ({ step: name, ageMs, abandoned, stack: [] });
+  const stuck = [step("a", 2100), step("make_drink of drink/17", 3000), step("b", 60_000, true)];
+  const found = problemsOf({ health: health({ threads: { status: "DOWN", lost: 1, lostMax: 32, stuck } }) });
+  assert.deepEqual(pagesOf(found), ["supervision", "supervision"]);
+  assert.match(found[0]?.text ?? "", /make_drink of drink\/17 has held a thread for 3 s\. Other stuck steps: 1\./);
+  assert.match(found[1]?.text ?? "", /Threads lost.*: 1\..* 32/);
+  const onlyLost = { status: "DEGRADED", lost: 1, lostMax: 32, stuck: stuck.slice(2) };
+  assert.deepEqual(problemsOf({ health: health({ threads: onlyLost }) }), found.slice(1));
+});

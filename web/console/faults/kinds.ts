@@ -36,7 +36,10 @@ export const kinds: Readonly<Record<Group, readonly Kind[]>> = {
     { name: "slow", on: ["handler"], delay: "range" },
     { name: "throw", on: ["handler"] },
     { name: "crash", on: ["handler"] },
+    { name: "block", on: ["handler"], delay: "range" },
     { name: "hang", on: ["handler"] },
+    { name: "loop", on: ["handler"] },
+    { name: "segfault", on: ["handler"] },
     { name: "full", on: ["handler"] },
   ],
   link: [
@@ -84,7 +87,7 @@ export const kinds: Readonly<Record<Group, readonly Kind[]>> = {
 
 /** These faults end the process, which must then be restarted. */
 export const endsTheNode = (group: Group, kind: string) =>
-  (group === "journal" && kind !== "slow") || (group === "node" && kind === "kill");
+  (group === "journal" && kind !== "slow") || (group === "node" && kind === "kill") || kind === "segfault";
 
 export const needsCluster = (group: Group) => group === "nodes" || group === "member";
 

@@ -57,8 +57,8 @@ export const say = texts({
   nodes: ["Between nodes", "노드 사이"],
   member: ["One node of the cluster", "클러스터의 노드 하나"],
   "handler.slow": [
-    "The handler takes longer. Time-outs, limits and the circuit breaker react.",
-    "처리가 느려집니다. 타임아웃, 한도, 서킷 브레이커가 반응합니다.",
+    "The handler takes longer, but holds no thread. Time-outs, limits and the circuit breaker react.",
+    "스레드를 점유하지 않은 채 처리가 느려집니다. 타임아웃, 한도, 서킷 브레이커가 반응합니다.",
   ],
   "handler.throw": [
     "The handler throws. The actor restarts; a message that fails too often becomes a dead letter.",
@@ -68,9 +68,21 @@ export const say = texts({
     "The actor ends in the middle of a message. It restarts, and gets the message again.",
     "메시지를 처리하다가 액터가 종료됩니다. 재시작한 뒤 메시지를 다시 받습니다.",
   ],
+  "handler.block": [
+    "The handler sleeps, and holds its thread meanwhile. Other contexts keep serving.",
+    "핸들러가 스레드를 점유한 채 잠듭니다. 다른 컨텍스트는 계속 동작합니다.",
+  ],
   "handler.hang": [
-    "The handler does not return while the fault lasts. Its callers time out.",
-    "장애가 지속되는 동안 응답하지 않습니다. 기다리는 쪽은 타임아웃됩니다.",
+    "The handler holds its thread while the fault lasts. Its step is reported as stuck, and then abandoned.",
+    "장애가 지속되는 동안 핸들러가 스레드를 점유합니다. 멈춘 단계로 보고된 뒤 포기됩니다.",
+  ],
+  "handler.loop": [
+    "The handler loops while the fault lasts. It is stuck as with hang, and also uses a core.",
+    "장애가 지속되는 동안 핸들러가 무한 루프를 돕니다. hang처럼 멈추고, 코어 하나도 차지합니다.",
+  ],
+  "handler.segfault": [
+    "The handler dereferences null, and the process dies. After a restart, the message is a dead letter with its crash report.",
+    "핸들러가 널 포인터를 역참조해 프로세스가 종료됩니다. 다시 시작하면 메시지는 크래시 보고서와 함께 데드 레터가 됩니다.",
   ],
   "handler.full": [
     "The actor rejects requests, as if its mailbox were full. Durable messages still arrive.",

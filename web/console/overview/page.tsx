@@ -121,8 +121,8 @@ const LOOK_MS = 2000;
 function Wrongs({ all }: { all: readonly Wrong[] }) {
   return (
     <ul class="wrongs" aria-label={say("wrong")}>
-      {all.map(({ tone, text, page }) => (
-        <li key={text} class={tone}>
+      {all.map(({ tone, text, page }, i) => (
+        <li key={i} class={tone}>
           <span aria-hidden="true">{tone === "bad" ? "!" : "~"}</span>
           <p>{text}</p>
           <a href={href(`console/${page}`)}>{title(page)}</a>

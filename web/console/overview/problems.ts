@@ -1,7 +1,7 @@
 // Describes the node's current problems, worst first.
 
-import { number } from "../../core/format";
-import type { Bulkheads, ContextState, CountedBooks, ExternalService, Health } from "../answers";
+import { duration, number } from "../../core/format";
+import type { Bulkheads, ContextState, CountedBooks, ExternalService, Health, StuckStep } from "../answers";
 import { translated } from "../books/texts";
 import { say } from "./texts";
 
@@ -26,9 +26,17 @@ type Components = Health["components"];
 const bad = (text: string, page: Wrong["page"]): Wrong => ({ tone: "bad", text, page });
 const busy = (text: string, page: Wrong["page"]): Wrong => ({ tone: "busy", text, page });
 
+/** Names the step that has been stuck longest. */
+function ofStuckSteps(all: readonly StuckStep[] = []): Wrong | undefined {
+  const [first, ...others] = all.filter(({ abandoned }) => !abandoned).sort((a, b) => b.ageMs - a.ageMs);
+  if (!first) return undefined;
+  const more = others.length > 0 ? ` ${say("moreStuck", { count: number(others.length) })}` : "";
+  return bad(say("stepStuck", { step: first.step, time: duration(first.ageMs) }) + more, "supervision");
+}
+
 /** Explains each DOWN component. There is no entry if its details are unavailable, or it is from a newer version. */
 function meaningOf(components: Components): Readonly<Record<string, Wrong | undefined>> {
-  const { storage, journal, undos, outbox, recovery } = components;
+  const { storage, journal, undos, outbox, recovery, threads } = components;
   const chains = recovery?.pendingUndos;
   return {
     storage: storage?.shortage && bad(say(storage.shortage === "disk" ? "diskFull" : "mapFull"), "settings"),
@@ -38,12 +46,13 @@ function meaningOf(components: Components): Readonly<Record<string, Wrong | unde
         : bad(say(journal.problems ? "commitBlocked" : "journalFailed"), "settings"),
     undos: undos?.failing === undefined ? undefined : bad(say("undosFail", { count: number(undos.failing) }), "stuck"),
     outbox: outbox?.full && bad(say("outboxFull", { contexts: outbox.full.join(", ") }), "stuck"),
+    threads: ofStuckSteps(threads?.stuck),
     recovery: chains === undefined ? undefined : busy(say("recovering", { count: number(chains) }), "stuck"),
   };
 }
 
 function ofComponents(components: Components): Wrong[] {
-  const { storage, notifications, viewCopy, clock, backup, certificates, cluster } = components;
+  const { storage, notifications, viewCopy, clock, backup, certificates, cluster, threads } = components;
   const meanings = meaningOf(components);
   const found = Object.entries(components)
     .filter(([name]) => name !== "builds") // each context names its own
@@ -51,6 +60,8 @@ function ofComponents(components: Components): Wrong[] {
     .map(([name]) => meanings[name] ?? bad(say("down", { name }), "settings"));
   const damaged = storage?.damagedValues ?? 0;
   if (damaged > 0) found.push(bad(say("damaged", { count: number(damaged) }), "settings"));
+  if (threads?.lost)
+    found.push(busy(say("threadsLost", { count: threads.lost, most: threads.lostMax ?? "?" }), "supervision"));
   if (storage?.slowsCommits) found.push(busy(say("slowDisk"), "settings"));
   const receivers = notifications?.failingReceivers ?? 0;
   if (receivers > 0) found.push(busy(say("receiversFail", { count: number(receivers) }), "stuck"));

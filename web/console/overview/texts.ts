@@ -58,6 +58,15 @@ export const say = texts({
     "A write to the journal failed: the node exits, and recovers at its next start.",
     "저널 쓰기에 실패했습니다. 노드가 종료되며, 다음에 시작할 때 복구됩니다.",
   ],
+  stepStuck: [
+    "A step is stuck: {step} has held a thread for {time}.",
+    "단계가 멈췄습니다: {step}, {time} 동안 스레드 점유",
+  ],
+  moreStuck: ["Other stuck steps: {count}.", "(그 밖에 멈춘 단계: {count}건)"],
+  threadsLost: [
+    "Threads lost to steps that do not end: {count}. The node exits at the limit of {most}.",
+    "끝나지 않는 단계 때문에 잃은 스레드: {count}개. 한도인 {most}개에 이르면 노드가 종료됩니다.",
+  ],
   undosFail: ["Steps whose undo keeps failing: {count}.", "되돌려야 하지만 되돌리지 못한 단계: {count}건"],
   outboxFull: [
     "Too many messages wait for {contexts}: requests that would add to them are refused.",

@@ -1,7 +1,9 @@
 import { href } from "../../core/router";
+import { Details } from "../../parts/details";
 import { type Column, Table } from "../../parts/table";
 import { Badge, Payload, Time } from "../../parts/values";
 import type { DeadLetter } from "../answers";
+import { Stack } from "../stack";
 import { Actions, IdLink, type Run, TraceLink } from "./backlog";
 import { say } from "./texts";
 
@@ -26,6 +28,21 @@ const Letter = ({ message, state, reason, fields, traceId, from, key }: DeadLett
   </details>
 );
 
+/** An error is a sentence. After a crash or a stuck step, a stack trace follows. */
+function Report({ text }: { text: string }) {
+  const [sentence, ...stack] = text.trimEnd().split("\n");
+  return (
+    <>
+      {sentence}
+      {stack.length > 0 && (
+        <Details title={say("stack")}>
+          <Stack lines={stack} />
+        </Details>
+      )}
+    </>
+  );
+}
+
 export function DeadLetters({ letters, run }: { letters: readonly DeadLetter[]; run: Run }) {
   const columns: readonly Column<DeadLetter>[] = [
     { title: say("id"), cell: ({ id }) => <IdLink id={id} /> },
@@ -34,7 +51,7 @@ export function DeadLetters({ letters, run }: { letters: readonly DeadLetter[]; 
       title: say("receiver"),
       cell: ({ kind, context, aggregate }) => <TraceLink to={kind === "call" ? context : `${context}/${aggregate}`} />,
     },
-    { title: say("why"), class: "wraps", cell: ({ error }) => error },
+    { title: say("why"), class: "wraps", cell: ({ error }) => <Report text={error} /> },
     { title: say("tries"), class: "number", cell: ({ attempts }) => attempts },
     { title: say("since"), cell: ({ at }) => <Time at={at} /> },
   ];

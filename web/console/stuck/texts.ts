@@ -66,6 +66,7 @@ export const say = texts({
   done: ["done", "완료"],
   skipped: ["skipped", "제외됨"],
   unknown: ["unknown", "알 수 없음"],
+  stack: ["Stack trace", "스택 트레이스"],
   givenUp: ["can only be dropped", "폐기만 가능"],
   failing: ["It failed {tries} times: {error}", "{tries}번 실패했습니다: {error}"],
   nextTry: ["Next try in {time}.", "{time} 뒤에 다시 시도합니다."],

@@ -1,14 +1,18 @@
-// The live supervision tree: running, failed and restarting actors, and a log of restarts.
+// The live supervision tree with its active actors, and a log of restarts. Below its path: the actors of one context, or one aggregate.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { duration, number } from "../../core/format";
 import { useLoaded } from "../../core/live";
 import { href } from "../../core/router";
-import { Shown } from "../../parts/shown";
+import type { PageProps } from "../../pages";
+import { Empty, Shown } from "../../parts/shown";
 import { Badge, Time, type Tone } from "../../parts/values";
-import { actorsIn, type FailingUndo, type Supervised } from "../answers";
+import { type ActiveActor, type Actors, actorsIn, type FailingUndo, type Supervised } from "../answers";
 import { CircuitBadge } from "../circuit";
 import { say as title } from "../texts";
+import { contextOf } from "../trace/steps";
+import { ActorBadge, ActorsLink, ActorTable, Mailbox, StoredState, Troubles, toneOfActor, wordsOf } from "./actors";
+import { pressuresOf } from "./pressure";
 import { say } from "./texts";
 import "./supervision.css";
 
@@ -54,10 +58,10 @@ export function changesBetween(before: Supervised, after: Supervised, at: Date):
 
 const LOOK_MS = 1000;
 const CHANGES_MAX = 50;
+const LEAVES_MAX = 5;
 
 type State = NonNullable<Supervised["state"]>;
 const tones: Readonly<Record<State, Tone>> = { running: "good", restarting: "busy", stopped: "plain" };
-const signs: Readonly<Record<State, string>> = { running: "", restarting: "↻", stopped: "■" };
 
 const stateOf = ({ state = "running", running }: Supervised): State => (running === false ? "stopped" : state);
 
@@ -84,15 +88,22 @@ function Intensity({ of }: { of: Supervised }) {
   );
 }
 
-/** A compact cell for one of many similar actors, showing only its number. */
-function Cell({ one, justRestarted }: { one: Supervised; justRestarted: boolean }) {
-  const state = stateOf(one);
-  const about = [one.name, say(state), ...factsOf(one)].join(", ");
+/** The worst active actors of a context. `active`: how many it has. */
+function Leaves({ context, worst, active }: { context: string; worst: readonly ActiveActor[]; active: number }) {
   return (
-    <li class={`cell ${state} ${one.restarts ? "failed" : ""} ${justRestarted ? "flash" : ""}`} title={about}>
-      <span aria-hidden="true">{signs[state] || number(one.active ?? 0)}</span>
-      <span class="unseen">{about}</span>
-    </li>
+    <ul class="children" aria-label={say("actorsOf", { name: context })}>
+      {worst.map(one => (
+        <li key={one.aggregate} class="child">
+          <span class={`dot running ${toneOfActor(one)}`} aria-hidden="true" />
+          <ActorsLink to={one.aggregate} /> {one.state !== "idle" && <ActorBadge of={one} />}
+        </li>
+      ))}
+      {active > worst.length && (
+        <li>
+          <a href={href(`console/supervision/${context}`)}>{say("allActive", { count: number(active) })}</a>
+        </li>
+      )}
+    </ul>
   );
 }
 
@@ -122,34 +133,39 @@ interface BranchProps {
   readonly one: Supervised;
   /** The context that it is in, or is. */
   readonly context: string;
-  readonly justRestarted: ReadonlySet<string>;
+  readonly actors: Actors | undefined;
 }
 
-function Branch({ one, context, justRestarted }: BranchProps) {
+function Headline({ one, context, actors }: BranchProps) {
+  const state = stateOf(one);
+  const pressure = actors && state === "running" ? pressuresOf(actors).find(({ name }) => name === context) : undefined;
+  return (
+    <div class="row">
+      <span class={`dot ${state} ${pressure?.tone ?? ""}`} aria-hidden="true" />
+      <strong>{one.name}</strong>
+      {(state !== "running" || !one.circuit) && (
+        <Badge tone={pressure?.tone ?? tones[state]}>{pressure ? wordsOf(pressure) : say(state)}</Badge>
+      )}
+      {one.circuit && <CircuitBadge state={one.circuit} />}
+      <small>{factsOf(one).join(" · ")}</small>
+      {one.lastFailure && <small class="busy">{say("lastFailure", { why: one.lastFailure })}</small>}
+      {one.strategy && <Intensity of={one} />}
+    </div>
+  );
+}
+
+function Branch({ one, context, actors }: BranchProps) {
   const children = one.children ?? [];
   const partitions = children.filter(child => child.name.startsWith("partition-"));
   const guards = children.filter(child => child.circuit);
   const others = children.filter(child => !partitions.includes(child) && !child.circuit);
-  const failed = partitions.filter(child => child.lastFailure);
-  const state = stateOf(one);
+  const failed = partitions.filter(child => child.lastFailure || stateOf(child) === "restarting");
+  const active = partitions.reduce((sum, child) => sum + (child.active ?? 0), 0);
+  const worst = actors?.actors.filter(({ aggregate }) => contextOf(aggregate) === context).slice(0, LEAVES_MAX) ?? [];
   return (
-    <li class={`branch ${state}`}>
-      <div class="row">
-        <span class={`dot ${state}`} aria-hidden="true" />
-        <strong>{one.name}</strong>
-        {(state !== "running" || !one.circuit) && <Badge tone={tones[state]}>{say(state)}</Badge>}
-        {one.circuit && <CircuitBadge state={one.circuit} />}
-        <small>{factsOf(one).join(" · ")}</small>
-        {one.lastFailure && <small class="busy">{say("lastFailure", { why: one.lastFailure })}</small>}
-        {one.strategy && <Intensity of={one} />}
-      </div>
-      {partitions.length > 0 && (
-        <ul class="cells" aria-label={say("partitions", { name: context })}>
-          {partitions.map(child => (
-            <Cell key={child.name} one={child} justRestarted={justRestarted.has(`${context}/${child.name}`)} />
-          ))}
-        </ul>
-      )}
+    <li class={`branch ${stateOf(one)}`}>
+      <Headline one={one} context={context} actors={actors} />
+      {active > 0 && <Leaves context={context} worst={worst} active={active} />}
       {(others.length > 0 || failed.length > 0 || one.undos) && (
         <ul class="children">
           {[...others, ...failed].map(child => (
@@ -163,7 +179,7 @@ function Branch({ one, context, justRestarted }: BranchProps) {
       {guards.length > 0 && (
         <ul>
           {guards.map(child => (
-            <Branch key={child.name} one={child} context={context} justRestarted={justRestarted} />
+            <Branch key={child.name} one={child} context={context} actors={actors} />
           ))}
         </ul>
       )}
@@ -205,36 +221,78 @@ function useChanges(tree: Supervised | undefined): readonly Change[] {
   return changes;
 }
 
-export default function Supervision() {
+function Everything() {
   const [tree, again] = useLoaded<Supervised>("/actuator/supervisors", { everyMs: LOOK_MS });
+  const [report, readActors] = useLoaded<Actors>("/actuator/actors", { everyMs: LOOK_MS });
   const changes = useChanges(tree.value.data);
-  const now = Date.now();
-  const justRestarted = new Set(changes.filter(({ at }) => now - at.getTime() < 2 * LOOK_MS).map(({ who }) => who));
+  const actors = report.value.data;
   return (
     <>
-      <h1>{title("supervision")}</h1>
       <p class="muted">{say("about")}</p>
+      {actors && <Troubles of={actors} />}
       <Shown of={tree} onRetry={again}>
         {root => (
-          <div class="split supervision">
-            <ul>
-              <li class="branch">
-                <div class="row">
-                  <span class="dot running" aria-hidden="true" />
-                  <strong>{root.name}</strong>
-                  <Intensity of={root} />
-                </div>
-                <ul>
-                  {root.children?.map(child => (
-                    <Branch key={child.name} one={child} context={child.name} justRestarted={justRestarted} />
-                  ))}
-                </ul>
-              </li>
-            </ul>
-            <Changes all={changes} />
-          </div>
+          <>
+            <div class="split supervision">
+              <ul>
+                <li class="branch">
+                  <div class="row">
+                    <span class="dot running" aria-hidden="true" />
+                    <strong>{root.name}</strong>
+                    <Intensity of={root} />
+                  </div>
+                  <ul>
+                    {root.children?.map(child => (
+                      <Branch key={child.name} one={child} context={child.name} actors={actors} />
+                    ))}
+                  </ul>
+                </li>
+              </ul>
+              <Changes all={changes} />
+            </div>
+            <Shown of={report} onRetry={readActors}>
+              {all => <ActorTable of={all} />}
+            </Shown>
+          </>
         )}
       </Shown>
+    </>
+  );
+}
+
+/** `name`: "drink" or "drink/17". */
+function Chosen({ name }: { name: string }) {
+  const isAggregate = name.includes("/");
+  const path = `/actuator/actors?${isAggregate ? "aggregate" : "context"}=${encodeURIComponent(name)}`;
+  const [report, again] = useLoaded<Actors>(path, { everyMs: LOOK_MS });
+  return (
+    <Shown of={report} onRetry={again}>
+      {all => {
+        const [first] = all.actors;
+        return (
+          <>
+            <Troubles of={all} />
+            {isAggregate && !first ? <Empty>{say("notActive", { name })}</Empty> : <ActorTable of={all} />}
+            {isAggregate && (
+              <div class="cards actor-parts">
+                <StoredState aggregate={name} />
+                {first && <Mailbox of={first} />}
+              </div>
+            )}
+          </>
+        );
+      }}
+    </Shown>
+  );
+}
+
+export default function Supervision({ rest }: PageProps) {
+  return (
+    <>
+      <h1>
+        {title("supervision")} {rest && <code>{rest}</code>}
+      </h1>
+      {rest ? <Chosen name={rest} /> : <Everything />}
     </>
   );
 }
