@@ -70,7 +70,9 @@ class watch {
     }
     const bool was_reported = std::exchange(e.stuck, thread.describe_step()).has_value();
     if (e.stuck && !was_reported && settings.on_stuck) settings.on_stuck(*e.stuck);
-    const bool has_timed_out = thread.step_age() >= settings.step_timeout + (e.stuck ? milliseconds(0) : stack_wait_max);
+    // A step that has lost its priority must not time out only because of that.
+    const bool has_timed_out = thread.step_age() >= settings.step_timeout + (e.stuck ? milliseconds(0) : stack_wait_max) &&
+                               !thread.is_starved(settings.step_timeout / 10);
     const auto* const label = has_timed_out || is_in_the_way ? thread.abandon_step() : nullptr;
     if (label == nullptr) return false;
     abandon(e, *label, has_timed_out);
@@ -86,7 +88,6 @@ class watch {
     const auto report = step.name() + " did not return within " + std::to_string(settings.step_timeout.count()) +
                         " ms (runtime.stepTimeoutMs). Stack trace:" + step.stack_text();
     if (has_timed_out) quarantine::add({quarantine::build_id(), quarantine::names_of(label), label.identity, report});
-    e.thread->demote();
     lost.push_back({std::move(step), *pool});
     (*pool)->replace(*e.thread, report);
     if (lost.size() == watchdog::lost_threads_max && settings.on_exhausted) settings.on_exhausted();

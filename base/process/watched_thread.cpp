@@ -7,6 +7,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <ctime>
+#include <fstream>
 #include <mutex>
 #include <utility>
 
@@ -110,15 +111,24 @@ const step_label* watched_thread::abandon_step() noexcept {
 
 void watched_thread::abort_step() const noexcept { ::pthread_kill(handle_, SIGABRT); }
 
-void watched_thread::demote_if_spinning() noexcept {
+bool watched_thread::is_spinning() noexcept {
   clockid_t clock{};
   timespec used{};
-  if (samples_in_this_step_ == 0 || ::pthread_getcpuclockid(handle_, &clock) != 0 || ::clock_gettime(clock, &used) != 0) return;
+  if (samples_in_this_step_ == 0 || ::pthread_getcpuclockid(handle_, &clock) != 0 || ::clock_gettime(clock, &used) != 0) return false;
   const auto now = std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
   if (!processor_time_before_) processor_time_before_ = now;
-  if (now - *processor_time_before_ >= spinning_after) demote();
+  processor_time_ = now - *processor_time_before_;
+  return processor_time_ >= spinning_after;
 }
 
-void watched_thread::demote() const noexcept { ::setpriority(PRIO_PROCESS, static_cast<id_t>(id_), PRIO_MAX - 1); }
+// The state follows the thread's name, which is in parentheses (proc(5)).
+bool watched_thread::is_starved(std::chrono::nanoseconds processor_time_min) const {
+  if (!processor_time_before_ || processor_time_ >= processor_time_min) return false;
+  std::string status;
+  std::getline(std::ifstream("/proc/self/task/" + std::to_string(id_) + "/stat"), status);
+  return status.find(") R ") != std::string::npos;
+}
+
+void watched_thread::demote(int nice) const noexcept { ::setpriority(PRIO_PROCESS, static_cast<id_t>(id_), nice); }
 
 }  // namespace crema::process

@@ -70,9 +70,12 @@ class watched_thread {
   bool may_hold_lock() const noexcept { return is_in_inner_step_ || label_.load()->holds_lock; }
   /// Crashes the process in this thread, so that the step is quarantined.
   void abort_step() const noexcept;
-  /// Lowers the thread's priority for good if its present step keeps a core busy. Call it with each sample.
-  void demote_if_spinning() noexcept;
-  void demote() const noexcept;
+  /// Whether the present step keeps a core busy. It is measured from the first call on, so call it with each sample.
+  bool is_spinning() noexcept;
+  /// Whether the present step waits for a core, and has had less processor time than this.
+  bool is_starved(std::chrono::nanoseconds processor_time_min) const;
+  /// Sets its nice value. Without privileges, that cannot be lowered again.
+  void demote(int nice) const noexcept;
 
  private:
   // The low half of the state counts the calls into the engine, and the high half the steps.
@@ -101,6 +104,7 @@ class watched_thread {
   std::uint64_t seen_ = 0, asked_step_ = 0;
   std::uint32_t samples_in_steps_ = 0, samples_in_this_step_ = 0;
   std::chrono::milliseconds step_age_{0}, busy_time_{0};
+  std::chrono::nanoseconds processor_time_{0};
   std::optional<std::chrono::nanoseconds> processor_time_before_;  // of the present step
   std::optional<stuck_step> description_;                          // likewise
 };

@@ -16,6 +16,7 @@ namespace {
 // replaced only during one long step: more threads help only if they wait.
 constexpr std::uint32_t slow_samples = 4, long_step_samples = 2;
 constexpr std::chrono::seconds isolation_min{1};
+constexpr int nice_of_slow = 10, nice_of_stuck = 19;  // a tenth and a seventieth of another thread's share
 
 }  // namespace
 
@@ -166,6 +167,7 @@ void worker_pool::supervise() {
   const std::lock_guard lock(mutex_);
   if (has_stopped_) return;
   const auto now = std::chrono::steady_clock::now();
+  for (auto& l : lanes_) l.spinning = 0;
   for (auto at = workers_.begin(); at != workers_.end();) {
     if (at->has_ended) at->thread.join();
     if (at->running != nullptr) supervise(*at, now);
@@ -188,7 +190,11 @@ void worker_pool::supervise(worker& w, std::chrono::steady_clock::time_point now
   const bool is_slow = w.samples_in_group >= slow_samples;
   const bool is_in_long_step = w.watched->samples_in_this_step() >= long_step_samples;
   if (!w.is_replaced && (w.home == nullptr ? is_slow : is_in_long_step)) set_aside(w);
-  if (w.is_replaced) w.watched->demote_if_spinning();
+  if (w.is_replaced && w.watched->is_spinning()) {
+    const bool is_stuck = w.watched->step_age() >= watchdog::stuck_after;
+    w.watched->demote(is_stuck ? nice_of_stuck : nice_of_slow);
+    if (!is_stuck) ++w.slowed_by->spinning;
+  }
   if (auto* const next = w.is_replaced ? w.next.exchange(nullptr) : nullptr) {
     shared_.queue.push_back(next);
     wake_one(shared_);
@@ -209,7 +215,8 @@ void worker_pool::set_aside(worker& w) {
 
 // After start(), only the watchdog's thread calls this: a new thread inherits the priority of its creator.
 void worker_pool::hire(lane& in) {
-  while (in.workers < in.workers_wanted && (&in == &shared_ || in.workers + in.replaced < threads_per_group_max)) {
+  const auto has_room = [&] { return in.workers + in.replaced < threads_per_group_max && in.spinning < 2 * shared_.workers_wanted; };
+  while (in.workers < in.workers_wanted && (&in == &shared_ || has_room())) {
     auto& w = workers_.emplace_back(this, &in == &shared_ ? nullptr : &in);
     try {
       w.thread = std::thread([this, &w] { work(w); });
@@ -219,6 +226,7 @@ void worker_pool::hire(lane& in) {
 }
 
 void worker_pool::replace(const watched_thread& lost, const std::string& report) {
+  lost.demote(nice_of_stuck);
   std::unique_lock lock(mutex_);
   const auto at = std::ranges::find(workers_, &lost, &worker::watched);
   if (!at->is_replaced) set_aside(*at);

@@ -87,6 +87,7 @@ class worker_pool {
     std::string name;
     std::size_t workers_wanted = 0, workers = 0;
     std::size_t replaced = 0;  // threads that are still in a slow job of this group
+    std::size_t spinning = 0;  // those of them that keep a core busy, and are not stuck yet
     std::deque<job> queue;
     std::vector<worker*> sleepers;  // in LIFO order
     // Of a group

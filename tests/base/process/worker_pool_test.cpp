@@ -116,10 +116,11 @@ TEST_CASE("worker pool: a step that spins loses its priority, and the thread tha
   task_pool pool;
   const auto priority = [] { return ::getpriority(PRIO_PROCESS, static_cast<id_t>(::gettid())); };
   const auto usual = priority();
+  if (usual == PRIO_MAX - 1) return;
   std::atomic<int> seen = usual;
   REQUIRE(pool.post(task_pool::slow,
                     [&] {
-                      while ((seen = priority()) != PRIO_MAX - 1) {}
+                      while ((seen = priority()) == usual) {}
                     })
               .get() == "done");
   REQUIRE(pool.post(task_pool::slow, [&] { seen = priority(); }).get() == "done");
