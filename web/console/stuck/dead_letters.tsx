@@ -33,7 +33,7 @@ function Report({ text }: { text: string }) {
   const [sentence, ...stack] = text.trimEnd().split("\n");
   return (
     <>
-      {sentence}
+      {sentence?.replace(/ Stack trace:$/, "")}
       {stack.length > 0 && (
         <Details title={say("stack")}>
           <Stack lines={stack} />

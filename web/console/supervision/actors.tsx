@@ -30,22 +30,26 @@ export const ActorBadge = ({ of }: { of: ActiveActor }) => <Badge tone={toneOfAc
 export const wordsOf = ({ waiting, oldestAgeMs }: Pressure) =>
   waiting > 0 ? say("behind", { count: number(waiting), time: duration(oldestAgeMs) }) : say("stuck");
 
+const STEPS_MAX = 5; // of those with the same stack
+
 function StuckSteps({ all }: { all: readonly StuckStep[] }) {
   // One bug stops many steps at the same place, so they share their stack.
-  const byStack = [...grouped(all, ({ stack }) => stack.join("\n"))];
+  const abandonedLast = [...all].sort((a, b) => Number(a.abandoned) - Number(b.abandoned));
+  const byStack = [...grouped(abandonedLast, ({ stack }) => stack.join("\n"))];
   return (
     <section class="card stuck-steps" aria-label={say("stuckSteps")}>
       <h2>{say("stuckSteps")}</h2>
       {byStack.map(([key, steps], i) => (
         <div key={key}>
           <ul>
-            {steps.map(({ step, aggregate, node, ageMs, abandoned }, k) => (
+            {steps.slice(0, STEPS_MAX).map(({ step, aggregate, node, ageMs, abandoned }, k) => (
               <li key={k}>
                 {aggregate ? <a href={href(`console/supervision/${aggregate}`)}>{step}</a> : step}{" "}
                 <Badge tone={abandoned ? "busy" : "bad"}>{say(abandoned ? "abandoned" : "stuck")}</Badge>{" "}
                 <small>{[node, say("holds", { time: duration(ageMs) })].filter(Boolean).join(" · ")}</small>
               </li>
             ))}
+            {steps.length > STEPS_MAX && <li class="muted">{say("more", { count: steps.length - STEPS_MAX })}</li>}
           </ul>
           {key && (
             <Details title={say("stack")} startsOpen={i === 0}>

@@ -147,7 +147,7 @@ function Headline({ one, context, actors }: BranchProps) {
         <Badge tone={pressure?.tone ?? tones[state]}>{pressure ? wordsOf(pressure) : say(state)}</Badge>
       )}
       {one.circuit && <CircuitBadge state={one.circuit} />}
-      <small>{factsOf(one).join(" · ")}</small>
+      <small>{factsOf(pressure ? { ...one, mailbox: 0 } : one).join(" · ")}</small>
       {one.lastFailure && <small class="busy">{say("lastFailure", { why: one.lastFailure })}</small>}
       {one.strategy && <Intensity of={one} />}
     </div>
