@@ -33,9 +33,7 @@ class builder : public base_actor {
                   [this](take_step) { step(); }, [this](step_written) { end_turn(); });
   }
 
-  void on_exit() override {
-    if (!is_abandoned()) jobs_.clear();
-  }
+  void on_exit() override { jobs_.clear(); }
 
   const char* name() const override { return "crema.builder"; }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -69,14 +70,13 @@ class housekeeper : public base_actor {
         [this](scrub_more_states) { send_after(this, scrub_states(), scrub_more_states{}); });
   }
 
-  void on_exit() override {
-    if (!is_abandoned()) eraser_.reset();
-  }
+  void on_exit() override { eraser_.reset(); }
 
   const char* name() const override { return "crema.housekeeper"; }
 
  private:
   void step_eraser() try {
+    const process::critical_section with_snapshot;
     if (const auto pause = eraser_->step()) send_after(this, *pause, erase_on{++erase_timers_});
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "cannot read the stored erasures", {{"error", e.what()}});

@@ -11,6 +11,7 @@
 #include "base/calendar/cron_calendar.hpp"
 #include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
+#include "core/addressing.hpp"
 #include "core/json.hpp"
 #include "storage/tables/restore_marks.hpp"
 #include "storage/tables/schedule_marks.hpp"
@@ -129,7 +130,11 @@ class schedule_service : public base_actor {
     due.settings = &shared_.settings.system;
     const auto& declared = *times.declared;
     return process::run_step({declared.command->name, declared.name, 0, static_cast<std::uint64_t>(due.at.ms)},
-                             [&] { return declared.make(due); });
+                             [&, &receiver = *shared_.system.receiver_of(*declared.command)] {
+                               auto command = declared.make(due);
+                               if (command) address_key(receiver, command);
+                               return command;
+                             });
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a schedule could not create its command, and skips this due time",
                    {{"schedule", times.declared->name}, {"due", to_iso_text(due.at)}, {"error", e.what()}});

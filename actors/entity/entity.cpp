@@ -6,6 +6,7 @@
 #include "actors/runtime/actor_scheduler.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
+#include "core/addressing.hpp"
 #include "core/nested.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/queries.hpp"
@@ -144,7 +145,7 @@ bool entity::load() {
 
 // The replacement precedes this aggregate's next record in the log, so the index changes of that record start from the new state.
 bool entity::continue_refold(std::unique_ptr<storage::refold> outdated) {
-  if (!outdated->advance(*shared_.store.read(), shared_.settings.build_step_size)) {
+  if (!outdated->advance(shared_.store, shared_.settings.build_step_size)) {
     make_blocked_state().outdated = std::move(outdated);
     return false;
   }
@@ -434,7 +435,10 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
 }
 
 std::string entity::key_of(const context_declaration& receiver, const value& command) const {
-  return receiver.key_of ? run_step([&] { return receiver.key_of(command); }) : std::string();
+  if (!receiver.key_of) return {};
+  return run_step([&, is_sharded = shared_.settings.place.shards > 1] {
+    return is_sharded ? address_key(receiver, command) : receiver.key_of(command);
+  });
 }
 
 // False: the partner lives in this shard.
@@ -624,7 +628,7 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
 
 // The number becomes durable with the message that carries it, so a redelivery reaches the same child.
 std::uint64_t entity::allocate_child(const context_declaration& child, const value& command) const {
-  if (child.placement_hash(command) != who_.id)
+  if (run_step([&] { return child.placement_hash(command); }) != who_.id)
     throw std::logic_error("'" + std::string(command.type().name) + "' must have its parent's number in '" +
                            std::string(child.state->fields[child.parent->field].name) + "'; use number_as<…> in the policy");
   return shared_.contexts[child.index].allocate_id(shared_.settings.place);

@@ -35,7 +35,7 @@ class mailbox {
     newest_ = entry::of(d);
     if (!queue_) return;
     if (unfinished == 0) queue_->admission.on_idle();
-    drop_finished(unfinished);
+    while (queue_->entries.size() > unfinished) queue_->entries.pop_front();
     queue_->entries.push_back(newest_);
   }
 
@@ -67,10 +67,6 @@ class mailbox {
     std::deque<entry> entries;
     std::int64_t interval_us;
   };
-
-  void drop_finished(std::uint64_t unfinished) {
-    while (queue_->entries.size() > unfinished) queue_->entries.pop_front();
-  }
 
   entry newest_;
   std::unique_ptr<queue> queue_;  // most aggregates never have two deliveries at once

@@ -689,7 +689,10 @@ class partition_supervisor : public base_actor {
       return change.skip_all(rejection::conflict("Its receiver has already taken it. If it keeps waiting, stop its context first."));
     for (const auto& [ref, e] : change.entries) {
       auto undo = failing_undos_.extract(ref);
-      if (undo) forward(std::move(undo.mapped()));
+      if (undo) {
+        ++undo.mapped()->retries;
+        forward(std::move(undo.mapped()));
+      }
       e.done(undo ? std::nullopt : std::optional(not_backing_off()));
     }
   }

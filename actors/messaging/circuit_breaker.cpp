@@ -26,12 +26,12 @@ bool circuit_breaker::admit(std::int64_t now_ms) {
   return true;
 }
 
-void circuit_breaker::report(std::int64_t now_ms, call_result result, std::int64_t duration_ms, std::optional<receiver> of) {
+void circuit_breaker::report(std::int64_t now_ms, call_result result, std::int64_t duration_ms, std::optional<call_details> of) {
   if (state_ == circuit_state::open) return;  // a call from before it opened
   if (state_ == circuit_state::half_open && (of ? of->admitted_ms : now_ms - duration_ms) < half_opened_ms_) return;  // likewise: no probe
   const bool failed = result == call_result::failure;
   const bool slow = duration_ms >= settings_.slow_call.count();
-  if (result == call_result::neutral || ((failed || slow) && of && was_charged(of->aggregate, now_ms))) {
+  if (result == call_result::neutral || ((failed || slow) && of && was_charged(*of, now_ms))) {
     if (state_ == circuit_state::half_open && probes_out_ > 0) --probes_out_;
     return;
   }
@@ -56,10 +56,14 @@ void circuit_breaker::report(std::int64_t now_ms, call_result result, std::int64
   charged_until_ms_.clear();  // any of them may fail a probe, once
 }
 
-// Charges it. An aggregate is forgotten when it has not failed for a window, not counting the time in which the circuit may be open.
-bool circuit_breaker::was_charged(std::uint64_t aggregate, std::int64_t now_ms) {
+// Charges both. Each is forgotten when it has not failed for a window, not counting the time in which the circuit may be open.
+bool circuit_breaker::was_charged(const call_details& of, std::int64_t now_ms) {
   if (charged_until_ms_.size() >= window_calls_max) charged_until_ms_.clear();
-  return std::exchange(charged_until_ms_[aggregate], now_ms + (settings_.window + settings_.open_time).count()) > now_ms;
+  const auto charge = [&](std::uint64_t unit) {
+    return std::exchange(charged_until_ms_[unit], now_ms + (settings_.window + settings_.open_time).count()) > now_ms;
+  };
+  const bool is_retry = of.origin != 0 && charge(of.origin);
+  return charge(of.aggregate) || is_retry;
 }
 
 std::int64_t circuit_breaker::open_for_ms(std::int64_t now_ms) const noexcept {

@@ -1,6 +1,7 @@
 // A circuit breaker: stops asks to a failing or slow partner for a while. Pure: time is passed in. Not thread-safe.
 //
-// The circuit judges the partner as a whole. So an aggregate that keeps failing, or keeps being slow, counts once.
+// The circuit judges the partner as a whole. So an aggregate that keeps failing or being slow counts once, and so does a request that is
+// retried.
 #pragma once
 
 #include <cstdint>
@@ -29,12 +30,13 @@ class circuit_breaker {
   void advance(std::int64_t now_ms);
   /// Whether a call may proceed now. A half-open circuit limits concurrent probes.
   bool admit(std::int64_t now_ms);
-  struct receiver {
+  struct call_details {
     std::uint64_t aggregate = 0;  ///< any number that identifies it
     std::int64_t admitted_ms = 0;
+    std::uint64_t origin = 0;  ///< identifies the request or message that has caused the call; 0: unknown
   };
   /// Each admitted call reports once. `duration_ms`: the partner's own time.
-  void report(std::int64_t now_ms, call_result result, std::int64_t duration_ms, std::optional<receiver> of = {});
+  void report(std::int64_t now_ms, call_result result, std::int64_t duration_ms, std::optional<call_details> of = {});
 
   circuit_state state() const noexcept { return state_; }
   /// Of a circuit that is open.
@@ -52,7 +54,7 @@ class circuit_breaker {
     bool failed;
     bool slow;
   };
-  bool was_charged(std::uint64_t aggregate, std::int64_t now_ms);
+  bool was_charged(const call_details& of, std::int64_t now_ms);
   void drop_older_than(std::int64_t ms);
   bool too_many(std::int64_t now_ms) const noexcept;
   void open(std::int64_t now_ms);
@@ -61,7 +63,7 @@ class circuit_breaker {
   const bulkhead_settings settings_;
   circuit_state state_ = circuit_state::closed;
   std::deque<call> calls_;
-  std::map<std::uint64_t, std::int64_t> charged_until_ms_;  // by aggregate
+  std::map<std::uint64_t, std::int64_t> charged_until_ms_;  // by aggregate, and by origin
   circuit_counts counts_, at_opening_;
   std::uint32_t errors_in_a_row_ = 0;
   std::int64_t last_success_ms_ = 0;

@@ -1,5 +1,7 @@
 #include "actors/runtime/actor_scheduler.hpp"
 
+#include <caf/logger.hpp>
+
 #include "actors/runtime/base_actor.hpp"
 #include "base/process/process.hpp"
 
@@ -38,7 +40,10 @@ void actor_scheduler::stop() {
 // The queue holds one reference to the actor.
 bool actor_scheduler::run(job actor) {
   auto* const resumable = static_cast<caf::resumable*>(actor);
-  if (resumable->resume(this, max_throughput()) == caf::resumable::resume_later) return true;
+  const auto result = resumable->resume(this, max_throughput());
+  // Spawning leaves a reference to CAF's logger in this thread. If the thread were lost, the actor system would wait for it for ever.
+  caf::logger::set_current_actor_system(nullptr);
+  if (result == caf::resumable::resume_later) return true;
   intrusive_ptr_release(resumable);
   return false;
 }

@@ -69,7 +69,6 @@ class base_actor : public caf::event_based_actor {
   void run_in_context(std::uint16_t context) noexcept;
   /// Precedes on_exit() of an abandoned actor. Neither may free what the step can still see.
   virtual void on_abandoned(const std::string& /*report*/) {}
-  bool is_abandoned() const noexcept { return abandoned_with_ != nullptr; }
 
   /// For make_behavior(). Each handler takes messages of one value, by its type; the most frequent comes first.
   template <class... Handler>

@@ -82,8 +82,11 @@ void counted_books::count_record(const storage::journal_record& r) {
   if (r.sequence < position_) return;
   position_ = r.sequence + r.width();
   at_ = r.at;
+  const process::critical_section under_lock;
   for (const auto& e : r.events) try {
-      process::run_step({e.type().name, "the books", 0, r.sequence, true}, [&] { sums_.count(e, r.subject.id, r.at); });
+      process::run_step(
+          {e.type().name, "the books", 0, process::mix(process::mix(static_cast<std::uint64_t>(r.at.ms), r.subject.id), r.sequence)},
+          [&] { sums_.count(e, r.subject.id, r.at); });
     } catch (const std::exception& why) {  // a book's own function must not end the journal's thread
       telemetry::log(telemetry::level::error, "the books skip an unreadable event", {{"error", why.what()}});
     }

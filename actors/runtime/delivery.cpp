@@ -7,6 +7,15 @@
 
 namespace crema::actors {
 
+namespace {
+
+std::uint64_t folded_id(const std::array<std::uint8_t, 16>& id) noexcept {
+  const auto halves = std::bit_cast<std::array<std::uint64_t, 2>>(id);
+  return process::mix(halves[0], halves[1]);
+}
+
+}  // namespace
+
 delivery::~delivery() {
   if (!acknowledged) dispatcher->redeliver(std::move(*this));
 }
@@ -14,15 +23,14 @@ delivery::~delivery() {
 // A position in the journal is used again if its record was never committed, so the trace is part of a message's identity.
 std::uint64_t delivery::identity() const noexcept {
   using process::mix;
-  const auto number_of = [](const std::array<std::uint8_t, 16>& id) {
-    const auto halves = std::bit_cast<std::array<std::uint64_t, 2>>(id);
-    return mix(halves[0], halves[1]);
-  };
   if (is<ask>()) return as<ask>().origin;
-  if (is_durable()) return mix(mix(number_of(trace.trace_id), ref().id.sequence), ref().id.index);
-  const auto& r = as<request>();
-  if (r.idempotency) return mix(mix(number_of(r.idempotency->key), r.idempotency->fingerprint), r.replays);
-  return mix(number_of(trace.trace_id), std::bit_cast<std::uint64_t>(trace.span_id));
+  if (is_durable()) return mix(mix(mix(folded_id(trace.trace_id), ref().id.sequence), ref().id.index), retries);
+  return identity_of_request(as<request>().idempotency, trace) + as<request>().replays;
+}
+
+std::uint64_t identity_of_request(const std::optional<idempotency_key>& key, const trace_context& trace) noexcept {
+  return key ? process::mix(folded_id(key->key), key->fingerprint)
+             : process::mix(folded_id(trace.trace_id), std::bit_cast<std::uint64_t>(trace.span_id));
 }
 
 storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::uint32_t attempts, storage::lane where, timestamp at) {

@@ -88,8 +88,8 @@ struct delivery {
   /// Whether nobody waits for it any more. Ask only after it has waited in a queue: see caller::has_gone().
   bool is_abandoned() const { return client && client->has_gone(); }
 
-  /// Recognizes it when it is delivered again, also by another node or after a client's retry with the same key. Replaying a dead letter
-  /// changes it.
+  /// Recognizes it when it is delivered again, also by another node or after a client's retry with the same key. An operator's replay or
+  /// retry changes it.
   std::uint64_t identity() const noexcept;
   /// See ask::own_time_since_us. These do nothing for other kinds. A time that is already running is not started again.
   void stop_own_time() const noexcept {
@@ -104,6 +104,7 @@ struct delivery {
   message_dispatcher* dispatcher;
   any_kind kind;
   bool acknowledged = false;   ///< handled, refused or consumed
+  std::uint8_t retries = 0;    ///< by an operator
   std::uint8_t returns = 0;    ///< how often it came back unhandled
   std::uint32_t attempts = 0;  ///< how often its handler failed
   std::uint64_t epoch = 0;     ///< the epoch in which its partition accepted it; 0: not yet
@@ -122,6 +123,8 @@ struct delivery {
   bool marked = false;                   ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
 };
 using delivery_ptr = std::shared_ptr<delivery>;
+/// See delivery::identity().
+std::uint64_t identity_of_request(const std::optional<idempotency_key>& key, const trace_context& trace) noexcept;
 /// The command's name, for spans and logs. An undo may have none.
 inline std::string_view command_name(const value& command) noexcept { return command ? command.type().name : std::string_view("undo"); }
 /// Copies the members that identify the conversation, which deliveries, stored messages and records share.

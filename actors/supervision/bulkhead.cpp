@@ -68,7 +68,7 @@ class bulkhead : public supervisor {
   struct call {
     caf::actor asker;       // empty once it was told of the timeout
     std::uint64_t ask = 0;  // the asker's own number
-    std::uint64_t aggregate = 0;
+    std::uint64_t aggregate = 0, origin = 0;
     std::int64_t began_us = 0;
     std::int64_t deadline_ms = 0;  // the asker's, and after that the partner's
     std::shared_ptr<const std::atomic<std::int64_t>> own_time_since_us;
@@ -221,8 +221,8 @@ class bulkhead : public supervisor {
     auto& ask = d.as<delivery::ask>();
     const auto aggregate = d.to.key.empty() ? d.to.id : std::hash<std::string>()(d.to.key);
     ask.own_time_since_us = std::make_shared<std::atomic<std::int64_t>>(now_us);
-    calls_.emplace(number, call{std::exchange(ask.reply_to, this), std::exchange(ask.number, number), aggregate, now_us, d.deadline_ms,
-                                ask.own_time_since_us});
+    calls_.emplace(number, call{std::exchange(ask.reply_to, this), std::exchange(ask.number, number), aggregate, ask.origin, now_us,
+                                d.deadline_ms, ask.own_time_since_us});
     ++slots_.try_emplace(aggregate, slot{.since_us = now_us}).first->second.calls;
     deadlines_.emplace(d.deadline_ms, number);
     assert_that(slots_.size() <= settings_.concurrent_max && deadlines_.size() <= calls_.size(), "each open ask has a slot");
@@ -271,13 +271,14 @@ class bulkhead : public supervisor {
 
   void judge(const call& c, call_result result, std::int64_t now_us, std::string_view error) {
     if (result == call_result::failure) last_error_ = error;
-    breaker_.report(now_us / 1000, result, own_time_ms(c, now_us).value_or(0), {{c.aggregate, c.began_us / 1000}});
+    breaker_.report(now_us / 1000, result, own_time_ms(c, now_us).value_or(0), {{c.aggregate, c.began_us / 1000, c.origin}});
   }
 
   void leave_slot(const call& c, bool is_sample, std::int64_t now_us) {
     const auto at = slots_.find(c.aggregate);
     auto& s = at->second;
-    if (is_sample) admission_.on_finished(now_us, now_us - std::exchange(s.since_us, now_us));
+    if (is_sample) admission_.on_finished(now_us, now_us - s.since_us);
+    if (is_sample || c.verdict || own_time_ms(c, now_us)) s.since_us = now_us;  // unless the mailbox has refused it
     if (c.verdict == call_result::failure && --s.overdue == 0) --overdue_slots_;
     if (--s.calls == 0) slots_.erase(at);
     if (continued_.empty() && new_.empty()) admission_.on_idle();

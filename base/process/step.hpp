@@ -4,8 +4,9 @@
 // The watchdog sees a step that does not end, and the crash handler sees the one that crashed. Both put it into quarantine. From then on
 // that step throws instead of running, so each caller needs only its usual handling of an exception.
 //
-// An abandoned step never returns to its caller, and no destructor on its stack runs. So a step must not hold a lock of the engine, and
-// everything that the author's code can see must be kept alive by the stack, or by an object that is then never destroyed.
+// An abandoned step never returns to its caller, and no destructor on its stack runs. So a lock or a snapshot around a step needs a
+// critical_section, and everything that the author's code can see must be kept alive by the stack, or by an object that is then never
+// destroyed.
 #pragma once
 
 #include <cstdint>
@@ -64,6 +65,22 @@ class engine_call {
   }
   engine_call(const engine_call&) = delete;
   engine_call& operator=(const engine_call&) = delete;
+
+ private:
+  watched_thread* const thread_ = watched_thread::current;
+};
+
+/// Held around steps while the engine holds a lock or a snapshot. They cannot be abandoned, so a timeout ends the process, as a crash does.
+class critical_section {
+ public:
+  critical_section() {
+    if (thread_ != nullptr) thread_->enter_critical_section();
+  }
+  ~critical_section() {
+    if (thread_ != nullptr) thread_->leave_critical_section();
+  }
+  critical_section(const critical_section&) = delete;
+  critical_section& operator=(const critical_section&) = delete;
 
  private:
   watched_thread* const thread_ = watched_thread::current;

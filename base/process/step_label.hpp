@@ -12,7 +12,6 @@ struct step_label {
   std::uint64_t aggregate = 0;  ///< 0: none
   /// With the two texts, it identifies the input. It must be the same after a restart, and on another node.
   std::uint64_t identity = 0;
-  bool holds_lock = false;  ///< it cannot be abandoned, so a timeout ends the process
 };
 
 /// Combines the parts of an identity.

@@ -63,7 +63,8 @@ class watch {
 
   bool is_lost(thread_entry& e) {
     auto& thread = *e.thread;
-    const bool is_in_the_way = thread.pool() != nullptr && thread.pool()->is_stopping() && thread.busy_time() >= watchdog::stuck_after;
+    const bool is_in_the_way = thread.pool() != nullptr && thread.pool()->is_stopping() && !thread.is_in_critical_section() &&
+                               thread.busy_time() >= watchdog::stuck_after;
     if (!is_in_the_way && thread.step_age() < std::min(watchdog::stuck_after, settings.step_timeout)) {
       e.stuck.reset();
       return false;
@@ -84,7 +85,7 @@ class watch {
     step.is_abandoned = true;
     if (settings.on_stuck) settings.on_stuck(step);
     const auto pool = std::ranges::find(pools, e.thread->pool());
-    if (pool == pools.end() || e.thread->may_hold_lock()) return e.thread->abort_step();
+    if (pool == pools.end() || e.thread->is_in_critical_section()) return e.thread->abort_step();
     const auto report = step.name() + " did not return within " + std::to_string(settings.step_timeout.count()) +
                         " ms (runtime.stepTimeoutMs). Stack trace:" + step.stack_text();
     if (has_timed_out) quarantine::add({quarantine::build_id(), quarantine::names_of(label), label.identity, report});

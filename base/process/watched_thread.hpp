@@ -39,15 +39,17 @@ class watched_thread {
   void leave_step() noexcept { change_state(-in_step); }
   void enter_engine() noexcept { change_state(next_call + in_engine); }
   void leave_engine() noexcept { change_state(-in_engine); }
+  void enter_critical_section() noexcept { ++critical_sections_; }
+  void leave_critical_section() noexcept { --critical_sections_; }
   // The engine may hold a lock around an inner step.
   void enter_inner_step(const step_label& label) noexcept {
     label_ = &label;
-    is_in_inner_step_ = true;
+    enter_critical_section();
     leave_engine();
   }
   void leave_inner_step(const step_label& outer) noexcept {
     enter_engine();
-    is_in_inner_step_ = false;
+    leave_critical_section();
     label_ = &outer;
   }
 
@@ -66,8 +68,7 @@ class watched_thread {
   std::optional<stuck_step> describe_step();
   /// Makes sure that the present step never returns. Returns its label once the thread can no longer touch the engine; else null.
   const step_label* abandon_step() noexcept;
-  /// Of an abandoned step.
-  bool may_hold_lock() const noexcept { return is_in_inner_step_ || label_.load()->holds_lock; }
+  bool is_in_critical_section() const noexcept { return critical_sections_ > 0; }
   /// Crashes the process in this thread, so that the step is quarantined.
   void abort_step() const noexcept;
   /// Whether the present step keeps a core busy. It is measured from the first call on, so call it with each sample.
@@ -89,7 +90,7 @@ class watched_thread {
 
   std::atomic<std::uint64_t> state_{0};
   std::atomic<const step_label*> label_{nullptr};
-  std::atomic<bool> is_in_inner_step_{false};
+  std::atomic<int> critical_sections_{0};
   const worker_pool* const pool_;
   const pthread_t handle_ = ::pthread_self();
   const pid_t id_;

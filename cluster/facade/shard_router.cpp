@@ -9,6 +9,9 @@
 #include <utility>
 
 #include <crema/placement.hpp>
+#include "actors/runtime/delivery.hpp"
+#include "base/process/step.hpp"
+#include "base/telemetry/log.hpp"
 #include "cluster/facade/added_page.hpp"
 #include "cluster/facade/command_forwarder.hpp"
 #include "cluster/facade/merged_page.hpp"
@@ -132,7 +135,15 @@ void shard_router::ask(command_request request, response_handler on_answer) {
   if (is_starting()) return on_answer({still_starting(progress_before(request)), {}, false});
   const auto& context = system().contexts[request.context];
   if (const auto id = request.id) return facade_of(context.index, *id).ask(std::move(request), std::move(on_answer));
-  const auto placed = context.shard_for(0, request.command, static_cast<shard_id>(count()));
+  std::optional<shard_id> placed;
+  try {
+    placed =
+        process::run_step({request.command.type().name, context.name, 0, actors::identity_of_request(request.idempotency, request.trace)},
+                          [&] { return context.shard_for(0, request.command, static_cast<shard_id>(count())); });
+  } catch (const std::exception& e) {
+    telemetry::log(telemetry::level::error, "the shard of a command cannot be computed", {{"context", context.name}, {"error", e.what()}});
+    return on_answer({rejection::failed("The '" + context.name + "' failed to handle the request."), {}, false});
+  }
   const auto by_key = [&](const idempotency_key& k) {
     return parts_.shard_map != nullptr ? parts_.shard_map->of_request(context.index, k)
                                        : storage::shard_of_key(k, static_cast<shard_id>(count()));

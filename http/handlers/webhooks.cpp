@@ -9,17 +9,22 @@
 #include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/text.hpp"
+#include "core/addressing.hpp"
 #include "http/handlers/handlers.hpp"
 
 namespace crema::http {
 
 namespace {
 
-result<webhook_verdict> read_webhook(const webhook_entry& entry, const webhook_context& given) try {
+result<webhook_verdict> read_webhook(const system_declaration& system, const webhook_entry& entry, const webhook_context& given) try {
   const std::hash<std::string> hash;
   return process::run_step(
-      {entry.declared->path, entry.service->name, 0, process::mix(hash(given.request.target), hash(given.request.body))},
-      [&] { return entry.declared->read(given); });
+      {entry.declared->path, entry.service->name, 0, process::mix(hash(given.request.target), hash(given.request.body))}, [&] {
+        auto verdict = entry.declared->read(given);
+        if (const auto* const receiver = verdict.command ? system.receiver_of(verdict.command.type()) : nullptr)
+          address_key(*receiver, verdict.command);
+        return verdict;
+      });
 } catch (const process::quarantined&) {
   return rejection::failed("The reader of this request has crashed or hung before.");
 } catch (const std::exception&) {  // its text may quote the request
@@ -83,8 +88,8 @@ action webhook_handler::handle(const site& s, const request& r, const webhook_en
     return conclude(r, entry, webhook_result::unavailable, {}, problem{problem_code::stopped, why, {}, 60000});
   }
   http_request raw{entry.declared->method, r.target.substr(s.prefix.size()), r.all_headers, r.body};
-  return reader_plan{[this, &entry, raw = std::move(raw), now = r.now, secrets] {
-                       return read_webhook(entry, {raw, now, secrets, settings_});
+  return reader_plan{[this, &system = s.facade.system(), &entry, raw = std::move(raw), now = r.now, secrets] {
+                       return read_webhook(system, entry, {raw, now, secrets, settings_});
                      },
                      [this, &s, &entry](const request& now, result<webhook_verdict> read) {
                        if (!read)

@@ -149,7 +149,7 @@ class redaction_planner {
       append_change(changes(), {table::index, unique_key(context.id, r.subject.key), number_key(r.subject.id)});
     }
     if (!state) state = context.state->make();
-    process::run_step({"evolve", context.name, r.subject.id, r.sequence}, [&] { fold(context, state.get(), r.events); });
+    process::run_step({"erasure", context.name, r.subject.id, r.sequence}, [&] { fold(context, state.get(), r.events); });
   }
 
   void replace_response(const journal_record& r) {

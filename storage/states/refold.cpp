@@ -37,9 +37,13 @@ void refold::add_next(const snapshot& s, scan& at, std::uint64_t events_max) {
 
 bool refold::advance(const snapshot& s, std::uint64_t records_max) {
   if (!unread_.empty()) read_records(s, records_max);
-  if (!unread_.empty()) return false;
-  fold_records(records_max);
-  return unfolded_.empty();
+  const process::critical_section with_snapshot;
+  return fold_records(records_max);
+}
+
+bool refold::advance(const store& s, std::uint64_t records_max) {
+  if (!unread_.empty()) read_records(*s.read(), records_max);
+  return fold_records(records_max);
 }
 
 void refold::read_records(const snapshot& s, std::uint64_t records_max) {
@@ -58,7 +62,9 @@ void refold::read_records(const snapshot& s, std::uint64_t records_max) {
   bytes_read_ += journal.bytes_read();
 }
 
-void refold::fold_records(std::uint64_t records_max) {
+// Returns whether all states are complete.
+bool refold::fold_records(std::uint64_t records_max) {
+  if (!unread_.empty()) return false;
   std::vector<value> events;
   for (; !unfolded_.empty() && records_max > 0; --records_max, unfolded_.pop_back()) {
     auto& a = aggregates_[unfolded_.back().second];
@@ -66,10 +72,14 @@ void refold::fold_records(std::uint64_t records_max) {
     try {
       events.clear();
       for (std::string_view encoded = unfolded_.back().first; !encoded.empty();) events.push_back(decode_next_event(encoded, types_));
-      process::run_step({"evolve", context_.name, a.id(), a.id()}, [&] { fold(context_, a.state.get(), events); });
+      process::run_step({"evolve", context_.name, a.id(), a.id()}, [&] {
+        fold(context_, a.state.get(), events);
+        if (context_.archived) context_.archived(a.state.get());  // so that it is safe to call outside a step
+      });
       require_encodable(state_of(a));
     } catch (const std::exception& e) { a.error = "the events of " + name_of(a) + " cannot be folded: " + e.what(); }
   }
+  return unfolded_.empty();
 }
 
 bool refold::was_archived(const aggregate& a) const { return !a.key.starts_with(collection_prefix(context_.resource->id)); }

@@ -52,6 +52,8 @@ class refold {
   /// Reads up to `records_max` records, and folds up to as many. Returns true when all states are complete. Throws storage_error or
   /// decode_error; the object must not be used after that.
   bool advance(const snapshot& s, std::uint64_t records_max = std::numeric_limits<std::uint64_t>::max());
+  /// The same with a snapshot of its own, which it releases before `evolve` runs.
+  bool advance(const store& s, std::uint64_t records_max);
 
   const std::vector<aggregate>& aggregates() const noexcept { return aggregates_; }
   std::uint64_t bytes_read() const noexcept { return bytes_read_; }
@@ -65,7 +67,7 @@ class refold {
 
  private:
   void read_records(const snapshot& s, std::uint64_t records_max);
-  void fold_records(std::uint64_t records_max);
+  bool fold_records(std::uint64_t records_max);
   std::string name_of(const aggregate& a) const { return context_.name + "/" + std::to_string(a.id()); }
 
   const context_declaration& context_;

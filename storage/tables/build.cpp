@@ -98,25 +98,32 @@ build_state build::clear(commit_item& item, std::uint64_t size) const {
   return state;
 }
 
-build_state build::fill_view(commit_item& item, std::uint64_t size) {
-  auto view = std::move(view_);  // an exception discards it, with the changes of this step
-  if (!view) view = std::make_unique<projection>(std::vector{declared_->view}, store_, types_);
+// A lost thread would keep a snapshot on its stack for ever. So the records are read first, and the projection stays a member.
+build_state build::fill_view(commit_item& item, std::uint64_t size) try {
+  if (!view_) view_ = std::make_unique<projection>(std::vector{declared_->view}, store_, types_);
   auto state = state_;
-  const auto now = store_.read();
-  state.total = next_sequence(*now) - 1;
-  auto left = size;
-  for (journal_reader log(*now, view->position()); left > 0;) {
-    const auto raw = log.next();
-    if (!raw) break;
-    if (raw->sequence < view->position()) continue;
-    view->apply(std::make_shared<journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types_)));
-    --left;
+  std::vector<std::shared_ptr<const journal_record>> records;
+  {
+    const auto now = store_.read();
+    state.total = next_sequence(*now) - 1;
+    for (journal_reader log(*now, view_->position()); records.size() < size;) {
+      const auto raw = log.next();
+      if (!raw) break;
+      if (raw->sequence >= view_->position())
+        records.push_back(std::make_shared<journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types_)));
+    }
   }
-  item = view->take_with_checkpoint();
-  if (left > 0) return state.entering(build_phase::complete);
-  state.done = view->position() - 1;
-  view_ = std::move(view);
+  for (const auto& r : records) view_->apply(r);
+  item = view_->take_with_checkpoint();
+  if (records.size() < size) {
+    view_.reset();
+    return state.entering(build_phase::complete);
+  }
+  state.done = view_->position() - 1;
   return state;
+} catch (...) {
+  view_.reset();  // with the changes of this step
+  throw;
 }
 
 // An entity replaces its own row before it decides. Whichever replacement comes second finds the row changed, and is skipped.
@@ -125,14 +132,13 @@ build_state build::fill_states(commit_item& item, std::uint32_t size) {
   constexpr std::uint32_t cost_of_a_record = 4;  // it is read by itself, unlike those of a view
   const auto records = std::max(size / cost_of_a_record, 1U);
   auto states = std::move(states_);  // an exception discards it
-  const auto now = store_.read();
   if (!states) {
     if (fold_error_.empty()) scanned_ = {state_.next, state_.last_id, true, state_.done};
     if (scanned_.has_ended) throw std::runtime_error(fold_error_);
     states = std::make_unique<refold>(*declared_->states, types_);
-    states->add_next(*now, scanned_, records);
+    states->add_next(*store_.read(), scanned_, records);
   }
-  if (!states->advance(*now, records)) {
+  if (!states->advance(store_, records)) {
     states_ = std::move(states);
     return state_;
   }

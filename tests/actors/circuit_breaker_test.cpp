@@ -55,6 +55,12 @@ TEST_CASE("circuit breaker: an aggregate that keeps failing or is slow counts on
   CHECK(b.state() == circuit_state::open);
 }
 
+TEST_CASE("circuit breaker: a request that is retried counts once, although each attempt reaches a new aggregate") {
+  circuit_breaker b(figures());
+  for (std::uint64_t aggregate = 1; aggregate <= 100; ++aggregate) b.report(0, call_result::failure, 1, {{aggregate, 0, 4711}});
+  CHECK(b.window().calls == 1);
+}
+
 TEST_CASE("circuit breaker: given a recovered partner with one sick aggregate, then that fails only one probe") {
   auto b = opened(figures());
   const auto probe = [&](std::int64_t now, std::uint64_t aggregate, call_result result) {

@@ -77,6 +77,19 @@ TEST_CASE("isolation: given a sick aggregate, then only its callers fail, and no
   n.check_others_are_served();
 }
 
+TEST_CASE("isolation: the time of a call that timed out is not charged to the next one") {
+  cafe n;
+  n.advance(5s);
+  REQUIRE(n.node().add_fault({{"target", "sale/1"}, {"kind", "slow"}, {"delayMinMs", 2500}, {"delayMaxMs", 2500}, {"count", 1}}));
+  for (const auto pause : {800ms, 1800ms}) {
+    n.order(n.regular);
+    n.run_until_idle();
+    n.advance(pause);
+  }
+  n.of_others.push_back(n.order("01020001000"));
+  n.check_others_are_served();
+}
+
 TEST_CASE("isolation: given several poison messages to one aggregate, then each delays the next by its own retries only") {
   stepped_node n(test_system(), few_partitions());
   n.run_until_idle();

@@ -14,6 +14,7 @@
 #include <crema/system_builder.hpp>
 #include "actors/node.hpp"
 #include "actors/supervision/services.hpp"
+#include "base/process/watchdog.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/drink.hpp"
@@ -40,11 +41,16 @@ class silent_sink final : public notification_sink {
 struct bill : state<"bill", payments::page_url> {};
 struct bill_changed : event<"BillChanged", payments::page_url> {};
 struct open_bill : command<"open_bill"> {};
+struct open_bill_forever : command<"open_bill_forever"> {};
 struct show_page : command<"show_page", payments::page_url> {};
 
 result<outcome> decide(const bill& s, const open_bill&, const given& g) {
   if (!g.reply<payments::checkout_requested>()) return payments::ask_for_payment(g, {1000, "KRW"}, "Coffee");
   return record_event<bill_changed>(s);
+}
+result<outcome> decide(const bill& s, const open_bill_forever&, const given& g) {
+  while (!g.replies.empty()) std::this_thread::sleep_for(patience);
+  return decide(s, open_bill{}, g);
 }
 result<outcome> decide(const bill&, const show_page& c, const given&) { return record_event<bill_changed>(c); }
 
@@ -52,7 +58,7 @@ result<outcome> decide(const bill&, const show_page& c, const given&) { return r
 system_declaration billing() {
   system_builder s("billing");
   s.context<bill>("bill", "bill", "bills")
-      .handles<open_bill, show_page>()
+      .handles<open_bill, open_bill_forever, show_page>()
       .records<bill_changed>()
       .asks<payments::open_checkout>()
       .on_create<open_bill>()
@@ -300,6 +306,20 @@ TEST_CASE("threads: given many callers and changing faults on routes and handler
   const auto disk = open_store(directory.path);
   const auto report = storage::verify(*disk, crema::cafeteria::cafeteria());
   for (const auto& fault : report.faults) FAIL_CHECK(fault);
+}
+
+TEST_CASE("threads: given a rule that never returns after its partner's step, then that step is undone, and the node can stop") {
+  tests::temporary_directory directory;
+  process::watchdog::configure({std::chrono::milliseconds(100)});
+  actors::runtime_settings settings;
+  settings.threads = 1;  // it has spawned actors before it is lost
+  running_node n(directory.path, false, {}, settings, billing());
+  CHECK(n.ask("bill", {}, open_bill_forever{}).refused.value().kind == rejection_kind::failed);
+  CHECK_THAT(n.node->dead_letters({}).at(0).at("error").get<std::string>(), Catch::Contains("open_bill_forever of bill/1 did not return"));
+  running_node::until([&] { return n.node->holds({}).at("holds").empty() && n.all_settled(); });
+  CHECK_FALSE(n.node->get({false, n.system.context_named("checkout").index}, 1));
+  CHECK_FALSE(n.ask("bill", {}, open_bill{}).refused);
+  process::watchdog::configure({});
 }
 
 TEST_CASE("threads: given a database that fails intermittently, while people order, then it gets each event and each sale once") {
