@@ -73,7 +73,7 @@ class watch {
     if (e.stuck && !was_reported && settings.on_stuck) settings.on_stuck(*e.stuck);
     // A step that has lost its priority must not time out only because of that.
     const bool has_timed_out = thread.step_age() >= settings.step_timeout + (e.stuck ? milliseconds(0) : stack_wait_max) &&
-                               !thread.is_starved(settings.step_timeout / 10);
+                               !thread.is_starved(settings.step_timeout / 20);
     const auto* const label = has_timed_out || is_in_the_way ? thread.abandon_step() : nullptr;
     if (label == nullptr) return false;
     abandon(e, *label, has_timed_out);

@@ -16,7 +16,7 @@ namespace {
 // replaced only during one long step: more threads help only if they wait.
 constexpr std::uint32_t slow_samples = 4, long_step_samples = 2;
 constexpr std::chrono::seconds isolation_min{1};
-constexpr int nice_of_slow = 10, nice_of_stuck = 19;  // a tenth and a seventieth of another thread's share
+constexpr int nice_of_slow = 10, nice_of_lost = 19;  // a tenth and a seventieth of another thread's share
 
 }  // namespace
 
@@ -191,9 +191,8 @@ void worker_pool::supervise(worker& w, std::chrono::steady_clock::time_point now
   const bool is_in_long_step = w.watched->samples_in_this_step() >= long_step_samples;
   if (!w.is_replaced && (w.home == nullptr ? is_slow : is_in_long_step)) set_aside(w);
   if (w.is_replaced && w.watched->is_spinning()) {
-    const bool is_stuck = w.watched->step_age() >= watchdog::stuck_after;
-    w.watched->demote(is_stuck ? nice_of_stuck : nice_of_slow);
-    if (!is_stuck) ++w.slowed_by->spinning;
+    w.watched->demote(nice_of_slow);
+    if (w.watched->step_age() < watchdog::stuck_after) ++w.slowed_by->spinning;
   }
   if (auto* const next = w.is_replaced ? w.next.exchange(nullptr) : nullptr) {
     shared_.queue.push_back(next);
@@ -226,7 +225,7 @@ void worker_pool::hire(lane& in) {
 }
 
 void worker_pool::replace(const watched_thread& lost, const std::string& report) {
-  lost.demote(nice_of_stuck);
+  lost.demote(nice_of_lost);
   std::unique_lock lock(mutex_);
   const auto at = std::ranges::find(workers_, &lost, &worker::watched);
   if (!at->is_replaced) set_aside(*at);

@@ -1,6 +1,7 @@
 #include "http/connection/query_pool.hpp"
 
 #include <boost/asio/post.hpp>
+#include <latch>
 #include <utility>
 
 #include "base/process/process.hpp"
@@ -14,7 +15,14 @@ std::int64_t steady_now_us() { return std::chrono::steady_clock::now().time_sinc
 }  // namespace
 
 query_pool::query_pool(std::size_t threads, std::chrono::milliseconds wait_max)
-    : thread_count_(threads), wait_max_(wait_max), admission_(wait_max_.count()), threads_(threads) {}
+    : thread_count_(threads), wait_max_(wait_max), admission_(wait_max_.count()), threads_(threads) {
+  const auto all_named = std::make_shared<std::latch>(threads);  // so that each thread takes one
+  for (std::size_t i = 0; i < threads; ++i)
+    boost::asio::post(threads_, [all_named] {
+      process::name_thread("queries");
+      all_named->arrive_and_wait();
+    });
+}
 
 void query_pool::post(std::function<void()> work) {
   const std::lock_guard lock(mutex_);
@@ -40,7 +48,6 @@ void query_pool::enqueue(std::deque<task>& queue, task work) {
 }
 
 void query_pool::run_next() {
-  if (thread_local bool is_named = false; !std::exchange(is_named, true)) process::name_thread("queries");
   std::unique_lock lock(mutex_);
   auto& queue = continued_.empty() || (continued_last_ && !new_.empty()) ? new_ : continued_;
   continued_last_ = &queue == &continued_;

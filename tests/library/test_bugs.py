@@ -196,7 +196,7 @@ def test_messages_that_throw_delay_the_next_only_by_their_own_retries(shop):
         shop.order("depot", "throw")
         shop.order("depot")
     shop.dead_letters(10)
-    shop.wait(lambda: shop.leader().get("/depots/1").headers.get("ETag") == '"10"', "ten parcels")
+    shop.wait(lambda: shop.leader().get("/depots/1").headers.get("ETag", "").startswith('"10-'), "ten parcels")
 
 
 @on_one_node
@@ -240,6 +240,18 @@ def test_a_request_that_kills_the_process_does_so_once(shop):
     assert len(shop.deaths) == 1
 
 
+@on_three_nodes
+@pytest.mark.parametrize("place", ["payment", "receipt"])
+def test_a_fatal_request_that_a_follower_sends_again_kills_at_most_two_nodes(shop, place):
+    shop.start({"runtime.requestTimeoutMs": 20_000})
+    _, (follower, _) = shop.cluster.leader_and_followers()
+    with concurrent.futures.ThreadPoolExecutor(1) as customer:
+        sent = customer.submit(requests.post, follower.base + "/orders", json={"place": place, "bug": "write_to_null"}, timeout=60)
+        shop.wait(lambda: shop.deaths and sent.done(), "a death, and the end of the request")
+    shop.wait_until_it_serves()
+    assert len(shop.deaths) <= 2
+
+
 @pytest.mark.parametrize("bug", ["sleep_forever", "write_to_null"])
 def test_a_projection_that_loops_or_crashes_fails_only_its_view(shop, bug):
     def has_failed():
@@ -258,12 +270,12 @@ def test_a_projection_that_loops_or_crashes_fails_only_its_view(shop, bug):
 
 @pytest.fixture
 def carrier():
-    """Its first response makes the reader loop. `paths` has an entry for each request."""
+    """Its first response, an error page, makes the reader loop. `paths` has an entry for each request."""
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
             body = b"booked" if server.paths else b"sleep_forever"
+            self.send_response(200 if server.paths else 502)
             server.paths.append(self.path)
-            self.send_response(200)
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
             self.wfile.write(body)
@@ -290,9 +302,9 @@ def test_a_webhook_whose_reader_loops_fails_alone(shop):
     shop.start(SHORT_STEPS)
     node = shop.nodes[-1]
     for _ in range(2):
-        assert node.post("/webhooks/carrier", data="sleep_forever").status_code >= 400
+        assert node.post("/webhooks/carrier", data="sleep_forever").status_code == 500
         assert node.post("/webhooks/carrier", data="news").status_code == 200
-    assert threads_of(node)["lost"] == 2
+    assert threads_of(node)["lost"] == 1  # the same request is not read again
     shop.wait_until_it_serves()
     assert shop.deaths == []
 
