@@ -27,7 +27,7 @@ crema_unit(commands_unit app/backup app/cli app/commands app/module config http/
 crema_rust(rust_library)
 crema_library(base/text PRIVATE_LINKS icu::headers)
 crema_library(base/calendar PRIVATE_LINKS cctz::cctz ${rust_library})
-crema_library(base/process PRIVATE_LINKS abseil::symbolize systemd::systemd ${rust_library})
+crema_library(base/process PRIVATE_LINKS abseil::symbolize systemd::systemd ${rust_library} HOT worker_pool.cpp)
 crema_library(base/telemetry LINKS base_text PRIVATE_LINKS prometheus-cpp::core spdlog::headers)
 crema_library(base/tls LINKS base_telemetry Boost::headers OpenSSL::SSL)
 crema_library(core LINKS base_text base_telemetry nlohmann_json::nlohmann_json PRIVATE_LINKS cctz::cctz OpenSSL::Crypto HOT codec.cpp parsed_json.cpp)

@@ -282,7 +282,7 @@ class active_entities {
       }
   }
 
-  void hand_over(slot& s, delivery_ptr d) {
+  [[gnu::flatten]] void hand_over(slot& s, delivery_ptr d) {
     const auto unfinished = s.unfinished();
     s.deliveries.add(*d, unfinished, shared_.settings.ask_time_limit.count() * 1000);
     s.by.gauge->is_timed.store(unfinished > 0, std::memory_order_relaxed);
@@ -564,7 +564,7 @@ class partition_supervisor : public base_actor {
   }
 
   // A slow context must not use up runtime.activeMax or runtime.inFlightMax, which all contexts share.
-  void admit(delivery_ptr d) {
+  void admit(delivery_ptr&& d) {
     if (d->epoch == guard_.epoch || d->is<delivery::undo>()) return forward(std::move(d));
     const auto behind = backlog();
     if (!d->is_durable() && behind.longest_wait >= wait_for_thread_max)

@@ -42,7 +42,11 @@ bool actor_scheduler::run(job actor) {
   auto* const resumable = static_cast<caf::resumable*>(actor);
   const auto result = resumable->resume(this, max_throughput());
   // Spawning leaves a reference to CAF's logger in this thread. If the thread were lost, the actor system would wait for it for ever.
-  caf::logger::set_current_actor_system(nullptr);
+  thread_local caf::actor_id known = 0;
+  if (const auto newest = execution_unit::system().latest_actor_id(); newest != known) {
+    known = newest;
+    caf::logger::set_current_actor_system(nullptr);
+  }
   if (result == caf::resumable::resume_later) return true;
   intrusive_ptr_release(resumable);
   return false;

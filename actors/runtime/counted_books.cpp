@@ -78,10 +78,11 @@ void counted_books::catch_up() {
     for (const auto& r : batch->records) count_record(*r);
 }
 
-void counted_books::count_record(const storage::journal_record& r) {
+[[gnu::flatten]] void counted_books::count_record(const storage::journal_record& r) {
   if (r.sequence < position_) return;
   position_ = r.sequence + r.width();
   at_ = r.at;
+  if (r.events.empty()) return;
   const process::critical_section under_lock;
   for (const auto& e : r.events) try {
       process::run_step(

@@ -237,7 +237,7 @@ class bulkhead : public supervisor {
     if (at == calls_.end()) return;  // a predecessor's; a success is undone by its ticket
     auto c = std::move(at->second);
     const auto now_us = shared_.time.steady_us();
-    const auto result = c.verdict.value_or(result_of(*reply, c, now_us));
+    const auto result = c.verdict ? *c.verdict : result_of(*reply, c, now_us);
     const bool has_worked =
         result == call_result::success || (reply->refused && reply->refused->kind == rejection_kind::timed_out && own_time_ms(c, now_us));
     if (!c.verdict) {

@@ -59,7 +59,7 @@ std::vector<worker_pool::job> worker_pool::take_leftovers() {
   return {all.begin(), all.end()};
 }
 
-void worker_pool::submit(job j) {
+[[gnu::flatten]] void worker_pool::submit(job j) {
   const bool is_shared_worker = current != nullptr && current->pool == this && current->home == nullptr;
   if (is_shared_worker && !current->is_replaced.load(std::memory_order_relaxed) && current->next.load(std::memory_order_relaxed) == nullptr)
     current->next.store(j, std::memory_order_release);
@@ -96,7 +96,7 @@ bool worker_pool::may_continue_slowly(worker& w, group_id group) const noexcept 
   return w.home != nullptr ? !std::exchange(w.has_worked, true) : !lanes_[group].is_isolated;
 }
 
-void worker_pool::work(worker& w) {
+[[gnu::flatten]] void worker_pool::work(worker& w) {
   schedule_as_batch();
   current = &w;
   {
@@ -180,7 +180,7 @@ void worker_pool::supervise() {
       l.workers_wanted = 0;
       while (!l.sleepers.empty()) wake_one(l);
     }
-    hire(l);
+    if (l.workers < l.workers_wanted) hire(l);
   }
 }
 

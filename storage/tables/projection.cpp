@@ -19,8 +19,8 @@
 
 namespace crema::storage {
 
-void project(const view_declaration& view, const projection_declaration& projection, row_store& rows, const journal_record& r,
-             std::size_t event) {
+[[gnu::flatten]] void project(const view_declaration& view, const projection_declaration& projection, row_store& rows,
+                              const journal_record& r, std::size_t event) {
   struct guarded_rows final : row_store {
     explicit guarded_rows(row_store& of_engine) : all(of_engine) {}
     value get(std::uint64_t id) override {

@@ -68,6 +68,13 @@ system_declaration billing() {
   return std::move(s).build();
 }
 
+actors::runtime_settings billing_settings() {
+  actors::runtime_settings settings;
+  for (const auto& s : billing().settings) settings.system[s.name] = s.default_value;
+  settings.system["payment.provider"] = "toss";
+  return settings;
+}
+
 /// Answers each request with a new payment page.
 class prompt_toss final : public service_transport {
  public:
@@ -311,7 +318,7 @@ TEST_CASE("threads: given many callers and changing faults on routes and handler
 TEST_CASE("threads: given a rule that never returns after its partner's step, then that step is undone, and the node can stop") {
   tests::temporary_directory directory;
   process::watchdog::configure({std::chrono::milliseconds(100)});
-  actors::runtime_settings settings;
+  auto settings = billing_settings();
   settings.threads = 1;  // it has spawned actors before it is lost
   running_node n(directory.path, false, {}, settings, billing());
   CHECK(n.ask("bill", {}, open_bill_forever{}).refused.value().kind == rejection_kind::failed);
@@ -342,10 +349,8 @@ TEST_CASE("threads: given a database that fails intermittently, while people ord
 }
 
 TEST_CASE("threads: the payment page of a bill is committed at once, however long deferrable records may wait") {
-  actors::runtime_settings settings;
+  auto settings = billing_settings();
   settings.linger = 2 * patience;
-  for (const auto& s : billing().settings) settings.system[s.name] = s.default_value;
-  settings.system["payment.provider"] = "toss";
   const tests::temporary_directory directory;
   running_node n(directory.path, false, {}, settings, billing());
   REQUIRE_FALSE(n.ask("bill", {}, open_bill{}).refused);

@@ -46,8 +46,8 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   check_bytes(hello{1, "c", "s", "n", "t", connection_purpose::file, 300, 7, "f", 9},
               "01 0163 0173 016e 0174 01 ac02 0700000000000000 0166 09");
   check_bytes(welcome{"n", 7, 9}, "016e 0700000000000000 09");
-  check_bytes(fitness_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}},
-              "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177");
+  check_bytes(fitness_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}, {{{6, 7, 8, "c"}}}},
+              "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177 01 06 07 08 0163");
   check_bytes(announcement{"n", row, 300}, "016e 0700000000000000 0161 ac02");
   check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}}, "016e 0700000000000000 0161 01 02 016d 016e");
   check_bytes(replica_reset{7, replica_reset::reason::moved}, "0700000000000000 02");
