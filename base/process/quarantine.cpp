@@ -39,7 +39,7 @@ std::atomic<const char*> crash_file{nullptr};
 
 std::uint64_t hash_of_bytes(std::string_view bytes) noexcept {
   std::uint64_t hash = 0;
-  for (const unsigned char c : bytes) hash = mix(hash, c);
+  for (const char c : bytes) hash = mix(hash, static_cast<unsigned char>(c));
   return hash;
 }
 
