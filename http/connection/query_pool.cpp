@@ -53,8 +53,9 @@ void query_pool::run_next() {
   continued_last_ = &queue == &continued_;
   auto work = std::move(queue.front());
   queue.pop_front();
-  lock.unlock();
   const auto began_us = steady_now_us();
+  admission_.on_started(began_us);
+  lock.unlock();
   std::exchange(work, nullptr)();
   const auto now_us = steady_now_us();
   lock.lock();

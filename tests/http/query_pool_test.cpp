@@ -45,11 +45,9 @@ TEST_CASE("query pool: work that continues a request takes turns with the new qu
 TEST_CASE("query pool: a query that would wait longer than the limit is refused, but continued work is not") {
   bool has_continued = false;
   query_pool pool(1, 1ms);
-  pool.post([] {
-    for (const auto until = std::chrono::steady_clock::now() + 5ms; std::chrono::steady_clock::now() < until;) {}  // a slow query
-  });
   {
     const occupied busy(pool);
+    for (const auto until = std::chrono::steady_clock::now() + 5ms; std::chrono::steady_clock::now() < until;) {}  // that query proves slow
     CHECK(pool.try_post([](bool) {}));
     CHECK_FALSE(pool.try_post([](bool) {}));
     pool.post([&] { has_continued = true; });
