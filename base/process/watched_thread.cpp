@@ -20,7 +20,7 @@ namespace crema::process {
 namespace {
 
 constexpr int stack_request_signal = SIGURG;  // ignored by default, and unused without out-of-band data
-constexpr std::size_t signal_stack_bytes = 64 * 1024;
+constexpr std::size_t signal_stack_bytes = std::size_t{64} * 1024;
 constexpr std::chrono::milliseconds spinning_after{10};
 
 // exit() destroys the calling thread's variables first.
