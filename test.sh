@@ -5,8 +5,8 @@
 #   ./test.sh --all                       what CI runs: also storage, Raft, the other unit tests and suites, the browser, third-party
 #                                         tools and sanitizers
 #   ./test.sh --soak                      every test, as each night: also thousands of seeds, many crashes, a million events for each of Kafka's
-#                                         clients, 10,000 paid orders, fuzzers, mutants, instruction counts, every page, containers, the installed package
-#                                         and Kubernetes
+#                                         clients, 10,000 paid orders, fuzzers, mutants, a model checker, instruction counts, every page, containers,
+#                                         the installed package and Kubernetes
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -47,7 +47,7 @@ test_and_exit() {
 slow='^testkit:kit: given an ask without its undo'
 # Only --soak runs these. tests/nightly.txt has such a list for the tests within Python suites.
 soaks='^(simulation: (1000|900|300|100 seeds of large)|contract:replicas|library:subproject|kafka$|crash$|cafe:proof$|tools:schemathesis$)'
-soaks+='|^tools:(breakfast|cafe|hotel|preorder|rewards)$|^actors:faults: given any link|^web:day$'
+soaks+='|^model:|^tools:(breakfast|cafe|hotel|preorder|rewards)$|^actors:faults: given any link|^web:day$'
 soaks+='|^actors:(kill|stopped context|failing disk): given orders being|^actors:crash: given orders being canceled'
 soaks+='|^sim:(shards: given replicas that move among five|simulation: given a rule is broken)'
 if [[ -n $soak ]]; then unset CREMA_SKIP_NIGHTLY; else export CREMA_SKIP_NIGHTLY=yes; fi

@@ -18,6 +18,7 @@
 #include "actors/calls/call_dispatcher.hpp"
 #include "actors/calls/pause.hpp"
 #include "actors/messaging/arrivals.hpp"
+#include "actors/messaging/ask_message.hpp"
 #include "actors/messaging/reference_message.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
@@ -195,8 +196,6 @@ void node::start() {
     for (const auto& c : system().contexts) workers->add_group(c.name);
   shared_ = std::make_unique<services>(*given_.system, settings_, *given_.time, *given_.store, *journal_, *given_.metrics, *given_.traces,
                                        faults_, given_.shard_map);
-  if (given_.read)
-    shared_->read = [this](collection_ref from, std::uint64_t id, auto done) { given_.read(from, id, answers_.guard(std::move(done))); };
   shared_->sink = given_.sink;
   shared_->transport = given_.transport;
   if (given_.transport && settings_.faults_enabled)
@@ -209,8 +208,15 @@ void node::start() {
     s.dispatcher.count_consumed(*b);
     if (s.requests.queued > 0) send_to(s.directory.admission.get(), requests_answered{});
   });
+  if (!given_.name.empty()) {
+    append_request note{.deferrable = true};
+    note.derived.meta.emplace_back(storage::leader_key(journal_->durable()), given_.name);
+    journal_->append(std::move(note));
+  }
   if (!given_.manual_scheduler) journal_->start();
-  if (given_.copy) copier_ = std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics);
+  if (given_.copy)
+    copier_ =
+        std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics, given_.shard_map);
   shared_->unpurged_copy = std::bind_front(&node::unpurged_copy, this);
   root_ = spawn_root_supervisor(*actors_, *shared_, give_up);
   metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_));
@@ -426,9 +432,21 @@ void node::receive_batch(message_batch messages, std::function<void(const batch_
   if (!running) return;
   if (messages.context == storage::erasure::batch_context) return receive_erasure(messages.messages);
   if (messages.context == reference_message::context) return send_to(shared_->directory.reference_copier.get(), std::move(messages));
+  if (messages.context == ask_message::to_server) return send_to(shared_->directory.ask_server.get(), std::move(messages));
+  if (messages.context == ask_message::to_client) return send_to(shared_->directory.ask_client.get(), std::move(messages));
+  if (messages.context == journal_request::context) return send_to(shared_->directory.journal_server.get(), std::move(messages));
+  if (messages.context == journal_piece::context) return receive_piece(std::move(messages));
   if (std::ranges::count(shared_->types.contexts, messages.context) == 0) return;  // of a newer version: the sender keeps the messages
   send_to(shared_->directory.arrivals.get(), incoming_batch{std::move(messages), std::move(done)});
 }
+
+// A piece begins with its reader.
+void node::receive_piece(message_batch piece) try {
+  const auto reader = static_cast<journal_reader_id>(wire::reader(piece.messages).varint());
+  const auto view = std::ranges::find(system().views, reader, [](const view_declaration& v) { return reader_of_view(v.resource.id.id); });
+  if (reader == journal_reader_id::books) return send_to(shared_->directory.bookkeeper.get(), std::move(piece));
+  if (view != system().views.end()) send_to(shared_->directory.global_projector(view->index).get(), std::move(piece));
+} catch (const decode_error& e) { telemetry::log(telemetry::level::error, "cannot read records from another shard", {{"why", e.what()}}); }
 
 void node::receive_receipt(const batch_receipt& r) {
   const auto context = std::ranges::find(system().contexts, r.context, &context_declaration::id);
@@ -448,6 +466,7 @@ json node::health() const {
   add_services_health(all, *shared_);
   add_builds_health(all, readable_builds(*given_.store));
   add_states_health(all, *shared_);
+  add_shards_health(all, *shared_);
   if (copier_) all["viewCopy"] = copier_->health();
   return all;
 }

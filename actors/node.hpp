@@ -58,7 +58,7 @@ struct node_dependencies {
   /// In a cluster: a node whose replica is not known to have completed this purge; empty if there is none.
   std::function<std::string(std::uint64_t number)> unpurged_node{};
   // Only with several shards
-  remote_reader read;
+  std::string name{};                                       ///< of this node, for traces
   std::function<void(const message_batch&)> send_to_shard;  ///< to that shard's leader; lost batches are resent
   const storage::shard_map* shard_map = nullptr;
   /// For fault injection: sets the hook that `store` calls before a commit ({} removes it), and kills this process.
@@ -82,8 +82,8 @@ class node final : public shard_facade {
   void cancel_backups() { backups_.cancel(); }
   /// With several shards: advances to this offset with an empty record. Until then, readers of the merged event stream wait for this shard.
   void skip_to(std::uint64_t next_offset);
-  /// Receives messages from another shard. For `done`, see `arriving` in actors/messaging/arrivals.hpp; it is not called for a
-  /// reference_message.
+  /// Receives messages from another shard. For `done`, see `arriving` in actors/messaging/arrivals.hpp; it is called only for durable
+  /// messages.
   void receive_batch(message_batch messages, std::function<void(const batch_receipt&)> done);
   /// Receives the receipt for a batch that this shard sent.
   void receive_receipt(const batch_receipt& r);
@@ -144,6 +144,7 @@ class node final : public shard_facade {
   void remove_dead_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done);
   void replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done);
   std::string unpurged_copy(std::uint64_t purge) const;
+  void receive_piece(message_batch piece);
   void receive_erasure(std::string_view encoded);
   void prepare_faults();
 

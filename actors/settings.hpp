@@ -14,10 +14,6 @@
 
 namespace crema::actors {
 
-/// Reads the current row of an aggregate in another shard. `done` is called once, on any thread, with the row or an error.
-using remote_reader =
-    std::function<void(collection_ref from, std::uint64_t id, std::function<void(result<std::optional<stored_row>>)> done)>;
-
 using std::chrono::milliseconds;
 
 struct bulkhead_settings {

@@ -9,8 +9,8 @@
 
 #include "actors/node.hpp"
 #include "actors/supervision/services.hpp"
+#include "storage/journal/journal_follower.hpp"
 #include "storage/journal/record.hpp"
-#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
@@ -32,9 +32,9 @@ std::uint64_t term_of_writer(const stored_feed::leader& l) { return l.here && l.
 bool stored_feed::scan(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const {
   const auto now = store_.read();
   if (from >= storage::next_sequence(*now)) return true;
-  for (storage::journal_reader log(*now, from); const auto raw = log.next();)
-    if (raw->sequence >= from && !visit(storage::decode_head(raw->sequence, raw->body, types_))) return false;
-  return true;
+  return storage::journal_follower(types_, from).scan(*now, [&](const storage::raw_record& raw) {
+    return visit(storage::decode_head(raw.sequence, raw.body, types_));
+  });
 }
 
 value stored_feed::decode(std::string_view& encoded) const { return storage::decode_next_event(encoded, types_); }

@@ -8,8 +8,10 @@
 #include "base/process/watched_thread.hpp"
 #include "base/telemetry/log.hpp"
 #include "core/codec.hpp"
-#include "storage/journal/stored_journal.hpp"
+#include "storage/journal/journal_follower.hpp"
 #include "storage/kv/logged/purger.hpp"
+#include "storage/tables/build_state.hpp"
+#include "storage/tables/format.hpp"
 
 namespace crema::actors {
 
@@ -24,14 +26,20 @@ constexpr milliseconds first_pause{500}, longest_pause{30'000};
 }  // namespace
 
 view_copier::view_copier(const system_declaration& system, const storage::store& from, std::string_view history, view_copy& to,
-                         telemetry::metrics& metrics)
+                         telemetry::metrics& metrics, const storage::shard_map* shards)
     : types_(system.catalog()),
       from_(from),
       history_(history),
       to_(to),
+      shards_(shards),
       metrics_(metrics),
       failures_(metrics.make_counter("crema_view_copy_failures_total", "Failures to copy the views: of the database, or of a projection")) {
-  for (const auto& v : system.views) views_.push_back({&v});
+  const auto in = storage::read_shard_position(*from.read());
+  for (const auto& v : system.views)
+    if (!storage::spans_shards(v, in))
+      views_.push_back({&v});
+    else if (in.shard == 0)
+      global_views_.push_back({&v});
   refresh_ = metrics.add_refresh([this, lag = std::shared_ptr<const telemetry::gauge>()]() mutable {
     if (position_ == 0) return;
     if (!lag) lag = metrics_.make_scoped_gauge("crema_view_copy_behind", "Events that are not in the copy of the views yet");
@@ -53,10 +61,7 @@ void view_copier::stop() {
   connected_ = false;
 }
 
-std::uint64_t view_copier::behind() const {
-  const auto next = storage::next_sequence(*from_.read());
-  return next - std::min(next, position_.load());
-}
+std::uint64_t view_copier::behind() const { return storage::journal_follower::lag(position_, storage::next_sequence(*from_.read())); }
 
 nlohmann::json view_copier::health() const {
   nlohmann::json j{{"status", incomplete_views_ > 0 ? "DOWN" : "UP"}, {"connected", connected_.load()}};
@@ -69,7 +74,8 @@ void view_copier::run(const std::stop_token& stop) {
     try {
       follow(stop);
     } catch (const storage::view_failure& e) {
-      views_[e.view->index].has_failed = true;
+      for (auto& v : views_) v.has_failed = v.has_failed || v.declared == e.view;
+      for (auto& v : global_views_) v.has_failed = v.has_failed || v.declared == e.view;
       failures_.add();
       telemetry::log(telemetry::level::error, "the copy of a view is incomplete; correct the projection and restart",
                      {{"error", e.what()}});
@@ -91,7 +97,7 @@ void view_copier::follow(const std::stop_token& stop) {
   resume(to_.open(purge == 0 ? history_ : history_ + "/" + std::to_string(purge), stop));
   connected_ = true;
   while (!stop.stop_requested() && storage::requested_purge(*from_.read()) == purge) {
-    if (copy_some()) continue;
+    if (copy_some(stop)) continue;
     purged_ = purge;
     failure_.clear();
     std::unique_lock lock(mutex_);
@@ -102,6 +108,7 @@ void view_copier::follow(const std::stop_token& stop) {
 // The journal may be behind the checkpoint, if older data was put in place or a cluster recovered without its last acknowledged commits.
 void view_copier::resume(std::string_view checkpoint) {
   for (auto& v : views_) v.records = storage::visible_records({v.declared});
+  for (auto& v : global_views_) v.order = {};
   next_event_ = 0;
   last_ = {};
   caught_up_ = false;
@@ -109,60 +116,84 @@ void view_copier::resume(std::string_view checkpoint) {
     wire::reader in(checkpoint);
     last_ = {in.fixed64(), in.fixed64()};
     const auto now = from_.read();
-    storage::journal_reader log(*now, last_.sequence);
-    auto found = last_.sequence == 0 ? std::nullopt : log.next();
-    while (found && found->sequence < last_.sequence) found = log.next();
-    if (last_.sequence != 0 && (!found || found->sequence != last_.sequence || found->checksum != last_.checksum)) {
+    storage::record_finder finder(*now);
+    const auto* const found = last_.sequence == 0 ? nullptr : finder.find(last_.sequence);
+    if (last_.sequence != 0 && (found == nullptr || found->checksum != last_.checksum)) {
       to_.give_up();
       throw copy_failed("the copy belongs to a different journal; starting a new copy");
     }
     next_event_ = in.varint();
     for (auto& v : views_) v.records.resume(in.bytes(), *now, types_);
+    for (auto& v : global_views_) v.order = {in.varint(), in.varint()};
   }
   position_ = std::max<std::uint64_t>(next_event_, 1);  // where an empty journal ends
 }
 
 // Returns true if more records remain. A view that had failed catches up first.
-bool view_copier::copy_some() {
+bool view_copier::copy_some(const std::stop_token& stop) {
   auto from = next_event_;
   for (const auto& v : views_)
     if (!v.has_failed) from = std::min(from, v.records.position());
-  std::vector<std::shared_ptr<const storage::journal_record>> some;
-  {
-    // Do not hold the snapshot while waiting for the database: it could expire.
-    const auto now = from_.read();
-    storage::journal_reader log(*now, from);
-    while (some.size() < records_per_commit) {
-      const auto raw = log.next();
-      if (!raw) break;
-      if (raw->sequence < from) continue;
-      some.push_back(std::make_shared<storage::journal_record>(storage::decode_body(raw->sequence, raw->partition, raw->body, types_)));
-      if (raw->sequence >= next_event_) last_ = {raw->sequence, raw->checksum};
-    }
+  storage::journal_follower log(types_, from);
+  // The snapshot is not held while waiting for the database: it could expire.
+  const auto some = log.read(*from_.read(), records_per_commit, [this](const storage::raw_record& raw) {
+    if (raw.sequence >= next_event_) last_ = {raw.sequence, raw.checksum};
+  });
+  bool has_changed = !some->records.empty(), has_more = log.is_behind();
+  for (auto& v : global_views_) {
+    const auto before = std::pair(v.order.count, v.is_complete);
+    has_more = (!v.has_failed && copy_global(v, stop)) || has_more;
+    has_changed = has_changed || before != std::pair(v.order.count, v.is_complete);
   }
-  if (some.empty() && caught_up_) return false;
+  if (!has_changed && caught_up_) return false;
   timestamp up_to;
-  for (const auto& r : some) {
+  for (const auto& r : some->records) {
     for (auto& v : views_)
-      if (!v.has_failed) show(v, r);
+      for (const auto& visible : v.has_failed ? storage::visible_records::records() : v.records.receive_batch(r)) show(v.records, *visible);
     if (r->sequence < next_event_) continue;
     for (std::size_t i = 0; i < r->events.size(); ++i)
       to_.add({r->sequence + i, r->subject.context, r->subject.id, r->at, r->trace, r->events[i], r->principal});
     next_event_ = r->sequence + r->width();
     up_to = r->at;
   }
-  commit(up_to, some.size() < records_per_commit);
+  commit(up_to, !has_more);
   return !caught_up_;
 }
 
-void view_copier::show(copied_view& view, const std::shared_ptr<const storage::journal_record>& record) {
-  for (const auto& r : view.records.receive_batch(record)) {
-    try {
-      view.records.show(*r, [this](const view_declaration& v) -> row_store& { return to_.rows_of(v); });
-    } catch (const copy_failed&) { throw; } catch (const std::exception& e) {
-      throw storage::view_failure(*view.declared, r->sequence, e);
+void view_copier::show(const storage::visible_records& view, const storage::journal_record& r) try {
+  view.show(r, [this](const view_declaration& v) -> row_store& { return to_.rows_of(v); });
+} catch (const copy_failed&) { throw; } catch (const std::exception& e) {
+  throw storage::view_failure(*view.views().front(), r.sequence, e);
+}
+
+// Returns true if more records remain. One that this node's replica of another shard lacks is taken next time.
+bool view_copier::copy_global(copied_global_view& view, const std::stop_token& stop) {
+  std::vector<storage::record_ptr> some;
+  storage::shown_order stored;
+  {
+    std::vector<std::unique_ptr<storage::snapshot>> snapshots;
+    std::vector<const storage::snapshot*> shards{snapshots.emplace_back(from_.read()).get()};
+    stored = storage::shown_order::read(*shards.front(), *view.declared);
+    if (view.order.count > 0 && (stored.build != view.order.build || stored.count < view.order.count)) {
+      to_.give_up();
+      throw copy_failed("the view '" + view.declared->name + "' was built again; starting a new copy");
     }
+    const auto state = storage::read_build_state(*shards.front(), {view.declared->resource.id});
+    view.is_complete = state && state->phase == storage::build_phase::complete;
+    if (stored.count == view.order.count || (state && state->phase == storage::build_phase::clearing)) return false;
+    try {
+      while (shards.size() < storage::read_shard_position(*shards.front()).shards)
+        shards.push_back(snapshots.emplace_back(shards_->state_of(static_cast<shard_id>(shards.size())).read()).get());
+      storage::shown_order::visit(shards, *view.declared, types_, view.order.count, [&](const storage::record_ptr& r) {
+        some.push_back(r);
+        return some.size() < records_per_commit && !stop.stop_requested();
+      });
+    } catch (const query_rejected&) {}  // a shard on another node does not answer
   }
+  const storage::visible_records shown({view.declared});
+  for (const auto& r : some) show(shown, *r);
+  view.order = {stored.build, view.order.count + some.size()};
+  return some.size() == records_per_commit;
 }
 
 void view_copier::commit(timestamp up_to, bool caught_up) {
@@ -174,8 +205,15 @@ void view_copier::commit(timestamp up_to, bool caught_up) {
     wire::put_bytes(done.checkpoint, v.records.checkpoint(types_));
     if (v.records.position() < next_event_) done.incomplete.push_back(v.declared->resource.collection);
   }
+  auto failed = done.incomplete.size();
+  for (const auto& v : global_views_) {
+    wire::put_varint(done.checkpoint, v.order.build);
+    wire::put_varint(done.checkpoint, v.order.count);
+    if (v.has_failed || !v.is_complete) done.incomplete.push_back(v.declared->resource.collection);
+    failed += v.has_failed ? 1 : 0;
+  }
   to_.commit(done);
-  incomplete_views_ = done.incomplete.size();
+  incomplete_views_ = failed;
   position_ = std::max<std::uint64_t>(next_event_, 1);
   caught_up_ = caught_up;
 }

@@ -15,15 +15,16 @@
 #include "base/telemetry/metrics.hpp"
 #include "core/ports/view_copy.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/projection.hpp"
+#include "storage/tables/global_view.hpp"
+#include "storage/tables/shard_map.hpp"
 
 namespace crema::actors {
 
 class view_copier {
  public:
-  /// All arguments except `history` must outlive the copier.
+  /// All arguments except `history` must outlive the copier. `shards`: null where there is one.
   view_copier(const system_declaration& system, const storage::store& from, std::string_view history, view_copy& to,
-              telemetry::metrics& metrics);
+              telemetry::metrics& metrics, const storage::shard_map* shards = nullptr);
   ~view_copier() { stop(); }
   void stop();
 
@@ -43,12 +44,19 @@ class view_copier {
     storage::visible_records records{{declared}};
     bool has_failed = false;
   };
+  // One that spans shards follows the order in which the first shard has shown their records.
+  struct copied_global_view {
+    const view_declaration* declared;
+    storage::shown_order order{};
+    bool has_failed = false, is_complete = false;
+  };
 
   void run(const std::stop_token& stop);
   void follow(const std::stop_token& stop);
   void resume(std::string_view checkpoint);
-  bool copy_some();
-  void show(copied_view& view, const std::shared_ptr<const storage::journal_record>& record);
+  bool copy_some(const std::stop_token& stop);
+  void show(const storage::visible_records& view, const storage::journal_record& r);
+  bool copy_global(copied_global_view& view, const std::stop_token& stop);
   void commit(timestamp up_to, bool caught_up);
   std::uint64_t behind() const;
 
@@ -56,8 +64,10 @@ class view_copier {
   const storage::store& from_;
   const std::string history_;
   view_copy& to_;
+  const storage::shard_map* const shards_;
   std::vector<copied_view> views_;
-  std::uint64_t next_event_ = 0;  ///< all records before this sequence are in the copy of the events
+  std::vector<copied_global_view> global_views_;  ///< only in the first shard
+  std::uint64_t next_event_ = 0;                  ///< all records before this sequence are in the copy of the events
   place last_;
   bool caught_up_ = false;  ///< as last reported to the copy
   std::string failure_;     ///< the last one that was logged; empty: it works

@@ -17,7 +17,11 @@ crema_add_program(crema_profiled SOURCES ${PROJECT_SOURCE_DIR}/app/main.cpp MODU
 set_target_properties(crema_profiled PROPERTIES EXCLUDE_FROM_ALL ON)
 target_link_libraries(crema_profiled PRIVATE ${crema_parts} -fuse-ld=bfd)
 
-add_custom_target(bench DEPENDS bare_server many_customers commit_cost bulk_load crema_profiled)
+crema_add_program(warehouse SOURCES warehouse.cpp)
+set_target_properties(warehouse PROPERTIES EXCLUDE_FROM_ALL ON RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+target_link_libraries(warehouse PRIVATE crema_flags)
+
+add_custom_target(bench DEPENDS warehouse bare_server many_customers commit_cost bulk_load crema_profiled)
 
 # Micro-benchmarks: `ninja bench`, then build/release/bench/micro. Requires Google Benchmark.
 find_package(benchmark QUIET)

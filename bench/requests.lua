@@ -4,6 +4,7 @@
 --   get HIGHEST         GET /orders/{id} with a random id from 1 to HIGHEST
 --   path PATH           GET PATH
 --   book                a stay in a hotel's room with a random even number, for a random guest and host
+--   reserve SHARDS      a warehouse's order of three random products, from its own site (1) or from three sites (3)
 --   finder PHONES       the page of a random phone number among those that bulk_load generates
 --   orders PATH COUNT [PHONES]   COUNT orders at PATH; with PHONES, that many customers take turns in a fixed, scattered order
 --   paid PATH SECONDS   orders at PATH for SECONDS; each waits for its payment page
@@ -74,6 +75,11 @@ local ask = {
   book = function()
     local stay = '{"roomId":%d,"price":1000,"startDate":20210505,"endDate":20210506,"guestId":%d,"hostId":%d}'
     return wrk.format("POST", "/books", headers, string.format(stay, 2 * math.random(1, 2 ^ 40), math.random(1, 10000), math.random(1, 10000)))
+  end,
+  reserve = function()
+    local site, lines = math.random(3), {}
+    for i = 0, 2 do lines[i + 1] = string.format('{"site":%d,"sku":"%d-%d"}', (site - 1 + i % highest) % 3 + 1, i, math.random(10000)) end
+    return wrk.format("POST", "/orders", headers, string.format('{"site":%d,"lines":[%s]}', site, table.concat(lines, ",")))
   end,
   get = function()
     return wrk.format("GET", "/orders/" .. math.random(1, highest))

@@ -425,7 +425,7 @@ void bind_service(const binder& bind, const context_declaration& c, const std::s
 // Only asks pass through a bulkhead, so its settings have no effect on other contexts.
 bool receives_asks(const system_declaration& system, const context_declaration& c) {
   return std::ranges::any_of(system.contexts, [&](const context_declaration& caller) {
-    return std::ranges::any_of(caller.asks, [&](const ask_declaration& ask) { return c.handler_of(*ask.command) != nullptr; });
+    return std::ranges::any_of(caller.asks, [&](const record_type* command) { return c.handler_of(*command) != nullptr; });
   });
 }
 
@@ -483,6 +483,8 @@ std::optional<std::string> contradiction_in(const values& v) {
 
   if (!v.get_list("cluster.join").empty() && !has("cluster.node"))
     return "cluster.join is set, but cluster.node is not: name this node with --node";
+  if (v.get_int("cluster.shards") > 1 && !has("cluster.node"))
+    return "cluster.shards is set, but cluster.node is not, and a standalone node has one shard: name this node with --node";
   if (v.get_int("cluster.replicas") != 0 && v.get_int("cluster.shards") <= 1)
     return "cluster.replicas is set, but there is only one shard, so additional nodes would be idle: set cluster.shards to 2 or more";
   if (v.get_bool("faults.enabled") && !has("http.managementToken") && !is_loopback(v.get_text("http.listen")))

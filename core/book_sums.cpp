@@ -67,6 +67,23 @@ void book_sums::count(const value& event, std::uint64_t number, timestamp at) {
   }
 }
 
+void book_sums::count(const value& event, std::uint64_t number, timestamp at, const entry_filter& is_wanted) {
+  const auto* const type = &event.type();
+  for (auto next = std::ranges::lower_bound(lines_, type, {}, &line::event); next != lines_.end() && next->event == type; ++next) {
+    const auto& l = *next;
+    const auto& e = *l.entry;
+    const auto amount = static_cast<std::uint64_t>(e.amount(event.data()));
+    if (amount == 0) continue;
+    const auto under = e.number ? e.number(event.data()) : number;
+    if (is_wanted(declared_[l.book], e, under)) add(books_[l.book], under, e.side, amount, at);
+  }
+}
+
+bool book_sums::balanced() const noexcept {
+  return std::ranges::all_of(
+      books_, [](const book& b) { return b.open.empty() && std::ranges::all_of(b.groups, [](const group& g) { return g.sum == 0; }); });
+}
+
 void book_sums::add(book& b, std::uint64_t number, book_side side, std::uint64_t amount, timestamp at) {
   (side == book_side::left ? b.left : b.right) += amount;
   auto found = b.open.find(number);
@@ -127,7 +144,6 @@ std::uint64_t book_sums::fingerprint(std::size_t place) const {
   return sum;
 }
 
-// Identifies the books' definitions. If their events, sides or amounts change, the sums must be recomputed.
 std::string book_sums::names() const {
   std::string all;
   for (const auto& b : declared_) {

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -41,6 +42,13 @@ class book_sums {
 
   /// An event of aggregate `number`, recorded at `at`.
   void count(const value& event, std::uint64_t number, timestamp at);
+  /// Likewise, but only the amounts for which `is_wanted(book, entry, the number under which it counts)` is true.
+  using entry_filter = std::function<bool(const book_declaration&, const book_entry&, std::uint64_t)>;
+  void count(const value& event, std::uint64_t number, timestamp at, const entry_filter& is_wanted);
+  /// Whether all books are.
+  bool balanced() const noexcept;
+  /// Changes with the books' events, sides and amounts.
+  std::string names() const;
 
   /// Summarizes the book at this index, with up to `listed_max` differences, oldest first.
   summary of(std::size_t place, timestamp broken_before = {}, std::size_t listed_max = 0) const;
@@ -74,7 +82,6 @@ class book_sums {
 
   void add(book& b, std::uint64_t number, book_side side, std::uint64_t amount, timestamp at);
   bool add_to_group(book& b, std::uint64_t number, std::uint64_t ahead, timestamp at) const;
-  std::string names() const;
 
   const std::vector<book_declaration>& declared_;
   const std::size_t open_max_;

@@ -10,6 +10,7 @@
 #include <crema/text.hpp>
 #include "core/codec.hpp"
 #include "core/nested.hpp"
+#include "core/verdict.hpp"
 
 namespace crema {
 
@@ -168,9 +169,7 @@ bool context_declaration::is_used(const system_settings& settings) const {
   return !test || test(settings);
 }
 
-const ask_declaration* context_declaration::ask_of(const record_type& command) const noexcept {
-  return find_by<&ask_declaration::command>(asks, &command);
-}
+bool context_declaration::may_ask(const record_type& command) const noexcept { return std::ranges::find(asks, &command) != asks.end(); }
 
 std::optional<shard_id> context_declaration::shard_for(std::uint64_t id, const value& command, shard_id shards) const {
   if (id != 0 && !key_of) return shard_of(id, shards);
@@ -244,6 +243,7 @@ std::vector<const record_type*> system_declaration::all_types() const {
 
 type_catalog system_declaration::catalog() const {
   type_catalog types;
+  types.by_stored_name.emplace(verdict::type_name, &type_of<verdict>());
   for (const auto* t : all_types()) types.by_stored_name.emplace(t->stored_name, t);
   for (const auto& t : removed_types) types.by_stored_name.emplace(t->stored_name, t.get());
   for (const auto& c : contexts) types.contexts.push_back(c.id);
@@ -273,10 +273,12 @@ std::vector<const text_format*> system_declaration::used_formats() const {
   return used;
 }
 
-// A receiver addressed by the sender's own number is in the sender's shard.
+// A receiver that a policy addresses by the sender's own number is in the sender's shard. An asker sends the verdict on its partner's step.
 bool system_declaration::receives_cross_shard(const context_declaration& receiver) const noexcept {
   const auto is_keyed = receiver.key_of != nullptr;
-  return std::ranges::any_of(policies, [&](const auto& p) { return p.receiver == receiver.index && (p.to != nullptr || is_keyed); }) ||
+  const auto is_own = [&](const record_type* command) { return receiver.handler_of(*command) != nullptr; };
+  return std::ranges::any_of(contexts, [&](const auto& asker) { return std::ranges::any_of(asker.asks, is_own); }) ||
+         std::ranges::any_of(policies, [&](const auto& p) { return p.receiver == receiver.index && (p.to != nullptr || is_keyed); }) ||
          std::ranges::any_of(schedules, [&](const auto& s) { return receiver.handler_of(*s.command) && (s.to != 0 || is_keyed); }) ||
          find_by<&sweep_declaration::receiver>(sweeps, receiver.index) != nullptr;
 }
@@ -284,19 +286,6 @@ bool system_declaration::receives_cross_shard(const context_declaration& receive
 const sweep_declaration* system_declaration::sweep_of(const context_declaration& receiver, const record_type& command) const noexcept {
   const auto at = std::ranges::find_if(sweeps, [&](const auto& s) { return s.receiver == receiver.index && s.command == &command; });
   return at == sweeps.end() ? nullptr : &*at;
-}
-
-// Assumes that a partner asked by number has the number of the asker, or of its lives_with() aggregate. Each system's tests check this.
-std::string system_declaration::sharding_error() const {
-  for (const auto& c : contexts)
-    for (const auto& a : c.asks) {
-      const auto& asked = *receiver_of(*a.command);
-      if (a.only_reads || !asked.key_of || asked.placement_hash) continue;
-      return "'" + c.name + "' asks '" + asked.name +
-             "', which is found by a key and may live in another shard; say which part of the key both have in common: .placed_by<" +
-             std::string(a.command->name) + ">(…) in the declaration of '" + asked.name + "'";
-    }
-  return {};
 }
 
 }  // namespace crema

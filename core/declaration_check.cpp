@@ -1,6 +1,7 @@
 // system_declaration::check(). It finds all mistakes in one pass, so no check may assume that another has passed.
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <set>
 #include <stdexcept>
 
@@ -57,6 +58,21 @@ object_ptr with_samples_in_lists(const record_type& type, std::size_t items) {
   for (const auto& f : type.fields)
     if (f.has_parts()) set_sample(f, object.get(), false, items);
   return object;
+}
+
+// Commands that differ only in this field.
+std::vector<value> samples_varying(const record_type& type, const field_spec& varied) {
+  std::vector<value> all;
+  for (const bool other : {false, true}) {
+    auto object = type.make();
+    for (const auto& f : type.fields) set_sample(f, object.get(), other && &f == &varied, 1);
+    all.emplace_back(type, std::move(object));
+  }
+  if (varied.kind == field_kind::text && varied.format == nullptr)  // a key may ignore the case, or the end
+    for (const std::string_view text : {"A", "aaaaaaaaaaaaaaaa", "aaaaaaaaaaaaaaab"}) all.push_back(all.front().with(varied, text));
+  if (varied.kind == field_kind::integer)  // a key may name a range
+    for (const std::int64_t n : {3, 100, 101}) all.push_back(all.front().with(varied, n));
+  return all;
 }
 
 bool fits(const field_spec& parameter, const setting_value& argument) {
@@ -209,11 +225,7 @@ class declaration_check {
       if (c.evolver_of(*event) == nullptr)
         report("'" + c.name + "' has '" + std::string(event->name) + "' in ignores, but does not record it");
     if (c.parent) check_child(c);
-    for (const auto& a : c.asks) {
-      require_address(*a.command, "which '" + c.name + "' asks for");
-      if (c.ask_of(*a.command)->only_reads != a.only_reads)
-        report("'" + c.name + "' has '" + std::string(a.command->name) + "' in asks and in only_reads; keep one");
-    }
+    for (const auto* const command : c.asks) require_address(*command, "which '" + c.name + "' asks for");
   }
 
   void check_child(const context_declaration& c) {
@@ -233,8 +245,7 @@ class declaration_check {
       if (v.action == parent.resource->singular) report(it + "so it has a link called '" + v.action + "'; rename that action");
     }
     for (const auto* const command : c.placed_commands) {
-      if (std::ranges::any_of(system_.contexts, [&](const auto& asker) { return asker.ask_of(*command) != nullptr; }))
-        refuse(*command, "an ask");
+      if (std::ranges::any_of(system_.contexts, [&](const auto& asker) { return asker.may_ask(*command); })) refuse(*command, "an ask");
       if (std::ranges::count(system_.schedules, command, &schedule_declaration::command) > 0) refuse(*command, "a schedule");
       if (std::ranges::count(system_.sweeps, command, &sweep_declaration::command) > 0) refuse(*command, "tell_all");
     }
@@ -292,6 +303,27 @@ class declaration_check {
     for (const auto* const command : addressing)
       if (std::ranges::count(c.placed_commands, command) == 0)
         report("'" + c.name + "' does not place '" + std::string(command->name) + "'; add it to placed_by<…> or lives_with<…>");
+    if (c.key_of) check_key_decides_placement(c);
+  }
+
+  // Functions cannot be compared, so this tries commands that differ in one field.
+  void check_key_decides_placement(const context_declaration& c) {
+    std::map<std::string, std::uint64_t> homes;  // by key
+    const auto has_other_home = [&](const value& command) {
+      try {
+        const auto key = c.key_of(command);
+        const auto home = c.placement_hash(command);
+        return !key.empty() && home && homes.try_emplace(key, *home).first->second != *home;
+      } catch (const std::exception&) { return false; }  // no client could send it
+    };
+    for (const auto* const type : c.keyed_commands)
+      for (const auto& varied : type->fields)
+        for (const auto& command : samples_varying(*type, varied))
+          if (has_other_home(command))
+            return report("'" + c.name + "' is placed by a value that does not follow from its key: two commands '" +
+                          std::string(type->name) +
+                          "' with one key are placed apart, so that key would name an aggregate in each shard. Place it by a part of its "
+                          "key, or remove the placement");
   }
 
   void check_view(const view_declaration& v) {

@@ -13,6 +13,30 @@ namespace crema {
 
 namespace {
 
+void require_row_number(const view_declaration& view, std::uint64_t id) {
+  if (const auto number = static_cast<std::int64_t>(id); number < 1)
+    throw std::logic_error("the view " + in_quotes(view.name) + " writes row " + std::to_string(number) +
+                           ", but numbers begin at 1; add an offset");
+}
+
+// Of a view without a placement: an event may use them all.
+class global_rows final : public row_store {
+ public:
+  global_rows(row_store& all, const view_declaration& view) : all_(all), view_(view) {}
+  value get(std::uint64_t id) override { return all_.get(id); }
+  void put(std::uint64_t id, value row) override {
+    require_row_number(view_, id);
+    all_.put(id, std::move(row));
+  }
+  void erase(std::uint64_t id) override { all_.erase(id); }
+  std::uint64_t next_id() override { return all_.next_id(); }
+  value last(std::string_view name, const std::vector<scalar>& arguments) override { return all_.last(name, arguments); }
+
+ private:
+  row_store& all_;
+  const view_declaration& view_;
+};
+
 // The rows that one event may use. No rule depends on what other shards have stored.
 class placed_rows final : public row_store {
  public:
@@ -74,9 +98,7 @@ class placed_rows final : public row_store {
   }
 
   void write(std::uint64_t id, value row) {
-    if (const auto number = static_cast<std::int64_t>(id); number < 1 && view_.chooses_numbers())
-      throw std::logic_error("the view " + in_quotes(view_.name) + " writes row " + std::to_string(number) +
-                             ", but numbers begin at 1; add an offset");
+    if (view_.chooses_numbers()) require_row_number(view_, id);
     all_.put(id, std::move(row));
   }
 
@@ -134,7 +156,7 @@ void check_placed_by(const system_declaration& system, const view_declaration& v
       homes.insert(*home);
     else
       found.insert(it + "but the context " + in_quotes(recorder->name) +
-                   " is not; add .placed_by<COMMAND>(MEMBER) there, or declare the view with .adds_up(…)");
+                   " is not; add .placed_by<COMMAND>(MEMBER) there, or remove the view's placement");
   }
   if (homes.size() > 1) found.insert(it + "for which one context has placed_by() and another lives_with(); use the same in both");
 }
@@ -156,12 +178,7 @@ void check_total(const resource_declaration& resource, std::size_t at, std::set<
 
 std::vector<std::string> placement_mistakes(const system_declaration& system, const view_declaration& view) {
   const auto it = "the view " + in_quotes(view.name) + " ";
-  if (!view.placement) {
-    if (view.source || view.projections.empty()) return {};
-    return {it +
-            "could be partial with several shards; add .per_aggregate() if an event changes only the row with its aggregate's number, "
-            ".adds_up(&ROW::MEMBER, …) if it adds to totals, or .append_only(). For other placements, see docs/views.md"};
-  }
+  if (!view.placement) return {};
   const auto kind = view.placement->kind;
   const auto& fields = view.resource.row->fields;
   std::set<std::string> found;
@@ -183,8 +200,15 @@ std::vector<std::string> placement_mistakes(const system_declaration& system, co
 }
 
 void enforce_placement(view_declaration& view) {
-  if (!view.placement) return;
   const auto declared = std::make_shared<const view_declaration>(view);  // `view` may be moved
+  if (!view.placement) {
+    for (auto& p : view.projections)
+      p.apply = [declared, apply = std::move(p.apply)](row_store& all, const void* event, const event_meta& m) {
+        global_rows allowed(all, *declared);
+        apply(allowed, event, m);
+      };
+    return;
+  }
   const bool is_placed_by = view.placement->kind == placement_kind::placed_by;
   for (auto& p : view.projections) {
     const auto* const key = is_placed_by ? p.event->find(view.resource.row->fields[view.placement->fields.front()].name) : nullptr;

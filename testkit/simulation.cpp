@@ -196,7 +196,7 @@ class generated_campaign {
 
   sim::run_result run(const sim::replay& r, std::function<void(const sim::final_state&)> show = {}) const {
     sim::run_plan plan{r.seed, r.faults, {}, sim::place_of_seed(r.seed, r.nodes) == sim::place::on_files, r.nodes};
-    if (r.nodes == 1 && system_.sharding_error().empty()) plan.shards = shards_of_seed(r.seed);
+    plan.shards = shards_of_seed(r.seed);
     plan.show = std::move(show);
     return sim::run(workload_for(r), plan);
   }
@@ -209,6 +209,9 @@ class generated_campaign {
         for (const auto& e : record.events) recorded_.insert(&e.type());
     });
     ++report_.runs;
+    ++report_.runs_by_shards[shards_of_seed(r.seed)];
+    report_.nodes = r.nodes;
+    for (const auto& [between, asks] : result.cross_shard_asks) report_.cross_shard_asks[between] += asks;
     report_.faults += result.fired_faults.size();
     for (const auto& [what, times] : result.cases) report_.cases[what] += times;
     return result;
@@ -281,12 +284,22 @@ void append_section(std::string& out, std::string_view title, const std::vector<
   if (lines.size() > shown_max) out += "  and " + std::to_string(lines.size() - shown_max) + " more\n";
 }
 
+std::string counted(std::uint64_t count, const std::string& noun) { return std::to_string(count) + " " + noun + (count == 1 ? "" : "s"); }
+
+std::string summary_of(const simulation_report& report) {
+  auto out = std::string("The simulation ") + (report.passed() ? "passed: " : "failed: ") + counted(report.runs, "run") + ", " +
+             counted(report.faults, "fault") + ".\n";
+  for (const auto& [shards, runs] : report.runs_by_shards)
+    out += "  " + counted(runs, "run") + " with " + counted(report.nodes, "node") + " and " + counted(shards, "shard") + "\n";
+  return out;
+}
+
 }  // namespace
 
 std::string to_string(const simulation_report& report) {
-  std::string out = report.seed != 0 ? "Seed " + std::to_string(report.seed) + " fails.\n"
-                                     : std::string("The simulation ") + (report.passed() ? "passed: " : "failed: ") +
-                                           std::to_string(report.runs) + " runs, " + std::to_string(report.faults) + " faults.\n";
+  std::string out = report.seed != 0 ? "Seed " + std::to_string(report.seed) + " fails, with " + counted(report.nodes, "node") + " and " +
+                                           counted(shards_of_seed(report.seed), "shard") + ".\n"
+                                     : summary_of(report);
   append_section(out, "Violations", report.violations);
   append_section(out, "Requests", report.requests);
   append_section(out, "Events", report.events);
@@ -297,6 +310,8 @@ std::string to_string(const simulation_report& report) {
   for (const auto& [name, c] : report.commands)
     out += "  " + name + ": " + std::to_string(c.sent) + " sent, " + std::to_string(c.accepted) + " accepted, " +
            std::to_string(c.rejected) + " rejected" + (c.rejected > 0 ? ", most often: " + c.most_common_rejection : "") + "\n";
+  if (!report.cross_shard_asks.empty()) out += "Asks to another shard (a placement would save each a commit):\n";
+  for (const auto& [between, asks] : report.cross_shard_asks) out += "  " + between + ": " + std::to_string(asks) + "\n";
   if (!report.cases.empty()) out += "External services:\n";
   for (const auto& [what, times] : report.cases) out += "  " + what + ": " + std::to_string(times) + "\n";
   append_section(out, "Events that no run recorded", report.events_never_recorded);

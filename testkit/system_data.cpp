@@ -48,14 +48,12 @@ std::vector<reference_row> numbered_rows(const result<page>& found, call_site wh
 
 }  // namespace
 
-const system_facade& system_data::facade() const { return source().node(); }
-
 std::vector<reference_row> system_data::list(const record_type& row, std::string_view collection, call_site where) const {
-  return numbered_rows(facade().list(collection_with(source().system(), row, collection, where).ref, every_row()), where);
+  return numbered_rows(facade().list(collection_with(facade().system(), row, collection, where).ref, every_row()), where);
 }
 
 value system_data::get(const record_type& row, std::string_view collection, std::uint64_t id, call_site where) const {
-  const auto from = collection_with(source().system(), row, collection, where);
+  const auto from = collection_with(facade().system(), row, collection, where);
   try {
     if (const auto found = facade().get(from.ref, id)) return found->row;
   } catch (const query_rejected& e) { throw failure("the query was rejected as " + to_string(e.why()), where); }
@@ -64,7 +62,7 @@ value system_data::get(const record_type& row, std::string_view collection, std:
 
 std::vector<reference_row> system_data::search(const record_type& row, std::string_view collection, std::string_view name,
                                                std::initializer_list<finder_argument> arguments, call_site where) const {
-  const auto [ref, resource] = collection_with(source().system(), row, collection, where);
+  const auto [ref, resource] = collection_with(facade().system(), row, collection, where);
   const auto finder = std::ranges::find(resource->finders, name, &finder_declaration::name);
   if (finder == resource->finders.end()) {
     std::string known;

@@ -11,19 +11,23 @@
 #include "storage/tables/format.hpp"
 #include "storage/tables/restore_marks.hpp"
 #include "testkit/checked_settings.hpp"
+#include "testkit/local_shards.hpp"
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/tokens.hpp"
 #include "testkit/sim/transport.hpp"
 #include "testkit/simulated_services.hpp"
-#include "testkit/virtual_node.hpp"
 
 namespace crema::testing {
 
 using std::chrono::milliseconds;
 
 namespace {
+
+using store_list = std::vector<std::shared_ptr<storage::store>>;
+
+constexpr shard_id test_shards_max = 64;
 
 actors::runtime_settings runtime_settings_for(const system_declaration& system, const node_options& options, const storage::store& data) {
   actors::runtime_settings settings;
@@ -45,17 +49,20 @@ system_declaration with_formats(system_declaration system) {
 }
 
 // Returns the time of its last record, if it has one.
-std::optional<timestamp> load_backup(const std::string& directory, const system_declaration& system, storage::store& into) try {
+std::optional<timestamp> load_backup(const std::string& directory, const system_declaration& system, const store_list& into) try {
   const storage::shard_set shards(directory);
   storage::node_store_options options;
   options.state.read_only = true;
   options.filter_bytes = 0;
   std::vector<std::unique_ptr<storage::store>> from;
   while (from.size() < shards.directories().size()) from.push_back(shards.open_source(from.size(), options));
-  const auto report = storage::restore(storage::data_source(from), into, system, 1, {}, [](const std::string&, std::uint64_t) {});
-  const auto tx = into.write();
-  storage::erase_restore_mark(*tx);
-  tx->commit();
+  const auto report =
+      storage::restore(storage::data_source(from), storage::data_target(into), system, 1, {}, [](const std::string&, std::uint64_t) {});
+  for (const auto& shard : into) {
+    const auto tx = shard->write();
+    storage::erase_restore_mark(*tx);
+    tx->commit();
+  }
   return report.records > 0 ? std::optional(report.last_time) : std::nullopt;
 } catch (const std::runtime_error& e) { throw failure("The backup " + directory + " cannot be opened: " + e.what()); }
 
@@ -71,13 +78,18 @@ std::string token(const std::vector<std::string>& roles, const std::vector<std::
   return sim::token_for(roles, claims);
 }
 
-// One version of the system. The next one takes over its store, its clock, its notifications and its services.
-class test_node::running : public virtual_node {
+// One version of the system. The next one takes over its stores, its clock, its notifications and its services.
+class test_node::running : public local_shards {
  public:
-  running(const system_declaration& system, const node_options& options, const std::shared_ptr<storage::store>& disk)
-      : virtual_node(with_formats(system), runtime_settings_for(system, options, *disk), disk), secrets(options.secrets) {
+  running(const system_declaration& system, const node_options& options, store_list data)
+      : local_shards(with_formats(system), runtime_settings_for(system, options, *data.front()), static_cast<shard_id>(data.size())),
+        stores(std::move(data)),
+        secrets(options.secrets) {
     for (const auto& [name, all] : secrets) check_secrets(service_named(system, name), all);
   }
+  ~running() { stop(); }  // before the services go
+  running(const running&) = delete;
+  running& operator=(const running&) = delete;
 
   /// Runs the node, and lets time pass if that is not enough. Returns whether `done` came true within a virtual minute.
   template <class Done>
@@ -87,7 +99,8 @@ class test_node::running : public virtual_node {
       pass_time(milliseconds(5));
       run_with_services();
     }
-    if (!failed_with.empty()) throw failure("The node cannot continue: " + failed_with);
+    for (const auto& n : *this)
+      if (!n.failed_with.empty()) throw failure("The node cannot continue: " + n.failed_with);
     return done();
   }
   void run_with_services() {
@@ -96,9 +109,11 @@ class test_node::running : public virtual_node {
   }
   void start_and_recover() {
     services->serve(clock(), secrets);
-    transport = services;
-    start();
-    if (!run_until([this] { return node().ready(); })) throw failure("The node does not become ready.");
+    for (auto& n : *this) n.transport = services;
+    start(stores, 1);
+    load_shard_map();
+    if (!run_until([this] { return std::ranges::all_of(*this, [](virtual_node& n) { return n.node().ready(); }); }))
+      throw failure("The node does not become ready.");
   }
 
   result<std::uint64_t> ask(std::optional<std::uint64_t> id, const value& command, call_site where) {
@@ -109,42 +124,51 @@ class test_node::running : public virtual_node {
     request.id = id;
     request.command = command;
     const auto answer = std::make_shared<std::optional<command_response>>();
-    node().ask(std::move(request), [answer](command_response a) { *answer = std::move(a); });
+    facade().ask(std::move(request), [answer](command_response a) { *answer = std::move(a); });
     if (!run_until([&] { return answer->has_value(); })) throw failure(to_string(command) + " got no answer", where);
     if ((*answer)->refused) return *(*answer)->refused;
     return (*answer)->resource.id;
   }
 
   void switch_context(std::string_view name, bool to_running, call_site where) {
-    const auto answer = std::make_shared<std::optional<std::string>>();
-    node().switch_context(name, to_running, [answer](std::optional<rejection> why) { *answer = why ? why->detail : ""; });
-    if (!run_until([&] { return answer->has_value(); })) throw failure(std::string(name) + " does not answer", where);
-    if (!(*answer)->empty()) throw failure(**answer, where);
+    for (auto& n : *this) {
+      const auto answer = std::make_shared<std::optional<std::string>>();
+      n.node().switch_context(name, to_running, [answer](std::optional<rejection> why) { *answer = why ? why->detail : ""; });
+      if (!run_until([&] { return answer->has_value(); })) throw failure(std::string(name) + " does not answer", where);
+      if (!(*answer)->empty()) throw failure(**answer, where);
+    }
   }
 
   http_response send(const http_request& whole, const http::server_settings& server, call_site where) {
-    sim::transport through(node(), clock(), ++requests, webhook_dependencies_of(shared().settings.system, secrets), server);
+    if (count() > 1) level();
+    sim::transport through(facade(), clock(), ++requests, webhook_dependencies_of((*this)[0].shared().settings.system, secrets), server);
     const auto x = through.send(bytes_of(whole));
     if (!run_until([&] { return x->answer.has_value(); })) throw failure(whole.method + " " + whole.target + " got no answer", where);
     return plain(*x->answer);
   }
 
   std::uint64_t requests = 0;
+  const store_list stores;
   const std::map<std::string, service_secrets> secrets;
   std::shared_ptr<simulated_services> services = std::make_shared<simulated_services>();
 };
 
 test_node::test_node(system_declaration system, const node_options& options) {
-  const std::shared_ptr<storage::store> data = storage::make_memory_store();
-  const auto backed_up = options.backup.empty() ? std::nullopt : load_backup(options.backup, system, *data);
-  running_ = std::make_unique<running>(system, options, data);
-  if (const auto start = options.start ? options.start : backed_up) running_->clock().advance(milliseconds(start->ms - now().ms));
+  if (options.shards < 1 || options.shards > test_shards_max)
+    throw failure("A test node has 1 to " + std::to_string(test_shards_max) + " shards, not " + std::to_string(options.shards) + ".");
+  store_list data(options.shards);
+  for (auto& shard : data) shard = storage::make_memory_store();
+  const auto backed_up = options.backup.empty() ? std::nullopt : load_backup(options.backup, system, data);
+  running_ = std::make_unique<running>(system, options, std::move(data));
+  if (const auto start = options.start ? options.start : backed_up) running_->pass_time(milliseconds(start->ms - now().ms));
   running_->start_and_recover();
 }
 
 test_node::~test_node() = default;
 
-virtual_node& test_node::source() const { return *running_; }
+const system_facade& test_node::facade() const { return running_->facade(); }
+
+std::vector<virtual_node*> test_node::shards() const { return running_->all(); }
 
 result<std::uint64_t> test_node::try_create(const any_record& command, call_site where) { return running_->ask({}, command, where); }
 
@@ -191,7 +215,7 @@ timestamp test_node::now() const { return running_->clock().wall(); }
 // Pauses double, so that retries with a back-off get their turns, and a year takes few steps.
 void test_node::advance(milliseconds duration) {
   for (milliseconds pause(1); duration.count() > 0;) {
-    const auto timer = std::max(milliseconds(1), sim::until_next_timer(*running_).value_or(milliseconds::max()));
+    const auto timer = std::max(milliseconds(1), sim::until_next_timer(running_->all()).value_or(milliseconds::max()));
     const auto step = std::min({duration, pause, timer, running_->services->until_next_time_out()});
     running_->pass_time(step);
     running_->run_until([] { return true; });
@@ -210,10 +234,13 @@ void test_node::crash_and_restart() {
 }
 
 void test_node::restart_with(system_declaration system, const node_options& options, call_site where) {
-  if (options.start || !options.backup.empty()) throw failure("a restart keeps the clock and the data; leave out start and backup", where);
-  auto next = std::make_unique<running>(system, options, running_->disk());
-  next->clock() = running_->clock();
-  next->sink = running_->sink;
+  if (options.start || !options.backup.empty() || (options.shards != 1 && options.shards != running_->count()))
+    throw failure("a restart keeps the clock, the data and its shards; leave out start, backup and shards", where);
+  auto next = std::make_unique<running>(system, options, running_->stores);
+  for (shard_id shard = 0; shard < next->count(); ++shard) {
+    (*next)[shard].clock() = running_->clock();
+    (*next)[shard].sink = (*running_)[shard].sink;
+  }
   next->services = running_->services;
   running_->stop();
   try {
@@ -227,13 +254,15 @@ void test_node::restart_with(system_declaration system, const node_options& opti
 }
 
 void test_node::verify(call_site where) const {
-  auto& n = *running_;
   const system_settings no_settings;
   const std::vector<sim::asked> no_requests;
-  const sim::final_state end{n.system(),  no_settings,      n.node(), *n.disk(), sim::read_journal(*n.disk(), n.system()),
-                             no_requests, n.sink->delivered};
+  auto& first = (*running_)[0];
+  sim::final_state end{first.system(), no_settings, running_->facade(), *first.disk(), {}, no_requests, first.sink->delivered};
+  end.shards = shards();
+  for (const auto& shard : running_->stores) std::ranges::move(sim::read_journal(*shard, first.system()), std::back_inserter(end.journal));
   sim::violations found;
   for (const auto check : {sim::check_no_dead_letters, sim::check_books, sim::check_verify}) check(end, found);
+  if (running_->count() == 1) sim::check_reported_books(end, found);  // shards exchange amounts only when time passes
   std::string all;
   for (const auto& sentence : found.all()) all.append("\n  ").append(sentence);
   if (!all.empty()) throw failure("the node's data is inconsistent:" + all, where);

@@ -87,7 +87,6 @@ class virtual_node {
     parts.confirm_leadership = confirm_leadership;
     parts.send_to_shard = send_to_shard;
     parts.shard_map = shard_map;
-    parts.read = read;
     parts.on_failure = [this](const std::string& why) { failed_with = why; };
     start_with(std::move(parts));
   }
@@ -101,6 +100,7 @@ class virtual_node {
   /// Uncommitted steps are lost.
   void stop() {
     if (!node_) return;
+    count_cross_shard_asks(earlier_asks_);
     node_->stop();
     node_.reset();
   }
@@ -115,10 +115,14 @@ class virtual_node {
     faulty_disk_.reset();
     disk_.reset();
   }
-  /// Crashes, and continues with another store object for the same disk.
-  void crash_and_replace_store(std::shared_ptr<storage::store> disk) {
+  /// Stops it. The next start uses this store.
+  void replace_store(std::shared_ptr<storage::store> disk) {
     stop();
     disk_ = std::move(disk);
+  }
+  /// Crashes, and continues with another store object for the same disk.
+  void crash_and_replace_store(std::shared_ptr<storage::store> disk) {
+    replace_store(std::move(disk));
     start();
   }
 
@@ -152,6 +156,12 @@ class virtual_node {
     }
   }
 
+  /// Adds those of all its runs, by "asker -> partner".
+  void add_cross_shard_asks(std::map<std::string, std::uint64_t>& to) const {
+    for (const auto& [between, asks] : earlier_asks_) to[between] += asks;
+    count_cross_shard_asks(to);
+  }
+
   bool up() const noexcept { return node_ != nullptr; }
   actors::node& node() { return *node_; }
   virtual_clock& clock() { return clock_; }
@@ -167,17 +177,25 @@ class virtual_node {
   std::function<void()> confirm_leadership;                         ///< see node_dependencies; applies from the next start
   std::function<void(const actors::message_batch&)> send_to_shard;  ///< likewise, as does the next member
   std::shared_ptr<service_transport> transport;
-  actors::remote_reader read;
   const storage::shard_map* shard_map = nullptr;
   int killed = 0;                                          ///< how often a fault meant to kill the process
   telemetry::trace_settings trace_settings{16000, {}, 0};  ///< from the next start on
 
  private:
+  void count_cross_shard_asks(std::map<std::string, std::uint64_t>& to) const {
+    if (!node_ || settings_.place.shards == 1 || !has_started_) return;
+    for (const auto& asker : system_->contexts)
+      for (const auto& partner : system_->contexts)
+        if (const auto asks = node_->shared().contexts[asker.index].asks_to_other_shards[partner.index].load(); asks > 0)
+          to[asker.name + " -> " + partner.name] += asks;
+  }
   void start_with(actors::node_dependencies parts) {
     parts.manual_scheduler = [](caf::actor_system& all) { dynamic_cast<caf::scheduler::test_coordinator&>(all.scheduler()).run(); };
     if (settings_.faults_enabled) wrap_store_with_faults(parts);
+    has_started_ = false;
     node_ = std::make_unique<actors::node>(parts, settings_);
     node_->start();
+    has_started_ = true;
   }
   // Repeated at each start of the node, as in a real process.
   void wrap_store_with_faults(actors::node_dependencies& parts) {
@@ -196,6 +214,8 @@ class virtual_node {
   std::unique_ptr<telemetry::metrics> metrics_;
   std::unique_ptr<telemetry::trace_ring> traces_;
   std::unique_ptr<actors::node> node_;
+  bool has_started_ = false;
+  std::map<std::string, std::uint64_t> earlier_asks_;
 };
 
 }  // namespace crema::testing

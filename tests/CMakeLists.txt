@@ -131,12 +131,16 @@ add_test(NAME "simulation: 1000 seeds over every system" COMMAND crema-sim --see
 add_test(NAME "simulation: 900 seeds of clusters" COMMAND crema-sim --nodes 3 --seeds 900)
 add_test(NAME "simulation: 100 seeds of large clusters" COMMAND crema-sim --nodes 5 --seeds 100)
 add_test(NAME "simulation: 300 seeds of shards on more nodes than replicas" COMMAND crema-sim --nodes 5 --shards 3 --seeds 300)
+add_test(NAME "simulation: 20 seeds of clusters without placements" COMMAND crema-sim --nodes 3 --shards 3 --unplaced --seeds 20)
+add_test(NAME "simulation: 300 seeds of clusters without placements" COMMAND crema-sim --nodes 3 --shards 3 --unplaced --seeds 300)
+add_test(NAME "model: the protocol of holds" COMMAND ${CMAKE_SOURCE_DIR}/tests/model/check.sh)
 add_test(NAME "simulation: 300 seeds of liveness" COMMAND crema-sim --liveness --seeds 300)
 add_test(NAME "simulation: 1000 seeds of payments" COMMAND crema-sim --payments --seeds 1000)
 add_test(NAME "simulation: 300 seeds of payments in clusters" COMMAND crema-sim --payments --nodes 3 --seeds 300)
 add_test(NAME "simulation: 300 seeds of payments in shards" COMMAND crema-sim --payments --shards 3 --seeds 300)
 set_tests_properties("simulation: 1000 seeds over every system" "simulation: 900 seeds of clusters" "simulation: 1000 seeds of payments"
   "simulation: 300 seeds of payments in clusters" "simulation: 300 seeds of payments in shards" "simulation: 300 seeds of liveness"
+  "simulation: 300 seeds of clusters without placements"
   "simulation: 100 seeds of large clusters" "simulation: 300 seeds of shards on more nodes than replicas" PROPERTIES TIMEOUT 1800)
 add_test(NAME "simulation: 300 systems beside their restored twins" COMMAND sim_tests "restored: *")
 set_tests_properties("simulation: 300 systems beside their restored twins" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-60 TIMEOUT 600)

@@ -43,7 +43,7 @@ all_packages=(
   podman podman-compose runc mmdebstrap containernetworking-plugins golang-github-containernetworking-plugin-dnsname
   postgresql
 )
-soak_packages=(systemd-container)
+soak_packages=(spin systemd-container)
 # For a generated client. Maven takes any Java.
 command -v javac >/dev/null || all_packages+=(default-jdk-headless)
 command -v mvn >/dev/null || all_packages+=(maven)

@@ -1,15 +1,14 @@
 #include "actors/background/bookkeeper.hpp"
 
+#include <utility>
+#include "actors/background/cover_position.hpp"
 #include "base/telemetry/log.hpp"
-#include "core/codec.hpp"
-#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
 
 namespace {
 
-constexpr std::size_t records_per_turn = 2000;
 constexpr milliseconds count_every{200};
 constexpr milliseconds write_down_every{5000};  // a restart recounts the events since the last checkpoint
 constexpr milliseconds read_again_after{1000};
@@ -17,12 +16,13 @@ constexpr milliseconds read_again_after{1000};
 struct read_journal_on {};
 struct something_waits {};
 struct count_now {};
+struct exchange_now {};
 struct write_down_now {};
 
 class bookkeeper : public base_actor {
  public:
   bookkeeper(caf::actor_config& cfg, const bookkeeper_dependencies& shared)
-      : base_actor(cfg), shared_(shared), written_up_to_(shared.books.position()) {}
+      : base_actor(cfg), shared_(shared), written_changes_(shared.books.changes()) {}
 
   caf::behavior make_behavior() override {
     // A weak handle: the listener must not keep a stopped bookkeeper alive.
@@ -30,67 +30,86 @@ class bookkeeper : public base_actor {
     listener_ = shared_.journal.add_listener([self, &books = shared_.books](const committed_batch_ptr& b) {
       if (books.add(b)) send_to(caf::actor_cast<caf::actor>(self), something_waits{});
     });
+    shared_.books.resume();
     send_to(this, read_journal_on{});
     return handle([this](read_journal_on) { read_journal(); }, [this](something_waits) { send_after(this, count_every, count_now{}); },
-                  [this](count_now) { count(); }, [this](write_down_now) { write_down(); });
+                  [this](count_now) { is_reading_ ? void(shared_.books.changes()) : read_journal(); },
+                  [this](const message_batch& b) { receive(b); },
+                  [this](exchange_now) {
+                    will_exchange_ = false;
+                    exchange();
+                  },
+                  [this](write_down_now) { write_down(); });
   }
 
-  void on_exit() override {
-    shared_.journal.remove_listener(listener_);
-    shared_.books.stop();
-  }
+  void on_exit() override { shared_.journal.remove_listener(listener_); }
 
   const char* name() const override { return "crema.bookkeeper"; }
 
  private:
   void read_journal() try {
-    if (count_from_journal()) return send_to(this, read_journal_on{});
-    shared_.books.follow(shared_.time.wall());
-    count();
+    is_reading_ = true;
+    if (shared_.books.read_journal(shared_.time.wall())) return send_to(this, read_journal_on{});
+    is_reading_ = false;
+    write_down_later();
+    if (!will_exchange_) exchange();
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::warn, "cannot update the books; retrying", {{"error", e.what()}});
     send_after(this, read_again_after, read_journal_on{});
   }
 
-  // Returns true if more records remain. Corrupt records are skipped, so their amounts stay missing from the books.
-  bool count_from_journal() {
-    shared_.books.gather();  // before taking the snapshot, so that no commit is missed
-    const auto now = shared_.store.read();
-    storage::journal_reader log(*now, shared_.books.position());
-    std::vector<std::shared_ptr<const storage::journal_record>> some;
-    while (some.size() < records_per_turn) try {
-        const auto raw = log.next();
-        if (!raw) break;
-        some.push_back(
-            std::make_shared<storage::journal_record>(storage::decode_body(raw->sequence, raw->partition, raw->body, shared_.types)));
-      } catch (const storage::storage_error& e) {
-        if (e.code() != storage::storage_errc::corrupt) throw;
-        telemetry::log(telemetry::level::error, "the books skip unreadable events", {{"error", e.what()}});
-      } catch (const decode_error& e) {
-        telemetry::log(telemetry::level::error, "the books skip an unreadable event", {{"error", e.what()}});
-      }
-    shared_.books.count(some);
-    return some.size() == records_per_turn;
+  void exchange() {
+    bool has_sent = false;
+    for (shard_id with = 0; with < shared_.books.peers(); ++with) {
+      const auto next = shared_.books.next_exchange(with);
+      if (next.request) send(with, *next.request);
+      if (next.has_amounts) send(with, journal_piece{journal_reader_id::books});
+      has_sent = has_sent || next.request || next.has_amounts;
+    }
+    if (has_sent) exchange_later();
   }
 
-  void count() {
-    if (shared_.books.position() == written_up_to_ || will_write_) return;
-    will_write_ = true;
+  void exchange_later() {
+    if (!std::exchange(will_exchange_, true)) send_after(this, count_every, exchange_now{});
+  }
+
+  template <class Message>
+  void send(shard_id to, const Message& m) const {
+    shared_.send_to_shard({shared_.settings.place.shard, to, Message::context, {}, m.encode()});
+  }
+
+  void receive(const message_batch& b) try {
+    const auto piece = journal_piece::decode(b.messages);
+    if (const auto next = shared_.books.receive(b.from, piece)) send(b.from, *next);
+    if (piece.records.empty()) return;
+    write_down_later();
+    exchange_later();
+  } catch (const decode_error& e) {
+    if (std::exchange(last_error_, e.what()) != e.what())
+      telemetry::log(telemetry::level::error, "the books cannot read another shard's events",
+                     {{"shard", std::to_string(b.from)}, {"why", e.what()}});
+  }
+
+  void write_down_later() {
+    if (shared_.books.changes() == written_changes_ || std::exchange(will_write_, true)) return;
     send_after(this, write_down_every, write_down_now{});
   }
 
   void write_down() {
     will_write_ = false;
-    written_up_to_ = shared_.books.position();
+    written_changes_ = shared_.books.changes();
+    const auto books = shared_.books.checkpoint();
     append_request request{.deferrable = true};
-    request.derived.meta.emplace_back(storage::books_key(), shared_.books.checkpoint());
+    request.derived.meta.emplace_back(storage::books_key(), books.encode());
+    for (const auto& peer : books.peers) cover_position(request, peer.position, shared_.journal, shared_.records);
     shared_.journal.append(std::move(request));
   }
 
   const bookkeeper_dependencies shared_;
   int listener_ = 0;
-  std::uint64_t written_up_to_;
-  bool will_write_ = false;
+  std::uint64_t written_changes_;
+  bool is_reading_ = true, will_write_ = false, will_exchange_ = false;
+  std::string last_error_;
 };
 
 }  // namespace

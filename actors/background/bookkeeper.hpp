@@ -1,22 +1,24 @@
-// Counts committed events in the books, and stores checkpoints. At startup it reads the journal from the last checkpoint. Runs under the
-// root supervisor, and can be restarted without loss.
+// Counts committed events in the books, and stores checkpoints. At startup it reads the journal from the last checkpoint. With several
+// shards, it also fetches the amounts that they have for this one. Runs under the root supervisor, and can be restarted without loss.
 #pragma once
 
-#include <crema/record.hpp>
+#include <functional>
+
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/counted_books.hpp"
 #include "actors/runtime/journal.hpp"
-#include "storage/store.hpp"
+#include "actors/runtime/record_clock.hpp"
 
 namespace crema::actors {
 
 struct bookkeeper_dependencies {
-  const type_catalog& types;
+  const runtime_settings& settings;
   const clock& time;
-  storage::store& store;
   actors::journal& journal;
+  record_clock& records;
   counted_books& books;
+  const std::function<void(const message_batch&)>& send_to_shard;
 };
 
 /// `parent` monitors it.

@@ -53,7 +53,10 @@ class builder : public base_actor {
       if (std::ranges::any_of(jobs_, [&](const job& j) { return j.build->state().of == state.of; })) continue;
       jobs_.push_back(
           {std::make_unique<storage::build>(state, catalog_, shared_.store, shared_.types), state.phase == storage::build_phase::removing});
-      log_progress(jobs_.back());
+      if (jobs_.back().build->finished())
+        jobs_.pop_back();  // its global projector fills it
+      else
+        log_progress(jobs_.back());
     }
     if (is_idle) step();
   }
@@ -91,11 +94,12 @@ class builder : public base_actor {
   void end_turn() {
     auto& j = jobs_.front();
     if (j.build->finished()) {
-      telemetry::log(telemetry::level::info,
-                     j.build->state().of.is_states() ? "the states of a context were folded again"
-                     : j.removes                     ? "a view or finder was removed"
-                                                     : "a view or finder was built",
-                     {{"name", j.build->state().name}});
+      if (j.build->state().phase == storage::build_phase::complete)
+        telemetry::log(telemetry::level::info,
+                       j.build->state().of.is_states() ? "the states of a context were folded again"
+                       : j.removes                     ? "a view or finder was removed"
+                                                       : "a view or finder was built",
+                       {{"name", j.build->state().name}});
       jobs_.pop_front();
     } else {
       if (shared_.time.steady_ms() - j.logged_ms >= log_progress_every.count()) log_progress(j);

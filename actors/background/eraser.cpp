@@ -9,6 +9,7 @@
 #include "base/text/program_name.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "storage/tables/build_state.hpp"
+#include "storage/tables/global_view.hpp"
 
 namespace crema::actors {
 
@@ -161,11 +162,31 @@ std::optional<std::string> eraser::clear_obstacles(const storage::redaction& pla
   return "";
 }
 
+// Their rows come from all shards, which have now redacted their records.
+bool eraser::has_rebuilt_global_views(job& j, const storage::snapshot& now) {
+  append_request request;
+  for (const auto& view : shared_.system.views) {
+    if (shard_ != 0 || !storage::spans_shards(view, shared_.settings.place) || !storage::takes_personal_data(view)) continue;
+    const auto key = storage::rebuild_request_key(view.resource.id.id);
+    if (!j.has_requested_rebuilds && !j.state.aggregates.empty()) {
+      request.derived.meta.emplace_back(key, "1");
+    } else if (now.get(storage::table::meta, key)) {
+      retry_later(j, "/" + view.resource.collection + " is to be built again.");
+      return false;
+    }
+  }
+  j.has_requested_rebuilds = true;
+  if (request.derived.meta.empty()) return true;
+  append(std::move(request));
+  return false;
+}
+
 void eraser::purge(job& j) {
   if (j.purge != 0) shared_.store.reclaim_space();
   const auto now = shared_.store.read();
   append_request request;
   if (j.purge == 0) {
+    if (!has_rebuilt_global_views(j, *now)) return;
     if (const auto build = waits_for_build(*now); !build.empty()) return retry_later(j, build);
     // By the clock, so that data which were rolled back do not reuse a number.
     j.purge = std::max(storage::requested_purge(*now) + 1, static_cast<std::uint64_t>(shared_.time.wall().ms));

@@ -60,6 +60,7 @@ class eraser {
     std::optional<storage::person_search> search{};
     std::optional<storage::personal_data> data{};
     std::uint64_t purge = 0;  // the number of its request; 0: not requested yet
+    bool has_requested_rebuilds = false;
     std::int64_t due_ms = 0, send_at_ms = 0;
     milliseconds pause{0};  // before the last retry
   };
@@ -74,6 +75,7 @@ class eraser {
   void continue_redaction(job& j);
   void redact(job& j);
   std::optional<std::string> clear_obstacles(const storage::redaction& plan);
+  bool has_rebuilt_global_views(job& j, const storage::snapshot& now);
   void purge(job& j);
 
   void suspend(job& j);

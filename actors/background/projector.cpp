@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <limits>
 #include <memory>
 #include <string>
@@ -18,7 +17,6 @@ namespace crema::actors {
 
 namespace {
 
-constexpr std::size_t pending_batches_max = 256;  // beyond this, batches are dropped and read from the journal
 constexpr std::size_t records_per_write = 2000;
 constexpr milliseconds look_at_stall_every{50};
 constexpr milliseconds look_for_built_views_every{20};
@@ -72,7 +70,7 @@ class projector : public base_actor {
 
   void on_exit() override {
     shared_.journal.remove_listener(listener_);
-    pending_.clear();
+    log_.seek(0);
     views_.reset();  // releases its snapshot; references to this actor may live long
   }
 
@@ -80,10 +78,12 @@ class projector : public base_actor {
 
  private:
   using view_list = std::vector<const view_declaration*>;
+  static constexpr auto no_views = std::numeric_limits<std::uint64_t>::max();  // the position while the builder has them all
 
   void load() {
     views_ = std::make_unique<storage::projection>(view_list(), shared_.store, shared_.types);
-    awaited_ = storage::views_of(shared_.system, context_.index);
+    awaited_ = storage::views_of(shared_.system, context_.index, shared_.settings.place);
+    log_.seek(views_->position());
     views_->on_visible([this](const storage::journal_record& r) {
       if (!reading_ && r.trace.sampled) record_shown(r, false);  // no spans for old records while catching up
     });
@@ -100,22 +100,14 @@ class projector : public base_actor {
     if (built != awaited_.end()) {
       views_->add({built, awaited_.end()});
       awaited_.erase(built, awaited_.end());
-      read_from_journal();
+      log_.seek(views_->position());
     }
     if (!awaited_.empty() && !std::exchange(is_check_scheduled_, true))
       send_after(this, look_for_built_views_every, look_for_built_views{});
   }
 
-  void read_from_journal() {
-    pending_.clear();
-    reading_ = true;
-  }
-
   void receive(committed_batch_ptr batch) {
-    if (!reading_) {
-      pending_.push_back(std::move(batch));
-      if (pending_.size() > pending_batches_max) read_from_journal();
-    }
+    log_.offer(std::move(batch));
     if (views_ && !behind_) work();  // otherwise the next turn is already due, and the mailbox must empty before it
   }
 
@@ -124,7 +116,9 @@ class projector : public base_actor {
     try {
       if (!views_) load();
       if (!awaited_.empty()) add_built_views();
-      behind_ = reading_ ? apply_from_journal() : apply_live();
+      (reading_ = log_.is_behind()) ? apply_from_journal() : apply_live();
+      behind_ = log_.is_behind() || log_.offered() > 0;
+      shared_.status.views_position = views_->position() == no_views ? 0 : log_.position();
       write();
       if (behind_ && !writing_) send_to(this, resume_reading{});
     } catch (const storage::projection::finder_unfinished& e) {
@@ -160,42 +154,23 @@ class projector : public base_actor {
     return stalled_by_ != 0;
   }
 
-  bool apply_live() {
-    std::size_t n = 0;
-    while (!pending_.empty() && n < records_per_write) {
-      const auto batch = std::move(pending_.front());
-      pending_.pop_front();
+  void apply_live() {
+    for (std::size_t n = 0; n < records_per_write;) {
+      const auto batch = log_.next_offered();
+      if (!batch) return;
       for (const auto& r : batch->records) apply(r);
       n += batch->records.size();
     }
-    return !pending_.empty();
   }
 
-  std::vector<std::shared_ptr<const storage::journal_record>> read_records() const try {
-    std::vector<std::shared_ptr<const storage::journal_record>> some;
-    const auto from = views_->position();
-    if (from == std::numeric_limits<std::uint64_t>::max()) return some;  // the builder has all views
-    const auto now = shared_.store.read();
-    for (storage::journal_reader log(*now, from); some.size() < records_per_write;) {
-      const auto raw = log.next();
-      if (!raw) break;
-      if (raw->sequence < from) continue;
-      some.push_back(
-          std::make_shared<storage::journal_record>(storage::decode_body(raw->sequence, raw->partition, raw->body, shared_.types)));
-    }
-    return some;
-  } catch (const std::exception& e) {
-    if (storage::is_store_failure(e)) throw;
+  committed_batch_ptr read_records() try { return log_.read(*shared_.store.read(), records_per_write); } catch (const std::exception& e) {
+    if (storage::is_store_failure(e) || views_->position() == no_views) throw;
     throw storage::view_failure(views_->furthest_behind(), std::max<std::uint64_t>(views_->position(), 1), e);
   }
 
-  bool apply_from_journal() {
+  void apply_from_journal() {
     const auto some = read_records();
-    for (const auto& r : some) apply(r);
-    if (some.size() == records_per_write) return true;
-    // A batch missing from this snapshot is announced later by a message, so none is missed.
-    reading_ = false;
-    return false;
+    for (const auto& r : some->records) apply(r);
   }
 
   void apply(const std::shared_ptr<const storage::journal_record>& r) {
@@ -229,7 +204,7 @@ class projector : public base_actor {
   // Under load one write covers the events of several commits: rows that change together are written together. There is no delay if the
   // journal is idle or the projector is behind.
   void rest() {
-    const bool has_enough = !pending_.empty() && pending_.back()->next - pending_.front()->previous >= events_worth_a_write;
+    const bool has_enough = log_.offered() >= events_worth_a_write;
     if (rounds_left_ > 0 && !has_enough && shared_.journal.depth() > 0) {
       --rounds_left_;
       if (!shared_.journal.append_and_notify({.deferrable = true}, this, round_passed{})) quit();
@@ -246,8 +221,8 @@ class projector : public base_actor {
   view_list awaited_;                // the context's views that are not in views_
   view_list waiting_for_finders_;    // their projections search an index that is being built
   bool is_check_scheduled_ = false;  // a check for completed builds is scheduled
-  std::deque<committed_batch_ptr> pending_;
-  bool reading_ = true;  // from the journal, not from pending_
+  storage::journal_follower log_{shared_.types};
+  bool reading_ = true;  // the stored journal
   bool writing_ = false, is_suspended_ = false;
   bool behind_ = false;        // more is waiting than one write takes
   int rounds_left_ = 0;        // journal rounds to wait before the next write

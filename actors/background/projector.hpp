@@ -7,6 +7,7 @@
 #include <crema/record.hpp>
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/journal.hpp"
@@ -18,12 +19,14 @@ namespace crema::actors {
 struct projector_dependencies {
   const system_declaration& system;
   const type_catalog& types;
+  const runtime_settings& settings;
   const clock& time;
   storage::store& store;
   actors::journal& journal;
   fault_registry& faults;
   span_recorder& spans;
   actors::directory& directory;
+  context_status& status;
 };
 
 /// `parent` monitors it.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "actors/messaging/ask_client.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
@@ -19,6 +20,7 @@ namespace {
 struct go_on {};      // entity → itself: a slowed delivery is due
 struct load_more {};  // entity → itself: the next step of a refold
 constexpr milliseconds hang_check_interval{100};
+constexpr milliseconds look_for_verdict_every{3}, verdict_wait_max{500};
 
 // A caller's chain is not retried. The partners' steps are undone automatically, and a retry could overtake those undos.
 handler_failed::cause cause_of(const std::exception& e, const delivery& d, bool has_asked) {
@@ -53,10 +55,6 @@ caf::behavior entity::make_behavior() {
       },
       [this](const ask_reply_ptr& r) {
         on_reply(*r);
-        show_progress();
-      },
-      [this](const remote_state& seen) {
-        on_remote_state(seen);
         show_progress();
       },
       [this](load_more) { resume_loading(); }, [this](go_on) { resume_delayed(); },
@@ -183,6 +181,7 @@ void entity::begin(delivery_ptr d) {
   if (!was_late_) d->start_own_time(began_us_);
   current_ = d.get();
   deciding_ = nullptr;
+  d->causes.clear();  // of an earlier attempt
   step_ = {command_name(d->payload), declaration().name, who_.id, d->identity()};
   record_wait(*d);
   load_and_decide(std::move(d));
@@ -389,13 +388,13 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
   c.questions.clear();
   c.questions.reserve(o.asks.size());
   c.open = o.asks.size();
+  auto path = process::mix(d->is<delivery::ask>() ? d->as<delivery::ask>().path : step_.identity, c.replies.size() - o.asks.size());
   for (auto& request : o.asks) {
     const auto command = request.command.type().name;
     const auto* receiver = shared_.system.receiver_of(request.command.type());
     if (receiver == nullptr) throw std::logic_error("no context handles " + std::string(command));
     const auto& own = declaration();
-    const auto* const declared = own.ask_of(request.command.type());
-    if (declared == nullptr)
+    if (!own.may_ask(request.command.type()))
       throw std::logic_error("the declaration of '" + own.name + "' does not say that it asks for this: .asks<" + std::string(command) +
                              ">()");
     if (request.to && receiver->key_of)
@@ -404,7 +403,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     auto key = key_of(*receiver, request.command);
     const auto number = ++asks_;
     auto a = std::make_shared<delivery>(shared_.dispatcher, delivery::ask{this, number, std::bit_cast<std::uint64_t>(own_span_.span_id),
-                                                                          std::move(request.undo), continues_work, step_.identity});
+                                                                          std::move(request.undo), continues_work, step_.identity, ++path});
     a->to = {receiver->index, request.to.value_or(who_.id), std::move(key)};
     if (receiver->key_of) a->to.id = 0;
     a->from = self();
@@ -419,13 +418,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     if (d->deadline_ms != 0) a->deadline_ms = std::min(a->deadline_ms, d->deadline_ms);
     if (!continues_work) a->client = d->client;
     c.questions.push_back({number, a->trace.span_id, command, receiver->index, a->to.id, now_us});
-    const bool may_be_elsewhere = shared_.settings.place.shards > 1 && (request.to || receiver->key_of);
-    if (may_be_elsewhere && ask_remote_shard(*a, *declared))
-      a->acknowledged = true;  // it is not delivered
-    else if (const auto bulkhead = shared_.directory.bulkhead(receiver->index).get())
-      send_to(bulkhead, std::move(a));
-    else
-      shared_.dispatcher.deliver(std::move(a));
+    send_ask(std::move(a), shared_.settings.place.shards > 1 && (request.to || receiver->key_of));
   }
   d->stop_own_time();
   c.if_rejected = std::move(o.if_rejected);
@@ -441,60 +434,13 @@ std::string entity::key_of(const context_declaration& receiver, const value& com
   });
 }
 
-// False: the partner lives in this shard.
-bool entity::ask_remote_shard(const delivery& asked, const ask_declaration& declared) {
-  const auto& receiver = shared_.system.contexts[asked.to.context];
-  if (shared_.locations.shard_of(asked.to, asked.payload) == shared_.settings.place.shard) return false;
-  if (!declared.only_reads || receiver.key_of)
-    throw std::logic_error("'" + declaration().name + "' asks '" + receiver.name + "' for " + std::string(declared.command->name) +
-                           ", which lives in another shard; place both by the same value (placed_by, lives_with)");
-  const auto self = caf::actor_cast<caf::actor_addr>(this);  // a weak handle: the pending read must not keep this actor alive
-  shared_.read(
-      {false, receiver.index}, asked.to.id,
-      [self, ask = asked.as<delivery::ask>().number, to = asked.to, command = asked.payload](result<std::optional<stored_row>> row) {
-        send_to(caf::actor_cast<caf::actor>(self), remote_state{ask, to, command, std::move(row)});
-      });
-  return true;
-}
-
-// Runs the partner's decider locally, which is safe because it records nothing.
-void entity::on_remote_state(const remote_state& seen) {
-  if (!chain_) return;
-  deciding_ = chain_.get();
-  ask_reply r{.ask = seen.ask};
-  const auto& context = shared_.system.contexts[seen.partner.context];
-  if (!seen.row) {
-    r.refused = seen.row.why();
-    if (r.refused->kind == rejection_kind::building) r.refused->kind = rejection_kind::overloaded;  // it says nothing about the command
-  } else {
-    const auto& row = *seen.row;
-    const auto empty = row ? object_ptr() : context.state->make();
-    reference_data::reading references(*shared_.references, seen.synced ? &*seen.synced : nullptr);
-    const auto g = decision_inputs(*chain_->cause, seen.partner.id, row.has_value(), {}, references);
-    const auto* const handler = context.handler_of(seen.command.type());
-    auto decided = [&]() -> result<outcome> {
-      try {
-        return run_step([&] { return handler->decide(row ? row->row.data() : empty.get(), seen.command.data(), g); });
-      } catch (const std::exception& e) {
-        telemetry::log(telemetry::level::warn, "a handler failed",
-                       {{"message", std::string(seen.command.type().name)}, {"error", e.what()}});
-        return rejection::failed("The '" + context.name + "' failed to handle the request.");
-      }
-    }();
-    if (const auto goal = references.needs())
-      return shared_.references->sync(*goal, [self = caf::actor_cast<caf::actor_addr>(this), again = seen](const auto& synced) mutable {
-        again.synced = synced;
-        send_to(caf::actor_cast<caf::actor>(self), std::move(again));
-      });
-    if (references.failure()) decided = *references.failure();
-    if (!decided)
-      r.refused = std::move(decided.why());
-    else if (!decided->events.empty() || !decided->asks.empty() || decided->has_effects())
-      r.refused = rejection::failed("'" + context.name + "' received a read-only ask, but its decision has side effects.");
-    else
-      r.answer = std::move(decided->answer);
-  }
-  on_reply(r);
+// A partner with the asker's own number lives in its shard.
+inline void entity::send_ask(delivery_ptr ask, bool may_be_elsewhere) {
+  if (may_be_elsewhere)
+    if (const auto shard = shared_.locations.shard_of(ask->to, ask->payload); shard != shared_.settings.place.shard)
+      return send_to(shared_.directory.ask_client.get(), outgoing_ask(std::move(ask), shard));
+  if (const auto bulkhead = shared_.directory.bulkhead(ask->to.context).get()) return send_to(bulkhead, std::move(ask));
+  shared_.dispatcher.deliver(std::move(ask));
 }
 
 void entity::on_reply(ask_reply& r) {
@@ -504,6 +450,7 @@ void entity::on_reply(ask_reply& r) {
   record_answered(*chain_->cause, *at, r);
   at->ask = 0;
   chain_->cause->depends_on = std::max(chain_->cause->depends_on, r.depends_on);
+  for (const auto& cause : r.causes) chain_->cause->causes.push_back(cause);
   if (!chain_->refused) chain_->refused = std::move(r.refused);
   *(chain_->replies.end() - (chain_->questions.end() - at)) = std::move(r.answer);
   if (r.ticket) chain_->held.push_back(std::move(r.ticket));
@@ -548,6 +495,7 @@ std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, 
   r.subject = self();
   r.version = state_.version;
   r.causation = d.causation;
+  if (!d.causes.empty()) r.causes = d.causes;
   r.correlation = d.correlation;
   r.principal = d.principal;
   r.trace = own_span_;
@@ -672,6 +620,7 @@ std::shared_ptr<const storage::journal_record> entity::append(append_request&& r
   const bool may_be_awaited = d.is_external_fact() || was_pending;
   request.deferrable = !d.is<delivery::request>() && (!may_be_awaited || passes_wait_on(*request.record));
   const bool consumes = request.record && !request.record->consumed.empty();
+  if (d.is<delivery::undo>()) std::ranges::copy(d.as<delivery::undo>().discards, std::back_inserter(request.record->messages));
   shared_.contexts[declaration().index].recorded.add(who_.id);  // first: its next activation looks for its row
   const bool has_names = request.record && (d.is_named_timer() || d.is<delivery::undo>() || named_timers::affected_by(*request.record));
   auto written = has_names ? shared_.dispatcher.timer_names().append(std::move(request)) : shared_.journal.append(std::move(request));
@@ -743,17 +692,15 @@ bool entity::record(const delivery_ptr& d, outcome& o, value next, const tickets
     if (!t->messages().empty()) r.messages.reserve(t->messages().size() + 1);
   add_messages(r.messages, *d, o, r.at);
   r.events = std::move(o.events);
-  for (const auto& t : held) {
-    r.confirmed.push_back(t->ref());
-    r.messages.insert(r.messages.end(), t->messages().begin(), t->messages().end());
-  }
+  for (const auto& t : held) t->add_to(r);
   if (auto why = no_capacity(*d, r.messages)) {
     refuse(d, std::move(*why));
     return false;
   }
   if (d->is<delivery::ask>()) {
     // This step and its messages are held until the asker records its own step.
-    r.held = storage::hold{self(), d->correlation, own_span_, d->as<delivery::ask>().undo_command, std::move(r.messages), d->principal};
+    const auto& ask = d->as<delivery::ask>();
+    r.held = storage::hold{self(), d->correlation, own_span_, ask.undo_command, std::move(r.messages), d->principal, ask.remote};
     r.messages.clear();
   }
   r.idempotency = d->idempotency();
@@ -778,16 +725,14 @@ bool entity::record(const delivery_ptr& d, outcome& o, value next, const tickets
 // Runs immediately after an append. A request is answered later, by release_answer.
 void entity::conclude(delivery& d, const std::shared_ptr<const storage::journal_record>& written, const value& answer) {
   if (d.is<delivery::ask>()) {
-    shared_.holds.enter(written->subject, written->hold_ref(), d.from, d.as<delivery::ask>().chain);
+    shared_.holds.enter(written->subject, written->hold_ref(), d.from, d.as<delivery::ask>().chain, written->held->asker != nullptr);
+    d.causes.clear();  // its record has them
     depend_on_own_records(d);
     shared_.dispatcher.reply(d, answer, std::make_shared<hold_ticket>(shared_.dispatcher, written));
   } else if (!d.is<delivery::request>()) {
     shared_.dispatcher.acknowledge(d);
   }
-  // Notifications go first. The other messages may cause notifications to the same person, which must reach the call dispatcher later.
-  for (const bool notifications : {true, false})
-    for (const auto& m : written->messages)
-      if ((m.ref.where.partition == storage::call_partition) == notifications) shared_.dispatcher.dispatch(m);
+  shared_.dispatcher.dispatch_all(*written);
 }
 
 // Records the `if_rejected` events of a failed chain. The caller still gets the rejection.
@@ -812,13 +757,18 @@ void entity::record_rejected_chain(const delivery_ptr& d, std::vector<value> eve
 // idempotency key is stored with the response.
 bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
   const bool is_asked = d->is<delivery::ask>();
-  if (!d->is_durable() && shared_.holds.any(self(), is_asked ? d->as<delivery::ask>().chain : 0)) {
+  const auto pending =
+      d->is_durable() ? pending_holds::askers::none : shared_.holds.askers_of(self(), is_asked ? d->as<delivery::ask>().chain : 0);
+  if (pending != pending_holds::askers::none) {
+    if (waits_for_verdict(d, pending)) return true;
     refuse(d, rejection::overloaded("The last step of " + declaration().name + " " + std::to_string(who_.id) +
                                     " may still be undone; try again."));
     return false;
   }
   if (is_asked && !o.has_effects()) {
     depend_on_own_records(*d);
+    if (const auto in = shared_.settings.place; in.shards > 1 && state_.last_sequence != 0)
+      d->causes.push_back({in.shard, state_.last_sequence});
     shared_.dispatcher.reply(*d, o.answer);
     return true;
   }
@@ -833,7 +783,9 @@ bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
       return false;
     }
     // Timers and calls wait for the asker's record. The state has not changed, so there is nothing to undo.
-    if (is_asked) r.held = storage::hold{self(), d->correlation, own_span_, {}, std::exchange(r.messages, {}), d->principal};
+    if (is_asked)
+      r.held =
+          storage::hold{self(), d->correlation, own_span_, {}, std::exchange(r.messages, {}), d->principal, d->as<delivery::ask>().remote};
   }
   if (keep_answer) {
     request.record->idempotency = d->idempotency();
@@ -845,6 +797,18 @@ bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
   if (!written) return true;
   if (keep_answer) state_.last_sequence = written->sequence;
   conclude(*d, written, o.answer);
+  return true;
+}
+
+// A verdict from another shard arrives after the asker's client has its response. That client's next request must not be refused for it, so
+// the delivery is decided again shortly. Meanwhile the aggregate handles others.
+bool entity::waits_for_verdict(const delivery_ptr& d, pending_holds::askers pending) {
+  const auto again_ms = shared_.time.steady_ms() + look_for_verdict_every.count();
+  if (pending != pending_holds::askers::only_remote || deciding_ != nullptr || again_ms >= d->sent_us / 1000 + verdict_wait_max.count() ||
+      (d->deadline_ms != 0 && again_ms + look_for_verdict_every.count() >= d->deadline_ms))
+    return false;
+  d->stop_own_time();
+  send_after(supervisor_, look_for_verdict_every, d);
   return true;
 }
 
@@ -862,6 +826,7 @@ void entity::store_dead_letter(delivery& d, const rejection& why) {
                   {"reason", why.detail},
                   {"id", entry_id_of(shared_.settings.place, written->sequence).text()}});
   shared_.dispatcher.acknowledge(d);
+  shared_.dispatcher.dispatch_all(*written);
 }
 
 void entity::refuse(const delivery_ptr& d, rejection why) {

@@ -92,7 +92,6 @@ struct entity_dependencies {
   span_recorder& spans;
   record_clock& records;
   const locator& locations;
-  const remote_reader& read;
   const std::shared_ptr<reference_data>& references;
   bool keeps_creation_times;
   std::vector<context_status>& contexts;
@@ -147,15 +146,6 @@ class entity : public base_actor {
     std::list<delivery_ptr> backlog;            // deliveries queued during a fault or a chain, in order
   };
 
-  // The state of an aggregate in another shard, for a read-only ask.
-  struct remote_state {
-    std::uint64_t ask = 0;
-    storage::address partner;
-    value command;
-    result<std::optional<stored_row>> row;
-    std::optional<reference_data::sync_result> synced = {};
-  };
-
   void on_abandoned(const std::string& report) override;
 
   // One message at a time
@@ -187,8 +177,7 @@ class entity : public base_actor {
   // Asking partners
   void send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under_way);
   std::string key_of(const context_declaration& receiver, const value& command) const;
-  bool ask_remote_shard(const delivery& asked, const ask_declaration& declared);
-  void on_remote_state(const remote_state& seen);
+  void send_ask(delivery_ptr ask, bool may_be_elsewhere);
   void on_reply(ask_reply& r);
   void fail_chain(chain& c, const rejection& why);
 
@@ -197,6 +186,7 @@ class entity : public base_actor {
   std::optional<rejection> no_capacity(const delivery& d, const std::vector<storage::stored_message>& messages) const;
   void record_rejected_chain(const delivery_ptr& d, std::vector<value> events, rejection why);
   bool answer_unchanged(const delivery_ptr& d, const outcome& o);  // false: refused
+  bool waits_for_verdict(const delivery_ptr& d, pending_holds::askers pending);
   void conclude(delivery& d, const std::shared_ptr<const storage::journal_record>& written, const value& answer);
   void refuse(const delivery_ptr& d, rejection why);
   void depend_on_own_records(delivery& d) const noexcept;

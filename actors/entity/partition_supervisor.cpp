@@ -536,7 +536,8 @@ class partition_supervisor : public base_actor {
     if (d->may_be_duplicate && d->epoch == 0 && is_duplicate(*d)) return shared_.dispatcher.acknowledge(*d);
     const bool returned_from_here = d->epoch == guard_.epoch;
     // Holds of an earlier run exist only on disk. A predecessor read this one from there, and so does this supervisor.
-    if (d->is<delivery::undo>() && !returned_from_here && d->ref().id.sequence < shared_.first_sequence)
+    if (d->is<delivery::undo>() && !d->as<delivery::undo>().is_remote && !returned_from_here &&
+        d->ref().id.sequence < shared_.first_sequence)
       return shared_.dispatcher.acknowledge(*d);
     if (!d->is<delivery::message>() && !admits_requests_) {
       stash_.push_back(std::move(d));

@@ -15,7 +15,7 @@ namespace {
 struct predecessor_is_on_disk {};
 
 // Records each message from another shard exactly once: the sender's position is stored in the same record as its messages. They are then
-// dispatched like local messages.
+// dispatched like local messages. A verdict is carried out instead, which can happen only once: it ends its hold.
 class arrivals : public base_actor {
  public:
   arrivals(caf::actor_config& cfg, const arrivals_dependencies& shared) : base_actor(cfg), shared_(shared) {}
@@ -47,32 +47,47 @@ class arrivals : public base_actor {
 
   void take(const incoming_batch& a) {
     const auto& b = a.what;
-    auto& last = last_from(b.from, b.context);
-    append_request request;
-    request.on_durable.push_back(
-        [done = a.done, receipt = batch_receipt{b.from, b.to, b.context, b.last}, &log = shared_.journal]() mutable {
-          receipt.next_sequence = log.durable();
-          done(receipt);
-        });
-    if (b.last <= last) {
-      shared_.journal.append(std::move(request));
-      return;
+    std::vector<storage::stored_message> all, fresh;
+    for (wire::reader in(b.messages); !in.done();) all.push_back(storage::decode_message(in, shared_.types));
+    const auto before = shared_.journal.next_sequence();
+    bool has_only_verdicts = true;
+    for (auto& m : all) {
+      if (const auto* const v = m.payload.as<verdict>()) {
+        if (!record(b, std::exchange(fresh, {})) || !shared_.dispatcher.carry_out(*v, {b.from, m.ref.id.sequence}, shared_.records.now()))
+          return quit();
+        continue;
+      }
+      has_only_verdicts = false;
+      if (m.ref.id > last_from(b.from, b.context)) fresh.push_back(std::move(m));
     }
-    request.record = shared_.records.new_record({index_of(b), 0, {}});
-    request.record->arrived_from = b.from;
-    for (wire::reader in(b.messages); !in.done();) {
-      auto m = storage::decode_message(in, shared_.types);
-      if (m.ref.id <= last) continue;
+    if (!record(b, std::move(fresh))) return quit();
+    const auto confirm = [done = a.done, receipt = batch_receipt{b.from, b.to, b.context, b.last}, &log = shared_.journal]() mutable {
+      receipt.next_sequence = log.durable();
+      done(receipt);
+    };
+    // A replaced leader lacks the later holds. So a receipt needs a commit behind its batch, or else proof of leadership.
+    const bool has_recorded = shared_.journal.next_sequence() > before;
+    shared_.journal.append({.on_durable = {confirm}, .deferrable = has_only_verdicts && has_recorded});
+  }
+
+  // Returns false if the journal refuses.
+  bool record(const message_batch& b, std::vector<storage::stored_message> messages) {
+    if (messages.empty()) return true;
+    const auto last = messages.back().ref.id;
+    for (auto& m : messages) {
       m.first_id = m.ref.id;
       m.causation = 0;  // this record's: sequences of another shard mean nothing here
       m.ref.where = m.sweep_cursor ? storage::lane{m.to.context, storage::sweep_partition} : shared_.locations.lane_of(m.to);
-      request.record->messages.push_back(std::move(m));
     }
-    request.not_before = b.last.sequence + 1;  // so that effects follow their cause in the merged event stream
+    // Effects follow their cause in the merged event stream. The receipt makes the commit urgent.
+    append_request request{.record = shared_.records.new_record({index_of(b), 0, {}}), .not_before = last.sequence + 1, .deferrable = true};
+    request.record->arrived_from = b.from;
+    request.record->messages = std::move(messages);
     const auto written = shared_.journal.append(std::move(request));
-    if (!written) return quit();
-    last = b.last;
+    if (!written) return false;
+    last_from(b.from, b.context) = last;
     for (const auto& m : written->messages) shared_.dispatcher.dispatch(m);
+    return true;
   }
 
   const arrivals_dependencies shared_;

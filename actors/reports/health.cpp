@@ -3,6 +3,7 @@
 #include <chrono>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/projection.hpp"
 
 namespace crema::actors {
 
@@ -106,7 +108,8 @@ json children_of(const context_declaration& c, const std::map<std::string, super
 
 const char* status_of(bool balanced, bool broken) { return balanced ? "balanced" : broken ? "broken" : "pending"; }
 
-json json_of(const book_declaration& book, const book_sums::summary& s, const std::string& context, timestamp broken_before) {
+json json_of(const book_declaration& book, const counted_books::book& counted, const std::string& context) {
+  const auto& [s, broken_before, is_up_to_date] = counted;
   json differences = json::array();
   for (const auto& d : s.oldest)
     differences.push_back({{"of", aggregate_name(context, d.number)},
@@ -116,7 +119,7 @@ json json_of(const book_declaration& book, const book_sums::summary& s, const st
                            {"status", status_of(false, d.since.ms < broken_before.ms)}});
   json j{{"name", book.name},
          {"says", book.invariant_text},
-         {"status", status_of(s.balanced(), s.broken + s.groups_broken > 0)},
+         {"status", status_of(s.balanced() && is_up_to_date, s.broken + s.groups_broken > 0)},
          {"left", {{"name", book.left}, {"sum", s.left}}},
          {"right", {{"name", book.right}, {"sum", s.right}}},
          {"open", s.open},
@@ -166,6 +169,24 @@ void add_states_health(json& components, const services& shared) {
                                                " checked states of '" + c.name + "' differ from what their events produce" + examples +
                                                ". If evolve has changed, declare the context with .version(" +
                                                std::to_string(c.version + 1) + ").");
+  }
+}
+
+void add_shards_health(json& components, const services& shared) {
+  const auto in = shared.settings.place;
+  for (shard_id to = 0; to < in.shards; ++to)
+    if ((shared.open_circuits >> to & 1U) != 0) components["asks"]["openCircuits"].push_back(to);
+  if (components.contains("asks")) components["asks"]["status"] = "UP";
+  for (const auto& view : shared.system.views) {
+    if (in.shard != 0 || !storage::spans_shards(view, in)) continue;
+    auto status = shared.global_views[view.index].get();
+    if (!status.is_following) {
+      status.silent.resize(in.shards - 1);
+      std::iota(status.silent.begin(), status.silent.end(), shard_id{1});
+    }
+    components["views"]["status"] = "UP";
+    components["views"]["details"][view.resource.collection] = {{"behind", status.lag(shared.journal.durable())},
+                                                                {"silentShards", status.silent}};
   }
 }
 
@@ -278,17 +299,18 @@ json books_report(services& shared) {
   bool balanced = true, broken = false;
   for (std::size_t i = 0; i < seen.books.size(); ++i) {
     const auto& book = shared.system.books[i];
-    if (is_idle(shared, book, seen.books[i])) continue;
-    books.push_back(json_of(book, seen.books[i], shared.system.contexts[book.context].name, seen.broken_before));
-    balanced = balanced && seen.books[i].balanced();
-    broken = broken || seen.books[i].broken + seen.books[i].groups_broken > 0;
+    const auto& counted = seen.books[i];
+    if (is_idle(shared, book, counted.sums)) continue;
+    books.push_back(json_of(book, counted, shared.system.contexts[book.context].name));
+    balanced = balanced && counted.sums.balanced() && counted.is_up_to_date;
+    broken = broken || counted.sums.broken + counted.sums.groups_broken > 0;
   }
   const auto committed = shared.journal.durable();
   const auto position = shared.system.books.empty() ? std::max(committed, seen.position) : seen.position;  // nothing to count
   return {{"status", status_of(balanced, broken)},
           {"upTo", position - 1},
           {"at", seen.at.ms == 0 ? json() : json(to_iso_text(seen.at))},
-          {"behind", committed - std::min(committed, position)},
+          {"behind", storage::journal_follower::lag(position, committed)},
           {"pendingSeconds", shared.settings.books_pending.count()},
           {"books", std::move(books)}};
 }

@@ -4,12 +4,14 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/guarded_clock.hpp"
 #include "actors/supervision/services.hpp"
+#include "storage/tables/projection.hpp"
 
 namespace crema::actors {
 
@@ -58,6 +60,28 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     gauge("crema_bulkhead_in_flight", "Slots in use", value_of(c.bulkhead.in_flight), of);
     gauge("crema_bulkhead_queued", "Asks queued in the bulkhead", value_of(c.bulkhead.queued), of);
   }
+  const auto in = shared.settings.place;
+  const auto lag = [&](const std::string& follower, std::function<double()> read) {
+    gauge("crema_follower_lag", "Offsets of the journal that a follower has not applied yet", std::move(read), {{"follower", follower}});
+  };
+  const auto behind = [&shared](std::uint64_t position) {
+    return position == 0 ? 0 : storage::journal_follower::lag(position, shared.journal.durable());
+  };
+  if (!shared.system.books.empty()) lag("books", [&shared, behind] { return behind(shared.books.look({}, {}).position); });
+  for (const auto& context : shared.system.contexts) {
+    const auto& c = shared.contexts[context.index];
+    if (!storage::views_of(shared.system, context.index, in).empty())
+      lag(context.name + "/projector", [&c, behind] { return behind(c.views_position); });
+    std::set<const context_declaration*> partners;
+    for (const auto* const command : context.asks)
+      if (const auto* const partner = shared.system.receiver_of(*command); in.shards > 1 && partners.insert(partner).second)
+        counter("crema_cross_shard_asks_total", "Asks to a partner in another shard", value_of(c.asks_to_other_shards[partner->index]),
+                {{"asker", context.name}, {"partner", partner->name}});
+  }
+  for (const auto& view : shared.system.views)
+    if (in.shard == 0 && storage::spans_shards(view, in))
+      lag(shared.system.contexts[view.context].name + "/projector-" + view.name,
+          [&shared, &view] { return shared.global_views[view.index].get().lag(shared.journal.durable()); });
   gauge("crema_active_aggregates", "Aggregates in memory", value_of(shared.active));
   gauge("crema_journal_queue", "Steps waiting for the journal", [&shared] { return shared.journal.depth(); });
   gauge("crema_undos_failing", "Undos that failed repeatedly and are being retried", [&shared] { return shared.undos.stuck(); });
@@ -104,7 +128,7 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     }
     for (const auto& sample : samplers) sample();
     const auto books = shared.books.look(shared.time.wall(), shared.settings.books_pending).books;
-    for (std::size_t i = 0; i < broken.size(); ++i) broken[i]->set(static_cast<double>(books[i].broken + books[i].groups_broken));
+    for (std::size_t i = 0; i < broken.size(); ++i) broken[i]->set(static_cast<double>(books[i].sums.broken + books[i].sums.groups_broken));
   };
 }
 

@@ -55,6 +55,9 @@ std::vector<storage::build_state> readable_builds(const storage::store& of);
 void add_builds_health(nlohmann::json& components, const std::vector<storage::build_state>& builds);
 /// Adds `states` if the scrub has found states that their events no longer produce.
 void add_states_health(nlohmann::json& components, const services& shared);
+/// With several shards, adds `asks` and `views`: the shards that do not answer this one, and how far views without a placement are behind.
+/// They are UP, because another shard is the cause.
+void add_shards_health(nlohmann::json& components, const services& shared);
 nlohmann::json circuit_breakers_report(const services& shared);
 nlohmann::json supervisors_report(const services& shared);
 /// As shard_operations::survey_actors(). `workers`: null in virtual time.

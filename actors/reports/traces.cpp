@@ -129,6 +129,8 @@ class tree_writer {
     if (s.record) {
       j["sequence"] = offset_of(s.record->sequence, s.shard);
       j["handledMs"] = s.record->at.ms * 1000;
+      if (shared_.settings.place.shards > 1) j["shard"] = s.shard;
+      if (!s.node.empty()) j["node"] = s.node;
       if (s.cause != storage::step_cause::notification) add_record(j, s);
     }
     has_all_marks_ = has_all_marks_ && has_all_marks(s);

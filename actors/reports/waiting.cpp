@@ -22,11 +22,22 @@ namespace {
 constexpr std::size_t listed_max = 100;
 
 /// In report order: problems first.
-enum class reason : std::uint8_t { failing, context_stopped, paused, circuit_open, queued, in_transit, caller_in_progress, not_due };
+enum class reason : std::uint8_t {
+  failing,
+  context_stopped,
+  paused,
+  circuit_open,
+  queued,
+  in_transit,
+  other_shard,
+  caller_in_progress,
+  not_due
+};
 
 std::string_view name_of(reason r) noexcept {
-  constexpr std::string_view names[] = {"failing",    "context stopped",    "paused", "circuit open", "queued",
-                                        "in transit", "caller in progress", "not due"};
+  constexpr std::string_view names[] = {
+      "failing", "context stopped", "paused", "circuit open", "queued", "in transit", "waiting for another shard", "caller in progress",
+      "not due"};
   return names[static_cast<std::size_t>(r)];
 }
 
@@ -147,6 +158,7 @@ class lister {
     auto j = common_fields(w);
     j["aggregate"] = aggregate(w.step.whose.context, w.step.whose.id);
     if (w.step.asker.id != 0) j["asker"] = aggregate(w.step.asker.context, w.step.asker.id);
+    if (record->held->asker) j["askerShard"] = record->held->asker->shard;
     if (record->held->undo) j["undo"] = record->held->undo.type().name;
     j["since"] = to_iso_text(record->at);
     return j;
@@ -221,7 +233,7 @@ json holds_report(services& shared, const storage::snapshot& now, std::optional<
   for (const auto& step : shared.holds.all()) {
     if (context && step.whose.context != *context) continue;
     const bool undone = shared.undos.find(step.ref).has_value();
-    all.push_back(undone ? list.look_at(step.ref) : waiting{reason::caller_in_progress, step.ref});
+    all.push_back(undone ? list.look_at(step.ref) : waiting{step.is_remote ? reason::other_shard : reason::caller_in_progress, step.ref});
     all.back().step = step;
   }
   const auto open = all.size();

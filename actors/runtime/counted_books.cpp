@@ -5,99 +5,200 @@
 
 #include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
-#include "core/codec.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::actors {
 
-counted_books::counted_books(const system_declaration& system, std::size_t open_max, const storage::store& from)
-    : system_(system), sums_(system, open_max) {
+namespace {
+
+constexpr std::size_t counted_records_per_turn = 2000;
+constexpr std::size_t recent_owed_max = 8192;
+constexpr int unanswered_requests_max = 5;  // beyond this, the other shard counts as silent
+
+}  // namespace
+
+counted_books::counted_books(const locator& locations, const type_catalog& types, const storage::store& from)
+    : locations_(locations),
+      types_(types),
+      store_(from),
+      sums_(locations.system, locations.settings.books_open_max),
+      log_(types, 1),
+      peers_(storage::book_peers(locations.system, locations.settings.place)) {
+  log_.skip_damage([](const std::exception& e) {
+    telemetry::log(telemetry::level::error, "the books skip unreadable events", {{"error", e.what()}});
+  });
+  if (!peers_.empty()) {
+    digest_ = storage::checksum(sums_.names(), 0);
+    peers_[shard_].has_more = false;
+  }
   try {
-    const auto now = from.read();
-    const auto bytes = now->get(storage::table::meta, storage::books_key());
-    if (!bytes) return;
-    wire::reader in(*bytes);
-    const auto position = in.varint();
-    const timestamp at{wire::unzigzag(in.varint())};
-    if (!sums_.decode(in.rest())) return;  // the system declares other books now
-    position_ = position;
-    at_ = at;
+    const auto stored = storage::stored_books::read(*from.read(), locations.system);
+    if (!stored || !sums_.decode(stored->sums)) return;  // the system may declare other books now
+    log_.seek(stored->position);
+    at_ = stored->at;
+    for (std::size_t i = 0; i < peers_.size(); ++i) static_cast<storage::stored_books::peer&>(peers_[i]) = stored->peers[i];
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::warn, "cannot read the stored books; recounting them", {{"error", e.what()}});
   }
 }
 
-void counted_books::gather() {
-  const std::lock_guard lock(waiting_mutex_);
-  waiting_.clear();
-  state_ = state::gathering;
-}
-
-void counted_books::count(const std::vector<std::shared_ptr<const storage::journal_record>>& records) {
+void counted_books::resume() {
   const std::lock_guard lock(mutex_);
-  for (const auto& r : records) count_record(*r);
-}
-
-void counted_books::follow(timestamp now) {
-  const std::lock_guard lock(mutex_);
-  if (began_.ms == 0) began_ = now;
-  {
-    const std::lock_guard other(waiting_mutex_);
-    state_ = state::following;
-  }
   catch_up();
+  log_.seek(log_.position());
+}
+
+bool counted_books::read_journal(timestamp now) {
+  const std::lock_guard lock(mutex_);
+  catch_up();  // before taking the snapshot, so that no commit is missed
+  if (log_.is_behind()) {
+    const auto some = log_.read(*store_.read(), counted_records_per_turn);
+    for (const auto& r : some->records) count_own(*r);
+  }
+  if (!log_.is_behind() && began_.ms == 0) began_ = now;
+  return log_.is_behind();
 }
 
 bool counted_books::add(const committed_batch_ptr& batch) {
   {
     const std::lock_guard lock(waiting_mutex_);
-    if (state_ == state::stopped) return false;
     waiting_.push_back(batch);
   }
   if (const std::unique_lock unused(mutex_, std::try_to_lock); unused) catch_up();
   return !has_updates_.exchange(true);
 }
 
-void counted_books::stop() {
-  const std::lock_guard lock(mutex_);
-  catch_up();
-  const std::lock_guard other(waiting_mutex_);
-  waiting_.clear();
-  state_ = state::stopped;
-}
-
-// Requires mutex_. Queued commits must wait until the journal has been read.
+// Requires mutex_.
 void counted_books::catch_up() {
   std::vector<committed_batch_ptr> some;
   {
     const std::lock_guard lock(waiting_mutex_);
-    if (state_ != state::following) return;
     some.swap(waiting_);
   }
-  for (const auto& batch : some)
-    for (const auto& r : batch->records) count_record(*r);
+  for (auto& batch : some) {
+    log_.offer(std::move(batch));
+    if (const auto next = log_.next_offered())
+      for (const auto& r : next->records) count_own(*r);
+  }
 }
 
-[[gnu::flatten]] void counted_books::count_record(const storage::journal_record& r) {
-  if (r.sequence < position_) return;
-  position_ = r.sequence + r.width();
-  at_ = r.at;
-  if (r.events.empty()) return;
+template <class Count>
+void counted_books::count_events(const storage::journal_record& r, const Count& count) {
   const process::critical_section under_lock;
   for (const auto& e : r.events) try {
       process::run_step(
           {e.type().name, "the books", 0, process::mix(process::mix(static_cast<std::uint64_t>(r.at.ms), r.subject.id), r.sequence)},
-          [&] { sums_.count(e, r.subject.id, r.at); });
+          [&] { count(e); });
     } catch (const std::exception& why) {  // a book's own function must not end the journal's thread
       telemetry::log(telemetry::level::error, "the books skip an unreadable event", {{"error", why.what()}});
     }
 }
 
-std::uint64_t counted_books::position() {
+void counted_books::peer::note_owed(std::uint64_t sequence) {
+  if (owed_before > sequence) return;
+  owed_before = sequence + 1;
+  if (recent.size() == recent_owed_max) recent.pop_front();
+  recent.push_back(sequence);
+}
+
+shard_id counted_books::home_of(const book_declaration& of, const book_entry& entry, std::uint64_t number, shard_id recorder) const {
+  return storage::counting_shard(*locations_.shard_map, of, entry, number, recorder);
+}
+
+[[gnu::flatten]] void counted_books::count_own(const storage::journal_record& r) {
+  at_ = r.at;
+  if (r.events.empty()) return;
+  if (peers_.empty()) return count_events(r, [&](const value& e) { sums_.count(e, r.subject.id, r.at); });
+  const book_sums::entry_filter is_here = [this, &r](const book_declaration& of, const book_entry& entry, std::uint64_t number) {
+    const auto home = home_of(of, entry, number, shard_);
+    if (home != shard_) peers_[home].note_owed(r.sequence);
+    return home == shard_;
+  };
+  count_events(r, [&](const value& e) { sums_.count(e, r.subject.id, r.at, is_here); });
+}
+
+std::uint64_t counted_books::changes() {
   has_updates_ = false;
   const std::lock_guard lock(mutex_);
   catch_up();
-  return position_;
+  return log_.position() + foreign_pieces_;
+}
+
+// While a number is out of balance, only the other shards can tell that its amounts are missing, rather than late.
+counted_books::exchange counted_books::next_exchange(shard_id with) {
+  const std::lock_guard lock(mutex_);
+  auto& p = peers_[with];
+  if (with == shard_) return {};
+  exchange next{std::nullopt, p.confirmed < p.owed_before};
+  if (p.has_more || !sums_.balanced()) {
+    next.request = request_for(p);
+    p.unanswered = std::min(p.unanswered + 1, unanswered_requests_max + 1);
+  } else {
+    p.unanswered = 0;
+  }
+  return next;
+}
+
+std::optional<journal_request> counted_books::receive(shard_id from, const journal_piece& piece) {
+  const auto records = piece.decode_records(from, types_);
+  const std::lock_guard lock(mutex_);
+  if (from >= peers_.size() || from == shard_) return std::nullopt;
+  auto& p = peers_[from];
+  if (piece.position == 0) return request_for(p);  // which also confirms what is counted
+  if (piece.position != p.position) return std::nullopt;
+  const book_sums::entry_filter is_here = [&](const book_declaration& of, const book_entry& entry, std::uint64_t number) {
+    return home_of(of, entry, number, from) == shard_;
+  };
+  for (const auto& r : records) count_events(*r, [&](const value& e) { sums_.count(e, r->subject.id, r->at, is_here); });
+  if (!records.empty()) ++foreign_pieces_;
+  p.position = piece.next;
+  p.has_more = !piece.is_last();
+  p.unanswered = 0;
+  return p.has_more ? std::optional(request_for(p)) : std::nullopt;
+}
+
+// Requires mutex_.
+bool counted_books::has_amount_for(shard_id to, const storage::raw_record& raw) {
+  const auto& recent = peers_[to].recent;
+  if (!recent.empty() && raw.sequence >= recent.front() && raw.sequence < log_.position())
+    return std::ranges::binary_search(recent, raw.sequence);
+  auto head = storage::decode_head(raw.sequence, raw.body, types_);
+  storage::journal_record r;
+  r.sequence = raw.sequence;
+  r.at = head.at;
+  r.subject.id = head.id;
+  while (r.events.size() < head.events) r.events.push_back(storage::decode_next_event(head.encoded, types_));
+  bool has_one = false;
+  const book_sums::entry_filter only_looks = [&](const book_declaration& of, const book_entry& entry, std::uint64_t number) {
+    has_one = has_one || home_of(of, entry, number, shard_) == to;
+    return false;
+  };
+  count_events(r, [&](const value& e) { sums_.count(e, r.subject.id, r.at, only_looks); });
+  return has_one;
+}
+
+std::optional<journal_piece> counted_books::serve(shard_id to, const journal_request& request) {
+  const std::lock_guard lock(mutex_);
+  catch_up();
+  const bool has_same_books = to < peers_.size() && request.digest == digest_;
+  if (has_same_books && log_.is_behind()) return std::nullopt;
+  journal_piece piece{request.reader, request.position, request.round};
+  if (to < peers_.size()) peers_[to].confirmed = std::max(peers_[to].confirmed, request.position);  // a request may be late
+  if (has_same_books && request.position >= peers_[to].owed_before) {
+    piece.next = piece.end = std::max(request.position, log_.position());
+    return piece;
+  }
+  const auto now = store_.read();
+  storage::journal_follower log(types_, request.position);
+  log.skip_damage([](const std::exception&) {});  // it was reported when it was counted
+  auto left = counted_records_per_turn;
+  const bool has_ended = log.scan(*now, [&](const storage::raw_record& raw) {
+    if (left-- == 0) return false;
+    if (!has_same_books || has_amount_for(to, raw)) piece.add(raw.sequence, raw.partition, raw.body);
+    return true;
+  });
+  piece.end = storage::next_sequence(*now);
+  piece.next = has_ended ? std::max(piece.end, request.position) : log.position();
+  return piece;
 }
 
 counted_books::view counted_books::look(timestamp now, std::chrono::seconds pending, std::size_t listed_max) {
@@ -105,17 +206,20 @@ counted_books::view counted_books::look(timestamp now, std::chrono::seconds pend
   catch_up();
   timestamp broken_before{now.ms - std::chrono::milliseconds(pending).count()};
   if (began_.ms == 0 || began_.ms >= broken_before.ms) broken_before = {};
-  view v{position_, at_, broken_before, {}};
-  for (std::size_t i = 0; i < system_.books.size(); ++i) v.books.push_back(sums_.of(i, broken_before, listed_max));
+  const bool has_all = std::ranges::none_of(peers_, [](const peer& p) { return p.has_more || p.unanswered > unanswered_requests_max; });
+  const bool has_given_all = std::ranges::all_of(peers_, [](const peer& p) { return p.confirmed >= p.owed_before; });
+  view v{log_.position(), at_, {}};
+  for (std::size_t i = 0; i < locations_.system.books.size(); ++i) {
+    const bool is_local = !locations_.system.books[i].may_cross_shards();
+    const auto before = is_local || has_all ? broken_before : timestamp{};
+    v.books.push_back({sums_.of(i, before, listed_max), before, is_local || (has_all && has_given_all)});
+  }
   return v;
 }
 
-std::string counted_books::checkpoint() {
+storage::stored_books counted_books::checkpoint() {
   const std::lock_guard lock(mutex_);
-  std::string out;
-  wire::put_varint(out, position_);
-  wire::put_varint(out, wire::zigzag(at_.ms));
-  return out.append(sums_.encode());
+  return {log_.position(), at_, {peers_.begin(), peers_.end()}, sums_.encode()};
 }
 
 }  // namespace crema::actors

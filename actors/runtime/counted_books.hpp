@@ -1,67 +1,103 @@
-// This node's running sums for the system's books. Thread-safe.
+// This shard's running sums for the system's books. Thread-safe.
 //
 // The journal's thread counts each commit while its records are still in the processor's cache. It never waits for a reader of the sums:
 // commits then queue up here.
+//
+// With several shards, an amount counts in the shard of the aggregate under whose number it stands, so both sides of a number meet. That
+// shard fetches it from the one that has recorded it (actors/background/bookkeeper.hpp).
 #pragma once
 
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "actors/runtime/journal.hpp"
+#include "actors/runtime/journal_message.hpp"
+#include "actors/runtime/locator.hpp"
 #include "core/book_sums.hpp"
 #include "storage/store.hpp"
+#include "storage/tables/stored_books.hpp"
 
 namespace crema::actors {
 
 class counted_books {
  public:
-  /// Resumes from the stored checkpoint, or from the first event.
-  counted_books(const system_declaration& system, std::size_t open_max, const storage::store& from);
+  /// Resumes from the stored checkpoint, or from the first event. The arguments outlive it.
+  counted_books(const locator& locations, const type_catalog& types, const storage::store& from);
 
-  /// Starts queuing commits. Earlier commits must be read from the journal.
-  void gather();
-  /// Counts records read from the journal, in log order. Skips those already counted.
-  void count(const std::vector<std::shared_ptr<const storage::journal_record>>& records);
-  /// Call it when all records before gather() are counted. The age limit for differences starts now, since sagas of the previous run may
-  /// still resolve them.
-  void follow(timestamp now);
-  /// Adds a new commit. Returns true if it is the first since the last call of position().
+  /// Call it when commits begin to be added. Earlier ones must be read.
+  void resume();
+  /// Counts a piece of the stored journal, if it is behind. Returns true if more remains. The age limit for differences starts when it
+  /// first returns false, since sagas of the previous run may still resolve them. Damaged records are skipped, so their amounts stay
+  /// missing.
+  bool read_journal(timestamp now);
+  /// Adds a new commit. Returns true if it is the first since the last call of changes().
   bool add(const committed_batch_ptr& batch);
-  /// add() must not be called after this.
-  void stop();
+  /// Increases whenever a new checkpoint would save work after a restart.
+  std::uint64_t changes();
 
-  /// Sequence up to which (exclusive) everything is counted.
-  std::uint64_t position();
+  /// What to send to another shard at intervals, while it is not empty for all of them.
+  struct exchange {
+    std::optional<journal_request> request;
+    bool has_amounts = false;  ///< for that shard, which has not confirmed them
+  };
+  shard_id peers() const noexcept { return static_cast<shard_id>(peers_.size()); }
+  exchange next_exchange(shard_id with);
+  /// Returns the next request if the source has more. Throws decode_error.
+  std::optional<journal_request> receive(shard_id from, const journal_piece& piece);
+  /// The records with amounts for another shard. Nothing while this one is counting its own journal. Throws storage_error or decode_error.
+  std::optional<journal_piece> serve(shard_id to, const journal_request& request);
+
+  struct book {
+    book_sums::summary sums;
+    timestamp broken_before;    ///< a saga may still resolve a newer difference
+    bool is_up_to_date = true;  ///< false: amounts may be on their way between this shard and another one
+  };
   struct view {
-    std::uint64_t position = 0;
-    timestamp at;             ///< of the last event counted; 0: there is none
-    timestamp broken_before;  ///< a saga may still resolve a newer difference
-    std::vector<book_sums::summary> books;
+    std::uint64_t position = 0;  ///< sequence up to which (exclusive) this shard's records are counted
+    timestamp at;                ///< of the last event counted; 0: there is none
+    std::vector<book> books;
   };
   view look(timestamp now, std::chrono::seconds pending, std::size_t listed_max = 0);
-  /// The value to store under storage::books_key().
-  std::string checkpoint();
+  storage::stored_books checkpoint();
 
  private:
-  enum class state : std::uint8_t { stopped, gathering, following };
+  struct peer : storage::stored_books::peer {
+    std::uint64_t confirmed = 0;  // it has counted this shard's records before this sequence
+    bool has_more = true;
+    int unanswered = 0;                // requests
+    std::deque<std::uint64_t> recent;  // the last records with an amount for it, so that serve() need not decode the others
 
-  void count_record(const storage::journal_record& r);
+    void note_owed(std::uint64_t sequence);
+  };
+
+  void count_own(const storage::journal_record& r);
+  template <class Count>
+  static void count_events(const storage::journal_record& r, const Count& count);
+  shard_id home_of(const book_declaration& of, const book_entry& entry, std::uint64_t number, shard_id recorder) const;
+  bool has_amount_for(shard_id to, const storage::raw_record& raw);
+  journal_request request_for(const peer& p) const { return {journal_reader_id::books, p.position, 0, digest_}; }
   void catch_up();
 
-  const system_declaration& system_;
+  const locator& locations_;
+  const type_catalog& types_;
+  const storage::store& store_;
+  const shard_id shard_ = locations_.settings.place.shard;
   std::mutex mutex_;  // guards the sums; locked before the other mutex
   book_sums sums_;
-  std::uint64_t position_ = 1;
-  timestamp at_, began_;  // 0: not yet
+  storage::journal_follower log_;
+  timestamp at_, began_;     // 0: not yet
+  std::vector<peer> peers_;  // by shard; empty unless amounts may cross shards
+  std::uint64_t digest_ = 0, foreign_pieces_ = 0;
 
   std::atomic<bool> has_updates_{false};
   std::mutex waiting_mutex_;
-  state state_ = state::stopped;
   std::vector<committed_batch_ptr> waiting_;
 };
 

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "base/process/assertion.hpp"
 #include "core/completion.hpp"
@@ -41,9 +42,11 @@ struct delivery {
     value undo_command = {};
     bool continues_work = false;  ///< an earlier step has already been done for it, so it is served before new work
     std::uint64_t origin = 0;     ///< the identity() of the request or message that began the chain
+    std::uint64_t path = 0;       ///< see storage::remote_asker
     /// Shared with the bulkhead: since when the receiver itself has been at work on it, on the steady clock. 0 while it waits behind other
     /// deliveries, or for the receiver's own partners.
     std::shared_ptr<std::atomic<std::int64_t>> own_time_since_us = {};
+    std::shared_ptr<const storage::remote_asker> remote = {};  ///< null: the asker lives in this shard
   };
   /// Durable: consumed by the receiver's record.
   struct message {
@@ -54,6 +57,8 @@ struct delivery {
   /// Durable: reverts a step that an asker did not confirm.
   struct undo {
     storage::outbox_ref ref;
+    bool is_remote = false;                              ///< its asker lives in another shard, so no start of its lane reads it from disk
+    std::vector<storage::stored_message> discards = {};  ///< for its record: see storage::discards_of()
   };
   using any_kind = std::variant<request, ask, message, undo>;
 
@@ -115,12 +120,13 @@ struct delivery {
   trace_context trace;
   crema::principal principal;
   bool compensating = false;
-  std::int64_t deadline_ms = 0;          ///< steady clock; 0: none
-  std::int64_t sent_us = 0;              ///< steady clock
-  std::uint64_t depends_on = 0;          ///< the response waits until this record is durable
-  bool may_be_duplicate = false;         ///< a fault may have duplicated it, so the receiver deduplicates
-  std::shared_ptr<const caller> client;  ///< of a request and its first asks, if known
-  bool marked = false;                   ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
+  std::int64_t deadline_ms = 0;             ///< steady clock; 0: none
+  std::int64_t sent_us = 0;                 ///< steady clock
+  std::uint64_t depends_on = 0;             ///< the response waits until this record is durable
+  std::vector<storage::record_ref> causes;  ///< what its partners have told it, for its record
+  bool may_be_duplicate = false;            ///< a fault may have duplicated it, so the receiver deduplicates
+  std::shared_ptr<const caller> client;     ///< of a request and its first asks, if known
+  bool marked = false;                      ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
 };
 using delivery_ptr = std::shared_ptr<delivery>;
 /// See delivery::identity().

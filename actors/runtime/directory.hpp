@@ -14,7 +14,7 @@ namespace crema::actors {
 /// Maps each lane to its current actor. A stopped context has none.
 class directory {
  public:
-  directory(std::size_t contexts, std::uint16_t partitions, shard_id shards)
+  directory(std::size_t contexts, std::uint16_t partitions, shard_id shards, std::size_t views)
       : partitions_per_context_(partitions),
         shards_(shards),
         partitions_(contexts * partitions),
@@ -22,7 +22,8 @@ class directory {
         calls_(contexts),
         sweepers_(contexts),
         projectors_(contexts),
-        relays_(contexts * shards) {}
+        relays_(contexts * shards),
+        global_projectors_(views) {}
 
   handle_slot& partition(storage::lane where) { return partitions_[where.context * partitions_per_context_ + where.partition]; }
   handle_slot& bulkhead(std::uint16_t context) { return bulkheads_[context]; }
@@ -30,7 +31,9 @@ class directory {
   handle_slot& sweeper(std::uint16_t context) { return sweepers_[context]; }
   handle_slot& projector(std::uint16_t context) { return projectors_[context]; }
   handle_slot& relay(storage::lane where) { return relays_[where.context * shards_ + *storage::destination_shard(where)]; }
-  handle_slot admission, timers, housekeeper, builder, fault_injector, arrivals, reference_copier;
+  handle_slot& global_projector(std::uint16_t view) { return global_projectors_[view]; }
+  handle_slot admission, timers, housekeeper, bookkeeper, builder, fault_injector;
+  handle_slot arrivals, reference_copier, ask_client, ask_server, journal_server;  ///< only with several shards
   synchronized<suspension_ptr> suspension;
 
   /// The actors that handle suspension_changed.
@@ -43,14 +46,16 @@ class directory {
   }
 
   void clear() {
-    for (auto* all : {&partitions_, &bulkheads_, &calls_, &sweepers_, &projectors_, &relays_})
+    for (auto* all : {&partitions_, &bulkheads_, &calls_, &sweepers_, &projectors_, &relays_, &global_projectors_})
       for (auto& slot : *all) slot.set({});
-    for (auto* slot : {&admission, &timers, &housekeeper, &builder, &fault_injector, &arrivals, &reference_copier}) slot->set({});
+    for (auto* slot : {&admission, &timers, &housekeeper, &bookkeeper, &builder, &fault_injector, &arrivals, &reference_copier, &ask_client,
+                       &ask_server, &journal_server})
+      slot->set({});
   }
 
  private:
   const std::size_t partitions_per_context_, shards_;
-  std::vector<handle_slot> partitions_, bulkheads_, calls_, sweepers_, projectors_, relays_;
+  std::vector<handle_slot> partitions_, bulkheads_, calls_, sweepers_, projectors_, relays_, global_projectors_;
 };
 
 }  // namespace crema::actors

@@ -18,7 +18,9 @@ std::vector<inbox::left_step> inbox::left_steps(const storage::snapshot& s, cons
   for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next()) {
     const auto ref = storage::parse_outbox_key(at->key(), types);
     if (ref.id.sequence >= first_sequence_) break;  // a hold of this run is resolved by its ticket
-    if (is_hold(ref)) found.push_back({ref, storage::decode_hold(at->value().substr(1), types)});  // skips the tag that marks a hold
+    if (!is_hold(ref)) continue;
+    auto step = storage::decode_hold(at->value().substr(1), types);  // skips the tag that marks a hold
+    if (!step.asker) found.push_back({ref, std::move(step)});
   }
   return found;
 }

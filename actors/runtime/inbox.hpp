@@ -59,7 +59,8 @@ class inbox {
     storage::outbox_ref ref;
     storage::hold held;
   };
-  /// Steps of an earlier run that nobody confirmed: to be undone before any request or ask is handled.
+  /// Steps of an earlier run that nobody confirmed: to be undone before any request or ask is handled. Not those for an asker in
+  /// another shard, which may have confirmed them.
   std::vector<left_step> left_steps(const storage::snapshot& s, const type_catalog& types) const;
   /// The next messages on disk. Empty: the reading is done, and the inbox is live or needs a further barrier.
   std::vector<storage::stored_message> read(const storage::snapshot& s, const type_catalog& types, std::size_t limit);

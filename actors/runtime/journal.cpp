@@ -45,7 +45,7 @@ std::shared_ptr<const storage::journal_record> journal::append(append_request&& 
       const auto at = epochs_.find(request.guard->where);
       if (at != epochs_.end() && at->second != request.guard->epoch) return nullptr;
     }
-    if (has_record) next_sequence_ = std::max(next_sequence_, request.not_before);
+    if (has_record) next_sequence_ = std::max(next_sequence_, std::max(floor_, request.not_before));
     record->sequence = has_record ? next_sequence_ : next_sequence_ - 1;
     if (has_record) {
       next_sequence_ += record->width();
@@ -69,6 +69,16 @@ std::shared_ptr<const storage::journal_record> journal::append(append_request&& 
   }
   if (wake) changed_.notify_one();
   return record;
+}
+
+void journal::advance_to(std::uint64_t sequence) {
+  const std::lock_guard lock(mutex_);
+  floor_ = std::max(floor_, sequence);
+}
+
+std::uint64_t journal::next_sequence() {
+  const std::lock_guard lock(mutex_);
+  return next_sequence_;
 }
 
 void journal::set_epoch(storage::lane where, std::uint64_t epoch) {

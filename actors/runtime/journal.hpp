@@ -24,6 +24,7 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/settings.hpp"
 #include "base/telemetry/metrics.hpp"
+#include "storage/journal/journal_follower.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
 
@@ -47,12 +48,8 @@ struct append_request {
   bool deferrable = false;  ///< no caller waits, so it may wait briefly for an urgent commit; its callbacks run last
 };
 
-/// The records of one commit, in log order. `previous` is the end sequence (exclusive) of the earlier commits, so readers can detect a gap.
-struct committed_batch {
-  std::uint64_t previous = 0, next = 0;
-  std::vector<std::shared_ptr<const storage::journal_record>> records;
-};
-using committed_batch_ptr = std::shared_ptr<const committed_batch>;
+using storage::committed_batch;
+using storage::committed_batch_ptr;
 
 class journal {
  public:
@@ -76,6 +73,11 @@ class journal {
   void after_durable(caf::event_based_actor* receiver, Message message, std::optional<fence> guard = {}) {
     append_and_notify({.guard = guard}, receiver, std::move(message));
   }
+
+  /// No later record gets a lower sequence. With several shards, this keeps effects behind their causes in the merged event stream.
+  void advance_to(std::uint64_t sequence);
+  /// All records so far have lower sequences.
+  std::uint64_t next_sequence();
 
   /// From now on `where` accepts this epoch only.
   void set_epoch(storage::lane where, std::uint64_t epoch);
@@ -132,7 +134,7 @@ class journal {
   bool waits_ = false, urgent_ = false;                // steps are queued; one of them is urgent, or there are many
   std::chrono::steady_clock::time_point defer_until_;  // applies while no step is urgent
   boost::unordered_flat_map<storage::lane, std::uint64_t> epochs_;
-  std::uint64_t next_sequence_;
+  std::uint64_t next_sequence_, floor_ = 0;
   bool stopping_ = false;
   std::atomic<std::size_t> depth_{0};
   static constexpr std::int64_t no_commit = INT64_MAX;

@@ -45,13 +45,19 @@ rejection not_running(const context_declaration& context, const context_status& 
                             (status.stopped ? "' is stopped; try again when it runs." : "' is starting; try again soon."));
 }
 
+hold_ticket::hold_ticket(message_dispatcher& dispatcher, remote_step step)
+    : dispatcher_(dispatcher), remote_(std::make_unique<remote_step>(std::move(step))) {
+  dispatcher_.remote_holds().claim(remote_->undo.step);
+}
+
 hold_ticket::~hold_ticket() {
-  if (!confirmed_) dispatcher_.undo(ref(), *step_->held);
+  if (has_ended_) return;
+  remote_ ? dispatcher_.undo(remote_->undo) : dispatcher_.undo(step_->hold_ref(), *step_->held);
 }
 
 void hold_ticket::confirm() {
-  confirmed_ = true;
-  dispatcher_.confirm(ref(), *step_->held);
+  has_ended_ = true;
+  if (!remote_) dispatcher_.confirm(step_->hold_ref(), *step_->held);
 }
 
 message_dispatcher::message_dispatcher(const message_dispatcher_dependencies& shared)
@@ -72,23 +78,44 @@ void message_dispatcher::count_stored() {
   const auto outbox = now->open(storage::table::outbox);
   for (bool there = outbox->seek({}); there; there = outbox->next()) {
     const auto ref = storage::parse_outbox_key(outbox->key(), shared_.types);
-    ++waiting_in(ref.where);
-    if (wire::reader in(outbox->value()); in.byte() != 0) {
-      const auto step = storage::decode_hold(in.rest(), shared_.types);
-      shared_.holds.enter(step.subject, ref, {});
-      count_compensation(ref, step.subject, step.undo);
-    } else if (const auto m = storage::decode_message(in, shared_.types); m.compensating && !storage::destination_shard(ref.where)) {
-      count_compensation(ref, m.to, m.payload);
-    } else if (!m.timer_name.empty()) {
-      timer_names_.add_stored(m);
+    wire::reader in(outbox->value());
+    if (in.byte() != 0) {
+      count_stored_hold(ref, storage::decode_hold(in.rest(), shared_.types));
+      continue;
     }
+    ++waiting_in(ref.where);
+    const auto m = storage::decode_message(in, shared_.types);
+    claim_if_verdict(m);
+    if (m.compensating && !storage::destination_shard(ref.where))
+      count_compensation(ref, m.to, m.payload);
+    else if (!m.timer_name.empty())
+      timer_names_.add_stored(m);
   }
+  for (shard_id from = 0; from < shared_.settings.place.shards && shared_.settings.place.shards > 1; ++from)
+    remote_holds_.raise_mark(from, storage::read_ask_mark(*now, from));
   const auto timers = now->open(storage::table::timers);
   for (bool there = timers->seek({}); there; there = timers->next()) {
     const auto m = decode_waiting(timers->value(), shared_.types);
     ++shared_.contexts[m.to.context].timers;
     if (!m.timer_name.empty()) timer_names_.add_stored(m);
   }
+}
+
+void message_dispatcher::count_stored_hold(const storage::outbox_ref& ref, storage::hold step) {
+  for (const auto& m : step.messages) claim_if_verdict(m);
+  if (!step.asker) {
+    ++waiting_in(ref.where);
+    shared_.holds.enter(step.subject, ref, {});
+    return count_compensation(ref, step.subject, step.undo);
+  }
+  shared_.holds.enter(step.subject, ref, {step.asker->context, step.asker->id, {}}, 0, true);
+  timer_names_.add_stored(ref, step);
+  remote_holds_.add({ref, std::make_shared<const storage::hold>(std::move(step))});
+}
+
+void message_dispatcher::claim_if_verdict(const storage::stored_message& m) {
+  const auto to = storage::destination_shard(m.ref.where);
+  if (const auto* const v = m.payload.as<verdict>(); v != nullptr && to) remote_holds_.claim({*to, v->sequence()});
 }
 
 void message_dispatcher::count_compensation(const storage::outbox_ref& ref, const storage::address& to, const value& command) {
@@ -185,7 +212,7 @@ void message_dispatcher::count_consumed(const committed_batch& done) noexcept {
 }
 
 delivery_ptr message_dispatcher::delivery_of(const storage::outbox_ref& ref, const storage::hold& step) {
-  auto d = std::make_shared<delivery>(*this, delivery::undo{ref});
+  auto d = std::make_shared<delivery>(*this, delivery::undo{ref, step.asker != nullptr, storage::discards_of(step)});
   d->to = d->from = step.subject;
   d->payload = step.undo;
   d->causation = ref.id.sequence;
@@ -204,6 +231,29 @@ void message_dispatcher::undo(const storage::outbox_ref& ref, const storage::hol
   // Undos pass through the bulkhead like asks, so an undo arrives before a retry of its ask.
   if (const auto bulkhead = shared_.directory.bulkhead(step.subject.context).get()) return send_to(bulkhead, delivery_of(ref, step));
   deliver(delivery_of(ref, step));
+}
+
+// No record confirms the step, and none ever will, so this needs no commit. If it is lost, the partner inquires.
+void message_dispatcher::undo(const undo_remote_step& remote) {
+  remote_holds_.release(remote.step);
+  if (!stopping()) send_to(shared_.directory.ask_client.get(), remote);
+}
+
+bool message_dispatcher::carry_out(const verdict& v, storage::record_ref cause, timestamp at) {
+  const auto held = remote_holds_.take(v.sequence(), cause.shard);
+  if (!held) return true;
+  const auto& step = *held->step;
+  append_request request{.record = std::make_shared<storage::journal_record>(storage::record_of_verdict(held->where, step, v.discards, at)),
+                         .not_before = cause.sequence + 1,
+                         .deferrable = true};
+  request.record->causes = {cause};
+  if (v.discards) ++waiting_in(held->where.where);  // see count_consumed()
+  const bool has_names = std::ranges::any_of(step.messages, [](const auto& m) { return !m.timer_name.empty(); });
+  const auto written = has_names ? timer_names_.append(std::move(request)) : shared_.journal.append(std::move(request));
+  if (!written) return false;
+  shared_.holds.leave(step.subject, held->where);
+  dispatch_all(*written);
+  return true;
 }
 
 void message_dispatcher::acknowledge(delivery& d) noexcept {
@@ -279,8 +329,12 @@ void message_dispatcher::reply(delivery& d, value answer, std::shared_ptr<hold_t
   if (d.acknowledged) return;
   acknowledge(d);
   const auto& ask = d.as<delivery::ask>();
-  send_reply(ask.reply_to,
-             {.ask = ask.number, .answer = std::move(answer), .depends_on = d.depends_on, .ticket = std::move(ticket), .marked = d.marked});
+  send_reply(ask.reply_to, {.ask = ask.number,
+                            .answer = std::move(answer),
+                            .depends_on = d.depends_on,
+                            .ticket = std::move(ticket),
+                            .marked = d.marked,
+                            .causes = std::move(d.causes)});
 }
 
 void message_dispatcher::redeliver(delivery&& d) {

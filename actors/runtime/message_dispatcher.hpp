@@ -24,6 +24,7 @@
 #include "actors/runtime/named_timers.hpp"
 #include "actors/runtime/pending_holds.hpp"
 #include "actors/runtime/pending_undos.hpp"
+#include "actors/runtime/remote_holds.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/runtime/waiting_change.hpp"
 #include "actors/settings.hpp"
@@ -37,9 +38,10 @@ struct ask_reply {
   std::uint64_t ask = 0;
   std::optional<rejection> refused = {};
   value answer = {};
-  std::uint64_t depends_on = 0;              ///< see delivery::depends_on
-  std::shared_ptr<hold_ticket> ticket = {};  ///< null where the partner recorded nothing
-  bool marked = false;                       ///< see delivery::marked
+  std::uint64_t depends_on = 0;                  ///< see delivery::depends_on
+  std::shared_ptr<hold_ticket> ticket = {};      ///< null where the partner recorded nothing
+  bool marked = false;                           ///< see delivery::marked
+  std::vector<storage::record_ref> causes = {};  ///< see delivery::causes
 };
 using ask_reply_ptr = std::shared_ptr<ask_reply>;
 inline void send_reply(const caf::actor& to, ask_reply&& reply) { send_to(to, std::make_shared<ask_reply>(std::move(reply))); }
@@ -91,8 +93,20 @@ class message_dispatcher {
   void hand_over(delivery_ptr d);
   /// Sends a durable message, whose record was appended, to the actor that handles it.
   void dispatch(const storage::stored_message& m);
+  /// The same for all messages of a record. Notifications go first: the other messages may cause notifications to the same person, which
+  /// must reach the call dispatcher later.
+  void dispatch_all(const storage::journal_record& r) {
+    for (const bool notifications : {true, false})
+      for (const auto& m : r.messages)
+        if ((m.ref.where.partition == storage::call_partition) == notifications) dispatch(m);
+  }
   /// Reverts a step that will not be confirmed.
   void undo(const storage::outbox_ref& ref, const storage::hold& step);
+  /// Ends a hold as its asker's shard says, unless it has ended. `cause`: the record that has sent the verdict. False: the journal refuses.
+  bool carry_out(const verdict& v, storage::record_ref cause, timestamp at);
+  actors::remote_holds& remote_holds() noexcept { return remote_holds_; }
+  /// Tells another shard that a step there will not be confirmed.
+  void undo(const undo_remote_step& remote);
   /// Makes the step final.
   void confirm(const storage::outbox_ref& ref, const storage::hold& step) { shared_.holds.leave(step.subject, ref); }
   delivery_ptr delivery_of(const storage::stored_message& m);
@@ -133,12 +147,15 @@ class message_dispatcher {
   void reject_when_durable(delivery& d, rejection why);
   std::atomic<std::int64_t>& waiting_in(storage::lane where) const noexcept { return shared_.contexts[where.context].waiting_in(where); }
   bool stopping() const noexcept;
+  void count_stored_hold(const storage::outbox_ref& ref, storage::hold step);
+  void claim_if_verdict(const storage::stored_message& m);
   void count_compensation(const storage::outbox_ref& ref, const storage::address& to, const value& command);
 
   const message_dispatcher_dependencies shared_;
   std::vector<std::vector<std::uint16_t>> fed_by_;  // by context: the outboxes that its events may add to, transitively
   std::atomic<std::int64_t> compensations_{0};
   named_timers timer_names_{shared_.journal, shared_.contexts, shared_.directory};
+  actors::remote_holds remote_holds_;
   std::mutex parked_mutex_;
   std::map<storage::lane, std::vector<delivery_ptr>> parked_;
   telemetry::counter undone_steps_;

@@ -30,8 +30,18 @@ bool named_timers::affected_by(const storage::journal_record& r) noexcept {
 
 void named_timers::add_stored(const storage::stored_message& m) {
   const std::lock_guard lock(mutex_);
-  slots_[name_of(m)].timers.push_back({m.due_ms, m.ref});
-  if (m.due_ms == 0) fired_.emplace(m.ref, name_of(m));
+  auto& s = slots_[name_of(m)];
+  s.timers.push_back({m.due_ms, m.ref});
+  if (m.due_ms == 0)
+    fired_.emplace(m.ref, name_of(m));
+  else
+    s.decided_by = std::max(s.decided_by, m.causation);
+}
+
+void named_timers::add_stored(const storage::outbox_ref& where, const storage::hold& step) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& m : step.messages)
+    if (has_timer_name(m)) ++slots_[held_[where].emplace_back(name_of(m))].holds;
 }
 
 std::shared_ptr<const storage::journal_record> named_timers::append(append_request request) {

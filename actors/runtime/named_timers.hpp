@@ -34,6 +34,8 @@ class named_timers {
 
   /// At the start: a named timer that waits in the timers or, having fired, in the outbox.
   void add_stored(const storage::stored_message& m);
+  /// At the start: a step that another shard may still confirm.
+  void add_stored(const storage::outbox_ref& where, const storage::hold& step);
 
   /// Whether the record sets or cancels a named timer, or confirms a step that does. Such a record, and one that undoes such a step or
   /// consumes a named timer, has to be appended here.

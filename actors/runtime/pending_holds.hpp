@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <compare>
 #include <cstdint>
@@ -29,12 +30,14 @@ class pending_holds {
     aggregate whose;
     storage::outbox_ref ref;  ///< of its hold
     aggregate asker;          ///< number 0: it ended with an earlier run of the node
+    bool is_remote = false;   ///< the asker lives in another shard
   };
 
-  void enter(const storage::address& whose, const storage::outbox_ref& ref, const storage::address& asker, std::uint64_t chain = 0) {
+  void enter(const storage::address& whose, const storage::outbox_ref& ref, const storage::address& asker, std::uint64_t chain = 0,
+             bool is_remote = false) {
     auto& s = shard_of(whose);
     const std::lock_guard lock(s.mutex);
-    s.askers[{{whose.context, whose.id}, ref}] = {{asker.context, asker.id}, chain};
+    s.askers[{{whose.context, whose.id}, ref}] = {{asker.context, asker.id}, chain, is_remote};
   }
   /// Call it when the step is confirmed or undone.
   void leave(const storage::address& whose, const storage::outbox_ref& ref) {
@@ -42,20 +45,24 @@ class pending_holds {
     const std::lock_guard lock(s.mutex);
     s.askers.erase({{whose.context, whose.id}, ref});
   }
-  /// Ignores the steps of `own_chain`, since a reply to that chain is confirmed or undone together with them.
-  bool any(const storage::address& whose, std::uint64_t own_chain = 0) {
+  enum class askers : std::uint8_t { none, only_remote, local };
+  /// Where the askers of its pending steps live. Ignores the steps of `own_chain`, since a reply to that chain is confirmed or undone
+  /// together with them.
+  askers askers_of(const storage::address& whose, std::uint64_t own_chain = 0) {
     auto& s = shard_of(whose);
     const std::lock_guard lock(s.mutex);
     const aggregate wanted{whose.context, whose.id};
+    auto found = askers::none;
     for (auto at = s.askers.lower_bound({wanted, {}}); at != s.askers.end() && at->first.first == wanted; ++at)
-      if (own_chain == 0 || at->second.chain != own_chain) return true;
-    return false;
+      if (own_chain == 0 || at->second.chain != own_chain)
+        found = std::max(found, at->second.is_remote ? askers::only_remote : askers::local);
+    return found;
   }
   std::vector<step> all() {
     std::vector<step> found;
     for (auto& s : shards_) {
       const std::lock_guard lock(s.mutex);
-      for (const auto& [key, by] : s.askers) found.push_back({key.first, key.second, by.asker});
+      for (const auto& [key, by] : s.askers) found.push_back({key.first, key.second, by.asker, by.is_remote});
     }
     return found;
   }
@@ -64,6 +71,7 @@ class pending_holds {
   struct asked_by {
     aggregate asker;
     std::uint64_t chain = 0;
+    bool is_remote = false;
   };
   struct shard {
     std::mutex mutex;

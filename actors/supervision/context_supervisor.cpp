@@ -17,6 +17,7 @@
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/projection.hpp"
 
 namespace crema::actors {
 
@@ -28,6 +29,7 @@ struct drop_after_barrier {
 };
 struct look_whether_open {};
 constexpr milliseconds look_whether_open_every{2};
+constexpr std::uint16_t first_global_view_partition = 0xE000;  // like storage::view_partition, plus the view's index; never stored
 
 // One context's part of the supervision tree: its bulkhead with the partitions, its projector, its call dispatcher, its sweeper and its
 // relays. Starts and stops the context.
@@ -67,7 +69,7 @@ class context_supervisor : public supervisor {
   const char* name() const override { return "crema.context"; }
 
  private:
-  enum class role : std::uint8_t { bulkhead, projector, calls, sweeper, relay };
+  enum class role : std::uint8_t { bulkhead, projector, global_projector, calls, sweeper, relay };
   struct part {
     role is = role::bulkhead;
     std::uint16_t partition = 0;
@@ -83,12 +85,17 @@ class context_supervisor : public supervisor {
     const auto owned = [&](const auto& d) { return d.context == own; };
     auto& slots = shared_.directory;
     if (!context_.service) add(role::bulkhead, 0, "bulkhead", &slots.bulkhead(own));
-    if (std::ranges::any_of(shared_.system.views, owned)) add(role::projector, storage::view_partition, "projector", &slots.projector(own));
+    const auto here = shared_.settings.place;
+    if (std::ranges::any_of(shared_.system.views, [&](const auto& v) { return owned(v) && !storage::spans_shards(v, here); }))
+      add(role::projector, storage::view_partition, "projector", &slots.projector(own));
+    for (const auto& v : shared_.system.views)
+      if (owned(v) && storage::spans_shards(v, here) && here.shard == 0)
+        add(role::global_projector, static_cast<std::uint16_t>(first_global_view_partition + v.index), "projector-" + v.name,
+            &slots.global_projector(v.index));
     if (context_.service || std::ranges::any_of(shared_.system.notifications, owned))
       add(role::calls, storage::call_partition, "calls", &slots.calls(own));
     if (std::ranges::count(shared_.system.sweeps, own, &sweep_declaration::receiver) > 0)
       add(role::sweeper, storage::sweep_partition, "sweeper", &slots.sweeper(own));
-    const auto here = shared_.settings.place;
     for (shard_id to = 0; to < here.shards && shared_.system.receives_cross_shard(context_); ++to)
       if (const auto lane = storage::lane_to_shard(own, to); to != here.shard)
         add(role::relay, lane.partition, "relay-" + std::to_string(to), &slots.relay(lane));
@@ -108,7 +115,16 @@ class context_supervisor : public supervisor {
     switch (parts_[i].is) {
       case role::bulkhead: return spawn_bulkhead(*this, s, context_);
       case role::projector:
-        return spawn_projector(*this, {s.system, s.types, s.time, s.store, s.journal, s.faults, s.spans, s.directory}, context_, guard);
+        return spawn_projector(
+            *this, {s.system, s.types, s.settings, s.time, s.store, s.journal, s.faults, s.spans, s.directory, s.contexts[context_.index]},
+            context_, guard);
+      case role::global_projector: {
+        const auto& view = s.system.views[guard.where.partition - first_global_view_partition];
+        return spawn_global_projector(*this,
+                                      {s.types, s.settings, s.time, s.store, s.journal, s.records, s.faults, s.directory, s.send_to_shard,
+                                       s.global_views[view.index]},
+                                      view, guard);
+      }
       case role::calls:
         return spawn_call_dispatcher(*this,
                                      {s.system, s.types, s.settings, s.time, s.store, s.journal, s.metrics, s.random, s.spans, s.records,
@@ -119,7 +135,8 @@ class context_supervisor : public supervisor {
             *this, {s.system, s.types, s.settings, s.store, s.journal, s.records, s.contexts, s.locations, s.dispatcher, s.directory},
             guard);
       case role::relay:
-        return spawn_relay(*this, {s.settings, s.types, s.store, s.journal, s.records, s.send_to_shard, s.directory}, guard);
+        return spawn_relay(
+            *this, {s.settings, s.types, s.store, s.journal, s.records, s.send_to_shard, s.directory, s.dispatcher.remote_holds()}, guard);
     }
     return {};
   }
@@ -136,7 +153,7 @@ class context_supervisor : public supervisor {
 
   // A projector that cannot read the store never terminates its context.
   bool is_isolated(std::size_t i, const caf::error& reason) const override {
-    return parts_[i].is == role::projector && reason == caf::sec::runtime_error;
+    return (parts_[i].is == role::projector || parts_[i].is == role::global_projector) && reason == caf::sec::runtime_error;
   }
 
   void switch_to(const context_switch& r) {

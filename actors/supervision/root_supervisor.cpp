@@ -14,6 +14,9 @@
 #include "actors/background/timers.hpp"
 #include "actors/messaging/admission.hpp"
 #include "actors/messaging/arrivals.hpp"
+#include "actors/messaging/ask_client.hpp"
+#include "actors/messaging/ask_server.hpp"
+#include "actors/messaging/journal_server.hpp"
 #include "actors/messaging/reference_copier.hpp"
 #include "actors/supervision/supervisor.hpp"
 #include "storage/tables/layout.hpp"
@@ -23,7 +26,7 @@ namespace crema::actors {
 namespace {
 
 // The root of the tree: one supervisor per context, the admission queue, the timers, the housekeeper, the builder and, where they are
-// needed, the bookkeeper, the schedules, the fault keeper, the arrivals from other shards and the reference copier. Exceeding its restart
+// needed, the bookkeeper, the schedules, the fault keeper, and the actors that talk to other shards. Exceeding its restart
 // intensity stops the node, which then recovers from disk.
 class root_supervisor : public supervisor {
  public:
@@ -38,12 +41,17 @@ class root_supervisor : public supervisor {
     all.push_back({"admission", &shared_.directory.admission});
     all.push_back({"timers", &shared_.directory.timers});
     all.push_back({"housekeeper", &shared_.directory.housekeeper});
-    if (!shared_.system.books.empty()) all.push_back({"bookkeeper"});
+    if (!shared_.system.books.empty()) all.push_back({"bookkeeper", &shared_.directory.bookkeeper});
     if (!shared_.system.schedules.empty() && shared_.settings.place.shard == 0) all.push_back({"schedules"});
     all.push_back({"builder", &shared_.directory.builder});
     if (shared_.settings.faults_enabled) all.push_back({"faults", &shared_.directory.fault_injector});
-    if (shared_.settings.place.shards > 1) all.push_back({"arrivals", &shared_.directory.arrivals});
-    if (shared_.settings.place.shards > 1) all.push_back({"references", &shared_.directory.reference_copier});
+    if (shared_.settings.place.shards > 1) {
+      all.push_back({"arrivals", &shared_.directory.arrivals});
+      all.push_back({"references", &shared_.directory.reference_copier});
+      all.push_back({"askClient", &shared_.directory.ask_client});
+      all.push_back({"askServer", &shared_.directory.ask_server});
+      all.push_back({"journalServer", &shared_.directory.journal_server});
+    }
     supervise(std::move(all));
     for (std::size_t i = 0; i < children().size(); ++i) start(i);
     return supervising([this](context_switch& m) { switch_context(std::move(m)); }, [this](faults_changed) { notify_of_faults(); },
@@ -72,9 +80,16 @@ class root_supervisor : public supervisor {
     if (which == "schedules")
       return spawn_scheduler(
           *this, {s.system, s.settings, s.time, s.store, s.journal, s.random, s.records, s.contexts, s.locations, s.dispatcher});
-    if (which == "bookkeeper") return spawn_bookkeeper(*this, {s.types, s.time, s.store, s.journal, s.books});
+    if (which == "bookkeeper") return spawn_bookkeeper(*this, {s.settings, s.time, s.journal, s.records, s.books, s.send_to_shard});
     if (which == "builder") return spawn_builder(*this, {s.system, s.types, s.settings, s.time, s.store, s.journal});
     if (which == "arrivals") return spawn_arrivals(*this, {s.types, s.store, s.journal, s.records, s.locations, s.dispatcher});
+    if (which == "askClient")
+      return spawn_ask_client(
+          *this, {s.locations, s.types, s.time, s.store, s.journal, s.records, s.contexts, s.dispatcher, s.send_to_shard, s.open_circuits});
+    if (which == "askServer")
+      return spawn_ask_server(*this,
+                              {s.system, s.types, s.settings, s.time, s.journal, s.contexts, s.dispatcher, s.directory, s.send_to_shard});
+    if (which == "journalServer") return spawn_journal_server(*this, {s.types, s.settings, s.store, s.journal, s.books, s.send_to_shard});
     if (which == "references")
       return spawn_reference_copier(
           *this, {s.system, s.settings, s.time, s.store, s.journal, *s.references, s.send_to_shard, s.directory.reference_copier});

@@ -39,8 +39,9 @@ services::services(const system_declaration& declared, const runtime_settings& s
       records(t, s.clock_jump_min, last_record_time(*st.read(), types)),
       locations{declared, s, shard_map},
       contexts(declared.contexts.size()),
-      books(declared, s.books_open_max, st),
-      directory(declared.contexts.size(), s.partitions, s.place.shards) {
+      books(locations, types, st),
+      global_views(declared.views.size()),
+      directory(declared.contexts.size(), s.partitions, s.place.shards, declared.views.size()) {
   const auto now = st.read();
   if (const auto ahead = records.last().ms - t.wall().ms; records.last().ms != 0 && ahead > s.clock_jump_min.count())
     telemetry::log(telemetry::level::warn,
@@ -59,6 +60,7 @@ services::services(const system_declaration& declared, const runtime_settings& s
     }
     status.recorded.add_all_up_to(status.last_id);
     status.active_in = std::vector<std::atomic<std::int64_t>>(s.partitions);
+    status.asks_to_other_shards = std::vector<std::atomic<std::uint64_t>>(declared.contexts.size());
     status.leaving = std::vector<std::atomic<std::int64_t>>(s.place.shards);
     if (c.service) status.settings = {service_bulkhead, {c.service->rate_per_second}};
     if (const auto known = s.contexts.find(c.name); known != s.contexts.end()) status.settings = known->second;

@@ -12,6 +12,7 @@
 
 #include <crema/declaration.hpp>
 #include <crema/record.hpp>
+#include "actors/background/global_projector.hpp"
 #include "actors/background/housekeeper.hpp"
 #include "actors/entity/entity.hpp"
 #include "actors/messaging/admission.hpp"
@@ -54,8 +55,7 @@ struct services {
   telemetry::trace_ring& traces;
   fault_registry& faults;
   alignas(64) random_source random;
-  remote_reader read;  ///< set before any actor runs, like the next five
-  std::shared_ptr<notification_sink> sink;
+  std::shared_ptr<notification_sink> sink;  ///< set before any actor runs, like the next four
   std::shared_ptr<service_transport> transport;
   std::function<void(const message_batch&)> send_to_shard;
   purge_check unpurged_copy;
@@ -75,6 +75,8 @@ struct services {
   failed_attempts failed;
   scrub_status scrub;
   counted_books books;
+  std::vector<synchronized<global_view_status>> global_views;  ///< by view
+  std::atomic<std::uint64_t> open_circuits{0};                 ///< a bit for each shard to which asks are refused
   std::atomic<bool> closing{false};
   // Counters that every order writes have their own cache lines.
   alignas(64) std::atomic<std::int64_t> active{0};
@@ -84,9 +86,9 @@ struct services {
   alignas(64) message_dispatcher dispatcher{{system, types, settings, time, store, journal, metrics, faults, spans, locations, contexts,
                                              holds, undos, failed, closing, directory}};
   actors::directory directory;
-  const entity_dependencies for_entities{system,   types, settings,   time,      store, journal,    faults,
-                                         random,   spans, records,    locations, read,  references, keeps_creation_times,
-                                         contexts, holds, dispatcher, directory};
+  const entity_dependencies for_entities{
+      system,   types, settings,   time,     store, journal, faults, random, spans, records, locations, references, keeps_creation_times,
+      contexts, holds, dispatcher, directory};
 };
 
 }  // namespace crema::actors

@@ -116,6 +116,7 @@ std::string reason_of(const json& item, const std::string& receiver) {
   if (state == "circuit open") return "the circuit of " + context + " is open";
   if (state == "queued") return "queued behind an older message to the same receiver";
   if (state == "caller in progress") return "waits for its caller, which is still in progress";
+  if (state == "waiting for another shard") return "waits for its caller in shard " + member_at(item, "askerShard").dump();
   if (state == "not due") return "a timer, due " + time_at(item, "dueAt");
   return state;
 }

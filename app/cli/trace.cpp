@@ -78,6 +78,13 @@ std::string result_words(const json& step) {
   return text_in(step, "cause") == "notification" ? "delivered" : step.contains("deadLetter") ? "" : "no change";
 }
 
+// " (n2, shard 1)"; empty on a standalone node.
+std::string place_words(const json& step) {
+  auto words = text_in(step, "node");
+  if (const auto shard = number_in(step, "shard")) add_to_list(words, "shard " + whole(*shard));
+  return words.empty() ? words : " (" + words + ")";
+}
+
 std::string describe(const json& step, bool utf8) {
   auto words = cause_words(step);
   if (const auto result = result_words(step); !result.empty()) words += (words.empty() ? "" : utf8 ? " → " : " -> ") + result;
@@ -149,7 +156,7 @@ void add_lines(std::vector<line>& lines, const json& step, const std::string& he
   const auto& steps = steps_of(step);
   const std::string branch = utf8 ? "├─ " : "|- ", last_branch = utf8 ? "└─ " : "`- ", trunk = utf8 ? "│  " : "|  ";
   const auto indent = below + (steps.empty() ? "   " : trunk);
-  lines.push_back({head, indent, text_in(step, "aggregate") + "  " + describe(step, utf8), number_in(step, "queuedMs"),
+  lines.push_back({head, indent, text_in(step, "aggregate") + place_words(step) + "  " + describe(step, utf8), number_in(step, "queuedMs"),
                    number_in(step, "handledMs"), number_in(step, "committedMs")});
   for (const auto& mark : array_at(step, "marks"))
     lines.push_back({.head = indent, .hanging = indent + "  ", .text = "! " + mark_words(mark), .is_mark = true});

@@ -219,6 +219,25 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
                                    : storage::verify(*store, system, on_all_cores()));
 }
 
+// It prints nothing as JSON unless there is a fault, so that a sound directory has one document for each shard.
+int verify_across_shards(const system_catalog& systems, const cli::verify_options& options, const storage::shard_set& all) {
+  std::vector<std::unique_ptr<storage::store>> shards;
+  for (const auto& directory : all.directories()) {
+    auto replica = cluster::read_replica(cluster::replica_dependencies_of(directory, to_read(options.settings)));
+    shards.push_back(replica ? std::move(replica) : all.open_source(shards.size(), to_read(options.settings)));
+  }
+  const auto report = storage::verify_across_shards(storage::data_source(shards), systems.find(options.system), on_all_cores());
+  if (options.json) {
+    if (!report.clean()) std::cout << storage::to_json(report);
+  } else {
+    for (const auto& note : report.notes) std::cout << "note: " << note << '\n';
+    for (const auto& fault : report.faults) std::cout << "FAULT: " << fault << '\n';
+    std::cout << "across shards: keys, books and views " << (report.clean() ? "agree" : "disagree") << " with the journals\n";
+  }
+  std::cout << std::flush;
+  return report.clean() ? cli::ok : cli::failed;
+}
+
 timestamp report_end(const storage::downloaded_backup& download, const storage::data_source& source, const system_declaration& system) {
   const auto until = storage::restorable_until(source, system, download.until);
   std::cout << "the backup has the changes up to " << to_iso_text(until)
@@ -241,7 +260,6 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   (void)storage::catalog_of_source(*from.front()->read(), system);
   add_formats_of_source(system, module_list(systems.modules()), options.settings, *from.front());
   const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
-  if (const auto why = then > 1 ? system.sharding_error() : ""; !why.empty()) storage::throw_format_error("--shards: " + why);
   const storage::data_source source(from);
   const auto complete_until = download ? report_end(*download, source, system) : timestamp{};
   const auto upto = storage::resolve_target(source, system, target, actors::system_clock().wall(), complete_until);
@@ -327,7 +345,8 @@ int verify(const system_catalog& systems, const cli::verify_options& options) {
       std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");
     if (!lacks_replica(shard)) result = std::max(result, verify_shard(systems, options, all, s));
   }
-  return result;
+  const bool has_all_shards = all.directories().size() > 1 && std::ranges::none_of(all.directories(), lacks_replica);
+  return result == cli::ok && has_all_shards ? verify_across_shards(systems, options, all) : result;
 }
 
 int restore(const system_catalog& systems, const cli::restore_options& options) {

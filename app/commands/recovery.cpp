@@ -6,9 +6,10 @@
 #include "app/commands/served_system.hpp"
 #include "base/process/process.hpp"
 #include "cluster/member/member.hpp"
-#include "storage/journal/stored_journal.hpp"
+#include "storage/journal/journal_follower.hpp"
 #include "storage/maintenance/group_offsets.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/global_view.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -23,14 +24,11 @@ storage::group_offsets offsets_within_ends(const system_declaration& system, con
   const auto shards = static_cast<shard_id>(stores.size());
   const auto types = system.catalog();
   storage::group_offsets offsets(*stores.front()->read(), system, {shards, shards});
-  for (shard_id s = 0; s < shards; ++s) {
-    const auto now = stores[s]->read();
-    for (storage::journal_reader log(*now, 0); const auto raw = log.next();) {
-      const auto record = storage::decode_body(raw->sequence, raw->partition, raw->body, types);
-      offsets.take_old(record, s);
-      offsets.take_new(record, s);
-    }
-  }
+  for (shard_id s = 0; s < shards; ++s)
+    storage::journal_follower(types).for_each(*stores[s]->read(), [&](const storage::record_ptr& r) {
+      offsets.take_old(*r, s);
+      offsets.take_new(*r, s);
+    });
   return offsets;
 }
 
@@ -38,6 +36,7 @@ struct shard_ends {
   std::vector<std::uint64_t> next_sequences;
   std::vector<stored_id> contexts;
   std::optional<storage::group_offsets> offsets;
+  std::vector<stored_id> global_views;
 };
 
 shard_ends read_ends(const system_catalog& systems, const std::vector<std::filesystem::path>& shards, storage::node_store_options options) {
@@ -55,6 +54,8 @@ shard_ends read_ends(const system_catalog& systems, const std::vector<std::files
   if (name.empty()) return ends;
   const auto system = systems.find(name);
   ends.contexts = system.catalog().contexts;
+  for (const auto& view : system.views)
+    if (view.is_global()) ends.global_views.push_back(view.resource.id.id);
   ends.offsets.emplace(offsets_within_ends(system, stores));
   return ends;
 }
@@ -69,7 +70,12 @@ void recover_shards(const system_catalog& systems, const std::vector<std::filesy
     cluster::make_only_member(cluster::replica_dependencies_of(shard, options), [&](storage::transaction& tx) {
       storage::begin_history(tx, process::random_number(), now);
       storage::rewind_arrivals(tx, ends.next_sequences, ends.contexts);
-      if (ends.offsets && shard == shards.front()) ends.offsets->write(tx);
+      if (!ends.offsets) return;
+      // What follows other shards may have seen records that these have lost.
+      tx.erase(storage::table::meta, storage::books_key());
+      if (shard != shards.front()) return;
+      for (const auto view : ends.global_views) tx.put(storage::table::meta, storage::rebuild_request_key(view), "1");
+      ends.offsets->write(tx);
     });
 }
 

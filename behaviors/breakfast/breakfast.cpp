@@ -42,8 +42,7 @@ system_declaration breakfast() {
       .records<ordered, order_canceled, order_status_changed>()
       .on_create<place_order>()
       .lives_with<place_order>(&place_order::catalog_id)
-      .asks<take_stock, approve_pay, cancel_delivery>()
-      .only_reads<check_customer>()
+      .asks<check_customer, take_stock, approve_pay, cancel_delivery>()
       .on_remove<cancel_order>()
       .finder("findByCustomerid", &order::customer_id)
       .permits_own("customer", &order::customer_id, {"read", "create", "remove"});

@@ -108,18 +108,6 @@ std::size_t required(std::optional<std::size_t> position) {
 
 }  // namespace
 
-void put_rejection(std::string& out, const rejection& why) {
-  encoder{out}(why.kind, why.detail, why.field, std::max<std::int64_t>(0, why.retry_after_ms));
-}
-
-rejection read_rejection(wire::reader& in) {
-  rejection why;
-  why.kind = static_cast<rejection_kind>(in.byte());
-  if (why.kind > rejection_kind::building) throw decode_error("a response has an unknown rejection reason");
-  decoder{in}(why.detail, why.field, why.retry_after_ms);
-  return why;
-}
-
 void put_stored_row(std::string& out, const stored_row& r) {
   std::string fields;
   encode_fields(r.row.type(), r.row.data(), fields);

@@ -17,6 +17,7 @@
 #include "cluster/facade/client_sessions.hpp"
 #include "core/codec.hpp"
 #include "core/ports/system_facade.hpp"
+#include "core/reply_codec.hpp"
 
 namespace crema::cluster {
 
@@ -95,8 +96,5 @@ page_query read_page_query(wire::reader& in, const system_declaration& system);
 
 void put_stored_row(std::string& out, const stored_row& r);
 stored_row read_stored_row(wire::reader& in, const record_type& type);
-
-void put_rejection(std::string& out, const rejection& why);
-rejection read_rejection(wire::reader& in);
 
 }  // namespace crema::cluster

@@ -164,6 +164,7 @@ bool shard_router::may_be_in_any_shard(collection_ref from, std::uint64_t id) co
 }
 
 std::optional<stored_row> shard_router::get(collection_ref from, std::uint64_t id) const {
+  if (is_global(from)) return shards_.front()->get(from, id);
   if (adds_up(from)) {
     std::optional<stored_row> whole;
     for (const auto* const s : shards_) add_part(system().views[from.index], whole, s->get(from, id));
@@ -176,6 +177,7 @@ std::optional<stored_row> shard_router::get(collection_ref from, std::uint64_t i
 
 void shard_router::fetch(collection_ref from, std::uint64_t id, row_handler done) {
   if (is_starting()) return done(still_starting());
+  if (is_global(from)) return shards_.front()->fetch(from, id, std::move(done));
   if (from.view && may_be_in_any_shard(from, id)) return fetch_parts(0, from, id, {}, std::move(done));
   (from.view ? *shards_[id % count()] : facade_of(from.index, id)).fetch(from, id, std::move(done));
 }
@@ -275,6 +277,7 @@ result<page> shard_router::merged(collection_ref from, const page_request& reque
     if (auto* const others = facade.others()) others->mark_unavailable();
     return naming(shard_mask().set(shard), part.why());
   };
+  if (is_global(from)) return request.without_shards[0] ? naming(shard_mask().set(0), has_no_leader()) : part_of(0, request);
   if (!adds_up(from)) return merged_page(request, count(), parts_.rows_max, part_of);
   if (request.without_shards.any()) return naming(request.without_shards, has_no_leader());
   added_source source{part_of, [&](const value& row) { return passes(row, request.filters, system().formats); }};

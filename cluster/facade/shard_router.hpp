@@ -81,6 +81,7 @@ class shard_router final : public system_facade {
   bool is_starting() const noexcept;
   void await_shards(std::function<void(shard_mask missing, std::optional<rejection> why)> go);
   bool adds_up(collection_ref from) const { return from.view && system().views[from.index].adds_up(); }
+  bool is_global(collection_ref from) const { return from.view && system().views[from.index].is_global(); }
   bool may_be_in_any_shard(collection_ref from, std::uint64_t id) const;
   void fetch_parts(std::size_t shard, collection_ref from, std::uint64_t id, std::optional<stored_row> so_far, row_handler done);
   std::vector<stored_row> copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const;

@@ -34,7 +34,6 @@ sharded_member::sharded_member(const member_dependencies& p)
       joining_(env_->make_loop(blocking::yes, [this] { return step_joining(); })) {
   const auto& system = *p.node.system;
   const auto shards = p.cluster.shards;
-  if (const auto why = system.sharding_error(); !why.empty()) throw std::invalid_argument("cluster.shards: " + why);
   const auto name = p.cluster.name + " with " + std::to_string(shards) + " shards";  // a node with another number is refused
   const auto peer_connections = std::make_shared<shared_transport>(transport_factory_of(p, name), shards);
   shard_map_ =
@@ -53,7 +52,7 @@ sharded_member::sharded_member(const member_dependencies& p)
     of_shard.store = share_of_replica(p.store, p.cluster);
     of_shard.store.log.new_log_id = env_->random();
     of_shard.node.metrics = &metrics_.emplace_back(*p.node.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
-    of_shard.node.read = [this](collection_ref from, std::uint64_t id, auto done) { facade_->fetch(from, id, std::move(done)); };
+    of_shard.node.name = p.cluster.node;
     of_shard.node.send_to_shard = [this](const actors::message_batch& b) { shards_[b.to].bring(b); };
     of_shard.node.shard_map = shard_map_.get();
     if (p.make_copy) of_shard.node.copy = p.make_copy({shard, shards});

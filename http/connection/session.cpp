@@ -342,7 +342,8 @@ bool session::reads_rows() const {
 void session::await_linearizable() {
   begin_waiting();
   set_deadline_ms(engine_->settings.request_time_limit_ms);
-  if (at_->fallback_for(request_) != site::fallback::refusal)
+  const bool needs_only_first_shard = !at_->facade.shards().empty() && at_->names_global_view(request_);
+  if (!needs_only_first_shard && at_->fallback_for(request_) != site::fallback::refusal)
     return at_->facade.await_available_shards(back_on_loop([this](const result<shard_mask>& missing) {
       if (!missing) return answer_waiting(render(missing.why(), request_));
       request_.missing_shards = *missing;
@@ -361,6 +362,7 @@ void session::await_linearizable() {
     if (why) return answer_waiting(render(*why, request_));
     route_reader();
   });
+  if (needs_only_first_shard) return at_->facade.shard(0).await_linearizable(std::move(go));
   if (named) return at_->facade.await_linearizable_of(named->id, std::move(go));
   at_->facade.await_linearizable(std::move(go));
 }

@@ -138,6 +138,12 @@ version_scope site::scope_of(const resource_entry& entry, std::uint64_t id) cons
   return {all.empty() ? facade.history() : all[id % all.size()]->history(), entry.context->version};
 }
 
+bool site::names_global_view(const request& r) const {
+  const auto path = r.path().substr(prefix.size());
+  const auto* const entry = path.empty() ? nullptr : table.find(path.substr(1, path.find('/', 1) - 1));
+  return entry != nullptr && entry->ref.view && facade.system().views[entry->ref.index].is_global();
+}
+
 std::optional<site::item> site::item_in(const request& r) const {
   const auto path = r.path().substr(prefix.size());
   const auto slash = path.find('/', 1);

@@ -19,13 +19,13 @@ void add_trace_schemas(json& all) {
               {"cause", one_of({"request", "ask", "message", "timer", "undo", "notification", "replay", "call", "result", "webhook"})},
               {"state", one_of({"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "fired", "ended", "refused"})},
               {"steps", several("causalStep")}},
-             {{{"message", "dueAt", "traceId", "previousTraceId", "nextTraceId", "spanId", "key"}, text},
+             {{{"message", "dueAt", "traceId", "previousTraceId", "nextTraceId", "spanId", "key", "node"}, text},
               {"principal", schema_ref("recordedPrincipal")},
               {"tries", several("callTry")},
               {"marks", several("mark")},
               {{"events", "notes"}, list_of(text)},
               {{"queuedMs", "handledMs", "committedMs"}, decimal},
-              {{"sequence", "version", "causation", "failedTries"}, number},
+              {{"sequence", "version", "causation", "failedTries", "shard"}, number},
               {{"compensating", "undone", "marksComplete"}, boolean_schema},
               {"deadLetter", object({{"id", number}, {"attempts", number}})}});
   all["callTry"] = object({{"kind", one_of({"call", "lookup"})}, {{"startMs", "durationMs"}, decimal}, {"failed", boolean_schema}},
@@ -65,6 +65,8 @@ json health_schema() {
       {"clock", object({status, {"jumps", number}},
                        {{"lastJump", object({{"at", text}, {"byMs", number}})}, {{"machineOffsetMs", "recordsAheadMs"}, number}})},
       {"builds", object({status, {"unfinished", several("build")}})},
+      {"asks", object({status, {"openCircuits", list_of(number)}})},
+      {"views", object({status, {"details", map_of(object({{"behind", number}, {"silentShards", list_of(number)}}))}})},
       {"viewCopy", object({status, {"connected", boolean_schema}}, {{"behind", number}})},
       {"budgets", object({{"status", one_of({"DEGRADED"})}, {"details", map_of(text)}})},
       {"backup", object({{"status", one_of({"UP", "DEGRADED"})}, {"problems", list_of(text)}}, {{"ageMs", number}})},
@@ -140,8 +142,9 @@ void add_context_schemas(json& all) {
 // Pending steps, durable messages and dead letters: why each is still there.
 void add_waiting_schemas(json& all) {
   const members tries{{"tries", "nextTryInMs"}, number};
-  const auto hold_state = one_of({"failing", "context stopped", "in transit", "caller in progress"});
-  all["hold"] = object({{{"aggregate", "since"}, text}, {"state", hold_state}}, {{{"asker", "undo", "lastError"}, text}, tries});
+  const auto hold_state = one_of({"failing", "context stopped", "in transit", "waiting for another shard", "caller in progress"});
+  all["hold"] = object({{{"aggregate", "since"}, text}, {"state", hold_state}},
+                       {{{"asker", "undo", "lastError"}, text}, {"askerShard", number}, tries});
   all["holds"] = object({{"holds", several("hold")}, {"more", number}});
   const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "queued", "in transit", "not due"});
   all["waitingMessage"] = object(

@@ -30,6 +30,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <typeinfo>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -131,6 +132,11 @@ struct call_request {
 };
 
 namespace detail {
+/// No declaration lists the types of replies. Each is registered before main(), so that a reply from another shard can be read.
+bool register_reply(const record_type& (*type)(), const char* cpp_name);
+template <record Reply>
+inline const bool is_reply = register_reply(&type_of<Reply>, typeid(Reply).name());
+
 /// A T composed of `from`; without a T, `from` itself.
 template <class T, class... From>
 value value_of(From&&... from) {
@@ -201,6 +207,10 @@ struct outcome {
   /// Sets the reply to an ask. It must come last in the expression, so a decision has only one reply.
   template <class Reply = void, class... From>
   result<outcome> answering(From&&... from) && {
+    if constexpr (std::is_void_v<Reply>)
+      ((void)&detail::is_reply<std::decay_t<From>>, ...);
+    else
+      (void)&detail::is_reply<Reply>;
     answer = detail::value_of<Reply>(std::forward<From>(from)...);
     return std::move(*this);
   }

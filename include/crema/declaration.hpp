@@ -133,12 +133,6 @@ struct resource_declaration {
   collection_id id{};  ///< set by system_declaration::identify()
 };
 
-/// A command that a context's deciders may send as an ask.
-struct ask_declaration {
-  const record_type* command = nullptr;
-  bool only_reads = false;  ///< the partner records nothing
-};
-
 /// See context_builder::child_of.
 struct parent_declaration {
   std::uint16_t context = 0;
@@ -156,9 +150,9 @@ struct context_declaration {
   /// Compute the home (placement.hpp) from a creating or keyed command, and from the state. nullopt allows any shard.
   std::function<std::optional<std::uint64_t>(const value& command)> placement_hash;
   std::vector<const record_type*> keyed_commands, placed_commands;  ///< those that `key_of` and `placement_hash` accept
-  std::vector<ask_declaration> asks;
-  std::function<bool(const void* state)> archived;  ///< set: such a state is 404 and leaves the collection
-  std::string bulkhead;                             ///< the name under which its bulkhead is configured; by default the context's name
+  std::vector<const record_type*> asks;                             ///< the commands that its deciders may ask
+  std::function<bool(const void* state)> archived;                  ///< set: such a state is 404 and leaves the collection
+  std::string bulkhead;  ///< the name under which its bulkhead is configured; by default the context's name
   bool is_reference_data = false;
   std::optional<std::size_t> time_zone_field;             ///< see context_builder::sets_time_zone
   std::string stored_name;                                ///< the name under which it was first stored
@@ -176,8 +170,7 @@ struct context_declaration {
   bool is_used(const system_settings& settings) const;
   const command_handler* handler_of(const record_type& command) const noexcept;
   const event_handler* evolver_of(const record_type& event) const noexcept;
-  /// Returns nullptr if the context does not declare this ask.
-  const ask_declaration* ask_of(const record_type& command) const noexcept;
+  bool may_ask(const record_type& command) const noexcept;
   /// The action that offers this command, if it is not possible in this state; else nullptr.
   const verb_declaration* impossible_action(const record_type& command, const void* present) const;
   /// The shard of a command's receiver. `id` is 0 for a new or keyed aggregate. Returns nullopt if a new aggregate may be in any shard.
@@ -327,8 +320,16 @@ struct view_declaration {
   bool adds_up() const noexcept { return placement && placement->kind == placement_kind::adds_up; }
   /// Whether the field at this position is one of its totals.
   bool adds_up(std::size_t position) const noexcept { return adds_up() && std::ranges::count(placement->fields, position) > 0; }
+  /// Whether it stores rows and has no placement. The first shard then projects the events of all shards, and has all of its rows.
+  bool is_global() const noexcept { return !placement && !source && !projections.empty(); }
+  /// The number of the row that a shard appends after `last`.
+  std::uint64_t next_row_number(std::uint64_t last, shard_position in) const noexcept {
+    return is_global() ? last + 1 : next_number(last, in);
+  }
   /// Whether the projection chooses the rows' numbers, so that a number does not tell the shard.
-  bool chooses_numbers() const noexcept { return adds_up() || (placement && placement->kind == placement_kind::of_one_aggregate); }
+  bool chooses_numbers() const noexcept {
+    return is_global() || adds_up() || (placement && placement->kind == placement_kind::of_one_aggregate);
+  }
   const projection_declaration* projection_of(const record_type& event) const noexcept;
 };
 
@@ -359,6 +360,11 @@ struct book_declaration {
   std::string left{}, right{};  ///< the labels of the sides: "orders"
   std::uint16_t context = 0;    ///< records the left side's events; the book uses its aggregate numbers
   std::vector<book_entry> entries{};
+
+  /// Whether an event may count under the number of an aggregate in another shard.
+  bool may_cross_shards() const noexcept {
+    return std::ranges::any_of(entries, [](const book_entry& e) { return e.number != nullptr; });
+  }
 };
 
 class system_declaration {
@@ -402,10 +408,8 @@ class system_declaration {
   std::vector<const text_format*> used_formats() const;
   /// Throws std::logic_error with one line for each mistake, such as an unhandled command or a duplicate context name.
   void check() const;
-  /// Whether a policy or a schedule may send this context a message from another shard.
+  /// Whether a policy, a schedule or an asker may send this context a durable message from another shard.
   bool receives_cross_shard(const context_declaration& receiver) const noexcept;
-  /// Returns why the system cannot be sharded, with the line that fixes it, or "" if it can.
-  std::string sharding_error() const;
 };
 
 }  // namespace crema

@@ -1,4 +1,4 @@
-// Assigns aggregates to shards. Aggregates of one chain share a shard, so that a request has one leader and one commit.
+// Assigns aggregates to shards. A chain whose aggregates share a shard has one leader and one commit; any other takes two commits.
 //
 // Each aggregate has an integer home, and is stored in shard `home mod shards`. For a numbered aggregate, the home is its number, which is
 // allocated to match its shard. The context declares the home of new and keyed aggregates.

@@ -276,7 +276,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return *this;
   }
   /// Places new or keyed aggregates with equal values of this member in the same shard. List the command of on_create(), or all
-  /// commands of keyed_by(). A context has one placed_by() or lives_with().
+  /// commands of keyed_by(); the member must then be part of the key. A context has one placed_by() or lives_with().
   template <record... Command, class Member>
   context_builder& placed_by(Member member) {
     return with_placement<Member, Command...>([member](const auto& c) { return placement_hash(std::invoke(member, c)); });
@@ -295,16 +295,10 @@ class context_builder : public resource_builder<State, context_builder<State>> {
       self().parent = {*index, detail::position_of<State>(parent_number)};
     return lives_with<Command...>(parent_number);
   }
-  /// Declares the commands that this context's deciders ask. The partners must be in the same shard, so that a chain is atomic.
+  /// Declares the commands that this context's deciders ask. The partners may live in any shard.
   template <record... Command>
   context_builder& asks() {
-    (self().asks.push_back({&type_of<Command>(), false}), ...);
-    return *this;
-  }
-  /// Declares asks for which the partner records nothing. Such a partner may be in any shard.
-  template <record... Command>
-  context_builder& only_reads() {
-    (self().asks.push_back({&type_of<Command>(), true}), ...);
+    (self().asks.push_back(&type_of<Command>()), ...);
     return *this;
   }
   /// Lets deciders in any shard read all of these aggregates without a message (given::all). Use it for small data that rarely changes.

@@ -355,7 +355,7 @@ class view_table final : public row_store {
 
   value get(std::uint64_t id) override { return find(id).row; }
   void erase(std::uint64_t id) override { put(id, {}); }
-  std::uint64_t next_id() override { return last_number_ = next_number(last_number_, in_); }
+  std::uint64_t next_id() override { return last_number_ = view_.next_row_number(last_number_, in_); }
   std::uint64_t last_number() const noexcept { return last_number_; }
 
   void put(std::uint64_t id, value row) override {

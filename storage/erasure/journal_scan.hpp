@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "storage/journal/stored_journal.hpp"
+#include "storage/journal/journal_follower.hpp"
 
 namespace crema::storage {
 
@@ -16,15 +16,15 @@ class journal_scan {
   /// storage_error or decode_error.
   bool advance(const snapshot& now, const type_catalog& types) {
     constexpr int records_per_piece = 10'000;
-    journal_reader log(now, position_);
-    for (int n = 0; n < records_per_piece; ++n) {
-      const auto raw = log.next();
-      if (!raw) return end_pass();
-      if (raw->sequence < position_) continue;
-      take(decode_body(raw->sequence, raw->partition, raw->body, types));
-      position_ = raw->sequence + 1;
-    }
-    return false;
+    journal_follower log(types, position_);
+    int left = records_per_piece;
+    const bool has_ended = log.scan(now, [&](const raw_record& raw) {
+      if (left-- == 0) return false;
+      take(decode_body(raw.sequence, raw.partition, raw.body, types));
+      position_ = raw.sequence + 1;
+      return true;
+    });
+    return has_ended && end_pass();
   }
   /// Reads all newer records. False: they have taught something, so advance() must begin another pass.
   bool catch_up(const snapshot& now, const type_catalog& types) {

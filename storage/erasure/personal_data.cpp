@@ -75,7 +75,9 @@ void personal_data::collect(const journal_record& r) {
   }
   for (const auto& m : r.messages)
     if (is_for_dependent(m, system_) && is_own(m.from)) learn(own_, aggregate_of(m.to));
+  if (shards_ > 1) collect_from_partner(r);
   if (is_own(r)) {
+    if (!r.events.empty()) recorded_here_.insert(aggregate_of(subject));
     reach(subject);
     if (!subject.key.empty()) learn(own_keys_, subject.context, subject.key);
     for (const auto& e : r.events) collect(e);
@@ -85,11 +87,33 @@ void personal_data::collect(const journal_record& r) {
   });
 }
 
+// The journal does not keep an ask, and its asker's records may be in another shard. A text that such an ask has first brought to its
+// partner is the person's. One that the partner had before belongs to somebody else, which only a further pass can show.
+void personal_data::collect_from_partner(const journal_record& r) {
+  const bool is_asked_by_own = r.held && is_own(r.correlation) && !recorded_here_.contains(aggregate_of(r.correlation));
+  if (!is_asked_by_own && asked_values_.empty()) return;
+  const auto look = [&](const field_spec& f, std::string_view text) {
+    const std::pair place(aggregate_of(r.subject), std::string(text));
+    const auto known = asked_values_.find(place);
+    if (known == asked_values_.end()) {
+      if (is_asked_by_own) learn(asked_values_, place, r.sequence);
+    } else if (r.sequence < known->second) {
+      known->second = is_asked_by_own ? r.sequence : 0;
+    } else if (r.sequence == known->second && is_asked_by_own && !is_first_pass()) {
+      collect(f, text);
+    }
+  };
+  for (const auto& e : r.events) for_each_personal_text(e, look);
+  if (r.held) for_each_personal_text(r.held->undo, look);
+}
+
 void personal_data::collect(const value& v) {
-  for_each_personal_text(v, [&](const field_spec& f, std::string_view text) {
-    learn(values_, text);
-    if (!f.nullable && f.min_length > 0) mandatory_values_.emplace(text);
-  });
+  for_each_personal_text(v, [&](const field_spec& f, std::string_view text) { collect(f, text); });
+}
+
+void personal_data::collect(const field_spec& f, std::string_view text) {
+  learn(values_, text);
+  if (!f.nullable && f.min_length > 0) mandatory_values_.emplace(text);
 }
 
 void personal_data::follow(const journal_record& r) {

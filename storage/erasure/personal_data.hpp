@@ -52,7 +52,9 @@ class personal_data final : public journal_scan {
 
   void take(const journal_record& r) override;
   void collect(const journal_record& r);
+  void collect_from_partner(const journal_record& r);
   void collect(const value& v);
+  void collect(const field_spec& f, std::string_view text);
   void follow(const journal_record& r);
   bool follow(const value& v, const address& holder, bool is_caused);
   void reach(const address& a);
@@ -80,6 +82,8 @@ class personal_data final : public journal_scan {
   std::set<std::pair<std::uint16_t, std::string>> own_keys_, reached_keys_;
   text_set values_, mandatory_values_, key_values_;
   std::set<std::pair<aggregate_number, std::string>> independent_;  // equal values that an aggregate has from a request of its own
+  std::set<aggregate_number> recorded_here_;                        // the own ones that live in this shard
+  std::map<std::pair<aggregate_number, std::string>, std::uint64_t> asked_values_;  // the record that first has it; 0: it is another's
   std::set<std::uint64_t> records_;
 };
 

@@ -7,6 +7,7 @@
 
 #include "base/process/step.hpp"
 #include "storage/tables/build_state.hpp"
+#include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/write_set.hpp"
@@ -67,7 +68,7 @@ class redaction_planner {
     if (changes().empty()) return {};
     for (const auto& [aggregate, state] : states_) replace_state(system_.contexts[aggregate.first], aggregate.second, state);
     for (const auto& view : system_.views)
-      if (!view.source) redact_view(view);
+      if (!view.source && !spans_shards(view, read_shard_position(now_))) redact_view(view);
     plan_.changes.before_commit = [entries = std::move(entries_)](transaction& tx) {
       for (const auto& e : entries)
         if (tx.get(e.where, e.key) == e.before) tx.put(e.where, e.key, e.after);

@@ -6,6 +6,8 @@
 #include "storage/erasure/redaction.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "storage/tables/build_state.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/global_view.hpp"
 #include "storage/tables/reference_part.hpp"
 #include "storage/write_set.hpp"
 
@@ -31,7 +33,10 @@ void scan_to_end(journal_scan& scan, const store& s, const type_catalog& types) 
 
 // No actor has a copy of a pending message, so it can be changed, too.
 bool redact_offline(store& s, const system_declaration& system, erasure& e) {
-  if (!unfinished_builds(*s.read()).empty()) return false;
+  const auto is_global = [&, in = read_shard_position(*s.read())](const build_state& b) {
+    return std::ranges::any_of(system.views, [&](const auto& v) { return v.resource.id == b.of.collection && spans_shards(v, in); });
+  };
+  if (!std::ranges::all_of(unfinished_builds(*s.read()), is_global)) return false;
   personal_data data(system, e);
   scan_to_end(data, s, system.catalog());
   auto plan = plan_redaction(*s.read(), system, data);
@@ -53,6 +58,11 @@ bool erase_offline(std::span<store* const> shards, const system_declaration& sys
       }
       e.finish_phase(s);
     }
+  // Only a node can build such a view again.
+  const auto has_rows = [&](const view_declaration& v) {
+    return v.is_global() && takes_personal_data(v) && shown_order::read(*shards.front()->read(), v).build != 0;
+  };
+  if (e.phase() == erasure_phase::purging && std::ranges::any_of(system.views, has_rows)) return false;
   e.shards.assign(shards.size(), {erasure_phase::complete});
   return true;
 }

@@ -14,7 +14,6 @@ namespace crema::storage {
 
 namespace {
 
-using record_ptr = std::shared_ptr<const journal_record>;
 using caused_by = std::map<std::uint64_t, std::vector<causal_step>>;  // by the sequence of the record whose event made them
 
 // Actors that belong to no partition write into the first: the call dispatchers, and arrivals from other shards.
@@ -131,7 +130,8 @@ class shard_reader {
   record_ptr find_confirmer(const journal_record& held) {
     const auto ref = held.hold_ref();
     const auto confirms = [&](const journal_record& r) { return holds(r.confirmed, ref); };
-    const auto home = partition_of(held.correlation, all_.partitions, static_cast<shard_id>(all_.shards.size()));
+    const auto home =
+        held.held->asker ? held.partition : partition_of(held.correlation, all_.partitions, static_cast<shard_id>(all_.shards.size()));
     if (auto r = find(home, held.sequence, bytes_of(ref.id), confirms)) return r;
     return home == held.partition ? nullptr : find(held.partition, held.sequence, bytes_of(ref.id), confirms);
   }
@@ -156,6 +156,8 @@ class shard_reader {
   std::pair<shard_id, record_ptr> cause_of(const journal_record& r) {
     if (fires_timer(r)) return {};
     if (r.held) return {shard_, waits(r.hold_ref()) ? nullptr : find_confirmer(r)};
+    if (r.events.empty() && !r.confirmed.empty() && !r.causes.empty() && r.causes.front().shard < all_.shards.size())  // a verdict
+      return {r.causes.front().shard, shard_reader(all_, r.causes.front().shard).load(r.causes.front().sequence)};
     if (r.causation == 0) return {};
     if (!r.dead_letters_removed.empty()) return {shard_, load(r.dead_letters_removed.front())};
     // The record that carried the message may be later than its cause: that of a timer, a replay or an arrival.
@@ -197,15 +199,38 @@ class shard_reader {
     return step;
   }
 
+  caused_by follow_messages(const journal_record& r) {
+    caused_by caused;
+    for (const auto& m : r.messages) {
+      if (const auto* const v = m.payload.as<verdict>()) {
+        const auto to = destination_shard(m.ref.where).value_or(shard_);
+        if (auto asked = v->discards || to >= all_.shards.size() ? std::nullopt : shard_reader(all_, to).asked_step(v->sequence()))
+          caused[m.causation].push_back(std::move(*asked));
+      } else if (all_.steps < limits_.steps_max || all_.consumers.contains({m.ref.id, shard_})) {
+        caused[m.causation].push_back(follow(m, r.at));
+      } else {
+        all_.complete = false;
+      }
+    }
+    return caused;
+  }
+
+  // A step that an asker in another shard has confirmed. Its messages leave with the record of that verdict.
+  std::optional<causal_step> asked_step(std::uint64_t sequence) {
+    const auto held = sequence != 0 ? load(sequence) : nullptr;
+    if (!held || !held->held) return std::nullopt;
+    ++all_.steps;
+    const auto confirmer = waits(held->hold_ref()) ? nullptr : find_confirmer(*held);
+    auto caused = confirmer ? follow_messages(*confirmer) : caused_by();
+    causal_step step;
+    step.cause = step_cause::ask;
+    receive_batch(step, held, caused);
+    return step;
+  }
+
   void expand(causal_step& step, const record_ptr& r) {
     ++all_.steps;
-    caused_by caused;
-    for (const auto& m : r->messages) {
-      if (all_.steps < limits_.steps_max || all_.consumers.contains({m.ref.id, shard_}))
-        caused[m.causation].push_back(follow(m, r->at));
-      else
-        all_.complete = false;
-    }
+    auto caused = follow_messages(*r);
     receive_batch(step, r, caused);
     // Messages of a partner whose record was not found become children of this step.
     for (auto& [sequence, steps] : caused) std::move(steps.begin(), steps.end(), std::back_inserter(step.steps));
@@ -216,6 +241,7 @@ class shard_reader {
   void receive_batch(causal_step& step, const record_ptr& r, caused_by& caused) {
     step.record = r;
     step.shard = shard_;
+    if (all_.shards.size() > 1) step.node = read_leader_at(s_, r->sequence);
     step.state = step_state::recorded;
     step.subject = r->subject;
     for (const auto& ref : r->confirmed) {

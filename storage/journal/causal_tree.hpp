@@ -1,8 +1,8 @@
 // Reads causal trees from the journal: one tree of steps for each conversation in which an aggregate took part.
 //
 // Start here. A step is one aggregate's record and its cause. The edges come from the journal: the receiver's record consumes a message,
-// the caller's record confirms its partners' holds, and an undo consumes an unconfirmed hold. From each of the aggregate's records, the
-// search climbs to the start of the conversation and then descends.
+// the caller's record confirms its partners' holds or sends them its verdict, and an undo consumes an unconfirmed hold. From each of the
+// aggregate's records, the search climbs to the start of the conversation and then descends.
 //
 // A timer ends its conversation, and starts a new one when it fires (docs/adr/0134). Only the aggregate's own timers are followed.
 //
@@ -65,6 +65,7 @@ struct causal_step {
   bool undone = false;                           ///< pending, then taken back
   std::shared_ptr<const journal_record> record;  ///< null where nothing is recorded or found
   shard_id shard = 0;                            ///< where the record is, and its sequence counts; without one, where the message waits
+  std::string node;                              ///< that wrote the record; empty with one shard, and where that is not known
   std::shared_ptr<const stored_message> call;    ///< set: the step is this call, or its replay
   std::vector<causal_step> steps;                ///< what it caused: asks first, then messages in their order
 };

@@ -27,6 +27,7 @@ enum part : std::uint8_t {
   part_arrived_from = 10,
   part_cancelled = 11,
   part_scheduled = 12,
+  part_cause = 13,
 };
 
 void put_context(wire::writer& out, std::uint16_t context, const type_catalog& types) { out.varint(to_number(types.contexts.at(context))); }
@@ -149,6 +150,7 @@ enum difference_flag : std::uint32_t {
   is_sweep = 32768,
   other_principal = 65536,
   is_due_at_instant = 131072,
+  has_remote_asker = 262144,
 };
 constexpr unsigned conversation_flags =
     other_correlation | is_sampled | other_trace_id | other_span_id | other_trace_state | other_principal;
@@ -297,21 +299,31 @@ stored_message read_whole_message(wire::reader& in, const bearer& by, const type
 }
 
 void put_hold(wire::writer& out, const hold& h, const bearer& by, const type_catalog& types) {
-  const auto flags = differences(bearer_of(h), by);
+  const auto flags = differences(bearer_of(h), by) | (h.asker ? has_remote_asker : 0U);
   out.varint(flags);
   put_differences(out, flags, bearer_of(h), types);
   out.byte(h.undo ? '\1' : '\0');
   if (h.undo) encode_value(h.undo, out);
   out.varint(h.messages.size());
   for (const auto& m : h.messages) put_message(out, m, bearer_of(h), types);
+  if (!h.asker) return;
+  out.varint(h.asker->shard);
+  out.varint(h.asker->ask.epoch);
+  out.varint(h.asker->ask.number);
+  out.fixed64(h.asker->path);
+  put_context(out, h.asker->context, types);
+  out.varint(h.asker->id);
 }
 
 hold read_hold(wire::reader& in, const bearer& by, const type_catalog& types) {
   hold h;
-  const auto flags = read_flags(in, conversation_flags | other_subject);
+  const auto flags = read_flags(in, conversation_flags | other_subject | has_remote_asker);
   read_differences(in, flags, h.subject, h, by, types);
   if (in.byte() != 0) h.undo = decode_value(in, types);
   for (auto n = in.varint(); n > 0; --n) h.messages.push_back(read_message(in, bearer_of(h), types));
+  if ((flags & has_remote_asker) != 0)
+    h.asker = std::make_shared<const remote_asker>(
+        remote_asker{static_cast<shard_id>(in.varint()), {in.varint(), in.varint()}, in.fixed64(), read_context(in, types), in.varint()});
   return h;
 }
 
@@ -348,11 +360,43 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
     case part_arrived_from: r.arrived_from = static_cast<shard_id>(in.varint()); break;
     case part_cancelled: r.cancelled.push_back({static_cast<std::int64_t>(in.varint()), read_ref(in, types)}); break;
     case part_scheduled: r.scheduled = scheduled_time{std::string(in.bytes()), {static_cast<std::int64_t>(in.varint())}}; break;
+    case part_cause: r.causes.push_back({static_cast<shard_id>(in.varint()), in.varint()}); break;
     default: throw decode_error("a record has an unknown part " + std::to_string(which));
   }
 }
 
 }  // namespace
+
+stored_message verdict_on(record_ref step, std::uint16_t context, bool discards) {
+  stored_message m;
+  m.ref.where = lane_to_shard(context, step.shard);
+  m.to.context = m.from.context = m.correlation.context = context;
+  m.payload = value::of(verdict{static_cast<std::int64_t>(step.sequence), discards});
+  return m;
+}
+
+std::vector<stored_message> discards_of(const hold& step) {
+  std::vector<stored_message> all;
+  for (const auto& m : step.messages)
+    if (const auto* const v = m.payload.as<verdict>(); v != nullptr && destination_shard(m.ref.where))
+      all.emplace_back(m).payload = value::of(verdict{v->hold, true});
+  return all;
+}
+
+journal_record record_of_verdict(const outbox_ref& where, const hold& step, bool discards, timestamp at) {
+  journal_record r;
+  r.partition = where.where.partition;
+  r.at = at;
+  r.subject = step.subject;
+  r.causation = where.id.sequence;
+  r.correlation = step.correlation;
+  r.trace = step.trace;
+  r.principal = step.principal;
+  (discards ? r.consumed : r.confirmed).push_back(where);
+  r.messages = discards ? discards_of(step) : step.messages;
+  std::erase_if(r.messages, [&](const stored_message& m) { return step.leaves_to_asker(m); });
+  return r;
+}
 
 void encode_message(const stored_message& m, wire::writer& out, const type_catalog& types) {
   put_message_id(out, m.ref.id);
@@ -448,6 +492,10 @@ void encode_body(const journal_record& r, wire::writer& out, const type_catalog&
     tagged(part_scheduled).bytes(r.scheduled->name);
     out.varint(static_cast<std::uint64_t>(r.scheduled->due.ms));
   }
+  for (const auto& cause : r.causes) {
+    tagged(part_cause).varint(cause.shard);
+    out.varint(cause.sequence);
+  }
   tagged(part_end);
 }
 
@@ -473,6 +521,22 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
   if (r.held)
     for (auto& m : r.held->messages)
       if (m.causation == 0) m.causation = sequence;
+  return r;
+}
+
+void put_foreign_record(wire::writer& out, const journal_record& r, const type_catalog& types) {
+  out.varint(r.shard);
+  out.varint(r.sequence);
+  out.varint(r.partition);
+  out.bytes(encode_body(r, types));
+}
+
+record_ptr read_foreign_record(wire::reader& in, const type_catalog& types) {
+  const auto shard = static_cast<shard_id>(in.varint());
+  const auto sequence = in.varint();
+  const auto partition = static_cast<std::uint16_t>(in.varint());
+  auto r = std::make_shared<journal_record>(decode_body(sequence, partition, in.bytes(), types));
+  r->shard = shard;
   return r;
 }
 

@@ -20,6 +20,7 @@
 #include "core/owner_claim.hpp"
 #include "core/ports/feed_source.hpp"
 #include "core/stored.hpp"
+#include "core/verdict.hpp"
 
 namespace crema::storage {
 
@@ -60,6 +61,14 @@ struct message_id {
   std::uint64_t sequence = 0;
   std::uint32_t index = 0;
   friend auto operator<=>(const message_id&, const message_id&) = default;
+};
+
+/// A record of any shard.
+struct record_ref {
+  shard_id shard = 0;
+  std::uint64_t sequence = 0;
+  friend auto operator<=>(const record_ref&, const record_ref&) = default;
+  friend std::size_t hash_value(const record_ref& r) noexcept { return r.sequence ^ std::uint64_t{r.shard} << 56U; }
 };
 
 struct outbox_ref {
@@ -115,6 +124,22 @@ struct scheduled_time {
   timestamp due;
 };
 
+/// Names an ask that leaves its shard. The ids of one shard's asks increase, also from one leader to the next.
+struct ask_id {
+  std::uint64_t epoch = 0;  ///< the sequence of a record that the asker's leader has committed
+  std::uint64_t number = 0;
+  friend auto operator<=>(const ask_id&, const ask_id&) = default;
+};
+
+/// The caller of a step, if it lives in another shard (docs/adr/0137).
+struct remote_asker {
+  shard_id shard = 0;
+  ask_id ask;
+  std::uint64_t path = 0;  ///< the same for each attempt of this ask, also when its request or message is retried
+  std::uint16_t context = 0;
+  std::uint64_t id = 0;
+};
+
 /// A step taken for a caller that has not recorded its own step yet. Undone unless a record confirms it. Holds back the step's messages.
 struct hold {
   address subject;  ///< whose step it is
@@ -123,7 +148,18 @@ struct hold {
   value undo;  ///< command to the same aggregate; empty: nothing needs undoing
   std::vector<stored_message> messages;
   crema::principal principal{};
+  std::shared_ptr<const remote_asker> asker{};  ///< set: only that shard can end it, also after a restart
+
+  /// Whether the asker's record carries this message itself, as it would in one shard, because the receiver lives there.
+  bool leaves_to_asker(const stored_message& m) const noexcept {
+    return asker && destination_shard(m.ref.where) == asker->shard && !m.sweep_cursor && m.payload.as<verdict>() == nullptr;
+  }
 };
+
+/// The message that ends the hold `step` of an aggregate of `context`.
+stored_message verdict_on(record_ref step, std::uint16_t context, bool discards);
+/// What must leave if the step is undone or discarded: a discard for each step in another shard that it has confirmed.
+std::vector<stored_message> discards_of(const hold& step);
 
 /// How a dead letter was originally delivered. FROZEN: the numbers are on disk.
 enum class dead_letter_kind : std::uint8_t {
@@ -184,6 +220,9 @@ struct journal_record {
   std::vector<std::uint64_t> dead_letters_removed;  ///< dead letters taken away
   std::optional<shard_id> arrived_from;             ///< set: its messages came from that shard, in their order there
   std::uint64_t causation = 0;                      ///< sequence of the record that made the handled message; 0 for a caller's request
+  /// With several shards: the records that it depends on and that no other member names, such as a partner's in another shard.
+  std::vector<record_ref> causes;
+  shard_id shard = 0;  ///< not stored; set by readers of several shards
   address correlation;
   trace_context trace;
   bool compensating = false;
@@ -196,6 +235,11 @@ struct journal_record {
   /// The place in the outbox of this step's own hold.
   outbox_ref hold_ref() const noexcept { return {{subject.context, partition}, {sequence, 0}}; }
 };
+
+using record_ptr = std::shared_ptr<const journal_record>;
+
+/// The record that carries out a verdict in the partner's shard. `where`: the hold's place in the outbox.
+journal_record record_of_verdict(const outbox_ref& where, const hold& step, bool discards, timestamp at);
 
 /// A key or an id, as it is stored.
 template <std::size_t N>
@@ -232,6 +276,11 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
 record_head decode_head(std::uint64_t sequence, std::string_view body, const type_catalog& types);
 /// Takes the first event off record_head::encoded. Throws decode_error.
 value decode_next_event(std::string_view& encoded, const type_catalog& types);
+
+/// A whole record with its shard and sequence, for a reader that keeps it outside its journal.
+void put_foreign_record(wire::writer& out, const journal_record& r, const type_catalog& types);
+/// Throws decode_error.
+record_ptr read_foreign_record(wire::reader& in, const type_catalog& types);
 
 void encode_message(const stored_message& m, wire::writer& out, const type_catalog& types);
 void encode_message(const stored_message& m, std::string& out, const type_catalog& types);

@@ -365,6 +365,16 @@ class journal_writer::batch {
     for (const auto* a : {&r.subject, &r.correlation}) note_allocated(*a);
     for (const auto& m : r.messages)
       if (log_.child_commands_.contains(&m.payload.type())) note_allocated(m.to);
+    if (r.held && r.held->asker) note_remote_hold(*r.held);
+  }
+
+  // It outlasts a restart, and with it the numbers of the children that its messages create.
+  void note_remote_hold(const hold& step) {
+    const auto [mark, is_first] = ask_marks_.try_emplace(step.asker->shard);
+    if (is_first) mark->second = read_ask_mark(*tx_, mark->first);
+    mark->second = std::max(mark->second, step.asker->ask);
+    for (const auto& m : step.messages)
+      if (m.payload && log_.child_commands_.contains(&m.payload.type())) note_allocated(m.to);
   }
 
   void note_allocated(const address& a) {
@@ -395,6 +405,7 @@ class journal_writer::batch {
     for (std::size_t c = 0; c < counters_before_.size(); ++c)
       if (log_.counters_[c] != counters_before_[c])
         tx_->put(table::meta, counter_key(log_.types_.contexts[c]), number_key(log_.counters_[c]));
+    for (const auto& [from, highest] : ask_marks_) tx_->put(table::meta, ask_mark_key(from), ask_mark_value(highest));
     for (const auto& [collection, more] : rows_added_) {
       const auto key = row_count_key(collection);
       const auto [rows, is_first] = log_.row_counts_.try_emplace(collection);
@@ -412,6 +423,7 @@ class journal_writer::batch {
   boost::unordered_flat_map<outbox_ref, outbox_entry> fresh_;
   const std::vector<std::uint64_t> counters_before_;
   std::map<collection_id, std::int64_t> rows_added_;
+  std::map<shard_id, ask_id> ask_marks_;
   std::vector<std::pair<std::string, std::uint64_t>> forgotten_;  // idempotency keys, and the record that each answers for
   std::vector<const commit_item*> last_;                          // those with before_commit
   bool has_records_ = false;

@@ -26,8 +26,9 @@ namespace crema::storage {
 template <class Store>
 struct shard_stores : std::vector<Store*> {
   shard_stores(Store& only) : std::vector<Store*>{&only} {}  // NOLINT(google-explicit-constructor)
-  explicit shard_stores(const std::vector<std::unique_ptr<store>>& shards) {
-    for (const auto& s : shards) this->push_back(s.get());
+  template <class Owner>
+  explicit shard_stores(const std::vector<Owner>& shards) {
+    for (const auto& s : shards) this->push_back(&*s);
   }
 };
 using data_source = shard_stores<const store>;
@@ -87,6 +88,11 @@ struct verify_report {
 inline constexpr std::size_t verify_aggregates_max = 1'000'000;
 verify_report verify(const store& s, const system_declaration& system, const job_options& job = progress_to_stderr,
                      std::size_t aggregates_max = verify_aggregates_max);
+
+/// Checks what no single shard can tell, after verify() of each: that a key names one aggregate, the books whose amounts may cross
+/// shards, and the views without a placement. Only `faults`, `notes`, `records`, `view_rows` and `elapsed` are set.
+verify_report verify_across_shards(const data_source& shards, const system_declaration& system,
+                                   const job_options& job = progress_to_stderr);
 
 /// Deletes all views, then projects the whole journal again. Until that has ended, the data are not served (format.hpp: making). If a view
 /// throws, so does this, and a node goes on building the unfinished views.

@@ -12,6 +12,7 @@
 
 #include "core/codec.hpp"
 #include "storage/maintenance/spill_memory.hpp"
+#include "storage/maintenance/verdicts_in_transit.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/sweep_cursor.hpp"
@@ -30,6 +31,14 @@ const stored_message* returning_in(const journal_record& r) noexcept {
   const auto at =
       std::ranges::find_if(r.messages, [&](const stored_message& m) { return m.due_ms > 0 || (m.call && m.from == r.subject); });
   return at == r.messages.end() ? nullptr : &*at;
+}
+
+// Makes a message of the record one that it consumes itself, and that means nothing. The other messages keep their ids.
+void blank_out(journal_record& r, std::size_t position, shard_id shard) {
+  auto& m = r.messages[position] = verdict_on({shard, 0}, r.subject.context, false);
+  m.ref.id = {r.sequence, static_cast<std::uint32_t>(position + 1)};
+  m.causation = r.sequence;
+  r.consumed.push_back(m.ref);
 }
 
 bool says_nothing(const journal_record& r) noexcept {
@@ -101,6 +110,7 @@ class joined_shards {
     if (r.arrived_from) {  // it comes from there with its sender's record
       auto& sent = in_transit_[{*r.arrived_from, from, r.subject.context}];
       while (!sent.empty() && sent.front().before <= r.messages.back().first_id) sent.pop_front();
+      for (const auto& m : r.messages) r.causes.push_back({*r.arrived_from, m.first_id.sequence});
     }
     std::erase_if(r.consumed, [](const outbox_ref& c) { return destination_shard(c.where).has_value(); });
     if (says_nothing(r)) return;
@@ -113,9 +123,11 @@ class joined_shards {
     now(r.previous);
     now(r.causation);
     for (auto& c : r.consumed) {
+      if (!is_notification(c)) c.where.partition = c.id.index == 0 ? find(from, c.id.sequence).partition : r.partition;
       now(c.id.sequence);
-      if (!is_notification(c)) c.where.partition = r.partition;
     }
+    for (auto& cause : r.causes) cause = {0, find(cause.shard, cause.sequence).now};
+    std::erase(r.causes, record_ref{});
     for (auto& c : r.confirmed) {
       c.where.partition = find(from, c.id.sequence).partition;
       now(c.id.sequence);
@@ -128,6 +140,10 @@ class joined_shards {
     }
     for (auto& id : r.dead_letters_removed) now(id);
     const auto move = [&](stored_message& m) {
+      if (const auto* const v = m.payload.as<verdict>()) {  // it stays, to tell views when the step became final
+        const auto hold = find(destination_shard(m.ref.where).value_or(from), v->sequence()).now;
+        m.payload = value::of(verdict{static_cast<std::int64_t>(hold), v->discards});
+      }
       m.ref.where = lane_of(m, partitions_, 1);
       now(m.ref.id.sequence);
       now(m.causation);
@@ -142,11 +158,13 @@ class joined_shards {
       move(m);
       if (!m.timer_name.empty()) timers_[{from, before}] = m.ref.where;
       if (!to) continue;
-      in_transit_[{from, *to, m.to.context}].push_back({before, m});
+      if (m.payload.as<verdict>() == nullptr) in_transit_[{from, *to, m.to.context}].push_back({before, m});
       r.consumed.push_back(m.ref);
     }
-    if (r.held)
+    if (r.held) {
       for (auto& m : r.held->messages) move(m);
+      r.held->asker.reset();
+    }
     if (r.dead_lettered) move(r.dead_lettered->message);
     r.arrived_from.reset();
     point_at_own_messages(r);
@@ -162,6 +180,7 @@ class joined_shards {
       r.at = last_;
       r.subject.context = std::get<2>(lane);
       for (auto& m : sent) {
+        r.causes.push_back({0, m.what.ref.id.sequence});
         m.what.ref.id = {r.sequence, static_cast<std::uint32_t>(r.messages.size() + 1)};
         r.messages.push_back(std::move(m.what));
       }
@@ -207,9 +226,8 @@ std::vector<std::uint16_t> families_of(const system_declaration& system) {
     if (!p.to && !system.contexts[p.receiver].creates_child(*p.command)) join(*system.recorder_of(*p.event), system.contexts[p.receiver]);
   const auto creates = [](const verb_declaration& v) { return v.on == verb::create; };
   for (const auto& c : system.contexts)
-    for (const auto& a : c.asks)
-      if (const auto& partner = *system.receiver_of(*a.command); !a.only_reads && std::ranges::none_of(partner.resource->verbs, creates))
-        join(c, partner);
+    for (const auto* const command : c.asks)
+      if (const auto& partner = *system.receiver_of(*command); std::ranges::none_of(partner.resource->verbs, creates)) join(c, partner);
   return first;
 }
 
@@ -247,54 +265,72 @@ class divided_shards {
     } else if (r.dead_lettered && r.consumed.empty()) {  // it came for an aggregate that does not exist
       here.home = static_cast<std::uint8_t>(placement_hash(r.dead_lettered->message, 0));
     } else if (r.dead_lettered) {  // a call
-      here.home = notes_[r.consumed.front().id.sequence].home;
+      here.home = home_of(r.consumed.front().id);
     }
     notes_.resize(r.sequence + 1);
     notes_[r.sequence] = here;
     for (const auto& m : r.messages) {
       waiting_.insert(m.ref.id);
       if (!m.timer_name.empty()) timers_[m.ref.id] = lane_here(m);
+      if (!r.confirmed.empty() && (m.due_ms > 0 || m.call) && m.causation < r.sequence)
+        if (const auto of_sender = notes_[m.causation].home; of_sender != everywhere && of_sender != here.home)
+          moved_[m.ref.id] = of_sender;
       if (system_.contexts[m.to.context].creates_child(m.payload.type()))
         if (const auto of_parent = known_home(m.from)) remember(m.to, *of_parent);
     }
     for (const auto& timer : r.cancelled) waiting_.erase(timer.ref.id);
     for (const auto& c : r.consumed) {
       waiting_.erase(c.id);
-      if (here.home != everywhere && notes_[c.id.sequence].home != here.home) consumed_in_.emplace(c.id, here.home);
+      if (here.home != everywhere && home_of(c.id) != here.home) consumed_in_.emplace(c.id, here.home);
     }
   }
 
-  void take(journal_record r, const record_consumer& give) const {
+  void take(journal_record r, const record_consumer& give) {
+    std::erase_if(r.causes, [&](const record_ref& c) { return notes_[c.sequence].home == everywhere; });
+    for (auto& cause : r.causes) cause.shard = notes_[cause.sequence].home;
     if (has_no_subject(r) && !r.dead_lettered && r.dead_letters_removed.empty()) return take_without_subject(r, give);
-    const auto [home, partition] = notes_[r.sequence];
-    const auto is_here = [&, here = home](std::uint64_t sequence) {
-      return sequence < notes_.size() && (notes_[sequence].home == here || notes_[sequence].home == everywhere);
-    };
-    r.partition = partition;
+    const auto home = notes_[r.sequence].home;
+    const auto is_elsewhere = [home](std::uint8_t other) { return other != home && other != everywhere; };
+    const auto is_here = [&](std::uint64_t sequence) { return sequence < notes_.size() && !is_elsewhere(notes_[sequence].home); };
+    r.partition = notes_[r.sequence].partition;
     if (!is_here(r.causation)) r.causation = 0;
-    std::erase_if(r.consumed, [&](const outbox_ref& c) { return !is_here(c.id.sequence); });
     for (auto& c : r.consumed)
-      if (!is_notification(c)) c.where.partition = partition;
-    for (auto& c : r.confirmed) {
-      if (!is_here(c.id.sequence))
-        throw storage_error(storage_errc::unsupported, "Record " + std::to_string(r.sequence) + " confirms a step of '" +
-                                                           system_.contexts[c.where.context].name +
-                                                           "' that would live in another shard, so this data cannot be divided.");
-      c.where.partition = notes_[c.id.sequence].partition;
-    }
+      if (!is_notification(c)) c.where.partition = c.id.index == 0 ? notes_[c.id.sequence].partition : r.partition;
+    for (auto& c : r.confirmed) c.where.partition = notes_[c.id.sequence].partition;
+    std::erase_if(r.consumed, [&](const outbox_ref& c) {
+      if (c.id.index == 0 || !is_elsewhere(home_of(c.id))) return false;
+      r.causes.push_back({home_of(c.id), c.id.sequence});
+      return true;
+    });
     for (auto& timer : r.cancelled) timer.ref.where = timers_.at(timer.ref.id);
     for (auto& m : r.messages) {
       const auto to = placement_hash(m, home);
-      m.ref.where = lane_here(m);
-      if (!is_here(m.causation)) m.causation = r.sequence;
+      m.ref.where = lane_from(home, m);
+      if (!is_here(m.causation) && !moved_.contains(m.ref.id)) m.causation = r.sequence;
       if (consumed_in_.contains(m.ref.id)) r.consumed.push_back(m.ref);
       if (to != home && waiting_.contains(m.ref.id)) m.ref.where = lane_to_shard(m.to.context, to);
     }
     if (r.held)
-      for (auto& m : r.held->messages) m.ref.where = lane_here(m);
+      for (auto& m : r.held->messages) m.ref.where = lane_from(home, m);
     if (r.dead_lettered) r.dead_lettered->message.ref.where = lane_here(r.dead_lettered->message);
+    auto parts = split_off_partners(r, home);
     point_at_own_messages(r);
     give(std::move(r), home);
+    for (auto& [shard, part] : parts) give(std::move(part), shard);
+  }
+
+  // After the last record. A chain that has not ended is undone at the start, so the steps that it has confirmed are discarded. Returns
+  // whether it has used the sequence.
+  bool finish(std::uint64_t sequence, timestamp at, const record_consumer& give) {
+    journal_record last;
+    last.sequence = sequence;
+    last.at = at;
+    record_parts parts;
+    for (const auto& [top, held] : open_holds_)
+      for (const auto& step : held.beneath)
+        part_in(parts, notes_[step.where.id.sequence].home, last, step.subject).consumed.push_back(step.where);
+    for (auto& [shard, part] : parts) give(std::move(part), shard);
+    return !parts.empty();
   }
 
   // Also of aggregates that are not made yet: they will be, beside those that have their number.
@@ -319,11 +355,97 @@ class divided_shards {
     std::uint16_t partition = 0;
   };
 
+  struct partner_step {
+    outbox_ref where;
+    address subject;
+  };
+  struct open_hold {
+    address subject;
+    std::vector<partner_step> beneath;  // steps in other shards that end with it
+  };
+  using record_parts = std::map<shard_id, journal_record>;
+
+  std::uint8_t home_of(const message_id& id) const {
+    const auto moved = moved_.find(id);
+    return moved != moved_.end() ? moved->second : notes_[id.sequence].home;
+  }
+
+  journal_record& part_in(record_parts& parts, shard_id shard, const journal_record& whole, const address& subject) const {
+    const auto [at, is_new] = parts.try_emplace(shard);
+    auto& part = at->second;
+    if (!is_new) return part;
+    part.sequence = whole.sequence;
+    part.partition = partition_of(subject, partitions_, shards_);
+    part.at = whole.at;
+    part.subject = subject;
+    part.correlation = whole.correlation;
+    part.trace = whole.trace;
+    part.principal = whole.principal;
+    if (whole.sequence < notes_.size()) part.causes.push_back({notes_[whole.sequence].home, whole.sequence});
+    return part;
+  }
+
+  // A partner in another shard gets a part of the record that ends its chain, with the same sequence. That part confirms or discards its
+  // step, and has its timers and calls. The asker's own record gets a verdict, which it consumes itself.
+  record_parts split_off_partners(journal_record& r, shard_id home) {
+    std::vector<partner_step> kept, dropped;
+    const auto take_out = [&](std::vector<outbox_ref>& refs, std::vector<partner_step>& into) {
+      std::erase_if(refs, [&](const outbox_ref& c) {
+        auto open = c.id.index == 0 ? open_holds_.extract(c.id.sequence) : decltype(open_holds_)::node_type();
+        if (!open) return false;
+        std::ranges::move(open.mapped().beneath, std::back_inserter(into));
+        const auto shard = notes_[c.id.sequence].home;
+        if (shard == home) return false;
+        into.push_back({c, open.mapped().subject});
+        return true;
+      });
+    };
+    for (const auto& c : r.confirmed)
+      if (const auto shard = notes_[c.id.sequence].home; shard != home)
+        add_verdict(r, r.causes.emplace_back(record_ref{shard, c.id.sequence}), c.where.context);
+    take_out(r.confirmed, kept);
+    take_out(r.consumed, dropped);
+    if (r.held) open_holds_[r.sequence] = {r.subject, std::exchange(kept, {})};
+
+    record_parts parts;
+    const auto in = [&](shard_id shard, const address& subject) -> journal_record& {
+      return shard == home ? r : part_in(parts, shard, r, subject);
+    };
+    for (const auto& step : kept) in(notes_[step.where.id.sequence].home, step.subject).confirmed.push_back(step.where);
+    for (const auto& step : dropped) in(notes_[step.where.id.sequence].home, step.subject).consumed.push_back(step.where);
+    for (std::size_t i = 0; i < r.messages.size() && !parts.empty(); ++i) {
+      if (!moved_.contains(r.messages[i].ref.id)) continue;
+      const auto shard = home_of(r.messages[i].ref.id);
+      auto& part = in(shard, r.messages[i].from);
+      while (part.messages.size() < i) {
+        part.messages.emplace_back();
+        blank_out(part, part.messages.size() - 1, shard);
+      }
+      part.messages.push_back(r.messages[i]);
+      blank_out(r, i, home);
+    }
+    std::erase_if(r.cancelled, [&](const cancelled_timer& timer) {
+      const auto part = parts.find(home_of(timer.ref.id));
+      if (part != parts.end()) part->second.cancelled.push_back(timer);
+      return part != parts.end();
+    });
+    return parts;
+  }
+
+  static void add_verdict(journal_record& r, record_ref step, std::uint16_t context) {
+    auto& m = (r.held ? r.held->messages : r.messages).emplace_back(verdict_on(step, context, false));
+    m.causation = r.sequence;
+    if (r.held) return;
+    m.ref.id = {r.sequence, static_cast<std::uint32_t>(r.messages.size())};
+    r.consumed.push_back(m.ref);
+  }
+
   // Of a record's subject. A chain records its partners' steps first.
   shard_id placement_hash(const journal_record& r) const {
     if (!r.dead_letters_removed.empty() && r.events.empty()) return notes_[r.dead_letters_removed.front()].home;
     if (const auto known = known_home(r.subject)) return *known;
-    if (!r.confirmed.empty()) return notes_[r.confirmed.front().id.sequence].home;
+    if (!r.confirmed.empty())
+      return (r.subject.key.empty() ? family_home(r.subject) : std::nullopt).value_or(home_of(r.confirmed.front().id));
     const auto by_number = shard_of(r.subject.id, shards_);
     if (r.dead_lettered) return placement_hash(r.dead_lettered->message, by_number);  // it is replayed in its own shard
     if (const auto* const m = returning_in(r); m != nullptr && !r.subject.key.empty()) return home_by_key(*m);
@@ -340,7 +462,8 @@ class divided_shards {
 
   // Of its receiver.
   shard_id placement_hash(const stored_message& m, shard_id sender) const {
-    if (m.due_ms > 0 || !m.timer_name.empty() || m.sweep_cursor || is_notification(m.ref)) return sender;
+    if (m.due_ms > 0 || !m.timer_name.empty() || m.sweep_cursor || is_notification(m.ref) || m.payload.as<verdict>() != nullptr)
+      return sender;
     if (const auto known = family_home(m.to)) return *known;
     return system_.contexts[m.to.context].shard_for(m.to.id, m.payload, shards_).value_or(sender);
   }
@@ -387,6 +510,12 @@ class divided_shards {
   }
 
   lane lane_here(const stored_message& m) const { return lane_of(m, partitions_, shards_); }
+  // The lane of a verdict tells the shard of its hold.
+  lane lane_from(shard_id home, const stored_message& m) const {
+    const auto* const v = m.payload.as<verdict>();
+    const auto of_hold = v != nullptr && v->hold != 0 ? notes_[v->sequence()].home : home;
+    return of_hold != home ? lane_to_shard(m.to.context, of_hold) : lane_here(m);
+  }
 
   // Splits the record by shard: each gets what was consumed there, and the messages to its aggregates. These are no longer in transit, so
   // later messages of their sender cannot overtake them.
@@ -395,12 +524,12 @@ class divided_shards {
       if (std::ranges::find(r.consumed, m.ref) != r.consumed.end()) return std::nullopt;  // another record has it
       if (const auto heard = consumed_in_.find(m.ref.id); heard != consumed_in_.end()) return heard->second;
       const bool is_result = m.is_external_fact && !r.consumed.empty() && is_notification(r.consumed.front());
-      return is_result ? notes_[r.consumed.front().id.sequence].home : placement_hash(m, known_home(m.from).value_or(0));
+      return is_result ? home_of(r.consumed.front().id) : placement_hash(m, known_home(m.from).value_or(0));
     };
     for (shard_id shard = 0; shard < shards_; ++shard) {
       auto own = r;
       own.causation = 0;
-      std::erase_if(own.consumed, [&](const outbox_ref& c) { return notes_[c.id.sequence].home != shard; });
+      std::erase_if(own.consumed, [&](const outbox_ref& c) { return home_of(c.id) != shard; });
       if (shard != 0) own.scheduled.reset();
       bool is_needed = !own.consumed.empty() || own.scheduled;
       for (auto& m : own.messages) {
@@ -426,6 +555,8 @@ class divided_shards {
   std::pmr::map<message_id, lane> timers_{memory_.resource()};           // the new lanes of those with a name
   std::pmr::set<message_id> waiting_{memory_.resource()};                // messages that are not consumed …
   std::pmr::map<message_id, shard_id> consumed_in_{memory_.resource()};  // … or are, in another shard
+  std::pmr::map<message_id, std::uint8_t> moved_{memory_.resource()};    // timers and calls of a partner in another shard
+  std::map<std::uint64_t, open_hold> open_holds_;                        // by sequence
 };
 
 }  // namespace
@@ -443,12 +574,18 @@ restored_placement redistribute(const system_declaration& system, shard_change s
     };
     sweeps = {};
     joined_shards joined(shards.before, partitions);
+    const auto pass_on = [&](journal_record r, shard_id from) {
+      sweeps.take_out(r, from);
+      shards.before == 1 && !shards.keys_change ? noting_end(std::move(r)) : joined.take(std::move(r), from, noting_end);
+    };
+    verdicts_in_transit verdicts;
     read(
         [&](journal_record r, shard_id from) {
-          sweeps.take_out(r, from);
-          shards.before == 1 && !shards.keys_change ? noting_end(std::move(r)) : joined.take(std::move(r), from, noting_end);
+          if (shards.before > 1) verdicts.take(r, from);
+          pass_on(std::move(r), from);
         },
         is_last);
+    verdicts.finish(pass_on);
     joined.finish(noting_end);
   };
   const auto write_sweeps = [&] {
@@ -464,6 +601,7 @@ restored_placement redistribute(const system_declaration& system, shard_change s
   read_as_one(false, [&](const journal_record& r) { divided.place(r); });
   read_as_one(false, [&](const journal_record& r) { divided.look(r); });
   read_as_one(true, [&](journal_record r) { divided.take(std::move(r), write); });
+  if (divided.finish(end, last_time, write)) ++end;
   write_sweeps();
   return divided.shard_maps();
 }

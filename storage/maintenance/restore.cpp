@@ -11,6 +11,7 @@
 
 #include "base/text/program_name.hpp"
 #include "core/json.hpp"
+#include "storage/journal/journal_follower.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/backup_copy.hpp"
@@ -101,6 +102,18 @@ std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
     hint = "; a time is written as " + to_iso_text({ms});
   }
   throw_format_error(asked + " is not an event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
+}
+
+// An earlier restore may have divided one record among shards. Its parts have the same sequence, and end a chain only together.
+std::uint64_t with_whole_record(const data_source& from, const type_catalog& types, std::uint64_t offset) {
+  const auto sequence = offset / from.size();
+  const auto is_part = [&](const store* s) {
+    try {
+      const auto r = read_record(*s->read(), sequence, types);
+      return r && std::ranges::count(r->causes, sequence, &record_ref::sequence) > 0;
+    } catch (const std::runtime_error&) { return false; }  // behind the target, the journal may be damaged
+  };
+  return from.size() > 1 && std::ranges::any_of(from, is_part) ? (sequence + 1) * from.size() - 1 : offset;
 }
 
 void check_empty(const store& to) {
@@ -209,10 +222,11 @@ omitted_events events_behind_cut(const data_source& from, const type_catalog& ty
   for (const auto* const s : from) {
     const auto now = s->read();
     if (next_sequence(*now) == end) continue;
-    for (journal_reader log(*now, end); const auto raw = log.next();)
-      if (raw->sequence >= end && raw->intact())
-        if (const auto head = decode_head(raw->sequence, raw->body, types); head.events > 0)
-          events = {events.count + head.events, std::min(events.earliest_ms, head.at.ms)};
+    journal_follower(types, end).scan(*now, [&](const raw_record& raw) {
+      if (const auto head = raw.intact() ? decode_head(raw.sequence, raw.body, types) : record_head{}; head.events > 0)
+        events = {events.count + head.events, std::min(events.earliest_ms, head.at.ms)};
+      return true;
+    });
   }
   return events;
 }
@@ -476,7 +490,7 @@ restore_target resolve_target(const data_source& from, const system_declaration&
                               timestamp complete_until) {
   if (!target.sequence && !target.time) return {};
   for (const auto* const s : from) (void)catalog_of_source(*s->read(), system);
-  if (target.sequence) return {checked_offset(from, *target.sequence), {}};
+  if (target.sequence) return {with_whole_record(from, system.catalog(), checked_offset(from, *target.sequence)), {}};
   return {end_by_time(from, system, *target.time, now, complete_until), {}};
 }
 

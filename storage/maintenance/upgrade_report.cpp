@@ -1,14 +1,18 @@
 #include "storage/maintenance/upgrade_report.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <memory>
 #include <vector>
 
 #include "core/book_sums.hpp"
+#include "storage/journal/journal_follower.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/states/state_check.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/global_view.hpp"
+#include "storage/tables/stored_books.hpp"
 
 namespace crema::storage {
 
@@ -16,7 +20,7 @@ namespace {
 
 std::string refusal_to_start(const data_source& from, const system_declaration& system) try {
   for (const auto* const shard : from) check_format(*shard->read(), system);
-  return from.size() > 1 ? system.sharding_error() : "";
+  return "";
 } catch (const storage_error& e) {
   if (e.code() != storage_errc::format) throw;
   return e.what();
@@ -24,9 +28,10 @@ std::string refusal_to_start(const data_source& from, const system_declaration& 
 
 class shard_upgrade_check {
  public:
-  shard_upgrade_check(const store& shard, const system_declaration& system, const job_options& job, upgrade_report& report)
-      : now_(shard.read()), system_(system), job_(job), report_(report), in_{*now_,   system, types_, partitions_of(shard),
-                                                                             faults_, totals_} {}
+  shard_upgrade_check(const data_source& all, const store& shard, const system_declaration& system, const job_options& job,
+                      upgrade_report& report)
+      : all_(all), now_(shard.read()), system_(system), job_(job), report_(report), in_{*now_,   system, types_, partitions_of(shard),
+                                                                                        faults_, totals_} {}
 
   void run() {
     inspect_builds(in_);
@@ -80,36 +85,53 @@ class shard_upgrade_check {
 
   // Returns the sequence before which they were counted, or 0 if a node would count them anew.
   std::uint64_t read_books(book_sums& into) {
-    const auto bytes = now_->get(table::meta, books_key());
-    if (!bytes) return 0;
-    wire::reader in(*bytes);
-    const auto position = in.varint();
-    (void)in.varint();  // its time
-    if (into.decode(in.rest())) return position;
+    const auto stored = stored_books::read(*now_, system_);
+    if (!stored) return 0;
+    if (into.decode(stored->sums)) return stored->position;
     report_.builds.insert("the books are counted again");
     return 0;
   }
 
+  // With the records that it has shown so far, so a new one has nothing to be tried on.
+  void compare_global_view(const view_declaration& v) {
+    std::vector<std::unique_ptr<snapshot>> snapshots;
+    std::vector<const snapshot*> shards;
+    for (const auto* const s : all_) shards.push_back(snapshots.emplace_back(s->read()).get());
+    const auto rows = make_view_check(in_, v, std::numeric_limits<std::uint64_t>::max(), verify_aggregates_max / 10,
+                                      &differences_of(v.resource, "the view '" + v.name + "'", v.version));
+    const auto seen = shown_order::visit(shards, v, types_, 0, [&](const record_ptr& r) {
+      rows->take(r);
+      return true;
+    });
+    if (seen == shown_order::read(*now_, v).count) rows->finish();
+  }
+
   void compare_views_and_books() {
     std::vector<std::unique_ptr<rows_check>> views;
+    const auto in = read_shard_position(*now_);
     for (const auto& v : system_.views)
-      if (!v.source) views.push_back(check_of(v));
+      if (!v.source && !spans_shards(v, in))
+        views.push_back(check_of(v));
+      else if (!v.source && in.shard == 0)
+        compare_global_view(v);
     book_sums stored(system_, verify_aggregates_max), counted(system_, verify_aggregates_max);
     const auto books_end = read_books(stored);
     progress_meter progress(job_, "projecting the views", next_sequence(*now_));
-    for (journal_reader log(*now_, 0); const auto raw = log.next(); progress.reach(raw->sequence)) {
-      const auto r = std::make_shared<const journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types_));
+    journal_follower(types_).for_each(*now_, [&](const record_ptr& r) {
+      progress.reach(r->sequence);
       for (const auto& view : views) view->take(r);
       if (r->sequence < books_end)
         for (const auto& e : r->events) counted.count(e, r->subject.id, r->at);
-    }
+    });
     faults_ = {};  // the errors of projections are in the report
     for (const auto& view : views) view->finish();
     if (!faults_.clean()) throw storage_error(storage_errc::corrupt, faults_.faults.front());
     for (std::size_t i = 0; i < system_.books.size(); ++i)
-      if (stored.fingerprint(i) != counted.fingerprint(i)) report_.differing_books.insert(system_.books[i].name);
+      if ((in.shards == 1 || !system_.books[i].may_cross_shards()) && stored.fingerprint(i) != counted.fingerprint(i))
+        report_.differing_books.insert(system_.books[i].name);
   }
 
+  const data_source& all_;
   const std::unique_ptr<snapshot> now_;
   const system_declaration& system_;
   const job_options& job_;
@@ -142,7 +164,8 @@ upgrade_report check_upgrade(const data_source& from, const system_declaration& 
   upgrade_report report;
   report.refusal = refusal_to_start(from, system);
   if (report.refusal.empty())
-    for (const auto* const shard : from) shard_upgrade_check(*shard, system, job, report).run();
+    for (const auto* const shard : from) shard_upgrade_check(from, *shard, system, job, report).run();
+  if (report.refusal.empty() && from.size() > 1) report.differing_books.merge(books_differing_across_shards(from, system, job));
   return report;
 }
 

@@ -19,7 +19,9 @@
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/projection.hpp"
 #include "storage/tables/schedule_marks.hpp"
+#include "storage/tables/stored_books.hpp"
 
 namespace crema::storage {
 
@@ -165,6 +167,8 @@ class log_check {
     }
     if (r.scheduled) last_due_[r.scheduled->name] = r.scheduled->due;
     if (r.held) outbox_.insert(r.hold_ref());
+    if (const auto* const asker = r.held ? r.held->asker.get() : nullptr)
+      ask_marks_[asker->shard] = std::max(ask_marks_[asker->shard], asker->ask);
     if (r.dead_lettered) dead_letters_.insert(r.sequence);
   }
 
@@ -245,6 +249,10 @@ class log_check {
       if (read_arrivals(in_.now, lane.first, in_.types.contexts[lane.second]) != last)
         in_.fault("The stored position of messages from shard " + std::to_string(lane.first) +
                   " differs from the journal: a message would be consumed twice, or not at all.");
+    for (const auto& [from, highest] : ask_marks_)
+      if (read_ask_mark(in_.now, from) != highest)
+        in_.fault("The stored mark of the asks from shard " + std::to_string(from) +
+                  " differs from the journal: one could be carried out twice.");
   }
 
   void check_schedules() const {
@@ -261,19 +269,31 @@ class log_check {
   std::set<std::uint64_t> dead_letters_;
   std::map<std::uint16_t, std::uint64_t> highest_;                    // number seen, by context
   std::map<std::pair<shard_id, std::uint16_t>, message_id> arrived_;  // the last from a shard for a context
-  std::map<std::string, timestamp> last_due_;                         // by schedule
+  std::map<shard_id, ask_id> ask_marks_;
+  std::map<std::string, timestamp> last_due_;  // by schedule
   std::uint64_t next_ = 1;
 };
+
+// Both sides are in one context, which receives the results of calls. Such a difference is a fact about the outside world, not damage.
+bool compares_with_service(const system_declaration& system, const book_declaration& book) {
+  const auto& context = system.contexts[book.context];
+  const auto is_own = [&](const book_entry& e) { return context.evolver_of(*e.event) != nullptr; };
+  const auto ends_here = [&](const call_declaration& c) {
+    return c.unknown_type != nullptr && context.handler_of(*c.unknown_type) != nullptr;
+  };
+  const auto is_called = [&](const context_declaration& c) { return c.service && std::ranges::any_of(c.service->calls, ends_here); };
+  return std::ranges::all_of(book.entries, is_own) && std::ranges::any_of(system.contexts, is_called);
+}
 
 // Checks that the books balance, unless messages are in flight or were abandoned, and that the node's stored totals match.
 class books_check {
  public:
   explicit books_check(const verify_context& in) : in_(in), sums_(in.system, numbers_max) {
     in_.guarded([&] {
-      const auto bytes = in_.now.get(table::meta, books_key());
-      if (!bytes) return;
-      stored_ = *bytes;
-      stored_up_to_ = wire::reader(stored_).varint();
+      if (const auto stored = stored_books::read(in_.now, in_.system)) {
+        stored_ = stored->sums;
+        stored_up_to_ = stored->position;
+      }
     });
   }
 
@@ -287,45 +307,29 @@ class books_check {
   void finish() {
     if (stored_up_to_ != 0) compare_stored();
     if (!in_.report.clean() || given_up_ || in_.now.count(table::outbox) > 0 || in_.now.count(table::timers) > 0) return;
-    for (std::size_t i = 0; i < in_.system.books.size(); ++i) {
-      const auto& book = in_.system.books[i];
-      if (compares_with_service(book)) continue;
-      for (const auto& d : sums_.of(i, {}, faults_of_a_book_max).oldest)
-        in_.fault("The book '" + book.name + "' does not balance, and nothing is in progress: " + in_.name_of(book.context, d.number) +
-                  " has " + std::to_string(d.left) + " " + book.left + " and " + std::to_string(d.right) + " " + book.right + ".");
-    }
+    for (std::size_t i = 0; i < in_.system.books.size(); ++i)
+      if (is_within_shard(i)) report_imbalance(in_, sums_, i);
   }
 
  private:
-  // Both sides are in one context, which receives the results of calls. Such a difference is a fact about the outside world, not damage.
-  bool compares_with_service(const book_declaration& book) const {
-    const auto& context = in_.system.contexts[book.context];
-    const auto is_own = [&](const book_entry& e) { return context.evolver_of(*e.event) != nullptr; };
-    const auto ends_here = [&](const call_declaration& c) {
-      return c.unknown_type != nullptr && context.handler_of(*c.unknown_type) != nullptr;
-    };
-    const auto is_called = [&](const context_declaration& c) { return c.service && std::ranges::any_of(c.service->calls, ends_here); };
-    return std::ranges::all_of(book.entries, is_own) && std::ranges::any_of(in_.system.contexts, is_called);
-  }
-
   static constexpr std::size_t numbers_max = 1'000'000;  // of one book at one time
-  static constexpr std::size_t faults_of_a_book_max = 10;
+
+  // The others are checked by verify_across_shards().
+  bool is_within_shard(std::size_t book) const { return is_only_shard_ || !in_.system.books[book].may_cross_shards(); }
 
   void compare_stored() {
     stored_up_to_ = 0;
     in_.guarded([&] {
-      wire::reader in(stored_);
-      (void)in.varint();  // up to where
-      (void)in.varint();  // when
       book_sums kept(in_.system, numbers_max);
-      if (!kept.decode(in.rest())) return;  // of other books than these: the node counts anew
+      if (!kept.decode(stored_)) return;  // of other books than these: the node counts anew
       for (std::size_t i = 0; i < in_.system.books.size(); ++i)
-        if (kept.fingerprint(i) != sums_.fingerprint(i))
+        if (is_within_shard(i) && kept.fingerprint(i) != sums_.fingerprint(i))
           in_.fault("The book '" + in_.system.books[i].name + "' does not match the journal.");
     });
   }
 
   const verify_context& in_;
+  const bool is_only_shard_ = read_shard_position(in_.now).shards == 1;
   book_sums sums_;
   std::string stored_;              // as the node has written it; empty: it has not
   std::uint64_t stored_up_to_ = 0;  // (exclusive); 0: compared
@@ -364,6 +368,14 @@ void walk_journal(const verify_context& in, const job_options& job, const std::s
   });
 }
 
+// For a view whose rows one shard cannot tell: only its index is compared with them.
+void count_stored_rows(const verify_context& in, const view_declaration& view) {
+  for_each_row(in, view.resource, [&](std::uint64_t id, const cursor& at) {
+    ++in.report.view_rows;
+    in.totals.index_digest += index_digest_of(view.resource, id, decode_row(*view.resource.row, id, at.value()).row);
+  });
+}
+
 // The checks of aggregates, views and the index, spread over pipeline stages.
 class parallel_checks {
  public:
@@ -378,6 +390,7 @@ class parallel_checks {
     for (const auto& v : in.system.views)
       if (in.is_compared(v))
         in.guarded([&] {
+          if (spans_shards(v, read_shard_position(in.now))) return count_stored_rows(in, v);
           const auto checkpoint = in.now.get(table::meta, checkpoint_key(v.resource.id.id));
           const auto position = checkpoint ? wire::reader(*checkpoint).varint() : 0;
           auto& p = positions_.size() < job.cores ? add_part() : parts_[first_of_views + positions_.size() % job.cores];
@@ -523,6 +536,15 @@ std::string advice_on(const verify_report& report) {
 }
 
 }  // namespace
+
+void report_imbalance(const verify_context& in, const book_sums& sums, std::size_t place) {
+  constexpr std::size_t faults_of_a_book_max = 10;
+  const auto& book = in.system.books[place];
+  if (compares_with_service(in.system, book)) return;
+  for (const auto& d : sums.of(place, {}, faults_of_a_book_max).oldest)
+    in.fault("The book '" + book.name + "' does not balance, and nothing is in progress: " + in.name_of(book.context, d.number) + " has " +
+             std::to_string(d.left) + " " + book.left + " and " + std::to_string(d.right) + " " + book.right + ".");
+}
 
 verify_report verify(const store& s, const system_declaration& system, const job_options& job, std::size_t aggregates_max) {
   const auto began = std::chrono::steady_clock::now();

@@ -5,8 +5,10 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
+#include "core/book_sums.hpp"
 #include "core/codec.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/states/row_differences.hpp"
@@ -91,9 +93,16 @@ class rows_check {
 std::unique_ptr<rows_check> make_aggregates_check(const verify_context& in, std::size_t aggregates_max, unsigned share_bits,
                                                   std::size_t share);
 /// Records from `position` on are not in the view's rows yet. Beyond `rows_max` decoded rows, it uses spill_memory.
-/// If `differences` is set, it gets the rows that differ, and an error of the projection.
+/// A view that spans shards takes only the records that it has shown, in that order (shown_order). If `differences` is set, it gets the
+/// rows that differ, and an error of the projection.
 std::unique_ptr<rows_check> make_view_check(const verify_context& in, const view_declaration& view, std::uint64_t position,
                                             std::size_t rows_max, row_differences* differences = nullptr);
+
+/// A fault for each of the first numbers that do not balance in this book. Only when nothing is in progress.
+void report_imbalance(const verify_context& in, const book_sums& sums, std::size_t place);
+
+/// The names of the books that may cross shards, and whose stored sums do not follow from the journals.
+std::set<std::string> books_differing_across_shards(const data_source& shards, const system_declaration& system, const job_options& job);
 
 /// Fills `builds`, and notes in the report what is not built yet. Before all other checks.
 void inspect_builds(verify_context& in);

@@ -50,7 +50,7 @@ class expected_rows final : public row_store {
   }
 
   void erase(std::uint64_t id) override { put(id, {}); }
-  std::uint64_t next_id() override { return last_number_ = next_number(last_number_, place_); }
+  std::uint64_t next_id() override { return last_number_ = view_.next_row_number(last_number_, place_); }
 
   value last(std::string_view name, const std::vector<scalar>& arguments) override {
     const auto declared = std::ranges::find(resource_.finders, name, &finder_declaration::name);
@@ -213,7 +213,8 @@ class view_check final : public rows_check {
 
   void take(const std::shared_ptr<const journal_record>& record) override try {
     if (has_ended_ || record->sequence >= position_) return;
-    for (const auto& r : shown_.receive_batch(record)) shown_.show(*r, [this](const view_declaration&) -> row_store& { return rows_; });
+    for (const auto& r : is_shown_already_ ? visible_records::records{record} : shown_.receive_batch(record))
+      shown_.show(*r, [this](const view_declaration&) -> row_store& { return rows_; });
     if (rows_.changes() >= std::min(changes_per_match, rows_max_)) rows_.match_changed_rows(rows_max_);
   } catch (const std::exception& e) {
     in_.fault("The view '" + view_.name + "' cannot apply " + place_of(*record) + " and was not compared: " + e.what() + ".");
@@ -239,6 +240,7 @@ class view_check final : public rows_check {
   row_differences* const differences_;
   visible_records shown_;
   expected_rows rows_;
+  const bool is_shown_already_ = spans_shards(view_, read_shard_position(in_.now));
   bool has_ended_ = false;
 };
 

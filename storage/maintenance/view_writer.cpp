@@ -2,10 +2,12 @@
 
 #include <stdexcept>
 
+#include "storage/journal/journal_follower.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/tables/build.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/global_view.hpp"
 
 namespace crema::storage {
 
@@ -36,7 +38,7 @@ bool is_key_of_a_view(std::string_view meta_key) {
     key.pop_back();  // the view's number
     if (meta_key.starts_with(key)) return true;
   }
-  return false;
+  return meta_key.starts_with(global_views_prefix);
 }
 
 void forget_views(store& s, const system_declaration& system) {
@@ -53,8 +55,12 @@ void forget_views(store& s, const system_declaration& system) {
 
 view_writer::view_writer(store& s, std::mutex& writing, const system_declaration& system, const job_options& job)
     : store_(s), writing_(writing), journal_(s, system) {
+  const auto in = read_shard_position(*s.read());
   for (const auto& v : system.views)
-    if (!v.source) views_.emplace_back(*this, v, job);
+    if (spans_shards(v, in))
+      global_views_.push_back(&v);
+    else if (!v.source)
+      views_.emplace_back(*this, v, job);
 }
 
 void view_writer::take(const std::shared_ptr<const record_batch>& batch) {
@@ -90,33 +96,42 @@ std::optional<std::string> view_writer::finish() {
                                     : read_build_state(*tx, {view.declared.resource.id}).value().entering(build_phase::complete);
     tx->put(table::meta, state.of.key(), state.encode());
   }
+  for (const auto* const view : global_views_) {
+    const auto phase = read_shard_position(*tx).shard == 0 ? build_phase::filling : build_phase::complete;
+    const auto state = read_build_state(*tx, {view->resource.id}).value().entering(phase);
+    tx->put(table::meta, state.of.key(), state.encode());
+  }
   tx->commit();
   if (failures.empty()) return std::nullopt;
   return failures + "the other views are complete. Fix the projection, and a node completes the view";
 }
 
 void rebuild_views(store& s, const system_declaration& system, const job_options& job) {
-  constexpr std::uint64_t records_per_snapshot = 20'000;  // a snapshot keeps in memory what is written meanwhile
+  constexpr std::uint64_t records_per_snapshot = 2000;  // a snapshot keeps in memory what is written meanwhile
   begin_initialization(s, initialization::views);
   forget_views(s, system);
   std::mutex writing;
   view_writer views(s, writing, system, job);
   progress_meter progress(job, "building the views", next_sequence(*s.read()));
-  std::unique_ptr<snapshot> now;
-  std::optional<journal_reader> log;
-  std::uint64_t records = 0, last = 0;
+  const auto types = system.catalog();
+  std::deque<std::pair<raw_record, std::string>> piece;  // with their bodies
+  journal_follower log(types);
+  std::string body;
   const auto next = [&]() -> std::optional<merged_log::entry> {
-    if (records++ % records_per_snapshot == 0) {
-      log.reset();
-      log.emplace(*(now = s.read()), last + 1);
-    }
-    auto raw = log->next();
-    while (raw && raw->sequence <= last) raw = log->next();
-    if (!raw) return std::nullopt;
-    progress.reach(last = raw->sequence);
-    return merged_log::entry{0, *raw};
+    if (piece.empty() && log.is_behind())
+      log.scan(*s.read(), [&](const raw_record& raw) {
+        if (piece.size() == records_per_snapshot) return false;
+        piece.emplace_back(raw, raw.body);
+        return true;
+      });
+    if (piece.empty()) return std::nullopt;
+    auto raw = piece.front().first;
+    raw.body = body = std::move(piece.front().second);
+    piece.pop_front();
+    progress.reach(raw.sequence);
+    return merged_log::entry{0, raw};
   };
-  decode_records(system.catalog(), job, next, [&](const auto& batch) { views.take(batch); });
+  decode_records(types, job, next, [&](const auto& batch) { views.take(batch); });
   const auto failure = views.finish();
   end_initialization(s);  // also after a failure: every commit had the rows and the checkpoint up to which they reach
   if (failure) throw std::runtime_error(*failure);

@@ -12,7 +12,7 @@
 
 namespace crema::storage {
 
-/// Builds all views of a store from one pass over its records: a pipeline stage for each view.
+/// Builds all views of a store from one pass over its records: a pipeline stage for each view. One that spans shards is left to a node.
 class view_writer {
  public:
   /// The store has no views yet. Whoever else writes to it meanwhile holds `writing`.
@@ -41,6 +41,7 @@ class view_writer {
   std::mutex& writing_;
   journal_writer journal_;
   std::deque<view_build> views_;
+  std::vector<const view_declaration*> global_views_;
 };
 
 }  // namespace crema::storage

@@ -5,6 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "storage/journal/journal_follower.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/global_view.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -16,7 +19,7 @@ constexpr std::uint64_t keys_examined_per_erased = 16;
 constexpr std::uint64_t catching_up_factor_max = 8;
 
 // First byte of build_state::next while clearing: the table that the rest is a key of.
-constexpr char clearing_rows = 'r', clearing_index = 'i';
+constexpr char clearing_order = 'o', clearing_rows = 'r', clearing_index = 'i';
 
 bool is_entry_of(const derived_ref& what, std::string_view index_key) {
   const auto owner = owner_of(index_key);
@@ -34,7 +37,13 @@ build_state state_after(const view_failure& failure, const snapshot& s) {
 }
 
 build::build(build_state from, const derived_catalog& catalog, const store& s, const type_catalog& types)
-    : state_(std::move(from)), declared_(catalog.find(state_.of)), store_(s), types_(types) {}
+    : state_(std::move(from)), declared_(catalog.find(state_.of)), store_(s), types_(types), place_(read_shard_position(*s.read())) {}
+
+bool build::finished() const noexcept {
+  const bool is_view = declared_ != nullptr && declared_->view != nullptr && !state_.of.finder;
+  return state_.phase == build_phase::complete ||
+         (state_.phase == build_phase::filling && is_view && place_.shard == 0 && spans_shards(*declared_->view, place_));
+}
 
 // The journal and the index grow while they are walked. A step of a fixed size might never reach their end.
 std::uint64_t build::with_growth(std::uint32_t size) {
@@ -70,11 +79,18 @@ build_state build::clear(commit_item& item, std::uint64_t size) const {
   auto state = state_;
   const auto where = state.of.collection;
   const auto rows = collection_prefix(where);
-  if (state.next.empty()) state.next = state.of.finder ? std::string(1, clearing_index) : clearing_rows + rows;
+  const auto now = store_.read();
+  if (state.next.empty()) state.next = std::string(1, state.of.finder ? clearing_index : clearing_order);
+  if (state.next.front() == clearing_order) {
+    const auto prefix = global_view_prefix(where.id);
+    const auto own = now->open(table::meta);
+    for (bool there = own->seek(prefix); there && own->key().starts_with(prefix) && item.meta.size() < size; there = own->next())
+      item.meta.emplace_back(own->key(), "");
+    if (!item.meta.empty()) return state;
+    state.next = clearing_rows + rows;
+  }
   const bool in_rows = state.next.front() == clearing_rows;
   const auto in = in_rows ? table::views : table::index;
-
-  const auto now = store_.read();
   const auto at = now->open(in);
   const auto inside = [&](bool there) { return there && (!in_rows || at->key().starts_with(rows)); };
   std::uint64_t erased = 0, examined = 0;
@@ -100,22 +116,18 @@ build_state build::clear(commit_item& item, std::uint64_t size) const {
 
 // A lost thread would keep a snapshot on its stack for ever. So the records are read first, and the projection stays a member.
 build_state build::fill_view(commit_item& item, std::uint64_t size) try {
+  if (spans_shards(*declared_->view, place_)) return state_.entering(build_phase::complete);  // the first shard has its rows
   if (!view_) view_ = std::make_unique<projection>(std::vector{declared_->view}, store_, types_);
   auto state = state_;
-  std::vector<std::shared_ptr<const journal_record>> records;
-  {
+  journal_follower log(types_, view_->position());
+  const auto some = [&] {
     const auto now = store_.read();
     state.total = next_sequence(*now) - 1;
-    for (journal_reader log(*now, view_->position()); records.size() < size;) {
-      const auto raw = log.next();
-      if (!raw) break;
-      if (raw->sequence >= view_->position())
-        records.push_back(std::make_shared<journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types_)));
-    }
-  }
-  for (const auto& r : records) view_->apply(r);
+    return log.read(*now, size);
+  }();
+  for (const auto& r : some->records) view_->apply(r);
   item = view_->take_with_checkpoint();
-  if (records.size() < size) {
+  if (!log.is_behind()) {
     view_.reset();
     return state.entering(build_phase::complete);
   }

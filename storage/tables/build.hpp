@@ -21,7 +21,8 @@ class build {
 
   /// As of the last step.
   const build_state& state() const noexcept { return state_; }
-  bool finished() const noexcept { return state_.phase == build_phase::complete; }
+  /// Whether no step is left. A view that spans shards is then still to be filled, by the actor that follows them.
+  bool finished() const noexcept;
 
   /// The next step, of `size` records, rows or entries; up to eight times that under load. It must be committed before the next call.
   /// Throws what the store or a projection throws; then nothing has changed, and the step may be tried again.
@@ -40,6 +41,7 @@ class build {
   const derived_catalog::entry* declared_;  // null: it is being removed
   const store& store_;
   const type_catalog& types_;
+  const shard_position place_;
   std::optional<std::uint64_t> journal_end_;  // at the last step
   std::unique_ptr<projection> view_;          // while a view is filling
   std::unique_ptr<refold> states_;            // those that need more than one step

@@ -133,6 +133,8 @@ std::uint16_t read_row_header(wire::reader& in, row_header& header) {
   return static_cast<std::uint16_t>(versions);
 }
 
+constexpr std::string_view leaders_prefix = "leader/";
+
 std::string meta_key(std::string_view name, std::uint64_t n) { return std::string(name) + "/" + std::to_string(n); }
 std::string meta_key(std::string_view name, stored_id id) { return meta_key(name, to_number(id)); }
 
@@ -294,6 +296,19 @@ message_id read_arrivals(const snapshot& s, shard_id from, stored_id context) {
   const auto bytes = s.get(table::meta, arrivals_key(from, context));
   if (!bytes) return {};
   return {tail_number(bytes->substr(0, 8)), static_cast<std::uint32_t>(tail_number(*bytes))};
+}
+
+std::string ask_mark_key(shard_id from) { return meta_key("asked", from); }
+std::string ask_mark_value(const ask_id& highest) { return key_from(highest.epoch, highest.number); }
+ask_id read_ask_mark(const snapshot& s, shard_id from) {
+  const auto bytes = s.get(table::meta, ask_mark_key(from));
+  return bytes ? ask_id{tail_number(bytes->substr(0, 8)), tail_number(*bytes)} : ask_id{};
+}
+
+std::string leader_key(std::uint64_t first_sequence) { return std::string(leaders_prefix) + number_key(first_sequence); }
+std::string read_leader_at(const snapshot& s, std::uint64_t sequence) {
+  const auto at = s.open(table::meta);
+  return at->seek_before(leader_key(sequence + 1)) && at->key().starts_with(leaders_prefix) ? std::string(at->value()) : std::string();
 }
 
 std::string books_key() { return "books"; }

@@ -95,6 +95,14 @@ std::string checkpoint_key(stored_id view);   ///< a view's position in the jour
 std::string arrivals_key(shard_id from, stored_id context);
 std::string arrivals_value(const message_id& last);
 message_id read_arrivals(const snapshot& s, shard_id from, stored_id context);
+/// The highest id among the asks of another shard that have left a hold here.
+std::string ask_mark_key(shard_id from);
+std::string ask_mark_value(const ask_id& highest);
+ask_id read_ask_mark(const snapshot& s, shard_id from);
+/// The node that has led this shard from this sequence on → its name.
+std::string leader_key(std::uint64_t first_sequence);
+/// The node that wrote this record; empty if that is not known.
+std::string read_leader_at(const snapshot& s, std::uint64_t sequence);
 std::string books_key();                                      ///< the totals of the books, and their position
 std::string record_ages_key();                                ///< where the journal stood after how much work
 std::string forgotten_key();                                  ///< the newest record whose idempotency key was forgotten → number_key

@@ -56,79 +56,126 @@ bool is_store_failure(const std::exception& e) noexcept {
   return of_store != nullptr && of_store->code() != storage_errc::corrupt;
 }
 
-visible_records::visible_records(std::vector<const view_declaration*> views) : views_(std::move(views)) {
+visible_records::visible_records(std::vector<const view_declaration*> views, scope of) : views_(std::move(views)), scope_(of) {
   for (const auto* const v : views_)
     for (const auto& p : v->projections) wanted_.push_back(p.event);
 }
 
-visible_records::records visible_records::receive_batch(const std::shared_ptr<const journal_record>& record) {
+[[gnu::flatten]] visible_records::records visible_records::receive_batch(const record_ptr& record) {
   const auto& r = *record;
   if (r.sequence < position_) return {};
-  position_ = r.sequence + r.width();
+  if (scope_ == scope::one_shard) position_ = r.sequence + r.width();
 
   records ready;
-  const auto resolve = [&](const outbox_ref& hold, bool keep) {
-    const auto at = pending_.find(hold);
-    if (at == pending_.end()) return;
-    if (keep && ready.empty())
-      ready = std::move(at->second);
-    else if (keep)
-      ready.insert(ready.end(), at->second.begin(), at->second.end());
-    pending_.erase(at);
-    ++changes_;
-  };
-  for (const auto& ref : r.confirmed) resolve(ref, true);
+  for (const auto& ref : r.confirmed) resolve({r.shard, ref.id.sequence}, true, ready);
   for (const auto& ref : r.consumed)
-    if (ref.id.index == 0) resolve(ref, false);  // others are messages
+    if (ref.id.index == 0) resolve({r.shard, ref.id.sequence}, false, ready);  // others are messages
+  if (!r.causes.empty()) resolve_by_verdicts(r, ready);
   const auto is_wanted = [this](const value& e) { return std::find(wanted_.begin(), wanted_.end(), &e.type()) != wanted_.end(); };
   if (!r.compensating && std::any_of(r.events.begin(), r.events.end(), is_wanted)) {
     ready.reserve(4);
     ready.push_back(record);
   }
-  if (ready.empty()) return {};
-
-  if (r.held) {
-    pending_[r.hold_ref()] = std::move(ready);
-    ++changes_;
-    return {};
-  }
-  std::sort(ready.begin(), ready.end(), [](const auto& a, const auto& b) { return a->sequence < b->sequence; });
+  if (r.held && !ready.empty()) hold_back({r.shard, r.sequence}, {std::exchange(ready, {}), r.held->asker && scope_ == scope::one_shard});
+  if (!lagging_.empty()) keep_order_of_aggregates(ready);
+  if (ready.size() > 1)
+    std::sort(ready.begin(), ready.end(),
+              [](const auto& a, const auto& b) { return a->sequence != b->sequence ? a->sequence < b->sequence : a->shard < b->shard; });
   return ready;
 }
 
+void visible_records::hold_back(record_ref hold, held_steps held) {
+  if (held.is_remote)
+    for (const auto& r : held.steps) lagging_[{r->subject.context, r->subject.id}].unsettled.insert(r->sequence);
+  pending_[hold] = std::move(held);
+  ++changes_;
+}
+
+void visible_records::resolve(record_ref hold, bool keeps, records& ready) {
+  const auto at = pending_.find(hold);
+  if (at == pending_.end()) return;
+  auto& steps = at->second.steps;
+  if (at->second.is_remote)
+    for (const auto& r : steps) lagging_.at(settled_.emplace_back(r->subject.context, r->subject.id)).unsettled.erase(r->sequence);
+  if (keeps && ready.empty())
+    ready = std::move(steps);
+  else if (keeps)
+    ready.insert(ready.end(), steps.begin(), steps.end());
+  pending_.erase(at);
+  ++changes_;
+}
+
+// The asker's record decides, so whoever sees it need not wait until the partner's shard has the verdict.
+[[gnu::noinline]] void visible_records::resolve_by_verdicts(const journal_record& r, records& ready) {
+  for (const auto& m : r.held ? r.held->messages : r.messages) {
+    const auto* const v = m.payload.as<verdict>();
+    const auto to = destination_shard(m.ref.where);
+    if (v != nullptr && (!to || scope_ == scope::all_shards)) resolve({to.value_or(r.shard), v->sequence()}, !v->discards, ready);
+  }
+}
+
+[[gnu::noinline]] void visible_records::keep_order_of_aggregates(records& ready) {
+  std::erase_if(ready, [this](const record_ptr& r) {
+    const auto at = lagging_.find({r->subject.context, r->subject.id});
+    if (at == lagging_.end()) return false;
+    at->second.behind.emplace(r->sequence, r);
+    settled_.push_back(at->first);
+    return true;
+  });
+  for (const auto& which : std::exchange(settled_, {})) {
+    const auto at = lagging_.find(which);
+    if (at == lagging_.end()) continue;
+    auto& [unsettled, behind] = at->second;
+    while (!behind.empty() && (unsettled.empty() || behind.begin()->first < *unsettled.begin()))
+      ready.push_back(std::move(behind.extract(behind.begin()).mapped()));
+    if (unsettled.empty()) lagging_.erase(at);
+  }
+}
+
 std::string visible_records::checkpoint(const type_catalog& types) const {
-  std::string out;
-  wire::put_varint(out, position_);
-  wire::put_varint(out, pending_.size());
-  std::vector<outbox_ref> holds;
+  wire::writer out;
+  out.varint(position_);
+  out.varint(pending_.size());
+  std::vector<record_ref> holds;
   for (const auto& p : pending_) holds.push_back(p.first);
   std::sort(holds.begin(), holds.end());
   for (const auto& hold : holds) {
-    const auto& waiting = pending_.at(hold);
-    out.append(outbox_key(hold, types));
-    wire::put_varint(out, waiting.size());
-    for (const auto& r : waiting) wire::put_varint(out, r->sequence);
+    const auto& [steps, is_remote] = pending_.at(hold);
+    out.varint(hold.shard);
+    out.varint(hold.sequence);
+    out.byte(is_remote);
+    out.varint(steps.size());
+    for (const auto& r : steps) scope_ == scope::one_shard ? out.varint(r->sequence) : put_foreign_record(out, *r, types);
   }
-  return out;
+  for (const auto& [which, lagging] : lagging_)
+    for (const auto& [sequence, r] : lagging.behind) out.varint(sequence);
+  return out.str();
 }
 
 void visible_records::resume(std::string_view checkpoint, const snapshot& s, const type_catalog& types) {
   wire::reader in(checkpoint);
+  const auto next_record = [&]() -> record_ptr {
+    if (scope_ == scope::all_shards) return read_foreign_record(in, types);
+    const auto sequence = in.varint();
+    auto stored = read_record(s, sequence, types);
+    if (stored) return stored;
+    throw storage_error(storage_errc::corrupt, "a view waits for record " + std::to_string(sequence) +
+                                                   with_program_name(", which is not in the journal; run: crema verify --rebuild-views"));
+  };
   position_ = in.varint();
   pending_.clear();
+  lagging_.clear();
+  const auto changes = changes_;
   for (auto holds = in.varint(); holds > 0; --holds) {
-    std::string key(16, '\0');
-    for (auto& c : key) c = static_cast<char>(in.byte());
-    auto& waiting = pending_[parse_outbox_key(key, types)];
-    for (auto n = in.varint(); n > 0; --n) {
-      const auto sequence = in.varint();
-      auto stored = read_record(s, sequence, types);
-      if (!stored)
-        throw storage_error(storage_errc::corrupt,
-                            "a view waits for record " + std::to_string(sequence) +
-                                with_program_name(", which is not in the journal; run: crema verify --rebuild-views"));
-      waiting.push_back(std::move(stored));
-    }
+    const record_ref hold{static_cast<shard_id>(in.varint()), in.varint()};
+    held_steps held{{}, in.byte() != 0};
+    for (auto n = in.varint(); n > 0; --n) held.steps.push_back(next_record());
+    hold_back(hold, std::move(held));
+  }
+  changes_ = changes;
+  while (!in.done()) {
+    const auto r = next_record();
+    lagging_[{r->subject.context, r->subject.id}].behind.emplace(r->sequence, r);
   }
 }
 
@@ -145,6 +192,7 @@ class projection::overlay final {
   void set_time(timestamp at) { creation_time_ = keeps_times_ ? at : timestamp{}; }
   void end() { snapshot_.reset(); }
   bool empty() const { return rows_.empty(); }
+  shard_position place() const noexcept { return in_; }
 
   // The row_store of one view, for the time of one event.
   class rows_of final : public row_store {
@@ -276,7 +324,7 @@ class projection::overlay final {
     // An appended row may depend on the one before it, as a running sum does. So it is never the older one, though its record may be:
     // steps are shown in the order in which they are confirmed.
     if (keeps_times_) creation_time_.ms = std::max(creation_time_.ms, creation_time_of(view, at->second).ms);
-    return at->second = next_number(at->second, in_);
+    return at->second = view.next_row_number(at->second, in_);
   }
 
   // Not by find(), after which the row would be written again.
@@ -352,10 +400,10 @@ class projection::overlay final {
   std::map<std::uint16_t, used_numbers> used_;  // by view, for as long as this lives
 };
 
-std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context) {
+std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context, shard_position in) {
   std::vector<const view_declaration*> own;
   for (const auto& v : system.views)
-    if (v.context == context && !v.source) own.push_back(&v);
+    if (v.context == context && !v.source && !spans_shards(v, in)) own.push_back(&v);
   return own;
 }
 
@@ -380,7 +428,8 @@ void projection::add(const std::vector<const view_declaration*>& views) {
   for (const auto* const v : views)
     blaming(*v, [&] { by_checkpoint[std::string(now->get(table::meta, checkpoint_key(v->resource.id.id)).value_or(""))].push_back(v); });
   for (const auto& group : by_checkpoint) {
-    groups_.emplace_back(group.second);
+    const bool sees_all = spans_shards(*group.second.front(), changes_->place());
+    groups_.emplace_back(group.second, sees_all ? visible_records::scope::all_shards : visible_records::scope::one_shard);
     if (!group.first.empty()) blaming(*group.second.front(), [&] { groups_.back().resume(group.first, *now, types_); });
   }
 }

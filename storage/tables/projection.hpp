@@ -6,8 +6,10 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -41,13 +43,16 @@ void project(const view_declaration& view, const projection_declaration& project
 /// Which records views may show, and when: the one rule for views in the store and copies elsewhere (actors/view_copier.hpp).
 ///
 /// A step taken for a caller (a record with a hold) is shown only when a later record confirms it; a step that was undone, and what undid
-/// it, are never shown. So a chain that failed leaves no trace in any view.
+/// it, are never shown. So a chain that failed leaves no trace in any view. If the caller lives in another shard, the confirmation arrives
+/// after its client has been answered; the aggregate's later steps wait for it, so that they keep their order.
 class visible_records {
  public:
-  using records = std::vector<std::shared_ptr<const journal_record>>;
+  using records = std::vector<record_ptr>;
+  /// `all_shards`: it gets each record once, after its causes, with its `shard` set. It has no position then.
+  enum class scope : bool { one_shard, all_shards };
 
   /// The views outlive it.
-  explicit visible_records(std::vector<const view_declaration*> views);
+  explicit visible_records(std::vector<const view_declaration*> views, scope of = scope::one_shard);
 
   const std::vector<const view_declaration*>& views() const noexcept { return views_; }
   /// All records before this sequence have been applied.
@@ -67,7 +72,7 @@ class visible_records {
         }
   }
 
-  /// The position, and the places of the records that wait: these are read again from the journal. docs/formats/tables.md
+  /// The position, and the records that wait: those of one shard only by their sequences. docs/formats/tables.md
   std::string checkpoint(const type_catalog& types) const;
   /// Resumes from a checkpoint. Throws storage_error or decode_error if it is unreadable.
   void resume(std::string_view checkpoint, const snapshot& s, const type_catalog& types);
@@ -75,17 +80,39 @@ class visible_records {
   std::uint64_t changes() const noexcept { return changes_; }
 
  private:
+  struct held_steps {
+    records steps;
+    bool is_remote = false;  // the caller lives in another shard
+  };
+  struct lagging_aggregate {
+    std::set<std::uint64_t> unsettled;           // its steps that wait for another shard
+    std::map<std::uint64_t, record_ptr> behind;  // its final steps after the first of those
+  };
+  using aggregate = std::pair<std::uint16_t, std::uint64_t>;
+
+  void hold_back(record_ref hold, held_steps held);
+  void resolve(record_ref hold, bool keeps, records& ready);
+  void resolve_by_verdicts(const journal_record& r, records& ready);
+  void keep_order_of_aggregates(records& ready);
+
   std::vector<const view_declaration*> views_;
+  scope scope_;
   std::vector<const record_type*> wanted_;  // the events that they take
   std::uint64_t position_ = 0;
-  boost::unordered_flat_map<outbox_ref, records> pending_;  ///< by the hold they wait for
+  boost::unordered_flat_map<record_ref, held_steps> pending_;  // by the hold they wait for
+  std::map<aggregate, lagging_aggregate> lagging_;
+  std::vector<aggregate> settled_;  // of those, the ones that the present record concerns
   std::uint64_t changes_ = 0;
 };
 
-/// The context's views that store rows.
-std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context);
+/// Whether this shard's part of the view follows the journals of all shards (global_view.hpp), or is empty for that reason.
+inline bool spans_shards(const view_declaration& view, shard_position in) noexcept { return in.shards > 1 && view.is_global(); }
 
-/// Applies visible records to a set of views and collects the changes. Each view has its own checkpoint.
+/// The context's views that store rows, and follow only this shard's journal.
+std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context, shard_position in = {});
+
+/// Applies visible records to a set of views and collects the changes. Each view has its own checkpoint. One that spans shards must be
+/// the only view.
 class projection {
  public:
   /// Thrown by apply(): a view called rows::last() with a finder whose index is still being built.

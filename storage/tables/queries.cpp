@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/codec.hpp"
+#include "storage/journal/journal_follower.hpp"
 #include "storage/journal/stored_journal.hpp"
 
 // The paging state for one aggregate's events. Opaque outside this file.
@@ -110,9 +111,9 @@ bool read_history(const snapshot& s, const type_catalog& types, const event_quer
 // Likewise, from all records.
 bool read_stream(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
   std::uint64_t seen = 0;
-  for (journal_reader log(s, query.from); const auto raw = log.next();)
-    if (!take_events(page, query, decode_body(raw->sequence, raw->partition, raw->body, types), seen)) return false;
-  return true;
+  return journal_follower::containing(types, query.from).scan(s, [&](const raw_record& raw) {
+    return take_events(page, query, decode_body(raw.sequence, raw.partition, raw.body, types), seen);
+  });
 }
 
 }  // namespace

@@ -23,6 +23,7 @@ bool notifies(const system_declaration& system, const context_declaration& c) {
 // Whether an actor would take this from the lane.
 bool is_deliverable(const system_declaration& system, lane where, const value& payload, bool is_sweep) {
   const auto& receiver = system.contexts[where.context];
+  if (payload.as<verdict>() != nullptr) return !destination_shard(where) || system.receives_cross_shard(receiver);
   if (is_sweep) return system.sweep_of(receiver, payload.type()) != nullptr;
   if (receiver.service) return receiver.service->call_of(payload.type()) != nullptr;
   if (payload.as<notification>() != nullptr) return notifies(system, receiver);

@@ -1,13 +1,16 @@
 #include "testkit/sim/answer_checks.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
+#include <tuple>
 
 #include "core/json.hpp"
 #include "http/resources/paging.hpp"
 #include "storage/tables/build_state.hpp"
+#include "storage/tables/global_view.hpp"
 #include "storage/tables/projection.hpp"
 #include "testkit/rules/map_rows.hpp"
 #include "testkit/sim/tokens.hpp"
@@ -21,18 +24,51 @@ using row_list = std::vector<stored_row>;
 
 constexpr std::size_t samples = 4;  // of each collection's rows: each is read by its number, and searched for
 
-// A view that keeps its placement does not depend on how the events of different shards are interleaved.
-row_list project_as_one_shard(const std::vector<final_state>& shards, const view_declaration& view) {
-  testing::map_rows table(view.resource);
+using record_visitor = std::function<void(const storage::journal_record&)>;
+
+void visit_shard_by_shard(const std::vector<final_state>& shards, const view_declaration& view, const record_visitor& visit) {
   for (const auto& shard : shards) {
     storage::visible_records visible({&view});
     for (const auto& record : shard.journal)
-      for (const auto& r : visible.receive_batch({std::shared_ptr<void>(), &record}))
-        visible.show(*r, [&](const view_declaration&) -> row_store& { return table; });
+      for (const auto& r : visible.receive_batch({std::shared_ptr<void>(), &record})) visit(*r);
   }
+}
+
+void visit_as_shown(const std::vector<final_state>& shards, const view_declaration& view, const record_visitor& visit) {
+  std::vector<std::unique_ptr<storage::snapshot>> snapshots;
+  std::vector<const storage::snapshot*> now;
+  now.reserve(shards.size());
+  for (const auto& shard : shards) now.push_back(snapshots.emplace_back(shard.store.read()).get());
+  storage::shown_order::visit(now, view, shards.front().system.catalog(), 0, [&](const storage::record_ptr& r) {
+    visit(*r);
+    return true;
+  });
+}
+
+// A view that keeps its placement does not depend on how the events of different shards are interleaved. One without a placement has
+// recorded its order, and check_shown_events() compares its events.
+row_list project_as_one_shard(const std::vector<final_state>& shards, const view_declaration& view) {
+  testing::map_rows table(view.resource);
+  storage::visible_records visible({&view});
+  const auto in_order = shards.size() > 1 && view.is_global() ? visit_as_shown : visit_shard_by_shard;
+  in_order(shards, view, [&](const auto& r) { visible.show(r, [&](const view_declaration&) -> row_store& { return table; }); });
   row_list all;
   for (const auto& [id, row] : table.all()) all.push_back({id, 0, row});
   return all;
+}
+
+// The events that each shard alone would show are those that a view without a placement has shown, each once.
+void check_shown_events(const std::vector<final_state>& shards, const view_declaration& view, violations& found) {
+  std::multiset<std::tuple<std::uint16_t, std::uint64_t, std::uint64_t>> expected, shown;
+  const auto note_in = [&view](auto& all) {
+    return [&view, &all](const storage::journal_record& r) {
+      if (std::ranges::any_of(r.events, [&](const value& e) { return view.projection_of(e.type()) != nullptr; }))
+        all.emplace(r.subject.context, r.subject.id, r.sequence);
+    };
+  };
+  visit_shard_by_shard(shards, view, note_in(expected));
+  visit_as_shown(shards, view, note_in(shown));
+  found.expect(shown == expected, "the view '", view.name, "' has not shown each event of each shard once");
 }
 
 row_list rows_of_all(const std::vector<final_state>& shards, collection_ref from) {
@@ -154,6 +190,7 @@ void check_same_as_one_shard(const std::vector<final_state>& shards, transport& 
       collection_check(*c.resource, time_format_of(shards.front().system), rows_of_all(shards, {false, c.index}), api, found)
           .compare_finders();
   for (const auto& view : system.views) {
+    if (view.is_global()) check_shown_events(shards, view, found);
     row_list expected;
     try {
       expected = view.source ? rows_of_all(shards, {true, view.index}) : project_as_one_shard(shards, view);

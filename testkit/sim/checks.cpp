@@ -9,7 +9,7 @@
 #include "core/book_sums.hpp"
 #include "core/codec.hpp"
 #include "core/json.hpp"
-#include "storage/journal/stored_journal.hpp"
+#include "storage/journal/journal_follower.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/layout.hpp"
 #include "testkit/service_requests.hpp"
@@ -68,7 +68,9 @@ std::string subject_of(const asked& a) { return a.granted->location.empty() ? re
 
 /// Whether the record may be what a failed chain leaves (`recording_if_rejected`), and not the request's success.
 bool may_be_refusal(const final_state& end, const journal_record& r) {
-  if (r.idempotency || !r.confirmed.empty()) return false;
+  const auto confirms = [](const storage::stored_message& m) { return m.payload.as<verdict>() != nullptr; };
+  if (r.events.empty() && !r.idempotency) return true;
+  if (r.idempotency || !r.confirmed.empty() || std::ranges::any_of(r.messages, confirms)) return false;
   return r.events.size() != 1 || (end.refusal_may_be_one_event && !end.system.contexts[r.subject.context].asks.empty());
 }
 
@@ -76,10 +78,8 @@ bool may_be_refusal(const final_state& end, const journal_record& r) {
 
 std::vector<journal_record> read_journal(const storage::store& store, const system_declaration& system) {
   std::vector<journal_record> all;
-  const auto now = store.read();
   const auto types = system.catalog();
-  storage::journal_reader log(*now, 0);
-  while (const auto raw = log.next()) all.push_back(storage::decode_body(raw->sequence, raw->partition, raw->body, types));
+  storage::journal_follower(types).for_each(*store.read(), [&](const storage::record_ptr& r) { all.push_back(*r); });
   return all;
 }
 
@@ -236,7 +236,8 @@ void check_order(const final_state& end, violations& found) {
   std::size_t place = 0;
   for (const auto& r : end.journal) {
     for (const auto& m : r.messages)
-      if (m.due_ms == 0 && m.timer_name.empty() && !m.sweep_cursor && m.ref.where.partition < storage::sweep_partition)
+      if (m.due_ms == 0 && m.timer_name.empty() && !m.sweep_cursor && m.payload.as<verdict>() == nullptr &&
+          m.ref.where.partition < storage::sweep_partition)
         put[m.ref] = {{name(m.from), name(m.to)}, ++place};
     if (r.dead_lettered) continue;
     for (const auto& ref : r.consumed) {
@@ -343,52 +344,77 @@ void check_no_dead_letters(const final_state& end, violations& found) {
       found.add("record ", r.sequence, " gives up ", r.dead_lettered->message.payload.type().name, ": ", r.dead_lettered->error);
 }
 
-void check_books(const final_state& end, violations& found) {
+void check_asks_once(const std::vector<journal_record>& journal, violations& found) {
+  std::set<std::pair<shard_id, storage::ask_id>> seen;
+  for (const auto& r : journal)
+    if (const auto* const asker = r.held ? r.held->asker.get() : nullptr)
+      found.expect(seen.emplace(asker->shard, asker->ask).second, "ask ", asker->ask.epoch, "-", asker->ask.number, " of shard ",
+                   asker->shard, " was carried out twice");
+}
+
+static book_sums count_books(const final_state& end) {
   constexpr std::size_t enough = 100000;
   book_sums counted(end.system, enough);
   for (const auto& r : end.journal)
     for (const auto& e : r.events) counted.count(e, r.subject.id, r.at);
-  bool all_balance = true;
-  for (std::size_t i = 0; i < end.system.books.size(); ++i)
-    for (const auto& book = end.system.books[i]; const auto& d : counted.of(i, {}, 1).oldest) {
-      all_balance = false;
-      found.add("the book '", book.name, "' does not balance: ", place_of(end, {book.context, d.number}), " has ", d.left, " ", book.left,
-                " and ", d.right, " ", book.right);
-    }
-  const auto* const only_shard = dynamic_cast<const shard_facade*>(&end.facade);
-  if (only_shard == nullptr) return;
-  const auto told = only_shard->inspect("books");
-  found.expect(told["behind"] == 0, "the node has not counted ", told["behind"], " events");
-  const auto& books = told["books"];
-  for (std::size_t i = 0; i < end.system.books.size(); ++i) {
-    const auto& book = end.system.books[i];
-    const auto sums = counted.of(i, {}, 1);
-    const auto at = std::find_if(books.begin(), books.end(), [&](const json& b) { return b["name"] == book.name; });
-    if (at == books.end()) {  // the node leaves out an empty book of a context that is not used
-      found.expect(sums.left == 0 && sums.right == 0, "the node does not show the book '", book.name, "'");
-      continue;
-    }
-    const auto& shown = *at;
-    found.expect(shown["left"]["sum"] == sums.left && shown["right"]["sum"] == sums.right, "the book '", book.name, "' has ", sums.left,
-                 " and ", sums.right, ", the node says ", shown["left"]["sum"], " and ", shown["right"]["sum"]);
-  }
-  found.expect((told["status"] == "balanced") == all_balance, "the node says that its books are ", told["status"]);
+  return counted;
 }
 
-void check_verify(const final_state& end, violations& found) {
-  for (const auto& fault : storage::verify(end.store, end.system, [](const std::string&, std::uint64_t) {}).faults)
-    found.add("verify: ", fault);
+void check_books(const final_state& end, violations& found) {
+  const auto counted = count_books(end);
+  for (std::size_t i = 0; i < end.system.books.size(); ++i)
+    for (const auto& book = end.system.books[i]; const auto& d : counted.of(i, {}, 1).oldest)
+      found.add("the book '", book.name, "' does not balance: ", place_of(end, {book.context, d.number}), " has ", d.left, " ", book.left,
+                " and ", d.right, " ", book.right);
 }
+
+void check_reported_books(const final_state& end, violations& found) {
+  std::map<std::string, std::pair<std::int64_t, std::int64_t>> shown;  // a shard leaves out an empty book of a context that is not used
+  bool says_balanced = true;
+  for (auto* const shard : end.shards) {
+    const auto told = shard->node().inspect("books");
+    found.expect(told["behind"] == 0, "the node has not counted ", told["behind"], " events");
+    says_balanced = says_balanced && told["status"] == "balanced";
+    for (const auto& book : told["books"]) {
+      auto& [left, right] = shown[book["name"]];
+      left += book["left"]["sum"].get<std::int64_t>();
+      right += book["right"]["sum"].get<std::int64_t>();
+    }
+  }
+  const auto counted = count_books(end);
+  bool all_balance = true;
+  for (std::size_t i = 0; i < end.system.books.size(); ++i) {
+    const auto& name = end.system.books[i].name;
+    const auto sums = counted.of(i, {}, 1);
+    const auto [left, right] = shown[name];
+    all_balance = all_balance && sums.oldest.empty();
+    found.expect(left == sums.left && right == sums.right, "the book '", name, "' has ", sums.left, " and ", sums.right, ", the node says ",
+                 left, " and ", right);
+  }
+  found.expect(says_balanced == all_balance, "the node says that its books are ", says_balanced ? "balanced" : "not balanced");
+}
+
+void verify_shards(const std::vector<testing::virtual_node*>& shards, violations& found) {
+  const storage::progress_handler silent = [](const std::string&, std::uint64_t) {};
+  const auto& system = shards.front()->system();
+  std::vector<std::shared_ptr<storage::store>> stores;
+  for (auto* const n : shards)
+    for (const auto& fault : storage::verify(*stores.emplace_back(n->disk()), system, silent).faults) found.add("verify: ", fault);
+  if (shards.size() == 1) return;
+  for (const auto& fault : storage::verify_across_shards(storage::data_source(stores), system, silent).faults) found.add("verify: ", fault);
+}
+
+void check_verify(const final_state& end, violations& found) { verify_shards(end.shards, found); }
 
 void check_system(const final_state& end, violations& found) {
   for (const auto check : {check_acknowledged, check_reads, check_effects_once, check_refusals, check_principals, check_folds,
-                           check_no_dead_letters, check_books})
+                           check_no_dead_letters, check_books, check_reported_books, check_verify})
     check(end, found);
+  check_asks_once(end.journal, found);
 }
 
 void check_shard(const final_state& end, violations& found) {
-  for (const auto check : {check_messages_once, check_order, check_delivered_notifications, check_calls, check_results, check_verify})
-    check(end, found);
+  for (const auto check : {check_messages_once, check_order, check_delivered_notifications, check_calls, check_results}) check(end, found);
 }
 
 }  // namespace crema::sim

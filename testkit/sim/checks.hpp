@@ -38,9 +38,14 @@ void check_calls(const final_state& end, violations& found);
 /// The record that takes a call out of the outbox has at most one result, which goes to the caller.
 void check_results(const final_state& end, violations& found);
 void check_no_dead_letters(const final_state& end, violations& found);
-/// All books balance, and the node reports the same sums.
+/// No ask from another shard has two steps. `journal`: of all shards.
+void check_asks_once(const std::vector<storage::journal_record>& journal, violations& found);
+/// All books balance.
 void check_books(const final_state& end, violations& found);
+/// The shards' own sums of the books add up to those of the journals.
+void check_reported_books(const final_state& end, violations& found);
 /// Runs the checks of `crema verify`: checksums, rows, index entries, outbox, rebuilt views …
+void verify_shards(const std::vector<testing::virtual_node*>& shards, violations& found);
 void check_verify(const final_state& end, violations& found);
 
 /// Runs the checks that span all shards.

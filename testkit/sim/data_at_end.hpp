@@ -11,7 +11,6 @@ class data_at_end final : public testing::system_data {
   explicit data_at_end(const final_state& end) : end_(end) {}
 
  private:
-  testing::virtual_node& source() const override { return *end_.shards.front(); }
   std::vector<testing::virtual_node*> shards() const override { return end_.shards; }
   const system_facade& facade() const override { return end_.facade; }
   const final_state& end_;

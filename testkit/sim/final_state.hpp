@@ -23,7 +23,7 @@ struct final_state {
   const system_settings& settings;
   const system_facade& facade;
   const storage::store& store;
-  std::vector<storage::journal_record> journal;  ///< of several shards: one after the other, and `store` and `letters` are the first one's
+  std::vector<storage::journal_record> journal;  ///< of several shards: merged by sequence, and `store` and `letters` are the first one's
   const std::vector<asked>& requests;
   const std::vector<testing::recording_sink::letter>& letters;
   bool of_cluster = false;

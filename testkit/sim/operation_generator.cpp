@@ -29,7 +29,7 @@ std::vector<std::string> collections_that_number(const context_declaration& want
     for (const auto& p : system.policies)
       if (p.receiver == c.index) add(system.recorder_of(*p.event));
     for (const auto& asker : system.contexts)
-      if (std::ranges::any_of(asker.asks, [&](const auto& a) { return c.handler_of(*a.command) != nullptr; })) add(&asker);
+      if (std::ranges::any_of(asker.asks, [&](const auto* command) { return c.handler_of(*command) != nullptr; })) add(&asker);
   }
   return collections;
 }

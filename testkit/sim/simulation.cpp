@@ -111,6 +111,15 @@ furniture configure_system(const workload& s, std::uint64_t seed, const fault_li
   return f;
 }
 
+// A child always lives with its parent. The other placements of views do not depend on where aggregates live.
+void remove_placements(system_declaration& system) {
+  for (auto& c : system.contexts)
+    if (!c.parent) c.placement_hash = nullptr;
+  for (auto& v : system.views)
+    if (v.placement && (v.placement->kind == placement_kind::placed_by || v.placement->kind == placement_kind::lives_with))
+      v.placement.reset();
+}
+
 class seeded_run {
  public:
   seeded_run(const workload& s, const run_plan& plan)
@@ -134,6 +143,7 @@ class seeded_run {
       fault_driver fault_driver(plan_.faults, *site_, external_world_);
       live(fault_driver);
       out_.fired_faults = fault_driver.fired_faults();
+      site_->add_cross_shard_asks(out_.cross_shard_asks);
       out_.cases = external_world_.cases();
     } catch (const storage::storage_error& e) { out_.found.add("the stored data cannot be read: ", e.what()); }
     return std::move(out_);
@@ -141,8 +151,9 @@ class seeded_run {
 
  private:
   void live(fault_driver& fault_driver) {
-    for (std::uint64_t step = 0; step < steps * plan_.stretch; ++step) {
-      if (step % plan_.stretch == 0 && fault_driver.fire_fault(step / plan_.stretch) == fault_kind::restore) {
+    const auto stretch = plan_.stretch * (plan_.nodes > 1 ? plan_.shards : 1);  // each shard's replicas take steps
+    for (std::uint64_t step = 0; step < steps * stretch; ++step) {
+      if (step % stretch == 0 && fault_driver.fire_fault(step / stretch) == fault_kind::restore) {
         simulated_clients_.forget_responses();
         external_world_.note_restore();
       }
@@ -180,6 +191,7 @@ class seeded_run {
     site_plan p;
     p.declare = [this] {
       auto system = workload_.declare();
+      if (plan_.ignores_placements) remove_placements(system);
       if (plan_.broken) break_rules(system, *plan_.broken);
       if (plan_.broken == canary::call_before_commit) external_world_.send_when_recorded(system);
       return system;
@@ -193,7 +205,7 @@ class seeded_run {
     p.webhooks = testing::webhook_dependencies_of(furniture_.node.system, external_world_.secrets());
     if (workload_.uses_tokens) p.server.tokens = required_tokens();
     if (external_world_.has_services()) p.clock_error_max = clock_error_max;
-    if (plan_.nodes > 1) return make_cluster(p, plan_.nodes, schedule_, out_.found);
+    if (plan_.nodes > 1) return make_cluster(p, plan_.nodes, plan_.shards, schedule_, out_.found);
     return make_one_node(p, plan_.on_files, plan_.shards, schedule_, out_.found);
   }
 
@@ -272,12 +284,17 @@ class seeded_run {
       std::ranges::copy_if(external_world_.sent(), std::back_inserter(own.sent), [&](const auto& s) { return shards[s.shard] == n; });
       end.journal.insert(end.journal.end(), own.journal.begin(), own.journal.end());
     }
+    std::ranges::stable_sort(end.journal, {}, &storage::journal_record::sequence);
     if (plan_.show) plan_.show(end);
     out_.records = end.journal.size();
     out_.hash = hash_of(end);
     check_exchanges(simulated_clients_.exchanges(), out_.found);
     if (!check_views_complete(by_shard, out_.found)) return;
-    if (shards.size() > 1 && out_.found.none()) check_same_as_one_shard(by_shard, *site_->facades().front(), out_.found);
+    if (shards.size() > 1 && out_.found.none()) {
+      auto& api = *site_->facades().front();
+      api.confirms_reads = false;  // all replicas are up to date
+      check_same_as_one_shard(by_shard, api, out_.found);
+    }
     external_world_.check(data_at_end(end));
     check_system(end, out_.found);
     for (const auto& own : by_shard) check_shard(own, out_.found);
@@ -289,7 +306,7 @@ class seeded_run {
     final_state end{n.system(),        furniture_.node.system, facade, *n.disk(), {}, simulated_clients_.requests(),
                     n.sink->delivered, plan_.nodes > 1};
     end.refusal_may_be_one_event = workload_.refusal_may_be_one_event;
-    if (timers_end_ms_) end.timers_end_ms = n.clock().wall().ms;
+    if (timers_end_ms_) end.timers_end_ms = n.shared().time.wall().ms;
     end.shards = {&n};
     end.is_restored = external_world_.has_seen_restore();
     return end;

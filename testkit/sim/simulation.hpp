@@ -28,8 +28,9 @@ struct run_plan {
   std::function<void(storage::store&)> tamper = {};
   /// Called with the run's final state.
   std::function<void(const final_state&)> show = {};
-  shard_id shards = 1;        ///< of one node
-  std::uint64_t stretch = 1;  ///< multiplies the run's length, with the same faults; for workloads that need many requests
+  shard_id shards = 1;
+  std::uint64_t stretch = 1;        ///< multiplies the run's length, with the same faults; for workloads that need many requests
+  bool ignores_placements = false;  ///< so that chains, views and books cross shards
 };
 
 struct run_result {
@@ -37,7 +38,8 @@ struct run_result {
   std::uint64_t hash = 0;  ///< of every journal record, every request and every answer
   std::uint64_t requests = 0, granted = 0, records = 0, steps = 0, lives = 0;
   std::vector<fault> fired_faults;
-  std::map<std::string, std::uint64_t> cases;  ///< counts of the cases that external services saw
+  std::map<std::string, std::uint64_t> cases;             ///< counts of the cases that external services saw
+  std::map<std::string, std::uint64_t> cross_shard_asks;  ///< by "asker -> partner"
 };
 
 /// The faults that this seed generates.

@@ -20,8 +20,9 @@ struct plain_node : stepped_node {
 
   // Steps until a ledger's step waits for its caller's record.
   void step_until_a_step_is_held() {
-    while (!shared().holds.any(first_ledger)) REQUIRE(step());
+    while (!holds_a_step()) REQUIRE(step());
   }
+  bool holds_a_step() { return shared().holds.askers_of(first_ledger) != actors::pending_holds::askers::none; }
 };
 
 }  // namespace
@@ -70,10 +71,10 @@ TEST_CASE("safeguard: given a crash with a step that nobody confirmed, when the 
   (void)n.send("account", {}, transfer{1, "t", "l"});
   while (n.rows_in(storage::table::outbox) == 0) REQUIRE(n.step());
   n.crash();
-  CHECK(n.shared().holds.any(first_ledger));
+  CHECK(n.holds_a_step());
   CHECK_FALSE(n.node().ready());
   n.run_until_idle();
-  CHECK_FALSE(n.shared().holds.any(first_ledger));
+  CHECK_FALSE(n.holds_a_step());
   check_accounts(n);
   check_at_rest(n);
 }

@@ -89,6 +89,8 @@ class stepped_shards {
 
   void verify() {
     for (const auto& s : stores_) CHECK(storage::verify(*s, system_, quiet).faults == std::vector<std::string>{});
+    if (size() > 1)
+      CHECK(storage::verify_across_shards(storage::data_source(stores_), system_, quiet).faults == std::vector<std::string>{});
   }
   std::uint64_t rows_in(storage::table t) {
     std::uint64_t rows = 0;

@@ -57,7 +57,6 @@ struct simulation_totals {
 inline simulation_totals simulate(const sim::workload& workload, const std::function<void(const sim::final_state&)>& inspect = {},
                                   std::uint64_t seed_count = 15) {
   constexpr std::array<shard_id, 8> shard_counts{16, 1, 2, 1, 3, 1, 2, 1};
-  CHECK(workload.declare().sharding_error().empty());
   simulation_totals totals;
   const auto [first, last] = seeds(seed_count);
   for (auto seed = first; seed <= last; ++seed) {
@@ -65,10 +64,11 @@ inline simulation_totals simulate(const sim::workload& workload, const std::func
     sim::run_plan plan{seed, sim::faults_of(seed)};
     plan.shards = shard_counts[seed % shard_counts.size()];
     plan.stretch = 4;
+    plan.ignores_placements = seed % 4 == 2;
     plan.show = [&](const sim::final_state& end) {
       for (const auto& r : end.journal) {
         for (const auto& e : r.events) ++(r.compensating ? totals.undo_events : totals.events)[&e.type()];
-        if (r.arrived_from)
+        if (r.arrived_from && !plan.ignores_placements)
           for (const auto& m : r.messages) totals.cross_shard_commands.insert(m.payload.type().name);
       }
       if (inspect) inspect(end);

@@ -27,7 +27,7 @@ inline system_declaration sample_system() {
     if (c.name != "pages") {
       c.state = &type_of<tab>();
       c.commands.push_back({&type_of<tab>()});
-      c.asks.push_back({&type_of<tab>(), false});
+      c.asks.push_back(&type_of<tab>());
     }
     s.contexts.push_back(std::move(c));
   }

@@ -116,8 +116,6 @@ const std::vector<method> methods{
     {"on_status(\"A\") twice", CALL(n == 1 ? d.orders.on_status<place>("A") : d.orders.on_status<amend>("A")), EFFECT(b.sends("A", n))},
     {"placed_by or lives_with twice", CALL(n == 1 ? d.orders.lives_with<place>(always(1)) : d.orders.placed_by<amend>(always(2))),
      EFFECT(b.orders.placement_hash(value::of(b.state)) == (n == 1 ? 1 : placement_hash(2)))},
-    {"in asks and in only_reads", CALL(n == 1 ? d.wallets.asks<amend>() : d.wallets.only_reads<amend>()),
-     EFFECT(b.wallets.ask_of(type_of<amend>())->only_reads == (n == 2))},
     {"pending_while twice", CALL(d.orders.pending_while(always(n == 1))), EFFECT(b.orders.is_pending(&b.state) == (n == 1))},
     {"'order' has used_when twice", CALL(d.orders.used_when(always(n == 1))), EFFECT(b.orders.is_used({}) == (n == 1))},
     {"guarded_by twice", CALL(d.orders.guarded_by(name(n))), EFFECT(b.orders.bulkhead == name(n))},

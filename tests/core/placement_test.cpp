@@ -66,11 +66,20 @@ TEST_CASE("placement: a keyed aggregate is placed by its context's rule, or else
   CHECK_FALSE(shop(true).contexts[0].shard_for(0, value::of(open_till{1}), 5));
 }
 
-TEST_CASE("placement: an ask that may cross shards is reported with the missing line") {
-  CHECK(shop(true).sharding_error().empty());
-  const auto why = shop(false).sharding_error();
-  CHECK(why.find("'till' asks 'day'") != std::string::npos);
-  CHECK(why.find(".placed_by<count_day>(…)") != std::string::npos);
+TEST_CASE("placement: one that does not follow from the key is refused") {
+  const auto declare = [](auto key, auto home) {
+    system_builder s("shop");
+    s.context<day>("day", "day", "days")
+        .handles<count_day>()
+        .records<counted>()
+        .keyed_by<count_day>(key)
+        .template lives_with<count_day>(home);
+    return std::move(s).build();
+  };
+  const auto by_tens = [](const count_day& c) { return std::to_string(c.amount / 10); };
+  CHECK_NOTHROW(declare(by_tens, [](const count_day& c) { return c.amount / 10; }));
+  CHECK_THROWS_WITH(declare(by_tens, [](const count_day& c) { return c.amount; }), Catch::Contains("does not follow from its key"));
+  CHECK_THROWS_WITH(declare([](const count_day&) { return std::string("all"); }, &amount::amount), Catch::Contains("'count_day'"));
 }
 
 }  // namespace crema::placement_test

@@ -13,7 +13,7 @@ import threading
 
 import requests
 
-from crema import books_balance, id_of, run, wait_until
+from crema import BINARY, PROGRAMS, books_balance, id_of, run, wait_until
 
 RECENT = 300
 REPLAYED_MAX = 3000
@@ -165,7 +165,7 @@ def stopped_data(node):
 
 
 def verify(system, data, *more):
-    verified = run("verify", "--system", system, "--data", data, *more, timeout=120)
+    verified = run("verify", "--system", system, "--data", data, *more, binary=PROGRAMS.get(system, BINARY), timeout=120)
     assert verified.returncode == 0, verified.stdout + verified.stderr
 
 

@@ -20,7 +20,7 @@ namespace {
 using steady = std::chrono::steady_clock;
 
 struct tally {
-  std::uint64_t runs = 0, requests = 0, granted = 0, records = 0, faults = 0, steps = 0, lives = 0;
+  std::uint64_t runs = 0, requests = 0, granted = 0, records = 0, faults = 0, steps = 0, lives = 0, crossing = 0;
   std::map<std::string, std::uint64_t> cases;
   void add(const run_result& r) {
     ++runs;
@@ -30,12 +30,14 @@ struct tally {
     faults += r.fired_faults.size();
     steps += r.steps;
     lives += r.lives;
+    for (const auto& [between, asks] : r.cross_shard_asks) crossing += asks;
     for (const auto& [what, times] : r.cases) cases[what] += times;
   }
 };
 
 void tell(std::ostream& out, const tally& all, double seconds) {
   for (const auto& [what, times] : all.cases) out << std::setw(8) << times << ' ' << what << '\n';
+  if (all.crossing > 0) out << std::setw(8) << all.crossing << " asks to another shard\n";
   out << all.runs << " runs, " << all.requests << " requests (" << all.granted << " changes granted), " << all.records << " records, "
       << all.faults << " faults, " << all.lives << " starts of a node: all is well (" << std::fixed << std::setprecision(1) << seconds
       << " s)\n";
@@ -85,7 +87,7 @@ void tell_journal(std::ostream& out, const final_state& end) {
 // Eleven has no factor in common with the number of systems, so each gets its share.
 bool passes_isolation(const campaign& c, const workload& s, std::uint64_t seed, std::ostream& out) {
   constexpr std::uint64_t one_in = 11;
-  if (seed % one_in != 0 || c.nodes > 1 || c.payments || c.faults || c.broken) return true;
+  if (seed % one_in != 0 || c.nodes > 1 || c.payments || c.unplaced || c.faults || c.broken) return true;
   const auto found = run_isolation(s, seed);
   if (found.none()) return true;
   out << "seed " << seed << " of " << s.system << " fails:\n";
@@ -107,7 +109,7 @@ class stretch {
 };
 
 void tell(std::ostream& out, const shards_run& r, std::size_t nodes) {
-  out << r.calls << " calls, " << r.kills << " kills, " << r.restored << " restores";
+  out << r.calls << " calls, " << r.kills << " kills, " << r.restored << " restores, " << r.crossing << " asks to another shard";
   if (nodes == 1) out << ", " << r.lost << " messages lost and " << r.doubled << " doubled on their way";
   if (nodes > 1)
     out << ", " << r.leased_reads << " reads under a lease, " << r.moves << " moves of replicas, " << r.power_cuts << " power cuts, "
@@ -119,6 +121,7 @@ std::optional<std::uint64_t> run_shards_campaign(const campaign& c, std::ostream
   shards_plan plan{c.first, c.shards, c.nodes};
   if (!c.broken_in_shards.empty()) plan.broken = shards_canaries.at(c.broken_in_shards);
   if (plan.broken == shards_canary::hold_lease_too_long) plan.nodes = std::max<std::size_t>(3, c.nodes);
+  if (plan.broken > shards_canary::hold_lease_too_long) plan.nodes = 1;
   shards_run all;
   for (; time.has(plan.seed); ++plan.seed) {
     run_shards(plan, all);
@@ -177,6 +180,7 @@ run_plan plan_of(const campaign& c, std::uint64_t seed) {
   if (c.payments && where == place::in_memory && c.shards <= 1) drawn = with_restore(std::move(drawn), seed);
   run_plan plan{seed, c.faults.value_or(drawn), c.broken, where == place::on_files, nodes};
   plan.shards = std::max<shard_id>(1, c.shards);
+  plan.ignores_placements = c.unplaced;
   if (c.payments && nodes == 1 && seed % 2 == 0) plan.stretch = 3;  // so that more orders are refunded while the dashboard and the bank act
   return plan;
 }
@@ -185,6 +189,7 @@ std::string replay_command(const workload& s, const run_plan& plan) {
   auto command = "crema-sim --system " + std::string(s.system) + " --replay " + std::to_string(plan.seed);
   if (!s.services.empty()) command += " --payments";
   if (plan.shards > 1) command += " --shards " + std::to_string(plan.shards);
+  if (plan.ignores_placements) command += " --unplaced";
   if (plan.on_files) command += " --on-files";
   if (plan.nodes > 1) command += " --nodes " + std::to_string(plan.nodes);
   command += " --faults " + to_text(plan.faults);
@@ -194,7 +199,7 @@ std::string replay_command(const workload& s, const run_plan& plan) {
 
 std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out) {
   if (c.liveness) return run_liveness_campaign(c, out);
-  if (c.shards > 0 && !c.payments) return run_shards_campaign(c, out);
+  if (c.runs_system_of_shards()) return run_shards_campaign(c, out);
   const stretch time(c);
   tally all;
   for (auto seed = c.first; time.has(seed); ++seed) {

@@ -21,11 +21,14 @@ struct campaign {
   bool on_files = false;         ///< true: all runs; false: a sample
   std::size_t nodes = 1;         ///< cluster size for all runs
   bool payments = false;         ///< runs the café, with a payment provider and service faults
-  shard_id shards = 0;           ///< > 0: with payments, shards of one node; otherwise of the system in shards.hpp
+  bool unplaced = false;         ///< ignores the systems' placements
+  shard_id shards = 0;           ///< > 0: of those two; without them, of the system in shards.hpp
   std::string broken_in_shards;  ///< one of shards_canaries; empty: none
   bool liveness = false;         ///< the runs of liveness.hpp instead
   bool verbose = false;          ///< a line for each run
   bool journal = false;          ///< a line for each record of each run
+
+  bool runs_system_of_shards() const noexcept { return shards > 0 && !payments && !unplaced; }
 };
 
 /// The workload for a seed. Throws std::invalid_argument for an unknown system.

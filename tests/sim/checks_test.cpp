@@ -216,9 +216,8 @@ TEST_CASE("checks: a request that was answered twice, not at all, or after its n
 TEST_CASE("checks: an order without its payment is found, and a node that does not show it") {
   made_up m;
   m.order_record(1);
-  const auto found = m.look(check_books);
-  CHECK(says(found, "the book 'payments' does not balance: order/1 has 1 orders and 0 payments"));
-  CHECK(says(found, "the node does not show the book 'payments'"));
+  CHECK(says(m.look(check_books), "the book 'payments' does not balance: order/1 has 1 orders and 0 payments"));
+  CHECK(says(m.look(check_reported_books), "the book 'payments' has 1 and 0, the node says 0 and 0"));
 }
 
 }  // namespace crema::sim::checks_test

@@ -23,14 +23,15 @@ Examples:
   crema-sim --minutes 60                          goes on for an hour
   crema-sim --on-files --minutes 60               the same on files only
   crema-sim --nodes 3 --seeds 200                 whole clusters, with the network between them
-  crema-sim --shards 3 --seeds 500                messages between shards, and restores into other numbers of them
+  crema-sim --shards 3 --seeds 500                asks and messages between shards, and restores into other numbers of them
   crema-sim --nodes 5 --shards 3 --seeds 50       the same on replicas that move, and reads under leases
+  crema-sim --nodes 3 --shards 3 --unplaced       the five systems, with chains that cross nodes
   crema-sim --liveness --seeds 84 --verbose       what still works while nodes are down, deaf, slow or cut off
-  crema-sim --payments                            orders that are paid at providers that lie; also with --nodes, or with --shards
+  crema-sim --payments                            orders that are paid at providers that lie; also with --nodes and --shards
   crema-sim --system hotel --replay 17            one seed, with the faults that it draws, twice
   crema-sim --system hotel --replay 17 --faults crash@300:1,kill-entity@512:7
   crema-sim --canary consume-twice                breaks a rule on purpose: it must be found
-  crema-sim --shards 3 --canary forget-arrivals   the last four canaries are those of shards
+  crema-sim --shards 3 --canary forget-arrivals   the last eight canaries are those of shards
 
 A fault is KIND@STEP:PICK: what, at which step of the schedule, and a number that chooses whom or for how long.
 Kinds: )";
@@ -56,14 +57,12 @@ void take_seeds(campaign& c, const std::string& text) {
 }
 
 void check_combination(const campaign& c, const std::string& canary_name) {
-  const bool is_system_of_shards = c.shards > 0 && !c.payments;
+  const bool is_system_of_shards = c.runs_system_of_shards();
   if (!canary_name.empty() && shards_canaries.contains(canary_name) != is_system_of_shards)
     throw std::invalid_argument("--canary " + canary_name +
-                                (is_system_of_shards ? " does not go with --shards" : " needs --shards, without --payments"));
+                                (is_system_of_shards ? " does not go with --shards" : " needs --shards, without --payments or --unplaced"));
   if (is_system_of_shards && (!c.system.empty() || c.faults || c.on_files))
-    throw std::invalid_argument("--shards without --payments does not go with --system, --faults or --on-files");
-  if (c.shards > 0 && c.payments && c.nodes > 1)
-    throw std::invalid_argument("--payments goes with --shards or with --nodes, not with both");
+    throw std::invalid_argument("--shards without --payments or --unplaced does not go with --system, --faults or --on-files");
 }
 
 // Without this, only warnings and errors reach standard error.
@@ -99,8 +98,10 @@ int main(int argc, char** argv) {
   app.add_option("--nodes", c.nodes, "All runs on clusters of so many nodes, with links that fail; 1 by default")
       ->check(CLI::IsMember({1, 3, 5}));
   app.add_flag("--payments", c.payments, "The café, with a fake Stripe or Toss that lies");
-  app.add_option("--shards", c.shards, "So many shards: of one node with --payments; else of a system whose every message crosses them")
+  app.add_option("--shards", c.shards, "So many shards: with --payments or --unplaced; else of a system whose every step crosses them")
       ->check(CLI::Range(2, 16));
+  app.add_flag("--unplaced", c.unplaced, "Ignore the systems' placements, so that their chains, views and books cross shards")
+      ->needs("--shards");
   app.add_flag("--liveness", c.liveness, "Clusters under one lasting trouble each: what has a majority must go on")
       ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards");
   app.add_flag("--verbose", c.verbose, "A line for each run");

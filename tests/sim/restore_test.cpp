@@ -5,14 +5,13 @@
 // same responses. The next round continues with the restored twin.
 #include <algorithm>
 #include <catch2/catch.hpp>
-#include <deque>
 #include <set>
 
-#include "cluster/facade/shard_router.hpp"
 #include "core/json.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/layout.hpp"
+#include "testkit/local_shards.hpp"
 #include "testkit/seeds.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/transport.hpp"
@@ -54,22 +53,15 @@ std::string location_of(const http::response& r) {
 // The shards of one system and their facade, from start to stop.
 class running_system {
  public:
-  running_system(const workload& s, actors::runtime_settings settings, disks data, milliseconds age, bool loads_shard_map)
-      : disks_(std::move(data)),
-        shard_map_([this](shard_id shard) -> const storage::store& { return *disks_[shard]; }, count(), s.declare()) {
-    std::vector<shard_facade*> facades;
-    for (shard_id shard = 0; shard < count(); ++shard) {
-      settings.place = {shard, count()};
-      auto& n = nodes_.emplace_back(s.declare(), settings, std::shared_ptr<storage::store>(std::shared_ptr<void>(), disks_[shard].get()));
-      n.clock().advance(age);
-      n.sink = sink;
-      if (count() > 1) connect(n);
-      n.start();
-      facades.push_back(&n.node());
-    }
-    if (loads_shard_map) shard_map_.learn(storage::shard_map::list_old(*disks_.back()->read(), system()));
-    if (count() > 1) sharded_.emplace(cluster::shard_router::parts{facades, settings.sort_rows_max, settings.seed, &shard_map_});
-    transport_.emplace(facade(), nodes_.front().clock(), settings.seed);
+  running_system(const workload& s, const actors::runtime_settings& settings, disks data, milliseconds age, bool loads_shard_map)
+      : disks_(std::move(data)), nodes_(s.declare(), settings, count()) {
+    std::vector<std::shared_ptr<storage::store>> stores;
+    for (const auto& disk : disks_) stores.emplace_back(std::shared_ptr<void>(), disk.get());
+    for (auto& n : nodes_) n.sink = sink;
+    nodes_.pass_time(age);
+    nodes_.start(stores, settings.seed);
+    if (loads_shard_map) nodes_.load_shard_map();
+    transport_.emplace(facade(), nodes_.clock(), settings.seed);
     for (const auto& c : system().contexts) {
       if (std::ranges::any_of(nodes_, [&](auto& n) -> bool { return n.shared().contexts[c.index].stopped; })) found_stopped.insert(c.name);
       switch_context(c.name, true);
@@ -77,8 +69,8 @@ class running_system {
     advance(milliseconds(500));
   }
 
-  const system_declaration& system() const { return nodes_.front().system(); }
-  system_facade& facade() { return sharded_ ? static_cast<system_facade&>(*sharded_) : nodes_.front().node(); }
+  const system_declaration& system() const { return nodes_.system(); }
+  system_facade& facade() { return nodes_.facade(); }
 
   exchange_ptr send(const std::string& request) { return transport_->send(request); }
   http::response ask(const std::string& request) {
@@ -90,7 +82,7 @@ class running_system {
 
   void take_step(rng& random) {
     auto& n = nodes_[random.below(count())];
-    if (random.one_in(8)) carry();
+    if (random.one_in(8)) nodes_.carry();
     if (random.one_in(60)) pass_time(milliseconds(5));
     if (random.one_in(6) || !run_random_actor(n, random)) n.commit();
   }
@@ -155,16 +147,9 @@ class running_system {
 
   /// Brings all shards to the same point, as a backup does. No actor runs afterwards.
   disks stop() {
-    std::uint64_t furthest = 0;
-    for (auto& n : nodes_) {
-      while (n.commit()) {}
-      furthest = std::max(furthest, n.node().next_offset());
-    }
-    for (auto& n : nodes_)
-      for (n.node().skip_to(furthest); n.commit();) {}
+    nodes_.level();
     transport_.reset();
-    under_way_.clear();
-    for (auto& n : nodes_) n.stop();
+    nodes_.stop();
     return std::move(disks_);
   }
 
@@ -175,31 +160,10 @@ class running_system {
  private:
   shard_id count() const noexcept { return static_cast<shard_id>(disks_.size()); }
 
-  void connect(testing::virtual_node& n) {
-    n.shard_map = &shard_map_;
-    n.read = [this](collection_ref from, std::uint64_t id, auto done) {
-      if (transport_) facade().fetch(from, id, std::move(done));  // not while the shards stop
-    };
-    n.send_to_shard = [this](const actors::message_batch& b) {
-      under_way_.emplace_back([this, b] {
-        nodes_[b.to].node().receive_batch(b, [this](const actors::batch_receipt& r) {
-          under_way_.emplace_back([this, r] { nodes_[r.from].node().receive_receipt(r); });
-        });
-      });
-    };
-  }
-  void carry() {
-    for (const auto& arrive : std::exchange(under_way_, {})) arrive();
-  }
-  void run_until_idle() {
-    do {
-      carry();
-      for (auto& n : nodes_) n.run_until_idle();
-    } while (!under_way_.empty() || std::ranges::any_of(nodes_, has_work));
-  }
+  void run_until_idle() { nodes_.run_until_idle(); }
   void pass_time(milliseconds step) {
     worked += step;
-    for (auto& n : nodes_) n.pass_time(step);
+    nodes_.pass_time(step);
   }
 
   void for_each_row(const std::function<void(const resource_declaration&, const stored_row&, bool has_own_number)>& visit) {
@@ -217,10 +181,7 @@ class running_system {
   }
 
   disks disks_;
-  storage::shard_map shard_map_;
-  std::vector<std::function<void()>> under_way_;  // between shards
-  std::deque<testing::virtual_node> nodes_;
-  std::optional<cluster::shard_router> sharded_;
+  testing::local_shards nodes_;
   std::optional<transport> transport_;
 };
 

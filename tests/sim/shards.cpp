@@ -1,5 +1,6 @@
 #include "tests/sim/shards.hpp"
 
+#include <array>
 #include <caf/send.hpp>
 #include <functional>
 #include <map>
@@ -8,7 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include <crema/system_builder.hpp>
+#include "actors/messaging/ask_message.hpp"
+#include "actors/runtime/journal_message.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
@@ -20,6 +22,7 @@
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/virtual_node.hpp"
 #include "tests/sim/faulty_cluster.hpp"
+#include "tests/sim/people_who_call.hpp"
 
 namespace crema::sim {
 
@@ -27,45 +30,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-struct peer {
-  std::int64_t peer = 0;
-  static field_list fields() { return {field<&peer::peer>("peer")}; }
-};
-struct serial {
-  std::int64_t serial = 0;
-  static field_list fields() { return {field<&serial::serial>("serial")}; }
-};
-
-struct called : event<"Called", peer, serial> {};
-struct heard : event<"Heard", peer, serial> {};
-struct thanked : event<"Thanked", peer, serial> {};
-struct person : state<"person", peer, serial> {};
-
-struct call : command<"call", peer, serial> {};
-struct hear : command<"hear", peer, serial> {};
-struct thank : command<"thank", peer, serial> {};
-
-result<outcome> decide(const person&, const call& c, const given&) { return record_event<called>(c); }
-result<outcome> decide(const person&, const hear& c, const given&) { return record_event<heard>(c); }
-result<outcome> decide(const person&, const thank& c, const given&) { return record_event<thanked>(c); }
-
-// Builds a command that names the event's sender as its peer.
-template <class Command>
-auto from_me() {
-  return [](const auto& e, const event_meta& m) { return compose<Command>(peer{m.number()}, static_cast<const serial&>(e)); };
-}
-
-system_declaration people_who_call() {
-  system_builder s("calls");
-  s.context<person>("person", "person", "persons")
-      .handles<call, hear, thank>()
-      .records<called, heard, thanked>()
-      .on_create<call>()
-      .on_patch<call>();
-  s.whenever<called>().tell<hear>(from_me<hear>()).at(&peer::peer);
-  s.whenever<heard>().tell<thank>(from_me<thank>()).at(&peer::peer);
-  return std::move(s).build();
-}
+using namespace calls;
 
 void copy_rows(const storage::store& from, storage::store& to) {
   const auto now = from.read();
@@ -119,6 +84,34 @@ void forget_arrivals(storage::store& disk, shard_id shards) {
   t->commit();
 }
 
+void forget_marks(storage::store& disk, shard_id shards) {
+  const auto t = disk.write();
+  for (shard_id from = 0; from < shards; ++from) t->erase(storage::table::meta, storage::ask_mark_key(from));
+  t->commit();
+}
+
+void undo_old_holds(actors::services& partner) {
+  constexpr std::int64_t patience_ms = 100;
+  auto& holds = partner.dispatcher.remote_holds();
+  for (const auto& old : holds.held_before(partner.time.steady_ms() - patience_ms))
+    if (holds.take(old.where.id.sequence, old.step->asker->shard)) partner.dispatcher.undo(old.where, *old.step);
+}
+
+actors::message_batch without_causes(actors::message_batch b, const type_catalog& types) {
+  if (b.context != actors::journal_piece::context) return b;
+  auto piece = actors::journal_piece::decode(b.messages);
+  const auto records = piece.decode_records(b.from, types);
+  piece.records.clear();
+  for (const auto& whole : records) {
+    auto r = *whole;
+    r.causes.clear();
+    r.arrived_from.reset();
+    piece.add(r.sequence, r.partition, storage::encode_body(r, types));
+  }
+  b.messages = piece.encode();
+  return b;
+}
+
 std::unique_ptr<storage::store> copy_of(const storage::store& disk) {
   auto copy = storage::make_memory_store();
   copy_rows(disk, *copy);
@@ -147,13 +140,13 @@ class shard_site {
       if (now_ >= end) throw std::runtime_error("after " + std::to_string(limit.count()) + " min, " + lacks());
   }
   std::string actors_lack() {
+    std::vector<testing::virtual_node*> leaders;
     for (shard_id shard = 0; shard < shards_; ++shard) {
-      auto* const n = actors_of(shard);
+      auto* const n = leaders.emplace_back(actors_of(shard));
       if (n == nullptr) return "shard " + std::to_string(shard) + " has no leader";
-      if (has_work(*n) || n->disk()->read()->count(storage::table::outbox) > 0 || n->shared().requests.in_flight > 0)
-        return "messages still wait";
     }
-    return {};
+    const auto lacks = why_not_converged(leaders);
+    return lacks.empty() && std::ranges::any_of(leaders, [](auto* n) { return has_work(*n); }) ? "somebody still works" : lacks;
   }
 
   const shard_id shards_;
@@ -178,6 +171,7 @@ class unreplicated_shards final : public shard_site {
       m.node = std::make_unique<testing::virtual_node>(people_who_call(), settings, m.disk);
       m.node->send_to_shard = [this](const actors::message_batch& b) { carry_batch(b); };
       m.node->shard_map = &shard_map_;
+      m.node->clock().jump(milliseconds(random_.below(50)));
     }
     for (auto& m : machines_) m.node->start();
   }
@@ -188,7 +182,8 @@ class unreplicated_shards final : public shard_site {
   void take_step() override {
     auto& m = machines_[random_.below(shards_)];
     if (is_troubled_ && random_.one_in(600)) crash(m);
-    if ((!random_.one_in(10) && run_random_actor(*m.node, random_)) || m.node->commit()) return;
+    if (broken_ == shards_canary::undo_on_timeout) undo_old_holds(m.node->shared());
+    if ((!random_.one_in(10) && run_random_actor(*m.node, random_)) || commit(m)) return;
     ++now_;
     for (auto& each : machines_) each.node->pass_time(milliseconds(1));
     while (!under_way_.empty() && under_way_.begin()->first <= now_) under_way_.extract(under_way_.begin()).mapped()();
@@ -222,14 +217,30 @@ class unreplicated_shards final : public shard_site {
     std::shared_ptr<storage::store> disk;
     std::shared_ptr<canary_disk> sick;  // null if the disk is healthy
     std::unique_ptr<testing::virtual_node> node;
+    std::optional<actors::message_batch> last_asks;  // they come once more after a crash
   };
 
+  // The canary loses a commit that has nothing but steps for other shards, after their replies have left.
+  bool commit(machine& m) {
+    if (broken_ != shards_canary::reply_before_commit || !is_troubled_ || !random_.one_in(10)) return m.node->commit();
+    const auto durable = m.node->shared().journal.durable();
+    auto before = copy_of(*m.disk);
+    if (!m.node->commit()) return false;
+    auto records = read_journal(*m.disk, m.node->system());
+    std::erase_if(records, [&](const auto& r) { return r.sequence < durable; });
+    if (records.empty() || !std::ranges::all_of(records, [](const auto& r) { return r.held && r.held->asker; })) return true;
+    m.node->run_actors();
+    m.node->crash_and_replace_store(m.disk = std::move(before));
+    return true;
+  }
   void crash(machine& m) {
     ++out_.kills;
     m.node->stop();
+    if (broken_ == shards_canary::forget_marks) forget_marks(*m.disk, shards_);
     if (m.sick) m.sick->crash();
     if (broken_ == shards_canary::forget_arrivals) forget_arrivals(*m.disk, shards_);
     m.node->start();
+    if (m.last_asks) carry_batch(*m.last_asks);
   }
   void carry(shard_id to, const std::function<void(actors::node&)>& take) {
     const auto arrive = [this, to, take] { take(machines_[to].node->node()); };
@@ -243,7 +254,11 @@ class unreplicated_shards final : public shard_site {
     under_way_.emplace(now_ + delay(), arrive);
     ++out_.doubled;
   }
-  void carry_batch(const actors::message_batch& b) {
+  void carry_batch(actors::message_batch b) {
+    if (broken_ == shards_canary::project_without_causes) b = without_causes(std::move(b), machines_[0].node->system().catalog());
+    if (b.context == actors::ask_message::to_server &&
+        actors::ask_message::decode(b.messages).items.front().is == actors::ask_message::kind::ask)
+      machines_[b.to].last_asks = b;
     carry(b.to, [this, b](actors::node& receiver) {
       receiver.receive_batch(
           b, [this](const actors::batch_receipt& r) { carry(r.from, [r](actors::node& sender) { sender.receive_receipt(r); }); });
@@ -310,7 +325,7 @@ class replicated_shards final : public shard_site {
     cluster_.heal();
     await([this] {
       const auto lacks = cluster_->why_not_converged();  // first, because it tells why a node is down
-      return lacks.empty() ? actors_lack() : lacks;
+      return !lacks.empty() ? lacks : cluster_->has_work() ? "somebody still works" : actors_lack();
     });
     cluster_.check();
   }
@@ -431,15 +446,23 @@ class world {
     auto* const n = site_->actors_of(some_shard());
     if (n == nullptr) return;
     auto& all = n->shared().directory;
-    const auto victim = random_.one_in(2) ? all.arrivals.get() : all.relay(storage::lane_to_shard(0, some_shard())).get();
-    if (victim) caf::anon_send_exit(victim, caf::exit_reason::kill);
+    const std::array victims{
+        all.arrivals.get(),           all.relay(storage::lane_to_shard(static_cast<std::uint16_t>(random_.below(3)), some_shard())).get(),
+        all.ask_client.get(),         all.ask_server.get(),
+        all.journal_server.get(),     all.bookkeeper.get(),
+        all.global_projector(0).get()};
+    if (const auto& victim = victims[random_.below(victims.size())]) caf::anon_send_exit(victim, caf::exit_reason::kill);
   }
 
   void check() {
     sayings calls, hears, thanks;
+    std::vector<testing::virtual_node*> leaders;
+    std::vector<storage::journal_record> journal;
     for (shard_id shard = 0; shard < plan_.shards; ++shard) {
-      const auto& n = *site_->actors_of(shard);
-      for (const auto& r : read_journal(*n.disk(), n.system()))
+      const auto& n = *leaders.emplace_back(site_->actors_of(shard));
+      const auto records = read_journal(*n.disk(), n.system());
+      journal.insert(journal.end(), records.begin(), records.end());
+      for (const auto& r : records)
         for (const auto& e : r.events) {
           const auto offset = r.sequence * plan_.shards + shard;
           const auto note = [&](sayings& all, const auto* of, bool to_me) {
@@ -451,14 +474,46 @@ class world {
           note(hears, e.as<heard>(), true);
           note(thanks, e.as<thanked>(), false);  // for a call to that peer
         }
-      for (const auto& fault : storage::verify(*n.disk(), n.system(), quiet).faults) out_.found.add("verify of shard ", shard, ": ", fault);
     }
+    verify_shards(leaders, out_.found);
+    check_asks_once(journal, out_.found);
+    check_chains(journal, leaders.front()->node());
     compare(calls, hears, "heard");
     compare(hears, thanks, "thanked for");
     for (const auto& [who, all] : answered_)
       for (const auto& one : all)
         out_.found.expect(std::find(calls[who].begin(), calls[who].end(), one) != calls[who].end(), "call ", one.serial, " of ", who.first,
                           " was answered, and is gone");
+  }
+  void check_chains(const std::vector<storage::journal_record>& journal, const actors::node& first_shard) {
+    struct steps {
+      std::int64_t calls = 0, charges = 0, connections = 0;
+    };
+    std::map<std::int64_t, steps> by_serial;
+    for (const auto& r : journal) {
+      out_.crossing += r.held && r.held->asker ? 1 : 0;
+      out_.undone += r.compensating ? r.events.size() : 0;
+      for (const auto& e : r.events) {
+        const auto add = [&](const auto* of, std::int64_t steps::*to, int amount) {
+          if (of != nullptr) by_serial[of->serial].*to += amount;
+        };
+        add(e.as<called>(), &steps::calls, 1);
+        add(e.as<charged>(), &steps::charges, 1);
+        add(e.as<refunded>(), &steps::charges, -1);
+        add(e.as<connected>(), &steps::connections, 1);
+        add(e.as<disconnected>(), &steps::connections, -1);
+      }
+    }
+    for (const auto& [number, s] : by_serial) {
+      out_.found.expect(s.charges == legs * s.calls && s.connections == s.charges, "call ", number, " is half done: it was made ", s.calls,
+                        " times, with ", s.charges, " charges and ", s.connections, " connections");
+      const auto row = first_shard.get({true, 0}, static_cast<std::uint64_t>(number));
+      const auto seen = row ? *row->row.as<progress>() : progress{};
+      out_.found.expect(seen.calls == s.calls && seen.thanks == s.calls && seen.charges == legs * s.calls, "the view has ", seen.calls,
+                        " calls, ", seen.thanks, " thanks and ", seen.charges, " charges of call ", number, ", which was made ", s.calls,
+                        " times");
+      out_.found.expect(seen.early == 0, "the view has got an event of call ", number, " before its cause");
+    }
   }
   void compare(const sayings& causes, const sayings& effects, std::string_view what) {
     for (const auto& [who, all] : causes) {

@@ -1,10 +1,11 @@
-// A sharded system in which every policy crosses shards. Nodes are killed, and connections lose, duplicate and delay messages. Occasionally
-// a backup is restored into a different number of shards. A shard is one in-memory store, or replicas on several nodes
-// (faulty_cluster.hpp).
+// A sharded system in which every step crosses shards (people_who_call.hpp). Nodes are killed, and connections lose, duplicate and delay
+// messages. Occasionally a backup is restored into a different number of shards. A shard is one in-memory store, or replicas on several
+// nodes (faulty_cluster.hpp).
 //
 // Invariants:
 // - Each call is received exactly once, in its caller's order, and the caller is thanked exactly once.
-// - No effect precedes its cause in the merged events of all shards.
+// - Each chain is whole or undone, and no ask is carried out twice.
+// - No effect precedes its cause, in the merged events of all shards or in a view.
 // - No acknowledged change is lost.
 #pragma once
 
@@ -24,11 +25,20 @@ enum class shards_canary : std::uint8_t {
   send_before_durable,  ///< a message is sent before its record is durable
   back_up_without_cut,  ///< each shard is backed up as of the time of its own copy
   hold_lease_too_long,  ///< clusters only: a leader's clock is eight times as slow as its lease allows
+  // Without replicas only
+  undo_on_timeout,         ///< a partner undoes a step whose asker has been silent for a while
+  reply_before_commit,     ///< a partner replies before its step is durable
+  forget_marks,            ///< a restarted partner forgets which asks it has had, and accepts a late one
+  project_without_causes,  ///< a view orders the records of several shards by their times alone
 };
 inline const std::map<std::string, shards_canary> shards_canaries{{"forget-arrivals", shards_canary::forget_arrivals},
                                                                   {"send-before-durable", shards_canary::send_before_durable},
                                                                   {"back-up-without-cut", shards_canary::back_up_without_cut},
-                                                                  {"hold-lease-too-long", shards_canary::hold_lease_too_long}};
+                                                                  {"hold-lease-too-long", shards_canary::hold_lease_too_long},
+                                                                  {"undo-on-timeout", shards_canary::undo_on_timeout},
+                                                                  {"reply-before-commit", shards_canary::reply_before_commit},
+                                                                  {"forget-marks", shards_canary::forget_marks},
+                                                                  {"project-without-causes", shards_canary::project_without_causes}};
 
 struct shards_plan {
   std::uint64_t seed = 1;
@@ -39,7 +49,7 @@ struct shards_plan {
 
 struct shards_run {
   violations found;
-  std::uint64_t calls = 0, kills = 0, lost = 0, doubled = 0, restored = 0;
+  std::uint64_t calls = 0, kills = 0, lost = 0, doubled = 0, restored = 0, crossing = 0, undone = 0;
   std::uint64_t leased_reads = 0, moves = 0, power_cuts = 0, lost_disks = 0;  ///< clusters only; moves: during faults
 };
 

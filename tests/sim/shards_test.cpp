@@ -1,4 +1,4 @@
-// Cross-shard messages, leases and replica moves, and whether the simulation detects bugs in them.
+// Cross-shard asks, messages and views, leases and replica moves, and whether the simulation detects bugs in them.
 #include "tests/sim/shards.hpp"
 
 #include <catch2/catch.hpp>
@@ -25,7 +25,7 @@ void check_moving_replicas(std::size_t nodes) {
 }
 
 bool is_found(shards_canary broken, std::size_t nodes, std::string_view violation) {
-  for (std::uint64_t seed = 1; seed <= (nodes == 1 ? 200 : 20); ++seed) {
+  for (std::uint64_t seed = 1; seed <= (nodes == 1 ? 200 : 60); ++seed) {
     shards_run run;
     run_shards({seed, 3, nodes, broken}, run);
     for (const auto& text : run.found.all())
@@ -36,10 +36,10 @@ bool is_found(shards_canary broken, std::size_t nodes, std::string_view violatio
 
 }  // namespace
 
-TEST_CASE("shards: given nodes that are killed and links that lose, double and delay, then each message is in effect once, in order") {
+TEST_CASE("shards: given nodes that are killed and links that lose, double and delay, then each chain and message is in effect once") {
   constexpr std::uint64_t seeds = 200;
   const auto all = run_seeds(seeds, 1);
-  CHECK(std::min({all.calls, all.kills, all.lost, all.doubled, 4 * all.restored}) > seeds);
+  CHECK(std::min({all.calls, all.kills, all.lost, all.doubled, all.crossing, all.undone, 4 * all.restored}) > seeds);
 }
 
 TEST_CASE("shards: given replicas that move among three nodes that fail in every way, then nothing is lost and no read is stale") {
@@ -65,6 +65,20 @@ TEST_CASE("shards: messages that are sent before their record is durable are det
 
 TEST_CASE("shards: a backup that is inconsistent across shards is detected") {
   CHECK(is_found(shards_canary::back_up_without_cut, GENERATE(1U, 3U), " times, which was "));
+}
+
+TEST_CASE("shards: a partner that undoes a step on a timeout is detected") {
+  CHECK(is_found(shards_canary::undo_on_timeout, 1, "is half done"));
+}
+
+TEST_CASE("shards: a reply before its commit is detected") { CHECK(is_found(shards_canary::reply_before_commit, 1, "is half done")); }
+
+TEST_CASE("shards: a late ask that is accepted after its mark is detected") {
+  CHECK(is_found(shards_canary::forget_marks, 1, "was carried out twice"));
+}
+
+TEST_CASE("shards: an effect that is projected before its cause is detected") {
+  CHECK(is_found(shards_canary::project_without_causes, 1, "before its cause"));
 }
 
 TEST_CASE("shards: given a leader that holds its lease too long, then a stale read is found") {

@@ -20,6 +20,7 @@ import requests
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("CREMA_BIN", REPOSITORY / "build" / "release" / "crema"))
 CAFE = BINARY.with_name("cafe")
+PROGRAMS = {"cafe": CAFE, **dict.fromkeys(("warehouse", "depot"), BINARY.with_name("warehouse"))}  # by system, if it is not in `crema`
 START_DEADLINE_S = 30
 STOP_DEADLINE_S = 40
 ANSWER_DEADLINE_S = 20
@@ -124,7 +125,7 @@ class Node:
     base_settings = {"http.drainDelayMs": 0}
 
     def __init__(self, directory, settings=None, config=None, system="cafeteria", environment=None, host="127.0.0.1", prefix=(), binary=None):
-        self.binary = binary or (CAFE if system == "cafe" else BINARY)
+        self.binary = binary or PROGRAMS.get(system, BINARY)
         assert self.binary.exists(), f"{self.binary} is not built: build it or set CREMA_BIN"
         self.directory = pathlib.Path(directory)
         self.data = self.directory / "data"

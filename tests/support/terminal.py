@@ -20,7 +20,7 @@ import extract
 from crema import START_DEADLINE_S, STOP_DEADLINE_S, free_port, wait_until
 
 SERVES = re.compile(r"(\S+ serve|\./run\.sh)( [^|]*)?")
-READS = re.compile(r"curl (?!.*(-X|--json|-d))|grep |\S+ (events|verify|health|cluster status)")
+READS = re.compile(r"curl (?!.*(-X|--json|-d))|grep |\S+ (events|trace|verify|health|cluster status)")
 COMMAND_DEADLINE_S = 400  # a command may be a build
 ANSWER_DEADLINE_S = 20
 

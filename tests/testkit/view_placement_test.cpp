@@ -110,8 +110,7 @@ std::string text_of(const page& p) {
 
 }  // namespace
 
-TEST_CASE("view placement: build() refuses a view that could be partial, and names the fix") {
-  CHECK_THROWS_WITH(declare([](view&) {}), Contains("'total' could be partial") && Contains(".adds_up("));
+TEST_CASE("view placement: build() refuses a placement that cannot hold, and names the fix") {
   CHECK_THROWS_WITH(declare([](view& v) { v.per_aggregate().append_only(); }), Contains("two placements"));
   CHECK_THROWS_WITH(declare([](view& v) { v.placed_by(&total::cents); }), Contains("the context 'account' is not"));
   CHECK_THROWS_WITH(declare([](view& v) { v.placed_by(&total::rank); }), Contains("'Booked' has no such field"));
@@ -188,6 +187,8 @@ TEST_CASE("view placement: the simulation runs with shards and tokens, and finds
     return to_string(testing::simulation([&] { return declare(place, apply); }).seeds(6).try_run());
   };
   CHECK_THAT(simulate(adds_up, add_to_owner), Contains("The simulation passed") && Contains("Ask a clerk."));
+  CHECK_THAT(simulate([](view&) {}, append_running_total),
+             Contains("The simulation passed") && Contains("3 runs with 1 node and 3 shards"));
   // An account stays in its shard when it is handed over.
   CHECK_THAT(simulate(by_owner, append_running_total), Contains("/totals/search/sum depends on the number of shards"));
   CHECK_THAT(simulate(by_owner, add_to_owner), Contains("the view 'total' cannot apply an event"));

@@ -210,6 +210,7 @@ export type components = {
             marksComplete?: boolean;
             message?: string;
             nextTraceId?: string;
+            node?: string;
             notes?: string[];
             previousTraceId?: string;
             principal?: components["schemas"]["recordedPrincipal"];
@@ -217,6 +218,8 @@ export type components = {
             queuedMs?: number;
             /** Format: int64 */
             sequence?: number;
+            /** Format: int64 */
+            shard?: number;
             spanId?: string;
             /** @enum {string} */
             state: "recorded" | "waiting" | "dead" | "dropped" | "unknown" | "cancelled" | "fired" | "ended" | "refused";
@@ -562,6 +565,11 @@ export type components = {
         };
         health: {
             components: {
+                asks?: {
+                    openCircuits: number[];
+                    /** @enum {string} */
+                    status: "UP" | "DOWN";
+                };
                 backup?: {
                     /** Format: int64 */
                     ageMs?: number;
@@ -686,6 +694,17 @@ export type components = {
                     /** @enum {string} */
                     status: "UP" | "DOWN";
                 };
+                views?: {
+                    details: {
+                        [key: string]: {
+                            /** Format: int64 */
+                            behind: number;
+                            silentShards: number[];
+                        };
+                    };
+                    /** @enum {string} */
+                    status: "UP" | "DOWN";
+                };
             };
             groups: string[];
             /** @enum {string} */
@@ -730,12 +749,14 @@ export type components = {
         hold: {
             aggregate: string;
             asker?: string;
+            /** Format: int64 */
+            askerShard?: number;
             lastError?: string;
             /** Format: int64 */
             nextTryInMs?: number;
             since: string;
             /** @enum {string} */
-            state: "failing" | "context stopped" | "in transit" | "caller in progress";
+            state: "failing" | "context stopped" | "in transit" | "waiting for another shard" | "caller in progress";
             /** Format: int64 */
             tries?: number;
             undo?: string;

@@ -111,7 +111,7 @@ void check_calendars(const final_state& end, const std::map<std::uint64_t, book>
   found.expect(stays.empty(), "a room with stays has no calendar");
 }
 
-// Checks every moment of the run. The bookings of a room share a shard, so the journal has them in order.
+// Checks every moment of the run.
 void check_no_overlaps(const final_state& end, violations& found) {
   std::map<std::uint64_t, const book_facts*> active;
   for (const auto& r : end.journal)

@@ -15,7 +15,6 @@ system_declaration declare() {
       .handles<place_order, pay_order, confirm_order, expire_order, cancel_order>()
       .records<order_placed, order_paid, order_expired, order_canceled>()
       .asks<take_seat, payments::open_checkout>()
-      .lives_with<place_order>(&show_id::show_id)
       .on_create<place_order>()
       .on_action<pay_order>("pay")
       .on_action<cancel_order>("cancel")
@@ -24,8 +23,7 @@ system_declaration declare() {
   s.context<seat>("seat", "seat", "seats")
       .handles<take_seat, release_seat>()
       .records<seat_taken, seat_released>()
-      .keyed_by<take_seat, release_seat>([](const auto& c) { return std::to_string(c.show_id) + "/" + c.seat_name; })
-      .lives_with<take_seat, release_seat>(&show_id::show_id);
+      .keyed_by<take_seat, release_seat>([](const auto& c) { return std::to_string(c.show_id) + "/" + c.seat_name; });
 
   const auto its_seats = [](const auto& e, const event_meta& m) {
     std::vector<release_seat> all;
@@ -40,7 +38,7 @@ system_declaration declare() {
       .left("orders", adds<order_placed>(seat_count), subtracts<order_expired, order_canceled>(seat_count))
       .right("seats", numbered_by(&order_id::order_id), adds<seat_taken>, subtracts<seat_released>);
 
-  s.view<sales>("order", "sale", "sales").adds_up(&sales::orders, &sales::tickets).projects<order_paid>();
+  s.view<sales>("order", "sale", "sales").projects<order_paid>();
 
   payments::declare(s, "/orders/{number}");
   s.whenever<payments::checkout_paid>().tell<confirm_order>();

@@ -36,6 +36,10 @@ struct command_count {
 
 struct simulation_report {
   std::uint64_t runs = 0, faults = 0;
+  std::size_t nodes = 1;
+  std::map<shard_id, std::uint64_t> runs_by_shards;  ///< by the number of shards
+  /// By "asker -> partner": the asks that went to another shard. A placement that keeps both together would save them a commit.
+  std::map<std::string, std::uint64_t> cross_shard_asks;
   std::map<std::string, command_count> commands;   ///< by the command's name; each that has an HTTP verb or an action
   std::vector<std::string> events_never_recorded;  ///< rules that no run has reached
   std::map<std::string, std::uint64_t> cases;      ///< counts of the cases that external services saw: "response lost", "paid late"
@@ -60,7 +64,7 @@ class simulation {
 
   /// Runs the seeds 1 to `count`; 50 by default.
   simulation& seeds(std::uint64_t count);
-  /// 1 (the default), 3 or 5. One node has three shards with every second seed. A cluster has one shard, with a replica on each node.
+  /// 1 (the default), 3 or 5. Every second seed has three shards, and the others one. Each node has a replica of each.
   simulation& nodes(std::size_t count);
   /// Runs only the run that a failure has printed. It is the same run as long as the declaration and Crema's version are the same.
   simulation& replay(std::string run);

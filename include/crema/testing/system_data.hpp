@@ -77,9 +77,8 @@ class system_data {
   std::vector<std::string> dead_letters() const;
 
  protected:
-  virtual virtual_node& source() const = 0;
-  virtual const system_facade& facade() const;
-  virtual std::vector<virtual_node*> shards() const { return {&source()}; }
+  virtual const system_facade& facade() const = 0;
+  virtual std::vector<virtual_node*> shards() const = 0;
 
  private:
   std::vector<reference_row> list(const record_type& row, std::string_view collection, call_site where) const;

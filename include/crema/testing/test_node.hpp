@@ -35,6 +35,8 @@ struct node_options {
   std::optional<timestamp> start{};
   /// The directory of a backup, with any number of shards. Its journal is replayed into memory, and its files are only read.
   std::string backup{};
+  /// From 1 to 64. With several, aggregates are spread as in a cluster, and their numbers are not consecutive.
+  shard_id shards = 1;
 };
 
 /// A token for test_node::request_with(), as in token({"customer"}, {{"email", "ann@example.com"}}). It is valid at any virtual time.
@@ -90,7 +92,8 @@ class test_node final : public system_data {
   void verify(call_site where = call_site()) const;
 
  private:
-  virtual_node& source() const override;
+  const system_facade& facade() const override;
+  std::vector<virtual_node*> shards() const override;
 
   class running;
   std::unique_ptr<running> running_;

@@ -44,6 +44,7 @@ simulated_cluster::simulated_cluster(plan p, violations& found)
       found_(found),
       random_(plan_.seed),
       network_(plan_.nodes + 1, random_) {
+  while (sinks_.size() < plan_.shards) sinks_.push_back(std::make_shared<testing::recording_sink>());
   for (std::size_t index = 0; index < plan_.nodes; ++index) add_machine(name_of_node(index));
 }
 
@@ -52,7 +53,7 @@ simulated_cluster::machine& simulated_cluster::add_machine(std::string name) {
   m.index = machines_.size() - 1;
   m.name = std::move(name);
   m.commits = std::make_shared<storage::fault_plan>(machines_.size(), [](std::chrono::milliseconds) {});
-  for (shard_id shard = 0; shard < plan_.shards; ++shard) m.seats.emplace_back(plan_.system).actors.sink = sink_;
+  for (shard_id shard = 0; shard < plan_.shards; ++shard) m.seats.emplace_back(plan_.system).actors.sink = sinks_[shard];
   return m;
 }
 
@@ -93,7 +94,7 @@ cluster::member_dependencies simulated_cluster::parts_of(machine& m) {
   p.node.time = &m.clock();
   p.node.metrics = m.metrics.get();
   p.node.traces = m.traces.get();
-  p.node.sink = sink_;
+  p.node.sink = sinks_.front();
   p.node.on_failure = [&m](const std::string& why) { m.failure = why; };
   p.start_actors = std::bind_front(&simulated_cluster::start_actors, this, std::ref(m));
   if (plan_.before_start) plan_.before_start(m, p);
@@ -119,6 +120,7 @@ void simulated_cluster::start(machine& m) {
 cluster::started_actors simulated_cluster::start_actors(machine& m, std::shared_ptr<storage::store> state, actors::node_dependencies parts,
                                                         const actors::runtime_settings& settings) {
   auto& s = m.seats[settings.place.shard];
+  parts.sink = s.actors.sink;
   try {
     s.actors.start_on(storage::make_faulty_store(std::move(state), m.commits), std::move(parts), settings);
   } catch (...) {
@@ -251,7 +253,7 @@ std::string simulated_cluster::why_not_converged(shard_id shard) {
   const auto view = leading->member->host(shard).view();
   if (view.nodes.size() != machines_.size()) return "its leader does not know all nodes";
   const auto placed = cluster::replica_placement{shard, plan_.replicas}.among(view.nodes, view.drained);
-  if (plan_.shards > 1 && placed.front() != view.node) return view.node + " leads instead of " + placed.front();
+  if (plan_.shards > 1 && plan_.balances_leaders && placed.front() != view.node) return view.node + " leads instead of " + placed.front();
   for (auto& m : machines_) {
     auto& host = m.member->host(shard);
     const auto name = name_of_node(m.index);

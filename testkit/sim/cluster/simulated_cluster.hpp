@@ -57,6 +57,7 @@ class simulated_cluster {
     std::size_t nodes = 3;
     shard_id shards = 1;
     std::uint32_t replicas = 0;
+    bool balances_leaders = true;  ///< false: any leader will do, since a node with a wrong clock does not get its shards back
     std::chrono::milliseconds actors_moment = moment;  ///< a smaller value fits more cluster events into one request
     http::webhook_dependencies webhooks = {};
     http::server_settings server = {};
@@ -124,7 +125,7 @@ class simulated_cluster {
   testing::rng random_;
   network network_;
   testing::scratch_disk scratch_;
-  const std::shared_ptr<testing::recording_sink> sink_ = std::make_shared<testing::recording_sink>();
+  std::vector<std::shared_ptr<testing::recording_sink>> sinks_;  // by shard
   std::deque<machine> machines_;
   std::uint64_t now_ = 0;
   bool threads_lag_ = true;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/facade/shard_router.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/maintenance/page_damage.hpp"
 #include "testkit/sim/cluster/simulated_cluster.hpp"
@@ -16,8 +17,9 @@ using std::chrono::milliseconds;
 // A tick of the cluster is one millisecond for the actors, so that a run has room for many elections.
 class site_of_cluster final : public site {
  public:
-  site_of_cluster(site_plan plan, std::size_t nodes, testing::rng& schedule, violations& found)
+  site_of_cluster(site_plan plan, std::size_t nodes, shard_id shards, testing::rng& schedule, violations& found)
       : plan_(std::move(plan)),
+        shards_(shards),
         schedule_(schedule),
         random_(plan_.transport_seed),
         found_(found),
@@ -25,6 +27,8 @@ class site_of_cluster final : public site {
                   .actors = plan_.actors,
                   .seed = plan_.disk_seed,
                   .nodes = nodes,
+                  .shards = shards,
+                  .balances_leaders = false,
                   .actors_moment = milliseconds(1),
                   .webhooks = plan_.webhooks,
                   .server = plan_.server,
@@ -40,8 +44,8 @@ class site_of_cluster final : public site {
     const auto first_away = random_.below(machines_.size());
     for (std::size_t i = 0; i < (machines_.size() - 1) / 2; ++i)
       machines_[(first_away + i) % machines_.size()].starts_at = simulated_cluster::never;
-    for (const auto end_ms = now_ms_ + limit_ms; leader() == nullptr && now_ms_ < end_ms;) take_step(milliseconds(1));
-    found_.expect(leader() != nullptr, "all nodes were off, a majority of them is back, and nobody leads");
+    for (const auto end_ms = now_ms_ + limit_ms; acting().empty() && now_ms_ < end_ms;) take_step(milliseconds(1));
+    found_.expect(!acting().empty(), "all nodes were off, a majority of them is back, and nobody leads");
     for (auto& m : machines_) m.starts_at = 0;
   }
   std::int64_t now_ms() override { return now_ms_; }
@@ -62,9 +66,17 @@ class site_of_cluster final : public site {
     return all;
   }
   std::vector<testing::virtual_node*> acting() override {
-    return leader() != nullptr ? std::vector{leader()} : std::vector<testing::virtual_node*>();
+    std::vector<testing::virtual_node*> leaders;
+    for (shard_id shard = 0; shard < shards_; ++shard)
+      if (leaders.emplace_back(cluster_.actors_of(shard)) == nullptr) return {};
+    return leaders;
   }
-  system_facade& facade() override { return leader()->node(); }
+  system_facade& facade() override {
+    if (shards_ == 1) return cluster_.actors_of(0)->node();
+    std::vector<shard_facade*> leaders;
+    for (auto* const n : acting()) leaders.push_back(&n->node());
+    return of_leaders_.emplace(cluster::shard_router::parts{leaders, plan_.actors.sort_rows_max});
+  }
 
   bool fire_fault(const fault& f) override {
     using storage::failed_commit, storage::storage_errc, storage::write_operation;
@@ -88,7 +100,10 @@ class site_of_cluster final : public site {
       case fault_kind::cut_connection: cluster_.peer_connections().cut(m.index, other); return true;
       case fault_kind::cut_node: cluster_.peer_connections().isolate(m.index); return true;
       case fault_kind::pause_node: m.life->pause(moment * (1 + more % 1000)); return true;
-      case fault_kind::hand_over: m.member->host(0).change_node(name_of_node(other), node_change::lead, [](const auto&) {}); return true;
+      case fault_kind::hand_over:
+        m.member->host(static_cast<shard_id>(more / machines_.size() % shards_))
+            .change_node(name_of_node(other), node_change::lead, [](const auto&) {});
+        return true;
       default: return false;
     }
   }
@@ -111,16 +126,22 @@ class site_of_cluster final : public site {
   std::string why_not_converged() override {
     if (cluster_.has_work()) return "somebody still works";
     const auto lacks = cluster_.why_not_converged();
-    return lacks.empty() ? sim::why_not_converged(*leader()) : lacks;
+    return lacks.empty() ? sim::why_not_converged(acting()) : lacks;
   }
   void check(violations& /*found*/) override { cluster_.compare_replicas(); }
   std::uint64_t lives() const override { return cluster_.counted().starts; }
+  void add_cross_shard_asks(std::map<std::string, std::uint64_t>& to) override {
+    for (const auto& m : machines_)
+      for (const auto& s : m.seats) s.actors.add_cross_shard_asks(to);
+  }
 
  private:
-  testing::virtual_node* leader() { return cluster_.actors_of(0); }
-
   void before_start(simulated_cluster::machine& m, cluster::member_dependencies& p) {
     p.node.transport = plan_.transport_of(m.seats.front().actors, 0);
+    p.start_actors = [this, &m, start = p.start_actors](auto state, actors::node_dependencies parts, const auto& settings) {
+      if (const auto shard = settings.place.shard; shard > 0) parts.transport = plan_.transport_of(m.seats[shard].actors, shard);
+      return start(std::move(state), std::move(parts), settings);
+    };
     if (plan_.broken == canary::answer_before_sync) cluster_.disk().ignore_syncs();
     if (!std::filesystem::exists(p.directory / storage::data_file_name)) return;
     // LMDB trusts its pages, and reads past the end of the file if ignored syncs have lost some.
@@ -137,18 +158,20 @@ class site_of_cluster final : public site {
   }
 
   const site_plan plan_;
+  const shard_id shards_;
   testing::rng& schedule_;
   testing::rng random_;
   violations& found_;
   simulated_cluster cluster_;
   std::deque<simulated_cluster::machine>& machines_ = cluster_.machines();
+  std::optional<cluster::shard_router> of_leaders_;
   std::int64_t now_ms_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<site> make_cluster(const site_plan& plan, std::size_t nodes, testing::rng& schedule, violations& found) {
-  return std::make_unique<site_of_cluster>(plan, nodes, schedule, found);
+std::unique_ptr<site> make_cluster(const site_plan& plan, std::size_t nodes, shard_id shards, testing::rng& schedule, violations& found) {
+  return std::make_unique<site_of_cluster>(plan, nodes, shards, schedule, found);
 }
 
 }  // namespace crema::sim

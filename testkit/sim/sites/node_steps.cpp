@@ -40,11 +40,39 @@ std::string why_not_converged(testing::virtual_node& n) {
   return {};
 }
 
+static std::string why_followers_lag(const std::vector<testing::virtual_node*>& shards) {
+  if (shards.size() == 1) return {};
+  for (const auto& view : shards.front()->system().views) {
+    if (!view.is_global()) continue;
+    const auto status = shards.front()->shared().global_views[view.index].get();
+    for (std::size_t shard = 0; shard < shards.size(); ++shard)
+      if (status.positions.empty() || status.behind > 0 || status.positions[shard] < shards[shard]->shared().journal.durable())
+        return "the view '" + view.name + "' is behind shard " + std::to_string(shard);
+  }
+  for (auto* const n : shards)
+    for (auto& s = n->shared(); const auto& book : s.books.look(s.time.wall(), {}).books)
+      if (!book.is_up_to_date) return "amounts of the books are under way";
+  return {};
+}
+
+std::string why_not_converged(const std::vector<testing::virtual_node*>& shards) {
+  std::string timers;
+  for (auto* const n : shards) {
+    auto lacks = why_not_converged(*n);
+    if (lacks.ends_with(timers_wait))
+      timers = std::move(lacks);
+    else if (!lacks.empty())
+      return lacks;
+  }
+  const auto lag = why_followers_lag(shards);
+  return lag.empty() ? timers : lag;
+}
+
 std::optional<std::chrono::milliseconds> until_next_timer(testing::virtual_node& n) {
   const auto now = n.disk()->read();
   const auto first = now->open(storage::table::timers);
   if (!first->seek({})) return std::nullopt;
-  return std::chrono::milliseconds(actors::decode_waiting(first->value(), n.shared().types).due_ms - n.clock().wall().ms);
+  return std::chrono::milliseconds(actors::decode_waiting(first->value(), n.shared().types).due_ms - n.shared().time.wall().ms);
 }
 
 std::optional<std::chrono::milliseconds> until_next_timer(const std::vector<testing::virtual_node*>& shards) {
@@ -67,7 +95,7 @@ std::optional<std::chrono::milliseconds> until_next_try(const std::vector<testin
           std::cmp_not_equal(receiver.waiting_for_receivers.load(), receiver.outbox.load()))
         return std::nullopt;
       if (const auto failed = s.failed.find(ref)) {
-        const std::chrono::milliseconds left(failed->next_attempt_ms - n->clock().steady_ms());
+        const std::chrono::milliseconds left(failed->next_attempt_ms - s.time.steady_ms());
         first = std::min(left, first.value_or(left));
       }
     }

@@ -18,6 +18,8 @@ bool run_random_actor(testing::virtual_node& n, testing::rng& schedule);
 bool has_work(testing::virtual_node& n);
 /// Describes why the node is not quiescent. Empty if it is.
 std::string why_not_converged(testing::virtual_node& n);
+/// The same for the leaders of all shards, whose views and books must also have all events.
+std::string why_not_converged(const std::vector<testing::virtual_node*>& shards);
 /// The suffix of that text if only timers remain.
 inline constexpr std::string_view timers_wait = " timers";
 /// The wall clock time until the first durable timer is due, or nullopt if there is none.

@@ -1,10 +1,9 @@
 #include <algorithm>
 #include <array>
-#include <deque>
 #include <utility>
 
-#include "cluster/facade/shard_router.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "testkit/local_shards.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/sites/disk.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
@@ -28,38 +27,31 @@ std::optional<std::uint64_t> restore_point(const testing::virtual_node& n, std::
 class one_node final : public site {
  public:
   one_node(const site_plan& plan, std::vector<std::unique_ptr<simulated_disk>> disks, testing::rng& schedule)
-      : plan_(plan), schedule_(schedule), disks_(std::move(disks)), disk_ready_at_ms_(disks_.size()) {
-    const auto count = static_cast<shard_id>(disks_.size());
-    const auto system = std::make_shared<const system_declaration>(plan.declare());
-    for (shard_id shard = 0; shard < count; ++shard) {
-      auto settings = plan.actors;
-      settings.place = {shard, count};
-      auto& n = shards_.emplace_back(system, std::move(settings), nullptr);
-      n.transport = plan.transport_of(n, shard);
-    }
-    if (count > 1) connect_shards();
+      : plan_(plan),
+        schedule_(schedule),
+        disks_(std::move(disks)),
+        disk_ready_at_ms_(disks_.size()),
+        shards_(plan.declare(), plan.actors, static_cast<shard_id>(disks_.size())) {
+    for (shard_id shard = 0; shard < shards_.count(); ++shard) shards_[shard].transport = plan.transport_of(shards_[shard], shard);
     start();
   }
-  ~one_node() override { stop_serving(); }
 
   void restart() override {
     die();
     start();
   }
-  std::int64_t now_ms() override { return shards_.front().clock().steady_ms(); }
-  void pass_time(milliseconds d) override {
-    for (auto& n : shards_) n.pass_time(d);
-  }
+  std::int64_t now_ms() override { return shards_.clock().steady_ms(); }
+  void pass_time(milliseconds d) override { shards_.pass_time(d); }
   void take_step(milliseconds pause) override {
     if (!transport_) {
       pass_time(milliseconds(1));
       if (now_ms() >= born_again_at_ms_) start();
       return;
     }
-    if (!under_way_.empty() && schedule_.one_in(4)) carry();
-    const auto first = shards_.size() > 1 ? schedule_.below(shards_.size()) : 0;
+    if (shards_.has_messages_under_way() && schedule_.one_in(4)) shards_.carry();
+    const auto first = shards_.count() > 1 ? schedule_.below(shards_.count()) : 0;
     bool has_worked = false;
-    for (std::size_t i = 0; i < shards_.size() && !has_worked; ++i) has_worked = work((first + i) % shards_.size());
+    for (std::size_t i = 0; i < shards_.count() && !has_worked; ++i) has_worked = work((first + i) % shards_.count());
     if (!has_worked) pass_time(pause);
     if (std::ranges::any_of(shards_, [](const auto& n) { return !n.failed_with.empty(); }) ||
         std::ranges::any_of(disks_, [](const auto& d) { return !d->is_usable(); }))
@@ -67,13 +59,8 @@ class one_node final : public site {
   }
 
   std::vector<transport*> facades() override { return transport_ ? std::vector{transport_.get()} : std::vector<transport*>(); }
-  std::vector<testing::virtual_node*> acting() override {
-    std::vector<testing::virtual_node*> all;
-    if (transport_)
-      for (auto& n : shards_) all.push_back(&n);
-    return all;
-  }
-  system_facade& facade() override { return sharded_ ? static_cast<system_facade&>(*sharded_) : shards_.front().node(); }
+  std::vector<testing::virtual_node*> acting() override { return transport_ ? shards_.all() : std::vector<testing::virtual_node*>(); }
+  system_facade& facade() override { return shards_.facade(); }
 
   bool fire_fault(const fault& f) override {
     using storage::failed_commit, storage::storage_errc, storage::write_operation;
@@ -83,7 +70,7 @@ class one_node final : public site {
     const auto fail_commit = [&](failed_commit what) { disk.plan().fail_nth(write_operation::commit, 1, storage_errc::io, what); };
     switch (f.kind) {
       case fault_kind::crash: die(); return true;
-      case fault_kind::restore: return shards_.size() == 1 && restore(f.pick);
+      case fault_kind::restore: return shards_.count() == 1 && restore(f.pick);
       case fault_kind::commit_lost: fail_commit(failed_commit::lost); return true;
       case fault_kind::commit_kept: fail_commit(failed_commit::kept); return true;
       case fault_kind::disk_full: disk.fill_up(f.pick); return true;
@@ -106,83 +93,44 @@ class one_node final : public site {
   }
 
   std::string does_not_start() const override { return does_not_start_; }
-  bool works() override { return !transport_ || !under_way_.empty() || std::ranges::any_of(shards_, has_work); }
+  bool works() override { return !transport_ || shards_.has_messages_under_way() || std::ranges::any_of(shards_, has_work); }
   std::string why_not_converged() override {
     if (!transport_) return "it does not start: " + does_not_start_;
-    if (works()) return "somebody still works";
-    std::string timers;
-    for (auto& n : shards_) {
-      auto lacks = sim::why_not_converged(n);
-      if (lacks.ends_with(timers_wait))
-        timers = std::move(lacks);
-      else if (!lacks.empty())
-        return lacks;
-    }
-    return timers;
+    return works() ? "somebody still works" : sim::why_not_converged(shards_.all());
   }
   std::uint64_t lives() const override { return lives_; }
+  void add_cross_shard_asks(std::map<std::string, std::uint64_t>& to) override {
+    for (const auto& n : shards_) n.add_cross_shard_asks(to);
+  }
 
  private:
-  void connect_shards() {
-    const auto& system = shards_.front().system();
-    const auto count = static_cast<shard_id>(shards_.size());
-    shard_map_.emplace([this](shard_id shard) -> const storage::store& { return *shards_[shard].disk(); }, count, system);
-    shard_map_->learn({});
-    for (auto& n : shards_) connect(n);
-  }
-  void connect(testing::virtual_node& n) {
-    n.shard_map = &*shard_map_;
-    n.read = [this](collection_ref from, std::uint64_t id, auto done) {
-      if (transport_) facade().fetch(from, id, std::move(done));  // not while the shards start or stop
-    };
-    n.send_to_shard = [this](const actors::message_batch& b) {
-      under_way_.emplace_back([this, b] {
-        shards_[b.to].node().receive_batch(b, [this](const actors::batch_receipt& r) {
-          under_way_.emplace_back([this, r] { shards_[r.from].node().receive_receipt(r); });
-        });
-      });
-    };
-  }
-  void carry() {
-    for (const auto& arrive : std::exchange(under_way_, {})) arrive();
-  }
-
   // A process starts, and may find that its disk is still broken, or breaks.
   void start() {
-    std::vector<shard_facade*> facades;
     try {
+      std::vector<std::shared_ptr<storage::store>> stores;
       ++lives_;
-      for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
-        shards_[shard].crash_and_replace_store(disks_[shard]->mount());
-        facades.push_back(&shards_[shard].node());
-      }
+      for (const auto& disk : disks_) stores.push_back(disk->mount());
+      shards_.start(stores, plan_.transport_seed + lives_);
+      shards_.load_shard_map();
     } catch (const storage::storage_error& e) {
       does_not_start_ = e.what();
       die();
       return;
     }
     does_not_start_.clear();
-    if (facades.size() > 1)
-      sharded_.emplace(cluster::shard_router::parts{facades, plan_.actors.sort_rows_max, plan_.transport_seed + lives_, &*shard_map_});
-    transport_ =
-        std::make_unique<transport>(facade(), shards_.front().clock(), plan_.transport_seed + lives_, plan_.webhooks, plan_.server);
-  }
-  void stop_serving() {
-    transport_.reset();
-    under_way_.clear();
+    transport_ = std::make_unique<transport>(facade(), shards_.clock(), plan_.transport_seed + lives_, plan_.webhooks, plan_.server);
   }
   void die() {
-    stop_serving();
+    transport_.reset();
     for (auto& disk : disks_) disk->begin_crash();
+    shards_.stop();
     for (auto& n : shards_) n.die();
     for (auto& disk : disks_) disk->end_crash();
-    under_way_.clear();
-    sharded_.reset();
     born_again_at_ms_ = now_ms() + 5;
   }
   // The node is down for a moment, for an hour or for two days.
   bool restore(std::uint64_t pick) {
-    auto& n = shards_.front();
+    auto& n = shards_[0];
     const storage::restore_target target{restore_point(n, pick), std::nullopt};
     if (!target.sequence) return false;
     auto restored = make_disk_in_memory(plan_.disk_seed + lives_, plan_.broken);
@@ -204,11 +152,8 @@ class one_node final : public site {
   testing::rng& schedule_;
   std::vector<std::unique_ptr<simulated_disk>> disks_;
   std::vector<std::int64_t> disk_ready_at_ms_;
-  std::vector<std::function<void()>> under_way_;  // between shards
-  std::optional<storage::shard_map> shard_map_;
-  std::optional<cluster::shard_router> sharded_;
+  testing::local_shards shards_;
   std::unique_ptr<transport> transport_;  // null: the process is down
-  std::deque<testing::virtual_node> shards_;
   std::uint64_t lives_ = 0;
   std::int64_t born_again_at_ms_ = 0;
   std::string does_not_start_;  // why the last start failed; empty if it succeeded

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,7 +40,7 @@ class site {
   virtual std::vector<transport*> facades() = 0;
   /// The nodes whose actors run, one per shard. Empty if none do.
   virtual std::vector<testing::virtual_node*> acting() = 0;
-  /// Of all shards. Only while actors run.
+  /// Of all shards. Only while actors run, and until the next call.
   virtual system_facade& facade() = 0;
 
   /// Applies a process, clock, disk or network fault. Returns false if it has no target now.
@@ -57,6 +58,8 @@ class site {
   virtual void check(violations& /*found*/) {}
   /// Processes that were started.
   virtual std::uint64_t lives() const = 0;
+  /// See virtual_node::add_cross_shard_asks().
+  virtual void add_cross_shard_asks(std::map<std::string, std::uint64_t>& to) = 0;
 };
 
 struct site_plan {
@@ -74,6 +77,6 @@ struct site_plan {
 
 /// Only the first shard can be on files.
 std::unique_ptr<site> make_one_node(const site_plan& plan, bool on_files, shard_id shards, testing::rng& schedule, violations& found);
-std::unique_ptr<site> make_cluster(const site_plan& plan, std::size_t nodes, testing::rng& schedule, violations& found);
+std::unique_ptr<site> make_cluster(const site_plan& plan, std::size_t nodes, shard_id shards, testing::rng& schedule, violations& found);
 
 }  // namespace crema::sim

@@ -84,6 +84,7 @@ export const say = texts({
   started: ["{context} is running again.", "{context} 컨텍스트가 다시 실행됩니다."],
   behind: ["Queued behind an older message to the same receiver.", "같은 곳으로 가는 더 오래된 메시지가 먼저입니다."],
   inTransit: ["In transit.", "전달되는 중입니다."],
+  otherShard: ["Waits for its caller in another shard.", "다른 샤드에 있는 요청한 쪽을 기다립니다."],
   callerInProgress: ["Its caller is still in progress.", "요청한 쪽이 아직 처리 중입니다."],
   undoneBy: ["undone by {undo}", "{undo}로 되돌림"],
   more: ["And {count} more.", "그 밖에 {count}개가 더 있습니다."],

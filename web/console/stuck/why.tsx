@@ -12,6 +12,7 @@ export function Why({ of, context }: { of: Waiting; context: string }) {
   const words = {
     queued: say("behind"),
     "in transit": say("inTransit"),
+    "waiting for another shard": say("otherShard"),
     "caller in progress": say("callerInProgress"),
     "not due": "",
   };

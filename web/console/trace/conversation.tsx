@@ -274,6 +274,8 @@ function StepDetails({ step, since }: { step: Step; since: number }) {
     [say("waited"), queuedMs !== undefined && handledMs !== undefined && duration(handledMs - queuedMs)],
     [say("handled"), handledMs !== undefined && duration(handledMs - since)],
     [say("committed"), committedMs !== undefined && duration(committedMs - since)],
+    [say("node"), step.node],
+    [say("shard"), step.shard?.toString()],
     [say("key"), step.key && <code>{step.key}</code>],
     [say("notes"), step.notes?.join(", ")],
     [say("trace"), traceId && trace],

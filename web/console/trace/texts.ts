@@ -86,6 +86,8 @@ export const say = texts({
   ],
   whyWaits: ["Why is it waiting?", "왜 기다리나요?"],
   command: ["Command", "명령"],
+  node: ["Node", "노드"],
+  shard: ["Shard", "샤드"],
   noEvents: ["Nothing was recorded.", "기록된 것이 없습니다."],
   waited: ["Waited", "대기"],
   handled: ["Handled after", "처리 시점"],

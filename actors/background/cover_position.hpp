@@ -1,0 +1,19 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "actors/runtime/journal.hpp"
+#include "actors/runtime/record_clock.hpp"
+
+namespace crema::actors {
+
+/// For a commit that stores a position in another shard's journal: makes this shard's journal reach that position. A backup ends where its
+/// furthest shard does, so it then has all that the commit has taken from the other one.
+inline void cover_position(append_request& commit, std::uint64_t position, journal& own, record_clock& records) {
+  if (position <= own.next_sequence()) return;
+  if (!commit.record) commit.record = records.new_record({});
+  commit.not_before = std::max(commit.not_before, position - 1);
+}
+
+}  // namespace crema::actors

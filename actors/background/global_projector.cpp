@@ -1,0 +1,236 @@
+#include "actors/background/global_projector.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "actors/background/builder.hpp"
+#include "actors/background/cover_position.hpp"
+#include "actors/runtime/journal_message.hpp"
+#include "base/telemetry/log.hpp"
+#include "storage/tables/build.hpp"
+#include "storage/tables/global_view.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+constexpr std::size_t merged_records_per_write = 2000;
+constexpr std::size_t buffered_records_min = 1000;  // of one shard: below this, more are fetched
+constexpr milliseconds ask_sources_every{500};      // a shard that has not answered by the next time is silent
+constexpr milliseconds look_whether_cleared_every{20}, retry_failed_view_after{5000};
+
+struct ask_sources {};
+struct resume_projecting {};
+
+class global_projector : public base_actor {
+ public:
+  global_projector(caf::actor_config& cfg, const global_projector_dependencies& shared, const view_declaration& view, fence guard)
+      : base_actor(cfg), shared_(shared), view_(view), guard_(guard) {
+    run_in_context(view.context);
+  }
+
+  caf::behavior make_behavior() override {
+    shared_.directory.global_projector(view_.index).set(caf::actor_cast<caf::actor>(this));
+    shared_.journal.after_durable(this, resume_projecting{}, guard_);  // those of a predecessor
+    send_after(this, ask_sources_every, ask_sources{});
+    return handle([this](const message_batch& b) { receive(b); },
+                  [this](resume_projecting) {
+                    is_busy_ = false;
+                    work();
+                  },
+                  [this](ask_sources) {
+                    for (shard_id from = 0; rows_ && from < sources_.size(); ++from) {
+                      if (std::exchange(sources_[from].is_overdue, true)) rows_->sources().mark_silent(from);
+                      fetch(from, false);
+                    }
+                    if (rows_ && !is_busy_) publish_status();
+                    work();
+                    send_after(this, ask_sources_every, ask_sources{});
+                  });
+  }
+
+  void on_exit() override {
+    rows_.reset();
+    auto status = shared_.status.get();
+    status.is_following = false;
+    shared_.status.set(std::move(status));
+  }
+
+  const char* name() const override { return "crema.global_projector"; }
+
+ private:
+  enum class request_state : std::uint8_t { none, waits_for_record, waits_for_answer };
+  struct source {
+    request_state request = request_state::none;
+    bool is_overdue = false;
+    std::uint64_t end = 0;                   // of its journal, when it last answered
+    std::optional<std::uint64_t> first_end;  // the view is built when it has come here
+  };
+
+  void receive(const message_batch& b) {
+    if (!rows_ || b.from >= sources_.size()) return;
+    auto& merge = rows_->sources();
+    auto& from = sources_[b.from];
+    try {
+      const auto piece = journal_piece::decode(b.messages);
+      if (piece.position != merge.fetched(b.from)) return;
+      from.is_overdue = false;
+      from.end = piece.end;
+      if (merge.buffered(b.from) >= 4 * buffered_records_min) return;  // it has only shown that it is there
+      auto records = piece.decode_records(b.from, shared_.types);
+      for (auto& r : records) r = storage::reduced_for(view_, *r);
+      merge.add(b.from, records, piece.next, piece.is_last() ? std::optional(piece.round) : std::nullopt);
+      from = {request_state::none, false, piece.end, from.first_end.value_or(piece.end)};
+    } catch (const decode_error& e) {
+      from.is_overdue = true;
+      return report(e);
+    }
+    work();
+  }
+
+  void fetch(shard_id from, bool waits) {
+    const auto& merge = rows_->sources();
+    sources_[from].request = waits ? request_state::waits_for_record : request_state::waits_for_answer;
+    const journal_request request{reader_of_view(view_.resource.id.id), merge.fetched(from), merge.round(), 0, waits};
+    shared_.send_to_shard({shared_.settings.place.shard, from, journal_request::context, {}, request.encode()});
+  }
+
+  void fetch_as_needed() {
+    const auto& merge = rows_->sources();
+    for (shard_id from = 0; from < sources_.size(); ++from) {
+      const auto& s = sources_[from];
+      const bool needs_answer = !s.first_end || merge.awaits(from);
+      if (needs_answer ? s.request != request_state::waits_for_answer
+                       : s.request == request_state::none && merge.buffered(from) < buffered_records_min)
+        fetch(from, !needs_answer);
+    }
+  }
+
+  void work() try {
+    if (is_busy_ || is_stalled()) return;
+    const auto state = state_to_work_in();
+    if (!state) return;
+    if (!rows_) {
+      rows_ =
+          std::make_unique<storage::global_view>(view_, shared_.store, shared_.types, static_cast<std::uint64_t>(shared_.time.wall().ms));
+      sources_.assign(shared_.settings.place.shards, {});
+    }
+    publish_status();
+    const bool has_advanced = rows_->advance(merged_records_per_write);
+    fetch_as_needed();
+    if (write(*state)) return;
+    has_advanced ? pause(milliseconds(0)) : publish_status();
+  } catch (const storage::projection::finder_unfinished&) {
+    rows_.reset();
+    pause(ask_sources_every);
+  } catch (const storage::view_failure& e) { fail(e); } catch (const std::exception& e) {
+    report(e);
+    quit(caf::sec::runtime_error);  // the supervisor starts a new one from the last commit
+  }
+
+  bool is_stalled() {
+    const auto now_ms = shared_.time.steady_ms();
+    if (stalled_by_ != 0 && shared_.faults.lasts(stalled_by_, now_ms)) return true;
+    const auto hit = shared_.faults.watching() ? shared_.faults.at_projector(view_.context, now_ms) : std::nullopt;
+    return (stalled_by_ = hit ? hit->fault : 0) != 0;
+  }
+
+  // Nothing while the builder clears the view.
+  std::optional<storage::build_state> state_to_work_in() {
+    const auto now = shared_.store.read();
+    auto state = storage::read_build_state(*now, {view_.resource.id}).value();
+    const bool is_clearing = state.phase == storage::build_phase::clearing;
+    if (!is_clearing && !now->get(storage::table::meta, storage::rebuild_request_key(view_.resource.id.id))) return state;
+    rows_.reset();
+    if (is_clearing) {
+      pause(look_whether_cleared_every);
+      return std::nullopt;
+    }
+    append_request request{.on_durable = {[&builder = shared_.directory.builder] { send_to(builder.get(), build_added{}); }}};
+    commit(std::move(request), state.entering(storage::build_phase::clearing));
+    return std::nullopt;
+  }
+
+  // Returns whether there was anything to write.
+  bool write(storage::build_state state) {
+    const auto& merge = rows_->sources();
+    const bool is_filling = state.phase == storage::build_phase::filling;
+    bool is_filled = is_filling;
+    state.done = state.total = 0;
+    for (shard_id from = 0; from < sources_.size(); ++from) {
+      is_filled = is_filled && sources_[from].first_end && merge.position(from) >= *sources_[from].first_end;
+      state.done += merge.position(from) - 1;
+      state.total += std::max(merge.position(from), sources_[from].end) - 1;
+    }
+    auto changes = rows_->take(is_filled);
+    if (!changes) return false;
+    append_request request{.derived = std::move(*changes), .deferrable = true};
+    for (shard_id from = 0; from < sources_.size(); ++from) cover_position(request, merge.position(from), shared_.journal, shared_.records);
+    if (is_filled) telemetry::log(telemetry::level::info, "a view or finder was built", {{"name", state.name}});
+    commit(std::move(request), is_filled    ? state.entering(storage::build_phase::complete)
+                               : is_filling ? std::optional(state)
+                                            : std::nullopt);
+    return true;
+  }
+
+  void commit(append_request request, const std::optional<storage::build_state>& state) {
+    request.guard = guard_;
+    if (state) request.derived.meta.emplace_back(state->of.key(), state->encode());
+    is_busy_ = true;
+    if (!shared_.journal.append_and_notify(std::move(request), this, resume_projecting{})) quit();
+  }
+
+  void fail(const storage::view_failure& failure) {
+    if (std::exchange(last_error_, failure.what()) != failure.what())
+      telemetry::log(telemetry::level::error, "a view is incomplete, and cannot be read until it has applied an event",
+                     {{"name", view_.resource.collection}, {"error", failure.what()}});
+    rows_.reset();
+    const auto state = storage::state_after(failure, *shared_.store.read());
+    append_request request{.guard = guard_};
+    request.derived.meta.emplace_back(state.of.key(), state.encode());
+    request.on_durable.emplace_back(
+        [self = caf::actor_cast<caf::actor>(this)] { send_after(self, retry_failed_view_after, resume_projecting{}); });
+    is_busy_ = true;
+    if (!shared_.journal.append(std::move(request))) quit();
+  }
+
+  void pause(milliseconds time) {
+    is_busy_ = true;
+    time.count() == 0 ? send_to(this, resume_projecting{}) : send_after(this, time, resume_projecting{});
+  }
+
+  void report(const std::exception& e) {
+    if (std::exchange(last_error_, e.what()) != e.what())
+      telemetry::log(telemetry::level::error, "a view could not be updated", {{"name", view_.resource.collection}, {"error", e.what()}});
+  }
+
+  void publish_status() const {
+    const auto& merge = rows_->sources();
+    global_view_status status{{}, merge.deferred(), {}, true};
+    for (shard_id from = 0; from < sources_.size(); ++from) {
+      status.behind += storage::journal_follower::lag(status.positions.emplace_back(merge.position(from)), sources_[from].end);
+      if (merge.is_silent(from)) status.silent.push_back(from);
+    }
+    shared_.status.set(std::move(status));
+  }
+
+  const global_projector_dependencies shared_;
+  const view_declaration& view_;
+  const fence guard_;
+  std::unique_ptr<storage::global_view> rows_;
+  std::vector<source> sources_;
+  bool is_busy_ = true;           // a commit or a pause is under way
+  std::uint64_t stalled_by_ = 0;  // an injected fault
+  std::string last_error_;
+};
+
+}  // namespace
+
+caf::actor spawn_global_projector(base_actor& parent, const global_projector_dependencies& shared, const view_declaration& view,
+                                  fence guard) {
+  return parent.spawn<global_projector, caf::monitored>(shared, view, guard);
+}
+
+}  // namespace crema::actors

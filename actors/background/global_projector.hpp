@@ -1,0 +1,50 @@
+// Keeps one view without a placement current, in the first of several shards (storage/tables/global_view.hpp). It fetches the journals of
+// all shards from their leaders, and commits the changed rows with its position in each. It also fills the view when that is being built.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include "actors/runtime/base_actor.hpp"
+#include "actors/runtime/directory.hpp"
+#include "actors/runtime/faults.hpp"
+#include "actors/runtime/journal.hpp"
+#include "actors/runtime/message_batch.hpp"
+#include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/synchronized.hpp"
+
+namespace crema::actors {
+
+/// How far the committed rows have come.
+struct global_view_status {
+  std::vector<std::uint64_t> positions;  ///< by shard; empty: its projector has not begun
+  std::uint64_t behind = 0;              ///< offsets of all shards, as far as these have told, and deferred records
+  std::vector<shard_id> silent;          ///< shards that do not answer
+  bool is_following = false;             ///< its projector runs
+
+  /// Without a projector, only the first shard's growth is known. `end`: of that journal.
+  std::uint64_t lag(std::uint64_t end) const noexcept {
+    return is_following ? behind : std::max(behind, storage::journal_follower::lag(positions.empty() ? 0 : positions.front(), end));
+  }
+};
+
+struct global_projector_dependencies {
+  const type_catalog& types;
+  const runtime_settings& settings;
+  const clock& time;
+  storage::store& store;
+  actors::journal& journal;
+  record_clock& records;
+  fault_registry& faults;
+  actors::directory& directory;
+  const std::function<void(const message_batch&)>& send_to_shard;
+  synchronized<global_view_status>& status;
+};
+
+/// `parent` monitors it.
+caf::actor spawn_global_projector(base_actor& parent, const global_projector_dependencies& shared, const view_declaration& view,
+                                  fence guard);
+
+}  // namespace crema::actors

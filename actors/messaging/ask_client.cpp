@@ -1,0 +1,312 @@
+#include "actors/messaging/ask_client.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <list>
+#include <map>
+
+#include "actors/messaging/ask_message.hpp"
+#include "base/telemetry/log.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+constexpr milliseconds look_at_open_asks_every{10};
+constexpr milliseconds resend_ask_after{250};
+constexpr milliseconds probe_shard_every{250};
+constexpr int unanswered_probes_max = 3;         // then the circuit opens, so after a second of silence
+constexpr std::uint64_t numbers_reserved = 256;  // at a time, in each context
+
+struct send_items {};
+struct look_at_asks {
+  std::int64_t due_ms = 0;
+};
+struct reservation_written {
+  storage::address up_to;
+};
+
+class ask_client : public base_actor {
+ public:
+  ask_client(caf::actor_config& cfg, const ask_client_dependencies& shared)
+      : base_actor(cfg), shared_(shared), place_(shared.locations.settings.place), shards_(place_.shards) {
+    const auto now = shared.store.read();
+    for (const auto id : shared.types.contexts) {
+      const auto durable = storage::read_number(*now, storage::table::meta, storage::counter_key(id)).value_or(0);
+      numbers_.push_back({durable, durable, durable});
+    }
+  }
+
+  caf::behavior make_behavior() override {
+    return handle([this](outgoing_ask& ask) { receive(std::move(ask)); }, [this](const message_batch& b) { receive(b); },
+                  [this](send_items) { flush(); },
+                  [this](const undo_remote_step& m) {
+                    queue(m.step.shard, {kind::undo, m.ask, m.step.sequence});
+                  },
+                  [this](const reservation_written& m) { on_reserved(m.up_to); },
+                  [this](look_at_asks m) {
+                    if (m.due_ms == armed_for_ms_) armed_for_ms_ = never_armed;
+                    look();
+                  });
+  }
+
+  void on_exit() override {
+    sent_.clear();
+    unsent_.clear();
+    refused_for_now_.clear();
+    shared_.open_circuits = 0;
+  }
+
+  const char* name() const override { return "crema.ask_client"; }
+
+ private:
+  using kind = ask_message::kind;
+  static constexpr auto never_armed = std::numeric_limits<std::int64_t>::max();
+
+  struct open_ask {
+    outgoing_ask ask;
+    std::string body;
+    std::int64_t sent_ms = 0;
+  };
+  struct partner_shard {
+    ask_message queued;
+    std::optional<std::int64_t> probe_at_ms;  // set while it owes an answer
+    int unanswered_probes = 0;
+
+    bool is_open() const noexcept { return unanswered_probes > unanswered_probes_max; }
+  };
+  struct reserved_numbers {
+    std::uint64_t at_start = 0, requested = 0, durable = 0;
+  };
+
+  // Sending
+
+  void receive(outgoing_ask ask) {
+    ++shared_.contexts[ask->from.context].asks_to_other_shards[ask->to.context];
+    if (shards_[ask.to()].is_open()) return refuse_as_unreachable(ask);
+    std::string body;
+    try {
+      body = encode_ask(*ask, shared_.types);
+    } catch (const std::exception& e) { return fail(ask, e); }
+    unsent_.push_back({std::move(ask), std::move(body)});
+    if (unsent_.size() == 1) send_unsent();  // else it keeps its place behind those that wait
+    arm();
+  }
+
+  void send_unsent() {
+    while (!unsent_.empty() && may_leave(*unsent_.front().ask)) {
+      const storage::ask_id id{epoch_, ++last_number_};
+      transmit(id, sent_.emplace(id, std::move(unsent_.front())).first->second);
+      unsent_.pop_front();
+    }
+  }
+
+  void transmit(storage::ask_id id, open_ask& a) {
+    a.sent_ms = shared_.time.steady_ms();
+    queue(a.ask.to(), {kind::ask, id, static_cast<std::uint64_t>(std::max<std::int64_t>(0, a.ask->deadline_ms - a.sent_ms)), a.body});
+    if (auto& probe_at_ms = shards_[a.ask.to()].probe_at_ms; !probe_at_ms) probe_at_ms = a.sent_ms + probe_shard_every.count();
+  }
+
+  void queue(shard_id to, ask_message::item item) {
+    shards_[to].queued.items.push_back(std::move(item));
+    if (!std::exchange(will_flush_, true)) send_to(this, send_items{});
+  }
+
+  void flush() {
+    will_flush_ = false;
+    for (shard_id to = 0; to < shards_.size(); ++to) {
+      if (shards_[to].queued.items.empty()) continue;
+      auto m = std::exchange(shards_[to].queued, {});
+      m.next_sequence = shared_.journal.next_sequence();
+      shared_.send_to_shard({place_.shard, to, ask_message::to_server, {}, m.encode()});
+    }
+  }
+
+  // Reservations. An ask may carry a number that this shard has allocated, and not recorded yet. After a failure, another aggregate must
+  // not get that number, so numbers are recorded ahead. The sequence of the last such record is the epoch.
+
+  bool may_leave(const delivery& d) {
+    const bool is_asker_reserved = is_reserved(d.from), is_origin_reserved = is_reserved(d.correlation);
+    if (epoch_ == 0 && reserving_.empty()) reserve({});
+    return is_asker_reserved && is_origin_reserved && epoch_ != 0;
+  }
+
+  bool is_reserved(const storage::address& a) {
+    auto& n = numbers_[a.context];
+    const auto last = shared_.contexts[a.context].last_id.load();
+    if (a.id <= n.at_start || a.id > last) return true;
+    if (const auto ahead = numbers_reserved * place_.shards; a.id + ahead / 2 > n.requested)
+      reserve({a.context, n.requested = last + ahead, {}});
+    return a.id <= n.durable;
+  }
+
+  void reserve(const storage::address& up_to, std::uint64_t not_before = 0) {
+    append_request request{.record = shared_.records.new_record({}), .not_before = not_before};
+    request.record->correlation = up_to;
+    const auto written = shared_.journal.append_and_notify(std::move(request), this, reservation_written{up_to});
+    if (written) reserving_.push_back(written->sequence);
+  }
+
+  void on_reserved(const storage::address& up_to) {
+    epoch_ = reserving_.front();
+    reserving_.pop_front();
+    auto& n = numbers_[up_to.context];
+    n.durable = std::max(n.durable, up_to.id);
+    send_unsent();
+  }
+
+  // The commit also proves that no other leader has that epoch any more.
+  void take_epoch_after(std::uint64_t other) {
+    if (other > epoch_ && reserving_.empty()) reserve({}, other + 1);
+  }
+
+  // Receiving
+
+  void receive(const message_batch& b) try {
+    auto m = ask_message::decode(b.messages);
+    shared_.journal.advance_to(m.next_sequence);
+    if (shards_.at(b.from).is_open()) set_circuit(b.from, false);
+    shards_[b.from].probe_at_ms.reset();
+    shards_[b.from].unanswered_probes = 0;
+    for (auto& item : m.items) {
+      if (item.is == kind::reply) on_reply(b.from, item);
+      if (item.is == kind::retry) on_retry(item);
+      if (item.is == kind::inquiry) on_inquiry(b.from, item);
+    }
+  } catch (const decode_error& e) {
+    telemetry::log(telemetry::level::error, "cannot read replies from another shard",
+                   {{"shard", std::to_string(b.from)}, {"why", e.what()}});
+  }
+
+  void on_reply(shard_id from, const ask_message::item& item) {
+    auto open = sent_.extract(item.ask);
+    if (!open) return item.number != 0 ? on_inquiry(from, item) : void();
+    auto& ask = open.mapped().ask;
+    hold_ticket::remote_step step{{{from, item.number}, item.ask}, {}, {}};
+    ask_reply reply;
+    try {
+      reply = decode_reply(item.body, shared_.types, step.messages);
+    } catch (const decode_error& e) {
+      if (item.number != 0) on_inquiry(from, item);
+      return fail(ask, e);
+    }
+    if (item.number != 0) {
+      step.verdict = storage::verdict_on(step.undo.step, ask->to.context, false);
+      step.verdict.from = ask->from;
+      copy_origin(step.verdict, *ask);
+      step.verdict.causation = 0;
+      for (auto& m : step.messages) {
+        m.ref.where = shared_.locations.lane_of(m.to);
+        m.causation = 0;
+      }
+      reply.causes = {step.undo.step};
+      reply.ticket = std::make_shared<hold_ticket>(shared_.dispatcher, std::move(step));
+    }
+    ask.answer(std::move(reply));
+  }
+
+  void on_retry(const ask_message::item& item) {
+    auto open = sent_.extract(item.ask);
+    if (!open) return;
+    take_epoch_after(item.number);
+    refused_for_now_.push_back(std::move(open.mapped()));
+  }
+
+  // Only a leader that has committed since the ask knows all records that could confirm it.
+  void on_inquiry(shard_id from, const ask_message::item& item) {
+    if (item.ask.epoch > epoch_) return take_epoch_after(item.ask.epoch);
+    if (!sent_.contains(item.ask) && !shared_.dispatcher.remote_holds().is_claimed({from, item.number}))
+      queue(from, {kind::undo, item.ask, item.number});
+  }
+
+  // Time
+
+  void look() {
+    const auto now_ms = shared_.time.steady_ms();
+    for (shard_id to = 0; to < shards_.size(); ++to) probe_if_silent(to, now_ms);
+    unsent_.splice(unsent_.begin(), refused_for_now_);
+    unsent_.remove_if([&](open_ask& a) { return gives_up(a.ask, now_ms); });
+    for (auto at = sent_.begin(); at != sent_.end();) {
+      if (gives_up(at->second.ask, now_ms)) {
+        at = sent_.erase(at);
+        continue;
+      }
+      if (now_ms - at->second.sent_ms >= resend_ask_after.count()) transmit(at->first, at->second);
+      ++at;
+    }
+    send_unsent();
+    arm();
+  }
+
+  void probe_if_silent(shard_id to, std::int64_t now_ms) {
+    auto& shard = shards_[to];
+    if (!shard.probe_at_ms || now_ms < *shard.probe_at_ms) return;
+    shard.probe_at_ms = now_ms + probe_shard_every.count();
+    queue(to, {kind::probe});
+    if (shard.is_open()) return;
+    ++shard.unanswered_probes;
+    if (shard.is_open()) set_circuit(to, true);
+  }
+
+  bool gives_up(outgoing_ask& ask, std::int64_t now_ms) const {
+    if (shards_[ask.to()].is_open())
+      refuse_as_unreachable(ask);
+    else if (now_ms >= ask->deadline_ms)
+      ask.answer({.refused = rejection::timed_out("'" + partner_of(ask) + "' did not answer in time.")});
+    else
+      return false;
+    return true;
+  }
+
+  // Obsolete timers are not cancelled, since firing them is harmless.
+  void arm() {
+    const auto now_ms = shared_.time.steady_ms();
+    auto next_ms = sent_.empty() && unsent_.empty() && refused_for_now_.empty() ? never_armed : now_ms + look_at_open_asks_every.count();
+    for (const auto& shard : shards_) next_ms = std::min(next_ms, shard.probe_at_ms.value_or(never_armed));
+    if (armed_for_ms_ <= next_ms) return;
+    armed_for_ms_ = next_ms;
+    send_after(this, milliseconds(std::max<std::int64_t>(next_ms - now_ms, 1)), look_at_asks{next_ms});
+  }
+
+  // Refusals
+
+  void set_circuit(shard_id to, bool is_open) const {
+    const auto bit = std::uint64_t{1} << to;
+    is_open ? shared_.open_circuits |= bit : shared_.open_circuits &= ~bit;
+    telemetry::log(telemetry::level::warn,
+                   is_open ? "another shard does not answer; asks to it are refused" : "another shard answers again",
+                   {{"shard", std::to_string(place_.shard)}, {"to", std::to_string(to)}});
+  }
+
+  const std::string& partner_of(const outgoing_ask& ask) const { return shared_.locations.system.contexts[ask->to.context].name; }
+
+  void refuse_as_unreachable(outgoing_ask& ask) const {
+    ask.answer({.refused = rejection::overloaded("The '" + partner_of(ask) + "' lives in shard " + std::to_string(ask.to()) +
+                                                 ", which does not answer, so its circuit is open.")});
+  }
+
+  void fail(outgoing_ask& ask, const std::exception& why) const {
+    telemetry::log(telemetry::level::error, "an ask or its reply cannot pass between shards",
+                   {{"message", std::string(command_name(ask->payload))}, {"error", why.what()}});
+    ask.answer({.refused = rejection::failed("The '" + partner_of(ask) + "' failed to handle the request.")});
+  }
+
+  const ask_client_dependencies shared_;
+  const shard_position place_;
+  std::vector<partner_shard> shards_;
+  std::vector<reserved_numbers> numbers_;  // by context
+  std::list<std::uint64_t> reserving_;     // the sequences of the reservations that are not durable yet
+  std::uint64_t epoch_ = 0, last_number_ = 0;
+  std::list<open_ask> unsent_, refused_for_now_;
+  std::map<storage::ask_id, open_ask> sent_;
+  std::int64_t armed_for_ms_ = never_armed;
+  bool will_flush_ = false;
+};
+
+}  // namespace
+
+caf::actor spawn_ask_client(base_actor& parent, const ask_client_dependencies& shared) {
+  return parent.spawn<ask_client, caf::monitored>(shared);
+}
+
+}  // namespace crema::actors

@@ -1,0 +1,57 @@
+// Sends this shard's asks to partners in other shards, and turns the replies into tickets (docs/adr/0137). It has a circuit for each shard.
+// It also tells a partner's shard which of its holds will never be confirmed.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "actors/runtime/base_actor.hpp"
+#include "actors/runtime/message_batch.hpp"
+#include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/record_clock.hpp"
+
+namespace crema::actors {
+
+/// To the ask client. The asker gets exactly one reply: a refusal if this is destroyed unanswered.
+class outgoing_ask {
+ public:
+  outgoing_ask(delivery_ptr ask, shard_id to) : ask_(std::move(ask)), to_(to) { ask_->acknowledged = true; }
+  outgoing_ask(outgoing_ask&&) noexcept = default;
+  outgoing_ask& operator=(outgoing_ask&&) = delete;
+  ~outgoing_ask() {
+    if (ask_) answer({.refused = rejection::overloaded("The ask could not be sent to its partner's shard; try again.")});
+  }
+
+  const delivery& operator*() const noexcept { return *ask_; }
+  const delivery* operator->() const noexcept { return ask_.get(); }
+  shard_id to() const noexcept { return to_; }
+  void answer(ask_reply reply) {
+    const auto asked = std::exchange(ask_, nullptr);
+    reply.ask = asked->as<delivery::ask>().number;
+    send_reply(asked->as<delivery::ask>().reply_to, std::move(reply));
+  }
+
+ private:
+  delivery_ptr ask_;
+  shard_id to_;
+};
+
+struct ask_client_dependencies {
+  const locator& locations;
+  const type_catalog& types;
+  const clock& time;
+  storage::store& store;
+  actors::journal& journal;
+  record_clock& records;
+  std::vector<context_status>& contexts;
+  message_dispatcher& dispatcher;
+  const std::function<void(const message_batch&)>& send_to_shard;
+  std::atomic<std::uint64_t>& open_circuits;  ///< a bit for each shard
+};
+
+/// `parent` monitors it.
+caf::actor spawn_ask_client(base_actor& parent, const ask_client_dependencies& shared);
+
+}  // namespace crema::actors

@@ -1,0 +1,83 @@
+#include "actors/messaging/journal_server.hpp"
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "actors/runtime/journal_message.hpp"
+#include "base/telemetry/log.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+constexpr std::size_t piece_bytes_max = 256U << 10U;
+
+struct journal_has_grown {};
+
+class journal_server : public base_actor {
+ public:
+  journal_server(caf::actor_config& cfg, const journal_server_dependencies& shared) : base_actor(cfg), shared_(shared) {}
+
+  caf::behavior make_behavior() override {
+    // A weak handle: the listener must not keep a stopped server alive.
+    listener_ = shared_.journal.add_listener([self = caf::actor_cast<caf::actor_addr>(this), is_awaited = is_awaited_](const auto&) {
+      if (is_awaited->exchange(false)) send_to(caf::actor_cast<caf::actor>(self), journal_has_grown{});
+    });
+    return handle([this](const message_batch& b) { guarded([&] { serve(b.from, journal_request::decode(b.messages)); }); },
+                  [this](journal_has_grown) {
+                    for (const auto& waiting : std::exchange(waiting_, {})) guarded([&] { serve(waiting.first.first, waiting.second); });
+                  });
+  }
+
+  void on_exit() override { shared_.journal.remove_listener(listener_); }
+
+  const char* name() const override { return "crema.journal_server"; }
+
+ private:
+  // Without an answer, the reader reports this shard as silent.
+  void guarded(const std::function<void()>& work) try { work(); } catch (const std::exception& e) {
+    if (std::exchange(last_error_, e.what()) != e.what())
+      telemetry::log(telemetry::level::error, "cannot send the journal to a view or book of another shard", {{"error", e.what()}});
+  }
+
+  void serve(shard_id to, const journal_request& request) {
+    waiting_.erase({to, request.reader});
+    if (request.waits) *is_awaited_ = true;  // before the snapshot, so that no commit is missed
+    const auto piece = request.reader == journal_reader_id::books ? shared_.books.serve(to, request) : read(request);
+    if (!piece) return;
+    if (request.waits && piece->records.empty())
+      waiting_.emplace(std::pair(to, request.reader), request);
+    else
+      shared_.send_to_shard({shared_.settings.place.shard, to, journal_piece::context, {}, piece->encode()});
+  }
+
+  std::optional<journal_piece> read(const journal_request& request) const {
+    const auto now = shared_.store.read();
+    journal_piece piece{request.reader, request.position, request.round, request.position, storage::next_sequence(*now)};
+    if (piece.is_last()) return piece;
+    storage::journal_follower log(shared_.types, request.position);
+    const bool has_ended = log.scan(*now, [&](const storage::raw_record& raw) {
+      if (piece.records.size() >= piece_bytes_max) return false;
+      piece.add(raw.sequence, raw.partition, raw.body);
+      return true;
+    });
+    piece.next = has_ended ? piece.end : log.position();
+    return piece;
+  }
+
+  const journal_server_dependencies shared_;
+  const std::shared_ptr<std::atomic<bool>> is_awaited_ = std::make_shared<std::atomic<bool>>(false);
+  std::map<std::pair<shard_id, journal_reader_id>, journal_request> waiting_;
+  std::string last_error_;
+  int listener_ = 0;
+};
+
+}  // namespace
+
+caf::actor spawn_journal_server(base_actor& parent, const journal_server_dependencies& shared) {
+  return parent.spawn<journal_server, caf::monitored>(shared);
+}
+
+}  // namespace crema::actors

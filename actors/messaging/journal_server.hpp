@@ -1,0 +1,26 @@
+// Sends pieces of this shard's journal to the views and books of any shard that ask for them. It writes nothing, and remembers only the
+// requests that wait for a new record.
+#pragma once
+
+#include <functional>
+
+#include "actors/runtime/base_actor.hpp"
+#include "actors/runtime/counted_books.hpp"
+#include "actors/runtime/journal.hpp"
+#include "actors/runtime/message_batch.hpp"
+
+namespace crema::actors {
+
+struct journal_server_dependencies {
+  const type_catalog& types;
+  const runtime_settings& settings;
+  const storage::store& store;
+  actors::journal& journal;
+  counted_books& books;
+  const std::function<void(const message_batch&)>& send_to_shard;
+};
+
+/// `parent` monitors it.
+caf::actor spawn_journal_server(base_actor& parent, const journal_server_dependencies& shared);
+
+}  // namespace crema::actors

@@ -1,0 +1,153 @@
+// The checks of `verify` that need all shards. These may end at different points, as the copies in a backup or on one node do.
+#include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <deque>
+#include <limits>
+
+#include "storage/erasure/personal_data.hpp"
+#include "storage/journal/journal_follower.hpp"
+#include "storage/maintenance/progress_meter.hpp"
+#include "storage/maintenance/verify_parts.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/global_view.hpp"
+#include "storage/tables/stored_books.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+class cross_shard_check {
+ public:
+  cross_shard_check(const data_source& from, const system_declaration& system, verify_report& report)
+      : system_(system), map_([&from](shard_id s) -> const store& { return *from[s]; }, static_cast<shard_id>(from.size()), system) {
+    for (const auto* const s : from) {
+      now_.push_back(snapshots_.emplace_back(s->read()).get());
+      cut_ = std::min(cut_, next_sequence(*now_.back()));
+      stored_.push_back(stored_books::read(*now_.back(), system));
+      counted_.emplace_back(system, verify_aggregates_max);
+    }
+    map_.learn(shard_map::list_old(*now_.front(), system));
+    in_.emplace(verify_context{*now_.front(), system, types_, partitions_of(*from.front()), report, totals_});
+  }
+
+  void read_journals(const job_options& job) {
+    for (shard_id shard = 0; shard < now_.size(); ++shard) {
+      progress_meter progress(job, "comparing shard " + std::to_string(shard) + " with the others", next_sequence(*now_[shard]));
+      journal_follower(types_).for_each(*now_[shard], [&](const record_ptr& r) {
+        progress.reach(r->sequence);
+        ++in_->report.records;
+        check_key(*r, shard);
+        count(*r, shard);
+      });
+    }
+  }
+
+  std::set<std::string> differing_books() const {
+    std::set<std::string> names;
+    for (shard_id shard = 0; shard < now_.size(); ++shard) {
+      book_sums kept(system_, verify_aggregates_max);
+      if (!stored_[shard] || !has_all_records_of(*stored_[shard]) || !kept.decode(stored_[shard]->sums)) continue;
+      for (std::size_t i = 0; i < system_.books.size(); ++i)
+        if (system_.books[i].may_cross_shards() && kept.fingerprint(i) != counted_[shard].fingerprint(i))
+          names.insert(system_.books[i].name);
+    }
+    return names;
+  }
+
+  void check_books_and_views() {
+    for (const auto& name : differing_books()) in_->fault("The book '" + name + "' does not match the journals.");
+    for (std::size_t i = 0; i < system_.books.size() && outstanding_ == 0 && !has_given_up_; ++i)
+      if (system_.books[i].may_cross_shards()) report_imbalance(*in_, in_cut_, i);
+    const auto notes = in_->report.notes.size();
+    inspect_builds(*in_);
+    in_->report.notes.resize(notes);  // verify() of the first shard has them
+    for (const auto& view : system_.views)
+      if (view.is_global() && in_->is_compared(view)) check_view(view);
+  }
+
+ private:
+  // An erasure may give a key a pseudonym that belongs in another shard.
+  void check_key(const journal_record& r, shard_id shard) {
+    if (r.subject.key.empty() || r.events.empty() || r.version != r.events.size() ||
+        r.subject.key.find(pseudonym_prefix) != std::string::npos)
+      return;
+    const auto [first, is_new] = keys_.try_emplace(checksum(r.subject.key, r.subject.context), shard, r.subject.id);
+    if (!is_new && first->second.first != shard)
+      in_->fault(in_->name_of(r.subject.context, first->second.second) + " and " + in_->name_of(r.subject.context, r.subject.id) +
+                 " have the same key in different shards: the placement of their context does not follow from the key.");
+  }
+
+  void count(const journal_record& r, shard_id shard) {
+    if (r.sequence < cut_) {
+      outstanding_ += std::ssize(r.messages) + (r.held ? 1 : 0);
+      outstanding_ -= std::ssize(r.consumed) + std::ssize(r.confirmed) + std::ssize(r.fired) + std::ssize(r.cancelled);
+      has_given_up_ = has_given_up_ || r.dead_lettered;
+      for (const auto& e : r.events) in_cut_.count(e, r.subject.id, r.at);
+    }
+    for (shard_id home = 0; home < now_.size(); ++home) {
+      const auto& stored = stored_[home];
+      if (!stored || stored->peers.empty() || r.sequence >= (home == shard ? stored->position : stored->peers[shard].position)) continue;
+      for (const auto& e : r.events)
+        counted_[home].count(e, r.subject.id, r.at, [&](const book_declaration& book, const book_entry& entry, std::uint64_t number) {
+          return counting_shard(map_, book, entry, number, shard) == home;
+        });
+    }
+  }
+
+  bool has_all_records_of(const stored_books& stored) const {
+    for (shard_id shard = 0; shard < stored.peers.size(); ++shard)
+      if (stored.peers[shard].position > next_sequence(*now_[shard])) return false;
+    return !stored.peers.empty();
+  }
+
+  void check_view(const view_declaration& view) const {
+    const auto rows = make_view_check(*in_, view, std::numeric_limits<std::uint64_t>::max(), verify_aggregates_max / 10);
+    const auto seen = shown_order::visit(now_, view, types_, 0, [&](const record_ptr& r) {
+      rows->take(r);
+      return true;
+    });
+    if (seen == shown_order::read(*now_.front(), view).count)
+      rows->finish();
+    else
+      in_->report.notes.push_back("/" + view.resource.collection +
+                                  " has later records than these copies of the other shards, and was not compared");
+  }
+
+  const system_declaration& system_;
+  const type_catalog types_ = system_.catalog();
+  shard_map map_;
+  std::vector<std::unique_ptr<snapshot>> snapshots_;
+  std::vector<const snapshot*> now_;
+  derived_totals totals_;
+  std::optional<verify_context> in_;
+  boost::unordered_flat_map<std::uint64_t, std::pair<shard_id, std::uint64_t>> keys_;  // by hash: the aggregate's shard and number
+
+  std::uint64_t cut_ = std::numeric_limits<std::uint64_t>::max();  // the sequence that all shards have reached
+  book_sums in_cut_{system_, verify_aggregates_max};
+  std::int64_t outstanding_ = 0;  // messages, holds and timers
+  bool has_given_up_ = false;
+  std::vector<std::optional<stored_books>> stored_;
+  std::deque<book_sums> counted_;  // by shard: what its stored books should be
+};
+
+}  // namespace
+
+std::set<std::string> books_differing_across_shards(const data_source& shards, const system_declaration& system, const job_options& job) {
+  if (std::ranges::none_of(system.books, &book_declaration::may_cross_shards)) return {};
+  verify_report unused;
+  cross_shard_check all(shards, system, unused);
+  all.read_journals(job);
+  return all.differing_books();
+}
+
+verify_report verify_across_shards(const data_source& shards, const system_declaration& system, const job_options& job) {
+  const auto began = std::chrono::steady_clock::now();
+  verify_report report;
+  cross_shard_check all(shards, system, report);
+  all.read_journals(job);
+  all.check_books_and_views();
+  report.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
+  return report;
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,134 @@
+#include "storage/tables/global_view.hpp"
+
+#include <algorithm>
+#include <deque>
+
+#include "core/nested.hpp"
+#include "storage/tables/format.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+constexpr std::size_t records_worth_a_checkpoint = 2000;
+
+std::string positions_key(const view_declaration& view) { return global_view_prefix(view.resource.id.id) + "positions"; }
+std::string order_prefix(const view_declaration& view) { return global_view_prefix(view.resource.id.id) + "order/"; }
+
+}  // namespace
+
+std::string global_view_prefix(stored_id view) { return std::string(global_views_prefix) + std::to_string(to_number(view)) + "/"; }
+std::string rebuild_request_key(stored_id view) { return global_view_prefix(view) + "rebuild"; }
+
+bool takes_personal_data(const view_declaration& view) {
+  bool found = false;
+  const auto look = [&](const field_spec& f) { found = found || f.personal; };
+  for_each_field(view.resource.row->fields, look);  // it may have a principal
+  for (const auto& p : view.projections) for_each_field(p.event->fields, look);
+  return found;
+}
+
+record_ptr reduced_for(const view_declaration& view, const journal_record& whole) {
+  const auto is_projected = [&](const value& e) { return view.projection_of(e.type()) != nullptr; };
+  const auto verdicts_in = [](const std::vector<stored_message>& messages) {
+    std::vector<stored_message> all;
+    for (const auto& m : messages)
+      if (const auto* const v = m.payload.as<verdict>())
+        all.emplace_back(verdict_on({0, v->sequence()}, m.to.context, v->discards)).ref = m.ref;
+    return all;
+  };
+  const auto r = std::make_shared<journal_record>();
+  r->shard = whole.shard;
+  r->sequence = whole.sequence;
+  r->partition = whole.partition;
+  r->at = whole.at;
+  r->subject = r->correlation = {whole.subject.context, whole.subject.id, {}};
+  r->previous = whole.previous;
+  r->version = whole.version;
+  r->causation = whole.causation;
+  r->compensating = whole.compensating;
+  r->consumed = whole.consumed;
+  r->confirmed = whole.confirmed;
+  r->fired = whole.fired;
+  r->causes = whole.causes;
+  r->messages = verdicts_in(whole.messages);
+  if (whole.arrived_from)
+    for (const auto& m : whole.messages) r->causes.push_back({*whole.arrived_from, m.first_id.sequence});
+  if (whole.held) r->held = hold{r->subject, r->subject, {}, {}, verdicts_in(whole.held->messages), {}, whole.held->asker};
+  if (std::ranges::none_of(whole.events, is_projected)) return r;
+  r->principal = whole.principal;
+  for (const auto& e : whole.events) r->events.push_back(is_projected(e) ? e : value(e.type(), e.type().make()));
+  return r;
+}
+
+shown_order shown_order::read(const snapshot& first_shard, const view_declaration& view) {
+  const auto bytes = first_shard.get(table::meta, positions_key(view));
+  if (!bytes) return {};
+  wire::reader in(*bytes);
+  return {in.varint(), in.varint()};
+}
+
+std::uint64_t shown_order::visit(std::span<const snapshot* const> shards, const view_declaration& view, const type_catalog& types,
+                                 std::uint64_t from, const std::function<bool(const record_ptr&)>& visit) {
+  std::deque<record_finder> finders;
+  for (const auto* const s : shards) finders.emplace_back(*s);
+  const auto prefix = order_prefix(view);
+  const auto at = shards.front()->open(table::meta);
+  for (bool there = at->seek_before(prefix + number_key(from + 1)); there && at->key().starts_with(prefix); there = at->next()) {
+    auto number = tail_number(at->key());
+    for (wire::reader in(at->value()); !in.done(); ++number) {
+      const record_ref shown{static_cast<shard_id>(in.varint()), in.varint()};
+      if (number < from) continue;
+      const auto* const raw = finders.at(shown.shard).find(shown.sequence);
+      if (raw == nullptr) return from;
+      const auto r = std::make_shared<journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types));
+      r->shard = shown.shard;
+      if (!visit(r)) return from;
+      ++from;
+    }
+  }
+  return from;
+}
+
+global_view::global_view(const view_declaration& view, const store& first_shard, const type_catalog& types, std::uint64_t new_build)
+    : view_(view),
+      types_(types),
+      rows_({&view}, first_shard, types),
+      sources_(read_shard_position(*first_shard.read()).shards),
+      order_{new_build} {
+  rows_.on_visible([this](const journal_record& r) { shown_.push_back({r.shard, r.sequence}); });
+  const auto now = first_shard.read();
+  if (const auto bytes = now->get(table::meta, positions_key(view))) {
+    wire::reader in(*bytes);
+    order_ = {in.varint(), in.varint()};
+    sources_.decode(in, types);
+  }
+}
+
+bool global_view::advance(std::size_t limit) {
+  const auto released = sources_.take(limit);
+  for (const auto& r : released) rows_.apply(r);
+  unwritten_ += released.size();
+  return !released.empty();
+}
+
+std::optional<commit_item> global_view::take(bool always) {
+  auto item = always || !shown_.empty() || unwritten_ >= records_worth_a_checkpoint ? rows_.take_with_checkpoint() : rows_.take();
+  if (!item) return std::nullopt;
+  unwritten_ = 0;
+  wire::writer out;
+  for (const auto& [shard, sequence] : shown_) {
+    out.varint(shard);
+    out.varint(sequence);
+  }
+  if (!shown_.empty()) item->meta.emplace_back(order_prefix(view_) + number_key(order_.count), out.str());
+  order_.count += std::exchange(shown_, {}).size();
+  out.clear();
+  out.varint(order_.build);
+  out.varint(order_.count);
+  sources_.encode(out, types_);
+  item->meta.emplace_back(positions_key(view_), out.str());
+  return item;
+}
+
+}  // namespace crema::storage

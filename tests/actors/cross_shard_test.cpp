@@ -1,0 +1,186 @@
+// Asks, books and views whose parts live in different shards.
+#include <catch2/catch.hpp>
+
+#include "actors/messaging/ask_message.hpp"
+#include "storage/tables/global_view.hpp"
+#include "tests/actors/stepped_shards.hpp"
+#include "tests/support/warehouse.hpp"
+
+namespace crema::warehouse::cross_shard_test {
+
+using namespace std::chrono_literals;
+using Catch::Contains;
+using nlohmann::json;
+
+namespace {
+
+line from_site(std::int64_t number, std::int64_t qty = 1) { return line{{site{number}, product{"p", qty}}}; }
+
+// Site n is in shard n mod 3. Orders are placed at site 3.
+struct three_sites : testing::stepped_shards {
+  three_sites() : stepped_shards(declare(), {}, 3) {}
+
+  auto place_order(std::vector<line> lines, std::string buyer = "Ann") {
+    return (*this)[0].send("order", {}, compose<place>(site{3}, basket{std::move(buyer), std::move(lines)}));
+  }
+  void cut_off(shard_id shard) {
+    intercepts = [shard](const actors::message_batch& b) { return b.from != b.to && (b.from == shard || b.to == shard); };
+  }
+  std::int64_t units_taken() {
+    std::int64_t sum = 0;
+    for (const auto& [id, s] : rows<stock>("stock")) sum += initial_stock - s.left;
+    return sum;
+  }
+  report reported() { return (*this)[0].view_row<report>(0, 1).value_or(report{}); }
+
+  void check_whole_or_undone() {
+    std::int64_t ordered = 0;
+    const auto orders = rows<order>("order");
+    for (const auto& [id, o] : orders) ordered += units_of(o);
+    CHECK(units_taken() == ordered);
+    CHECK(reported().units == ordered);
+    CHECK(reported().orders == std::ssize(orders));
+    for (shard_id shard = 0; shard < size(); ++shard) CHECK((*this)[shard].node().inspect("books")["status"] == "balanced");
+    check_at_rest();
+  }
+};
+
+}  // namespace
+
+TEST_CASE("across shards: an order takes stock in three shards, and its trace and a metric say so") {
+  three_sites w;
+  const auto answer = w.place_order({from_site(1), from_site(2, 2), from_site(3, 4)});
+  w.run_until_idle();
+  REQUIRE(answer->ok());
+  CHECK(w.units_taken() == 7);
+  w.wait(1s);
+  w.check_whole_or_undone();
+
+  const auto tree = w[0].node().causal_tree(0, answer->answer->resource.id);
+  std::multiset<int> shards;
+  for (const auto& step : tree["steps"][0]["steps"])
+    if (step["cause"] == "ask") shards.insert(step["shard"].get<int>());
+  CHECK(shards == std::multiset{0, 1, 2});
+  CHECK_THAT(w[0].node().metrics(), Contains(R"(crema_cross_shard_asks_total{asker="order",partner="stock"} 2)"));
+}
+
+TEST_CASE("across shards: given one partner refuses, then the others are undone, and no view shows them") {
+  three_sites w;
+  const auto answer = w.place_order({from_site(1), from_site(2, initial_stock + 1), from_site(3)});
+  w.wait(1s);
+  REQUIRE(answer->done());
+  CHECK(answer->answer->refused->detail == "Not enough of p.");
+  CHECK(w.rows<order>("order").empty());
+  w.check_whole_or_undone();
+}
+
+TEST_CASE("across shards: given a partner hears nothing more of its asker, then its hold stays and is listed until the asker decides") {
+  three_sites w;
+  w.intercepts = [](const actors::message_batch& b) { return b.context == actors::ask_message::to_client; };
+  const auto answer = w.place_order({from_site(1)});
+  w.wait(60s);
+  CHECK(answer->answer->refused);
+  const auto hold = w[1].node().holds({})["holds"].at(0);
+  CHECK(hold["state"] == "waiting for another shard");
+  CHECK(hold["asker"] == "order/3");
+  CHECK(hold["askerShard"] == 0);
+  CHECK(w.units_taken() == 1);
+  CHECK(w.reported().units == 0);
+
+  w.intercepts = {};
+  w.wait(1s);
+  CHECK(w.units_taken() == 0);
+  w.check_whole_or_undone();
+}
+
+TEST_CASE("across shards: given a silent shard, then its asks are refused at once, and other orders and the view go on") {
+  three_sites w;
+  w.cut_off(1);
+  const auto first = w.place_order({from_site(1), from_site(2)});
+  w.wait(2s, 10ms);
+  CHECK(first->answer->refused->kind == rejection_kind::overloaded);
+
+  const auto second = w.place_order({from_site(1)}), other = w.place_order({from_site(2, 5)});
+  w.run_until_idle();
+  CHECK_THAT(second->answer->refused->detail, Contains("shard 1, which does not answer"));
+  CHECK(other->ok());
+  CHECK(w.reported().largest == 5);
+  const auto health = w[0].node().health();
+  CHECK(health["asks"]["openCircuits"] == json{1});
+  CHECK(health["views"]["details"]["reports"]["silentShards"] == json{1});
+
+  w.intercepts = {};
+  w.wait(1s);
+  const auto third = w.place_order({from_site(1)});
+  w.wait(1s);
+  CHECK(third->ok());
+  w.check_whole_or_undone();
+}
+
+TEST_CASE("across shards: a book whose amounts are still in another shard is pending, however long that takes") {
+  three_sites w;
+  w.wait(1s);
+  const auto answer = w.place_order({from_site(1, 9)});
+  w.run_until_idle();
+  REQUIRE(answer->ok());
+  w.cut_off(1);
+  w.wait(2 * w.settings().books_pending, 1s);
+  for (const shard_id shard : {0U, 1U}) CHECK(w[shard].node().inspect("books")["status"] == "pending");
+  w.intercepts = {};
+  w.wait(1s);
+  CHECK(w[0].node().inspect("books")["books"][0]["right"]["sum"] == 9);
+  w.check_whole_or_undone();
+}
+
+TEST_CASE("across shards: a chain ends whole or undone after a crash, or in a backup, at any of its steps") {
+  const auto restored_shards = GENERATE(0U, 1U, 2U, 3U);  // 0: a crash
+  bool has_ended = false;
+  for (int steps = 0; !has_ended; steps += 2) {
+    CAPTURE(restored_shards, steps);
+    three_sites w;
+    const auto answer = w.place_order({from_site(1), from_site(2, 2), from_site(3, 4)});
+    for (int i = 0; i < steps && !has_ended; ++i) has_ended = !w.step();
+    const bool was_granted = answer->ok();
+    restored_shards == 0 ? w.crash() : void(w.restore(restored_shards));
+    w.wait(1s);
+    if (was_granted) CHECK(w.units_taken() == 7);
+    w.check_whole_or_undone();
+  }
+}
+
+TEST_CASE("across shards: a view whose context is stopped says that it is behind") {
+  three_sites w;
+  w[0].switch_context("order", false);
+  (void)w[1].send("order", {}, compose<place>(site{1}, basket{"Ann", {from_site(3)}}));
+  w.wait(1s);
+  const auto status = w[0].node().health()["views"]["details"]["reports"];
+  CHECK(status["behind"] > 0);
+  CHECK(status["silentShards"] == json{1, 2});
+}
+
+TEST_CASE("across shards: a view keeps nothing of a record but the events that it projects, and their order") {
+  const auto system = declare();
+  storage::journal_record whole;
+  whole.subject = {1, 7, "secret key"};
+  whole.principal = principal(principal_kind::user, "secret user", {});
+  whole.events = {value::of(compose<returned>(site{1}, product{"secret", 1}, order_id{1}, left{1}))};
+  whole.messages.emplace_back().payload = value::of(compose<take>(site{1}, product{"secret", 1}, order_id{1}));
+  whole.messages.back().first_id = {5, 1};
+  whole.arrived_from = 2;
+  const auto reduced = storage::reduced_for(system.views[0], whole);
+  CHECK(storage::encode_body(*reduced, system.catalog()).find("secret") == std::string::npos);
+  CHECK(reduced->causes == std::vector<storage::record_ref>{{2, 5}});
+}
+
+TEST_CASE("across shards: an erasure reaches a view without a placement") {
+  three_sites w;
+  (void)w[1].send("order", {}, compose<place>(site{1}, basket{"Ann", {from_site(2, 3)}}));
+  w.wait(1s);
+  REQUIRE(w.reported().best_buyer == "Ann");
+  w.restore(3, {}, {"order/1"});
+  w.wait(1s);
+  CHECK(w.reported().best_buyer != "Ann");
+  w.check_whole_or_undone();
+}
+
+}  // namespace crema::warehouse::cross_shard_test

@@ -1,0 +1,38 @@
+"""Orders that take stock in several shards, on three nodes that are killed: each ends whole or undone."""
+
+from cluster import Cluster
+from crema import all_rows, nothing_under_way, run, wait_until_equal
+from rounds import Story, kill_9_at_random_moments
+from test_cluster_crash import TOKEN, AsOneNode, backed_up_data
+
+INITIAL_STOCK = 1000
+
+
+class Warehouse(Story):
+    def people(self):
+        def order(person):
+            lines = [{"site": site, "sku": str(person.rng.randrange(200)), "qty": person.rng.choice([1] * 30 + [INITIAL_STOCK + 1])}
+                     for site in (1, 2, 3)]
+            buyer = f"{person.load.round}-{person.number}-{person.count}"
+            person.send("POST", "/orders", {"site": person.rng.randint(1, 3), "buyer": buyer, "lines": lines}, {201, 409})
+        return [order] * 6
+
+    def check(self, node):
+        nothing_under_way(node)
+        orders = [order for _, order in all_rows(node, "orders")]
+        self.exist_once([order["buyer"] for order in orders], lambda body: body["buyer"])
+        wait_until_equal(lambda: sum(INITIAL_STOCK - stock["left"] for _, stock in all_rows(node, "stocks")), lambda: 3 * len(orders), "the stock taken")
+        wait_until_equal(lambda: [node.get("/reports/1").json().get(name) for name in ("orders", "units")],
+                         lambda: [len(orders), 3 * len(orders)], "the report")
+
+    def finish(self, node, rng):
+        traced = run("trace", f"order/{self.known[-1]}", "--url", node.base, "--token", TOKEN, binary=node.door.binary).stdout
+        assert all(f", shard {shard})" in traced for shard in range(3)) and "(n" in traced, traced
+
+
+def test_kill_9_of_any_node(tmp_path, rng, rounds):
+    cluster = Cluster(tmp_path, "warehouse", {"http.managementToken": TOKEN, "cluster.shards": 3})
+    try:
+        kill_9_at_random_moments(AsOneNode(cluster.start(), rng), Warehouse(), rng, 2 * rounds, backed_up_data, refusals={503, 504})
+    finally:
+        cluster.end()

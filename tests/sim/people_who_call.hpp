@@ -1,0 +1,123 @@
+// The system of shards.hpp. It has no placement, so its asks, messages, book and view all cross shards.
+//
+// A person calls a peer, who hears it and thanks the caller. Before that, the call is charged to two lines at once, and each line asks an
+// exchange to connect it. The second line refuses every seventh call.
+#pragma once
+
+#include <crema/system_builder.hpp>
+
+namespace crema::sim::calls {
+
+struct peer {
+  std::int64_t peer = 0;
+  static field_list fields() { return {field<&peer::peer>("peer")}; }
+};
+struct serial {
+  std::int64_t serial = 0;
+  static field_list fields() { return {field<&serial::serial>("serial")}; }
+};
+struct leg {
+  std::int64_t leg = 0;
+  static field_list fields() { return {field<&leg::leg>("leg")}; }
+};
+
+struct called : event<"Called", peer, serial> {};
+struct heard : event<"Heard", peer, serial> {};
+struct thanked : event<"Thanked", peer, serial> {};
+struct person : state<"person", peer, serial> {};
+struct call : command<"call", peer, serial> {};
+struct hear : command<"hear", peer, serial> {};
+struct thank : command<"thank", peer, serial> {};
+
+using usage = facts<peer, serial, leg>;  // the peer is the caller
+struct charged : event<"Charged", usage> {};
+struct refunded : event<"Refunded", usage> {};
+struct line : state<"line", usage> {};
+struct charge : command<"charge", usage> {};
+struct refund : command<"refund", usage> {};
+
+struct connected : event<"Connected", usage> {};
+struct disconnected : event<"Disconnected", usage> {};
+struct exchange : state<"exchange", usage> {};
+struct connect : command<"connect", usage> {};
+struct disconnect : command<"disconnect", usage> {};
+
+/// What a view has seen of the call whose serial is the row's number. `early`: events that came before their causes.
+struct tally {
+  std::int64_t calls = 0, hears = 0, thanks = 0, charges = 0, early = 0;
+  static field_list fields() {
+    return {field<&tally::calls>("calls"), field<&tally::hears>("hears"), field<&tally::thanks>("thanks"),
+            field<&tally::charges>("charges"), field<&tally::early>("early")};
+  }
+};
+struct progress : row<"progress", tally> {};
+
+inline constexpr std::int64_t legs = 2;
+
+inline result<outcome> decide(const person&, const call& c, const given& g) {
+  const auto on = [&](std::int64_t number) {
+    const auto use = compose<charge>(c, peer{g.number()}, leg{number});
+    return ask(use).undone_by<refund>(use);
+  };
+  if (g.replies.empty()) return ask_all(on(0), on(1));
+  return record_event<called>(c);
+}
+inline result<outcome> decide(const person&, const hear& c, const given&) { return record_event<heard>(c); }
+inline result<outcome> decide(const person&, const thank& c, const given&) { return record_event<thanked>(c); }
+
+inline result<outcome> decide(const line&, const charge& c, const given& g) {
+  if (g.replies.empty()) return ask<connect>(c).undone_by<disconnect>(c);
+  if (c.leg == 1 && c.serial % 7 == 0) return rejection::conflict("The line is busy.");
+  return record_event<charged>(c);
+}
+inline result<outcome> decide(const line&, const refund& c, const given&) { return record_event<refunded>(c); }
+inline result<outcome> decide(const exchange&, const connect& c, const given&) { return record_event<connected>(c); }
+inline result<outcome> decide(const exchange&, const disconnect& c, const given&) { return record_event<disconnected>(c); }
+
+inline void apply(rows<progress>& all, const called& e, const event_meta&) {
+  all.upsert(e.serial, [](progress& p) { ++p.calls; });
+}
+inline void apply(rows<progress>& all, const heard& e, const event_meta&) {
+  all.upsert(e.serial, [](progress& p) { p.early += ++p.hears > p.calls ? 1 : 0; });
+}
+inline void apply(rows<progress>& all, const thanked& e, const event_meta&) {
+  all.upsert(e.serial, [](progress& p) { p.early += ++p.thanks > p.hears ? 1 : 0; });
+}
+inline void apply(rows<progress>& all, const charged& e, const event_meta&) {
+  all.upsert(e.serial, [](progress& p) { ++p.charges; });
+}
+
+// Builds a command that names the event's sender as its peer.
+template <class Command>
+auto from_me() {
+  return [](const auto& e, const event_meta& m) { return compose<Command>(peer{m.number()}, static_cast<const serial&>(e)); };
+}
+
+inline system_declaration people_who_call() {
+  system_builder s("calls");
+  s.context<person>("person", "person", "persons")
+      .handles<call, hear, thank>()
+      .records<called, heard, thanked>()
+      .asks<charge>()
+      .on_create<call>()
+      .on_patch<call>();
+  s.context<line>("line", "line", "lines")
+      .handles<charge, refund>()
+      .records<charged, refunded>()
+      .asks<connect>()
+      .keyed_by<charge, refund>([](const auto& c) { return std::to_string(c.serial % 11 * legs + c.leg); });
+  s.context<exchange>("exchange", "exchange", "exchanges")
+      .handles<connect, disconnect>()
+      .records<connected, disconnected>()
+      .keyed_by<connect, disconnect>([](const auto& c) { return std::to_string(c.serial % 5); });
+  s.whenever<called>().tell<hear>(from_me<hear>()).at(&peer::peer);
+  s.whenever<heard>().tell<thank>(from_me<thank>()).at(&peer::peer);
+  s.whenever<refunded>().tell<disconnect>([](const refunded& e, const event_meta&) { return compose<disconnect>(e); });
+  s.book("charges", "Each call is charged to two lines.")
+      .left("calls", adds<called>([](const called&) { return legs; }))
+      .right("lines", numbered_by(&peer::peer), adds<charged>, subtracts<refunded>);
+  s.view<progress>("person", "progress", "progresses").projects<called, heard, thanked, charged>();
+  return std::move(s).build();
+}
+
+}  // namespace crema::sim::calls
