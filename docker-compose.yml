@@ -52,7 +52,7 @@ services:
       CREMA_CLUSTER__LISTEN: 0.0.0.0:7000
       CREMA_CLUSTER__ADVERTISE: n1:7000
       CREMA_CLUSTER__JOIN: n1:7000,n2:7000,n3:7000
-      CREMA_CLUSTER__SHARDS: "5" # up to five nodes can each lead a shard; only a restore changes the number
+      CREMA_CLUSTER__SHARDS: "24" # serves 3 to 12 nodes; only a restore changes the number
       CREMA_CLUSTER__AUTHORITY_FILE: /certificates/authority.pem
       CREMA_CLUSTER__CERTIFICATE_FILE: /certificates/n1.pem
       CREMA_CLUSTER__KEY_FILE: /certificates/n1-key.pem

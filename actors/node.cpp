@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <caf/logger.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 #include <caf/send.hpp>
 #include <map>
@@ -26,7 +27,6 @@
 #include "actors/supervision/root_supervisor.hpp"
 #include "actors/supervision/services.hpp"
 #include "actors/view_copier.hpp"
-#include "base/process/process.hpp"
 #include "base/process/step.hpp"
 #include "base/process/watchdog.hpp"
 #include "base/telemetry/log.hpp"
@@ -164,10 +164,12 @@ node::node(node_dependencies given, runtime_settings settings)
       queries_(*given_.system, *given_.store, settings_),
       keys_(std::make_unique<keys_in_flight>()),
       backups_(*given_.store) {
-  if (given_.manual_scheduler)
+  if (given_.manual_scheduler) {
     config_.set("scheduler.policy", caf::atom("testing"));
-  else
-    actor_scheduler::configure(config_, settings_.threads > 0 ? settings_.threads : process::available_cores());
+    return;
+  }
+  if (!given_.threads) given_.threads = std::make_shared<actor_threads>(*given_.system, settings_.threads);
+  actor_scheduler::configure(config_, *given_.threads);
 }
 
 node::~node() {
@@ -192,8 +194,6 @@ void node::start() {
   journal_->on_failure(give_up);
   journal_->confirm_by(given_.confirm_leadership);
   actors_ = std::make_unique<caf::actor_system>(config_);
-  if (auto* const workers = actor_scheduler::pool_of(*actors_))
-    for (const auto& c : system().contexts) workers->add_group(c.name);
   shared_ = std::make_unique<services>(*given_.system, settings_, *given_.time, *given_.store, *journal_, *given_.metrics, *given_.traces,
                                        faults_, given_.shard_map);
   shared_->sink = given_.sink;
@@ -213,12 +213,13 @@ void node::start() {
     note.derived.meta.emplace_back(storage::leader_key(journal_->durable()), given_.name);
     journal_->append(std::move(note));
   }
-  if (!given_.manual_scheduler) journal_->start();
+  if (!given_.manual_scheduler) journal_->start(*given_.threads);
   if (given_.copy)
     copier_ =
         std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics, given_.shard_map);
   shared_->unpurged_copy = std::bind_front(&node::unpurged_copy, this);
   root_ = spawn_root_supervisor(*actors_, *shared_, give_up);
+  caf::logger::set_current_actor_system(nullptr);  // another thread may stop the node
   metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_));
   started_ = true;
   telemetry::log(telemetry::level::info, "the node recovered",
@@ -236,8 +237,8 @@ void node::stop() {
   answers_.close();
   // The journal first commits its queue and runs the callbacks. Then appends are refused, and the actors terminate.
   shared_->closing = true;
-  if (auto* const workers = actor_scheduler::pool_of(*actors_)) {
-    workers->prepare_to_stop();
+  if (!given_.manual_scheduler) {
+    for (auto* const pool : {&given_.threads->workers, &given_.threads->housekeeper}) pool->prepare_to_stop(actors_.get());
     faults_.clear();  // they may hold threads
   }
   if (!given_.manual_scheduler) journal_->stop();  // in virtual time, unwritten steps are discarded
@@ -449,6 +450,8 @@ void node::receive_piece(message_batch piece) try {
 } catch (const decode_error& e) { telemetry::log(telemetry::level::error, "cannot read records from another shard", {{"why", e.what()}}); }
 
 void node::receive_receipt(const batch_receipt& r) {
+  const auto running = answers_.enter();
+  if (!running) return;
   const auto context = std::ranges::find(system().contexts, r.context, &context_declaration::id);
   if (context == system().contexts.end() || r.to >= settings_.place.shards) return;
   const auto lane = storage::lane_to_shard(context->index, r.to);
@@ -491,7 +494,7 @@ json node::inspect(std::string_view report) const {
 void node::survey_actors(const actor_filter& filter, std::function<void(json)> done) {
   const auto running = answers_.enter();
   if (!running) throw query_rejected(rejection::stopped("The node is stopping."));
-  actors::survey_actors(*shared_, actor_scheduler::pool_of(*actors_), filter, std::move(done));
+  actors::survey_actors(*shared_, actors_.get(), filter, std::move(done));
 }
 
 json node::traces(std::string_view trace_id) const { return recent_spans(*given_.traces, trace_id); }

@@ -36,6 +36,7 @@
 
 namespace crema::actors {
 
+struct actor_threads;
 struct delivery;
 class journal;
 struct services;
@@ -53,8 +54,9 @@ struct node_dependencies {
   std::shared_ptr<view_copy> copy;                 ///< of the views, in another database; null: there is none
   /// Called once, from any thread, when the node cannot continue (a failed write, the root's restart intensity).
   std::function<void(const std::string& why)> on_failure;
-  /// In a cluster: blocks until leadership is confirmed, or throws storage_error. If set, every response waits for a commit or this check.
-  std::function<void()> confirm_leadership;
+  /// In a cluster: returns true once leadership is confirmed, as storage::transaction::try_commit() does for a commit. If set, every
+  /// response waits for a commit or this check.
+  std::function<bool(const storage::waker&)> confirm_leadership;
   /// In a cluster: a node whose replica is not known to have completed this purge; empty if there is none.
   std::function<std::string(std::uint64_t number)> unpurged_node{};
   // Only with several shards
@@ -66,6 +68,7 @@ struct node_dependencies {
   std::function<void()> kill_process;
   /// Set: virtual time. Actors and journal have no threads of their own; this runs every actor that can run.
   std::function<void(caf::actor_system&)> manual_scheduler;
+  std::shared_ptr<actor_threads> threads{};  ///< null: the node makes its own, unless time is virtual
 };
 
 class node final : public shard_facade {

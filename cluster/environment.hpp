@@ -10,32 +10,24 @@
 #include <memory>
 #include <optional>
 
+#include "base/process/event_loop.hpp"
 #include "cluster/transport/peer_transport.hpp"
 
 namespace crema::cluster {
 
-using instant = std::chrono::steady_clock::time_point;
+using process::event_loop;
+using process::instant;
 
 inline std::int64_t to_ms(instant t) noexcept {
   return std::chrono::duration_cast<std::chrono::milliseconds>(t.time_since_epoch()).count();
 }
 
-/// Calls a step function, one call at a time: after each wake(), and at the time that its last call returned.
-class event_loop {
- public:
-  using step_function = std::function<instant()>;
-  static constexpr instant when_woken = instant::max();
-
-  /// Stops it.
-  virtual ~event_loop() = default;
-  /// Any thread.
-  virtual void wake() = 0;
-  /// Waits for the step that is under way. No other follows.
-  virtual void stop() = 0;
+/// Loops of one kind share their threads.
+enum class loop_kind : std::uint8_t {
+  replica,  ///< its steps are short, as a rule
+  log,      ///< waits for the log's syncs
+  waiting,  ///< calls environment::wait()
 };
-
-/// Whether a step function calls environment::wait().
-enum class blocking : bool { no, yes };
 
 struct resource_usage {
   std::uint64_t load_permille = 0;  ///< of all processors' time, lately
@@ -57,7 +49,7 @@ class environment {
   virtual std::unique_ptr<peer_transport> connect(const transport_settings& settings, const local_peer& owner, transport_events events) = 0;
 
   /// `step` throws nothing.
-  virtual std::unique_ptr<event_loop> make_loop(blocking kind, event_loop::step_function step) = 0;
+  virtual std::unique_ptr<event_loop> make_loop(loop_kind kind, event_loop::step_function step) = 0;
   /// Runs a task beside the caller, who must wait() for its end. The task may wait, too.
   virtual std::shared_future<void> spawn(std::function<void()> task) = 0;
   /// False: the limit has passed, or a simulation kills the node. The caller holds no mutex.
@@ -66,21 +58,37 @@ class environment {
   virtual void pause(std::chrono::milliseconds time) = 0;
 };
 
-/// Calls `start` with a handler, and waits for the value that the handler gets. Nothing: environment::wait() gave up.
+/// A value that a handler will get, on any thread.
 template <class T>
-std::optional<T> wait_for_value(environment& env, std::chrono::milliseconds limit, const auto& start) {
+class awaited_value {
+ public:
+  auto handler() const {
+    return [s = slot_](T value) {
+      s->value = std::move(value);
+      s->filled.set_value();
+    };
+  }
+  /// Call it once. Nothing: environment::wait() gave up.
+  std::optional<T> wait(environment& env, std::chrono::milliseconds limit) const {
+    if (!env.wait(filled_, limit)) return std::nullopt;
+    return std::move(slot_->value);
+  }
+
+ private:
   struct slot {
     std::promise<void> filled;
     std::optional<T> value;
   };
-  const auto s = std::make_shared<slot>();
-  const auto filled = s->filled.get_future().share();
-  start([s](T value) {
-    s->value = std::move(value);
-    s->filled.set_value();
-  });
-  if (!env.wait(filled, limit)) return std::nullopt;
-  return std::move(s->value);
+  std::shared_ptr<slot> slot_ = std::make_shared<slot>();
+  std::shared_future<void> filled_ = slot_->filled.get_future();
+};
+
+/// Calls `start` with a handler, and waits for the value that the handler gets.
+template <class T>
+std::optional<T> wait_for_value(environment& env, std::chrono::milliseconds limit, const auto& start) {
+  const awaited_value<T> value;
+  start(value.handler());
+  return value.wait(env, limit);
 }
 
 }  // namespace crema::cluster

@@ -17,13 +17,12 @@ namespace {
 
 namespace fs = std::filesystem;
 using storage::log_entry;
-using storage::standalone_shard;
 using storage::storage_errc;
 using storage::storage_error;
 using storage::table;
 
 constexpr std::string_view row_key = "replica", identity_key = "replica.identity";  // FROZEN
-constexpr std::uint64_t fetched_bytes = 4ULL << 20U;
+constexpr std::uint64_t fetched_bytes = 4ULL << 20U, fetched_segments = 1;          // at a time
 
 storage::entry_kind kind_of(const entry& e) {
   return e.kind == entry_kind::members ? storage::entry_kind::members : storage::entry_kind::changes;
@@ -32,8 +31,9 @@ entry entry_of(const log_entry& e) {
   return {e.index, e.term, e.kind == storage::entry_kind::members ? entry_kind::members : entry_kind::data, std::string(e.payload)};
 }
 
-void append_note(storage::write_ahead_log& log, const replica_note& n, std::uint64_t next_index) {
-  log.append({standalone_shard, 0, next_index, encode(n), storage::entry_kind::note});
+replica_dependencies with_node_log(replica_dependencies parts) {
+  parts.storage = storage::with_node_log(std::move(parts.storage), parts.directory);
+  return parts;
 }
 
 // A replica that waits for its first state has nothing.
@@ -42,95 +42,81 @@ bool has_never_joined(const storage::snapshot& now) {
   return row && decode<replica_row>(*row).cluster == 0;
 }
 
-// The shard's log entries after a state, with replacements applied.
-struct stored_entries {
-  const std::uint64_t state_index, state_number;
-  ballot last_ballot = {};
-  std::vector<entry> entries = {};
-  std::uint64_t last = 0;
-  bool belongs = false;  // what comes next belongs to the state
-
-  void take(const log_entry& e) {
-    if (e.shard != standalone_shard) return;
-    if (e.kind == storage::entry_kind::note) {
-      const auto note = decode<replica_note>(e.payload);
-      last_ballot = note.last;
-      belongs = note.state == state_number;
-    }
-    if (!belongs) return;
-    std::erase_if(entries, [&](const entry& old) { return old.index >= e.index; });
-    last = e.kind == storage::entry_kind::note ? e.index - 1 : e.index;
-    if (e.kind != storage::entry_kind::note && e.index > state_index) entries.push_back(entry_of(e));
-  }
-};
+[[noreturn]] void refuse_unclosed(const fs::path& directory) {
+  throw storage_error(storage_errc::unsupported, "The data in " + directory.string() +
+                                                     " was not closed cleanly; start its node with the previous settings, then stop it.");
+}
 
 struct found_replica {
   storage::state_position place;
   replica_row row;
   replica_identity identity;
-  std::shared_ptr<storage::write_ahead_log> log;
-  stored_entries entries;
+  ballot last_ballot = {};
+  std::vector<entry> entries = {};  // after the state
 };
 
-std::optional<found_replica> find_replica(const replica_dependencies& parts, const storage::store& state) {
-  const auto now = state.read();
+std::optional<found_replica> find_replica(const replica_dependencies& parts, storage::store& state) {
+  auto now = state.read();
   const auto place = storage::read_state_position(*now);
   const auto row = now->get(table::applied, row_key), identity = now->get(table::applied, identity_key);
-  if (!place || !row || !identity) return std::nullopt;
-  const auto who = decode<replica_identity>(*identity);
-  found_replica found{*place, decode<replica_row>(*row), who, nullptr, {place->index, who.state}};
-  const auto directory = storage::log_directory_of(parts.directory);
-  const bool has_its_log = storage::id_of_log(directory) == place->log_id;
-  // A bootstrap replaces the log of an empty replica before it commits the state. A crash in between has lost nothing.
-  if (!has_its_log && has_never_joined(*now)) return std::nullopt;
-  if (!has_its_log)
-    throw storage_error(storage_errc::corrupt, "The log that belongs to the data in " + parts.directory.string() +
-                                                   " is missing; remove this replica from its cluster, and add it as a new one.");
-  found.log = storage::open_log(directory, parts.storage.log, [&](const log_entry& e) { found.entries.take(e); },
-                                {{standalone_shard, place->index}});
-  if (found.entries.belongs && found.entries.last < place->index)
-    throw storage_error(storage_errc::corrupt, "The log in " + directory.string() +
-                                                   " is truncated; remove this replica from its cluster, and add it as a new one.");
+  if (!place || place->stream == storage::private_stream || !row || !identity) return std::nullopt;
+  found_replica found{*place, decode<replica_row>(*row), decode<replica_identity>(*identity)};
+  now.reset();
+  const auto stream = storage::resume_stream(state, found.place, parts.directory, parts.storage);
+  if (stream ? stream->note.empty() : found.row.cluster == 0 || place->closed) return std::nullopt;  // standalone, or nothing is lost
+  if (!stream)
+    throw storage_error(storage_errc::corrupt,
+                        "The log that belongs to the data in " + parts.directory.string() +
+                            " is missing. If the directory is a copy from another node, copy that node's "
+                            "`log` directory into it. Otherwise remove this node from its cluster, and add it anew.");
+  found.last_ballot = decode<ballot>(stream->note);
+  for (const auto& e : stream->entries) found.entries.push_back(entry_of(e.view()));
   return found;
 }
 
 }  // namespace
 
 std::unique_ptr<storage::store> read_replica(const replica_dependencies& parts) {
-  if (!fs::exists(storage::log_directory_of(parts.directory))) return nullptr;  // a backup, which a node alone can serve
+  if (!fs::exists(parts.directory / storage::data_file_name)) return nullptr;
   auto state = parts.open_state(parts.directory);
-  const auto found = find_replica(parts, *state);
+  const auto found = find_replica(with_node_log(parts), *state);
   if (!found) return nullptr;
   std::vector<log_entry> behind;
-  for (const auto& e : found->entries.entries)
-    behind.push_back({standalone_shard, e.term, e.index, e.kind == entry_kind::data ? std::string_view(e.payload) : std::string_view()});
+  for (const auto& e : found->entries)
+    behind.push_back({found->place.stream, e.term, e.index, e.kind == entry_kind::data ? std::string_view(e.payload) : std::string_view()});
   return storage::make_store_to_read(std::move(state), found->place, behind, parts.storage);
 }
 
+bool has_joined_cluster(const storage::snapshot& state) { return state.get(table::applied, row_key) && !has_never_joined(state); }
+
+void require_replica_or_closed(const replica_dependencies& parts) {
+  if (!fs::exists(parts.directory / storage::data_file_name)) return;
+  const auto state = parts.open_state(parts.directory);
+  const auto now = state->read();
+  if (const auto place = storage::read_state_position(*now); place && !place->closed && !now->get(table::applied, identity_key))
+    refuse_unclosed(parts.directory);
+}
+
+// The old state and its stream remain until the commit.
 void make_replica(const replica_dependencies& parts, const members& who, std::string_view first_changes) {
   const auto state = parts.open_state(parts.directory);
   const auto place = storage::read_state_position(*state->read());
   const bool joins = who.voters.empty();
-  if (place && !has_never_joined(*state->read()) && (!place->closed || joins))
+  const bool has_data = place && !has_never_joined(*state->read());
+  if (has_data && joins)
     throw storage_error(storage_errc::unsupported,
-                        joins ? "There is data in " + parts.directory.string() + "; a joining replica needs an empty directory."
-                              : "The data in " + parts.directory.string() +
-                                    " was not closed cleanly; start its node with the previous settings, then stop it.");
+                        "There is data in " + parts.directory.string() + "; a joining replica needs an empty directory.");
+  if (has_data && !place->closed) refuse_unclosed(parts.directory);
   const auto index = joins ? 0 : std::max<std::uint64_t>(place ? place->index : 0, 1);
-  const std::uint64_t term = joins ? 0 : storage::standalone_term, number = 1;
-  const auto directory = storage::log_directory_of(parts.directory);
-  // The old state remains until the commit below. After a crash, only a different id shows that the new log does not belong to it.
-  auto log_id = parts.storage.new_log_id;
-  if (place && place->log_id == log_id) ++log_id;
-  storage::make_log(directory, log_id, parts.storage.log);
-  const auto log = storage::open_log(directory, parts.storage.log, [](const log_entry&) {});
-  append_note(*log, {number, {term, 0, index}}, index + 1);
-  log->sync();
+  const std::uint64_t term = joins ? 0 : storage::standalone_term;
+  const auto log = with_node_log(parts).storage.node_log;
+  log->discard(storage::log_directory_of(parts.directory));
+  const auto stream = log->add_stream(index, {encode(ballot{term, 0, index}), {}});
   const auto tx = state->write();
   if (storage::is_backup(*tx)) storage::begin_history(*tx, parts.storage.new_log_id, parts.started_at);
-  storage::put_state_position(*tx, {log_id, index, false});
+  storage::put_state_position(*tx, storage::state_position::in(stream, index));
   tx->put(table::applied, row_key, encode(replica_row{term, who, joins ? 0 : parts.consensus.id}));
-  tx->put(table::applied, identity_key, encode(replica_identity{parts.consensus.id, number}));
+  tx->put(table::applied, identity_key, encode(replica_identity{parts.consensus.id}));
   storage::visit_changes(first_changes, [&](const storage::change& c) { tx->put(c.where, c.key, c.value.value()); });
   tx->commit();
 }
@@ -157,20 +143,19 @@ void make_only_member(replica_dependencies parts, const std::function<void(stora
   tx->commit();
 }  // closing it writes the members, and all of the log, to the state
 
-replica::replica(replica_dependencies parts) : parts_(std::move(parts)) {
+replica::replica(replica_dependencies parts) : parts_(with_node_log(std::move(parts))) {
   auto state = parts_.open_state(parts_.directory);
   auto there = find_replica(parts_, *state);
   if (!there) throw storage_error(storage_errc::format, "There is no replica of a cluster in " + parts_.directory.string() + ".");
-  auto& found = there->entries;
+  auto& found = *there;
   place_ = there->place;
   row_ = there->row;
   identity_ = there->identity;
-  log_ = std::move(there->log);
+  segments_ = log_.segments();
   applied_ = place_.index;
-  last_ = std::max(found.last, applied_);
+  last_ = applied_ + found.entries.size();
   last_ballot_ = found.last_ballot;
-  if (!found.belongs) note(last_ballot_, applied_ + 1);  // a crash came between installing a state and logging it
-  store_ = storage::make_replica_store(std::move(state), place_, log_, parts_.storage, *parts_.order);
+  store_ = storage::make_replica_store(std::move(state), place_, parts_.storage, *parts_.order);
   if (parts_.only_member) {
     row_.who = {{identity_.id}, {}, {}, {}};
     row_.cluster += identity_.id;  // each survivor's own
@@ -183,6 +168,7 @@ replica::replica(replica_dependencies parts) : parts_(std::move(parts)) {
 }
 
 replica::~replica() {
+  end_retention();
   for (const auto& [index, p] : proposals_) p.done(proposal_result::unknown);
 }
 
@@ -192,6 +178,25 @@ void replica::tick() {
     verification_.reset();
   ticks_since_commit_ = consensus_->status().as == role::leader ? ticks_since_commit_ + 1 : 0;
   consensus_->tick();
+  if (retention_) age_retention();
+}
+
+// A receiver gets as long to install a snapshot as it took to copy and send it.
+void replica::age_retention() {
+  constexpr std::uint64_t election_timeouts_min = 120;
+  auto& r = *retention_;
+  if (copy_ || !r.receivers.empty()) ++r.busy_ticks, r.quiet_ticks = 0;
+  const bool is_over = ++r.quiet_ticks > std::max(r.busy_ticks, election_timeouts_min * parts_.consensus.election_ticks);
+  if (is_over || consensus_->status().as != role::leader) end_retention();
+}
+
+void replica::end_retention() {
+  if (std::exchange(retention_, {})) segments_->end_retention(place_.stream);
+}
+
+void replica::report_snapshot(replica_id to, bool arrived) {
+  if (retention_) retention_->receivers.erase(to);
+  consensus_->report_snapshot(to, arrived);
 }
 
 bool replica::is_copy_of(const fs::path& state, std::uint64_t index) const {
@@ -214,9 +219,8 @@ void replica::advance() {
     do
       while (auto w = consensus_->take_work()) begin(std::move(*w));
     while (offer_copy());
-    more = !waiting_.empty();
-    if (more) log_->sync();
-    for (auto& done : std::exchange(waiting_, {})) {
+    more = !waiting_.empty() && !awaits_disk();
+    for (auto& done : more ? std::exchange(waiting_, {}) : std::vector<waiting>()) {
       consensus_->persisted(done.number);
       for (auto& m : done.messages) send(std::move(m));
     }
@@ -224,14 +228,22 @@ void replica::advance() {
   end_proposals();
 }
 
+bool replica::awaits_disk() { return !waiting_.empty() && !log_.is_durable(appended_, parts_.on_durable); }
+
+std::uint16_t replica::leave_log() noexcept {
+  store_->leave_log();
+  return place_.stream;
+}
+
 // Immediate messages travel while this node syncs. They may announce commits, so those are applied first. Otherwise a follower read could
 // see a change that a later lease read on the leader does not.
 void replica::begin(work w) {
   if (w.cast) last_ballot_ = *w.cast;
   if (w.install) install(*w.install);
-  if (w.cast) note(*w.cast, w.append.empty() ? last_ + 1 : w.append.front().index);
+  const auto next_index = w.append.empty() ? last_ + 1 : w.append.front().index;
+  if (w.cast) appended_ = log_.append({place_.stream, 0, next_index, encode(*w.cast), storage::entry_kind::note});
   for (const auto& e : w.append) {
-    log_->append({standalone_shard, e.term, e.index, e.payload, kind_of(e)});
+    appended_ = log_.append({place_.stream, e.term, e.index, e.payload, kind_of(e)});
     last_ = e.index;
   }
   for (const auto& e : w.committed) apply(e);
@@ -242,10 +254,9 @@ void replica::begin(work w) {
   if (w.number != 0) waiting_.push_back({w.number, std::move(w.send_when_durable)});
 }
 
-void replica::note(const ballot& b, std::uint64_t next_index) { append_note(*log_, {identity_.state, b}, next_index); }
-
 void replica::send(message m) {
   const bool offers = m.snapshot != 0;
+  if (offers && retention_) retention_->receivers.insert(m.to);
   parts_.send({std::move(m), offers ? offered_state() : fs::path()});
 }
 
@@ -270,9 +281,10 @@ void replica::apply(const entry& e) {
     mine.mapped().done(mine.mapped().term == e.term ? proposal_result::committed : proposal_result::refused);
 }
 
-// The new state is installed before the log refers to it. So after a crash at any point, one of the two states is complete.
+// The new state has a new stream. So after a crash at any point, one of the two states is complete, with its entries.
 void replica::install(const snapshot_offer& offer) {
-  const replica_identity identity{identity_.id, identity_.state + 1};
+  process::loop_pool::before_blocking();
+  const auto installed = storage::state_position::in(log_.add_stream(offer.of.index, {encode(last_ballot_), {}}), offer.of.index);
   std::uint64_t cluster = 0;
   {
     const auto incoming = parts_.storage.open_copy(received_);
@@ -286,10 +298,11 @@ void replica::install(const snapshot_offer& offer) {
       cluster = decode<replica_row>(*row).cluster;
     }
     const auto tx = incoming->write();
-    storage::put_state_position(*tx, {place_.log_id, offer.of.index, false});
-    tx->put(table::applied, identity_key, encode(identity));
+    storage::put_state_position(*tx, installed);
+    tx->put(table::applied, identity_key, encode(identity_));
     tx->commit();
   }
+  end_retention();
   copy_.reset();
   verification_.reset();
   offered_.reset();
@@ -300,14 +313,15 @@ void replica::install(const snapshot_offer& offer) {
   }
   storage::rename_durably(received_ / storage::data_file_name, parts_.directory / storage::data_file_name);
   *parts_.is_damaged = false;
-  identity_ = identity;
+  log_.end_stream(std::exchange(place_, installed).stream);
   row_ = {offer.of.term, offer.of.who, cluster};
-  place_.index = applied_ = last_ = offer.of.index;
-  note(last_ballot_, last_ + 1);
-  store_ = storage::make_replica_store(parts_.open_state(parts_.directory), place_, log_, parts_.storage, *parts_.order);
+  applied_ = last_ = offer.of.index;
+  store_ = storage::make_replica_store(parts_.open_state(parts_.directory), place_, parts_.storage, *parts_.order);
 }
 
 void replica::fetch(std::uint64_t from) {
+  process::loop_pool::before_blocking();
+  if (retention_) retention_->quiet_ticks = 0;
   struct enough {};
   std::vector<entry> found;
   std::uint64_t bytes = 0;
@@ -317,7 +331,7 @@ void replica::fetch(std::uint64_t from) {
     if ((bytes += e.payload.size()) >= fetched_bytes) throw enough{};
   };
   try {
-    (void)log_->read(standalone_shard, from, take);
+    (void)segments_->read(place_.stream, from, take, fetched_segments);
   } catch (const enough&) {}
   consensus_->supply(found);
 }
@@ -325,7 +339,7 @@ void replica::fetch(std::uint64_t from) {
 bool replica::log_continues_from(std::uint64_t index) const {
   struct there {};
   try {
-    return log_->read(standalone_shard, index, [](const log_entry&) { throw there{}; });
+    return segments_->read(place_.stream, index, [](const log_entry&) { throw there{}; });
   } catch (const there&) { return true; }
 }
 
@@ -340,11 +354,13 @@ void replica::copy_state(std::uint64_t least) {
   if (!fs::exists(offered_state() / storage::data_file_name)) offered_.reset();  // a purge deletes it
   // Reuse the last copy, even if partly transferred, as long as its membership is current and the log has all later entries.
   const bool is_suitable = offered_ && offered_->index >= least && offered_->who == row_.who && log_continues_from(offered_->index + 1);
+  // Otherwise, under load, the log would be trimmed past the copy before it arrives. Beyond the copy's size, a new copy is cheaper.
+  const auto copy_bytes = fs::file_size(parts_.directory / storage::data_file_name);
+  segments_->retain_after(place_.stream, is_suitable ? offered_->index : applied_, copy_bytes * segments_->streams().size());
+  if (!retention_) retention_.emplace();
   if (is_suitable) return consensus_->supply({*offered_, {}});
   offered_.reset();
   copy_ = std::make_unique<state_copy>();
-  // Otherwise, under load, the log would be trimmed past the copy before it arrives. Beyond the copy's size, a new copy is cheaper.
-  log_->retain_after(standalone_shard, applied_, fs::file_size(parts_.directory / storage::data_file_name));
   copy_->thread = in_background([this, &copy = *copy_](const std::stop_token& stop) {
     try {
       std::error_code none;

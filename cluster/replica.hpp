@@ -5,8 +5,8 @@
 // The log may have uncommitted entries; the state has only committed ones. Each entry is a write set, so applying it needs no domain logic.
 // A replica that is too far behind for any log receives a copy of the state.
 //
-// The owner calls tick() at regular intervals, receive() for peer messages, and advance() after each. After a storage_error, the disk
-// contents are unknown: destroy the replica and reopen it.
+// The owner calls tick() at regular intervals, receive() for peer messages, and advance() after each and after `on_durable`. After a
+// storage_error, the disk contents are unknown: destroy the replica and reopen it.
 //
 // Threads: one at a time.
 #pragma once
@@ -18,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -48,22 +49,14 @@ void layout(auto& io, is<replica_row> auto& row) {
 /// Stored in the state, but not replicated.
 struct replica_identity {
   replica_id id = 0;
-  std::uint64_t state = 0;  ///< counts the states that this replica has had: 1, 2, 3 …
 };
-void layout(auto& io, is<replica_identity> auto& identity) {
-  io.fixed64(identity.id);
-  io(identity.state);
-}
+void layout(auto& io, is<replica_identity> auto& identity) { io.fixed64(identity.id); }
 
-/// In the log.
-struct replica_note {
-  std::uint64_t state = 0;  ///< what follows in the log belongs to the state of this number
-  ballot last;
-};
-void layout(auto& io, is<replica_note> auto& note) {
-  io(note.state, note.last.term);
-  io.fixed64(note.last.vote);
-  io(note.last.committed);
+/// The note of its stream in the log.
+void layout(auto& io, is<ballot> auto& last) {
+  io(last.term);
+  io.fixed64(last.vote);
+  io(last.committed);
 }
 
 struct outgoing {
@@ -81,7 +74,7 @@ enum class proposal_result : std::uint8_t {
 struct replica_dependencies {
   consensus_options consensus;  ///< `id` is for make_replica: later it is what the disk says
   std::filesystem::path directory;
-  storage::logged_options storage;  ///< with open_copy
+  storage::logged_options storage;  ///< with open_copy. Without `node_log`, advance() syncs the log of the directory
   /// Opens the state store in a directory, or makes it.
   std::function<std::shared_ptr<storage::store>(const std::filesystem::path&)> open_state;
   bool copy_in_background = true;          ///< a state for a follower is copied on a thread of its own; false: by the call that needs it
@@ -90,6 +83,7 @@ struct replica_dependencies {
   timestamp started_at{};                  ///< of the process: make_replica notes it in a backup as the time of its restore
   std::function<void(outgoing)> send;
   std::function<void(const read_state&)> on_read;  ///< answers consensus::read_index
+  storage::waker on_durable = [] {};               ///< what awaits_disk() waited for has ended
   /// The entry of this index is committed, and readers of the state are about to see it.
   std::function<void(std::uint64_t index)> on_applying = [](std::uint64_t) {};
   /// Called when the state has these changes and no later ones.
@@ -97,6 +91,9 @@ struct replica_dependencies {
   /// Any thread that finds damage in the state sets this. It is cleared when the state is replaced.
   std::shared_ptr<std::atomic<bool>> is_damaged = std::make_shared<std::atomic<bool>>(false);
 };
+
+/// Throws storage_error if the directory has data of a standalone node that make_replica() would refuse.
+void require_replica_or_closed(const replica_dependencies& parts);
 
 /// Initializes a replica. The directory is empty, or holds a replica that is waiting to join, or the cleanly closed data of a standalone
 /// node. `who`: empty for a joining replica; otherwise the same on all initial members. `first_changes`: the state's initial write set.
@@ -112,6 +109,9 @@ void make_only_member(replica_dependencies parts, const std::function<void(stora
 /// replica. Throws storage_error as the replica would.
 std::unique_ptr<storage::store> read_replica(const replica_dependencies& parts);
 
+/// Whether this state is of a replica that has become a member of a cluster.
+bool has_joined_cluster(const storage::snapshot& state);
+
 class replica {
  public:
   /// Throws storage_error: format (there is no replica), corrupt, full, io.
@@ -121,12 +121,18 @@ class replica {
   replica& operator=(const replica&) = delete;
 
   void tick();
+  /// The transfer of a snapshot has ended.
+  void report_snapshot(replica_id to, bool arrived);
   /// `state`: the directory with the durable copy that the message offers; `snapshot`: its index from the message. If another copy has
   /// replaced it, the message is dropped and the sender offers again. Throws storage_error (corrupt) if this replica has lost data; it must
   /// then be removed, and rejoin as a new one.
   void receive(std::string_view message, const std::filesystem::path& state = {}, std::uint64_t snapshot = 0);
   /// Runs all pending work. Throws storage_error.
   void advance();
+  /// Whether some work waits for the log's next sync. Throws storage_error.
+  bool awaits_disk();
+  /// The replica will never be opened again: its state is closed as if it had no log. Returns its stream, which the caller must purge.
+  std::uint16_t leave_log() noexcept;
 
   /// `done` is called by advance(), or at once on refusal. `decided_in`: the term in which the proposer became leader. A later term refuses
   /// the proposal, since it may be based on stale state. 0 disables this check.
@@ -176,7 +182,6 @@ class replica {
   std::jthread in_background(const std::function<void(const std::stop_token&)>& task) const;
   void begin(work w);
   void send(message m);
-  void note(const ballot& b, std::uint64_t next_index);
   void apply(const entry& e);
   void install(const snapshot_offer& offer);
   void fetch(std::uint64_t from);
@@ -184,12 +189,21 @@ class replica {
   bool withholds_snapshots() const;
   bool offer_copy();
   bool log_continues_from(std::uint64_t index) const;
+  // Of log entries, for the receivers of snapshots.
+  struct retention {
+    std::set<replica_id> receivers;  // of transfers in progress
+    std::uint64_t busy_ticks, quiet_ticks;
+  };
+  void age_retention();
+  void end_retention();
   std::filesystem::path offered_state() const { return parts_.directory / "offered"; }
   bool is_copy_of(const std::filesystem::path& state, std::uint64_t index) const;
   void end_proposals();
 
   const replica_dependencies parts_;
-  std::shared_ptr<storage::write_ahead_log> log_;
+  storage::shared_log& log_ = *parts_.storage.node_log;
+  std::shared_ptr<storage::write_ahead_log> segments_;
+  storage::shared_log::ticket appended_ = 0;
   storage::state_position place_;
   std::unique_ptr<storage::replica_store> store_;
   replica_row row_;
@@ -200,6 +214,7 @@ class replica {
   std::map<std::uint64_t, proposal> proposals_;  // by index
   std::vector<waiting> waiting_;                 // for the next sync
   std::filesystem::path received_;               // the copy that came with the last message that offered one
+  std::optional<retention> retention_;
   std::unique_ptr<state_copy> copy_;
   std::unique_ptr<verification> verification_;
   std::optional<snapshot_metadata> offered_;  // what is in offered_state()

@@ -28,25 +28,25 @@ void bind_data(const binder& bind, node_settings& s) {
        "Disk space to keep free. With less free space, writes are rejected (503). If a commit would need this space, the node stops "
        "instead of filling the disk. 0 disables the reserve.");
   bind(s.store.state.preallocate_bytes, "data.preallocateBytes", integer(0, 16 * gib, "bytes"),
-       "Disk space allocated in advance for the data file and released at shutdown. 0 disables preallocation.");
+       "Disk space allocated in advance for the data file and released at shutdown. It is divided among a node's replicas, down to 4 MiB "
+       "each. 0 disables preallocation.");
   bind(s.store.log.flush_bytes, "data.flushBytes", integer(64 * kib, 4 * gib, "bytes"),
        "Size of committed changes in memory that triggers a flush to the data file. It is divided among a node's replicas, down to 4 MiB "
        "each.");
   bind(s.store.log.memory_bytes_max, "data.memoryBytesMax", integer(256 * kib, 16 * gib, "bytes"),
        "Maximum memory for unflushed changes. Commits are throttled above twice data.flushBytes and wait for a flush at this limit. "
-       "Startup replays at most about this much of the write-ahead log.");
+       "Startup replays at most about this much of the write-ahead log. It is divided among a node's replicas, down to 16 MiB each.");
   bind(s.store.log.snapshot_bytes_max, "data.snapshotBytesMax", integer(mib, 16 * tib, "bytes"),
        "Amount of data that may be written while a read holds its snapshot. Beyond this amount, the read fails (503). At least twice "
        "data.memoryBytesMax. Backups are exempt.");
   bind(s.store.log.log.segment_bytes, "data.logSegmentBytes", integer(64 * kib, 1 * gib, "bytes"),
-       "Size of a write-ahead log segment. Segments are preallocated and reused. The size is divided among a node's replicas, down to 4 "
-       "MiB each.");
+       "Size of a write-ahead log segment. Segments are preallocated and reused. All shards of a node share one log.");
   bind(s.store.log.log.kept_bytes, "data.logKeptBytes", integer(0, 16 * tib, "bytes"),
        "Amount of flushed write-ahead log to retain, so that a replica that was down needs no snapshot. Retained segments are deleted "
        "first when disk space is low. 0 retains none.");
   bind(s.store.filter_bytes, "data.filterBytes", integer(0, 4 * gib, "bytes"),
        "Memory per system for the Bloom filter that avoids index lookups for new keys. The default is enough for about 10 million distinct "
-       "strings. 0 disables the filter.");
+       "strings. It is divided among the shards that a node leads. 0 disables the filter.");
   bind(s.runtime.scrub_bytes_per_s, "data.scrubBytesPerSecond", integer(0, 4 * gib, "bytes"),
        "Rate per system at which stored data is checked in the background: for corruption, and at the same rate, states against their "
        "events. 0 disables "
@@ -60,7 +60,8 @@ void bind_backup(const binder& bind, offsite::backup_settings& s) {
   bind(s.retention, "backup.retentionHours", integer(1, 87600, "hours"),
        "Time for which a base backup and its commits are kept after the next base backup.");
   bind(s.buffer_bytes, "backup.bufferBytes", integer(64 * kib, 16 * gib, "bytes"),
-       "Maximum memory per shard for commits that are not in the backup yet. If it overflows, a new base backup is taken.");
+       "Maximum memory for commits that are not in the backup yet. It is divided among the shards, down to 16 MiB each. An overflow causes "
+       "a new base backup.");
   bind(s.endpoint, "backup.s3.endpoint", text(), "URL of the S3-compatible service. If empty, Amazon S3 in backup.s3.region is used.");
   bind(s.region, "backup.s3.region", text("letters, digits and dashes", is_plain_name), "Region of the bucket.");
   bind(s.credentials_file, "backup.s3.credentialsFile", text(),
@@ -85,7 +86,7 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
        "the CPU cache.");
   bind(s.cached_max, "runtime.cachedStatesMax", integer(0, 10000000),
        "Maximum number of passivated aggregates per context whose states (about 300 bytes each) and keys are cached. It is divided equally "
-       "among the partitions, rounded down.");
+       "among the partitions, rounded down, and among the shards that a node leads, down to 4096 each.");
   bind(s.mailbox_max, "runtime.mailboxMax", integer(1, 1000000),
        "Maximum number of messages waiting for one aggregate. Further requests to that aggregate are rejected (503).");
   bind(s.in_flight_max, "runtime.inFlightMax", integer(1, 1000000),
@@ -309,8 +310,10 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.name, "cluster.name", text("letters, digits and dashes", is_plain_name),
        "Name of the cluster. Nodes with a different cluster name are rejected.");
   bind(s.shards, "cluster.shards", integer(1, 64),
-       with_program_name("Number of shards. Each shard has its own leader, so several nodes can process writes. It must be the same on all "
-                         "nodes, and only 'crema restore --shards' can change it."));
+       with_program_name(
+           "Number of shards. Each has its own journal and leader, so more cores and nodes can process writes. Use 24 in a "
+           "cluster, the same on all nodes. A standalone node needs one for every four cores. Only 'crema restore --shards' can "
+           "change it."));
   bind(s.replicas, "cluster.replicas", integer(0, 64),
        "Number of replicas per shard: 3 tolerate the loss of one node, 5 the loss of two. Additional nodes add capacity. 0 puts every "
        "shard on every node. It must be the same on all nodes.");
@@ -483,8 +486,6 @@ std::optional<std::string> contradiction_in(const values& v) {
 
   if (!v.get_list("cluster.join").empty() && !has("cluster.node"))
     return "cluster.join is set, but cluster.node is not: name this node with --node";
-  if (v.get_int("cluster.shards") > 1 && !has("cluster.node"))
-    return "cluster.shards is set, but cluster.node is not, and a standalone node has one shard: name this node with --node";
   if (v.get_int("cluster.replicas") != 0 && v.get_int("cluster.shards") <= 1)
     return "cluster.replicas is set, but there is only one shard, so additional nodes would be idle: set cluster.shards to 2 or more";
   if (v.get_bool("faults.enabled") && !has("http.managementToken") && !is_loopback(v.get_text("http.listen")))

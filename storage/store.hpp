@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -99,6 +100,9 @@ class snapshot {
   }
 };
 
+/// Tells whoever polls that polling again is worthwhile. Called on any thread, so it must not block.
+using waker = std::function<void()>;
+
 /// Reads its own writes, and is rolled back without commit(). A result of get() is valid until the next put or erase.
 class transaction : public snapshot {
  public:
@@ -106,6 +110,9 @@ class transaction : public snapshot {
   virtual void erase(table t, std::string_view key) = 0;                        ///< ignores a missing key
   /// Returns once everything is on disk. Throws storage_error; then no change may be treated as committed.
   virtual void commit() = 0;
+  /// As commit(), but where that would wait for other threads, this returns false. It then calls `wake` later, and must be called again
+  /// with the same argument, on any thread.
+  virtual bool try_commit(const waker& /*wake*/) { return commit(), true; }
 };
 
 enum class shortage : std::uint8_t {
@@ -189,7 +196,7 @@ class wrapping_store : public store {
   const std::shared_ptr<store> below_;
 };
 
-/// The same for a transaction.
+/// The same for a transaction. Its try_commit() is commit(), so that overriding that is enough.
 class wrapping_transaction : public transaction {
  public:
   explicit wrapping_transaction(std::unique_ptr<transaction> below) : below_(std::move(below)) {}

@@ -84,7 +84,7 @@ class virtual_node {
     parts.traces = traces_.get();
     parts.sink = sink;
     parts.transport = transport;
-    parts.confirm_leadership = confirm_leadership;
+    if (confirm_leadership) parts.confirm_leadership = [confirm = confirm_leadership](const storage::waker&) { return confirm(), true; };
     parts.send_to_shard = send_to_shard;
     parts.shard_map = shard_map;
     parts.on_failure = [this](const std::string& why) { failed_with = why; };
@@ -174,7 +174,7 @@ class virtual_node {
 
   std::shared_ptr<recording_sink> sink = std::make_shared<recording_sink>();
   std::string failed_with;                                          ///< why this run of the node failed; empty if it has not
-  std::function<void()> confirm_leadership;                         ///< see node_dependencies; applies from the next start
+  std::function<void()> confirm_leadership;                         ///< throws if it is lost; applies from the next start
   std::function<void(const actors::message_batch&)> send_to_shard;  ///< likewise, as does the next member
   std::shared_ptr<service_transport> transport;
   const storage::shard_map* shard_map = nullptr;

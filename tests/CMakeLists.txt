@@ -200,6 +200,7 @@ file(GLOB contracts CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/test
 crema_pytest(contract 1000 ${contracts} EXCEPT ${default_api} ${default_operations})
 crema_pytest(contract:cluster 600 ${contracts} --cluster restarting)
 crema_pytest(contract:shards 600 ${contracts} --cluster steady --shards 3)
+crema_pytest(contract:standalone-shards 300 ${contracts} --shards 3)
 crema_pytest(contract:replicas 600 ${contracts} --cluster steady --shards 3 --replicas 2)
 crema_pytest(drills 900 EXCEPT ${default_drills})
 crema_pytest(containers 600)

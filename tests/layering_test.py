@@ -38,6 +38,7 @@ LIBRARIES = {
     "catch2/": "Catch2",
     "sanitizer/": "the sanitizers",
     "systemd/": "libsystemd",
+    "jemalloc/": "jemalloc",
     "absl/debugging/": "Abseil",
     "postgresql/": "libpq",
 }
@@ -83,7 +84,7 @@ RULES = {
     "examples": Rule([], posix=False, beside=True),
     "base/text": Rule(["base/text"], posix=False, public=False, only={"ICU": lambda path: path.endswith(".cpp")}),
     "base/calendar": Rule(["base/calendar"], ["cctz"], posix=False, public=False),
-    "base/process": Rule(["base/process"], ["Abseil", "libsystemd"], public=False),
+    "base/process": Rule(["base/process"], ["Abseil", "jemalloc", "libsystemd"], public=False),
     "base/tls": Rule(["base/process", "base/telemetry", "base/tls"], ["Boost", "OpenSSL"], public=False),
     "base/telemetry": Rule(["base/text", "base/telemetry"], public=False,
                            only={"spdlog": lambda path: path == "base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),

@@ -1,12 +1,12 @@
 #include "actors/background/housekeeper.hpp"
 
 #include <algorithm>
-#include <caf/actor_system_config.hpp>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "actors/runtime/actor_scheduler.hpp"
 #include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/tables/layout.hpp"
@@ -68,6 +68,15 @@ class housekeeper : public base_actor {
         },
         [this](scrub_on) { send_after(this, scrub(), scrub_on{}); },
         [this](scrub_more_states) { send_after(this, scrub_states(), scrub_more_states{}); });
+  }
+
+  // It waits for the disk, so it leaves the workers at once.
+  resume_result resume(caf::execution_unit* host, std::size_t messages_max) override {
+    auto* const threads = actor_scheduler::threads_of(home_system());
+    if (threads == nullptr || threads->housekeeper.is_on_own_thread()) return base_actor::resume(host, messages_max);
+    intrusive_ptr_add_ref_impl();
+    threads->housekeeper.submit(static_cast<caf::resumable*>(this));
+    return awaiting_message;
   }
 
   void on_exit() override { eraser_.reset(); }
@@ -184,11 +193,8 @@ class housekeeper : public base_actor {
 
 }  // namespace
 
-// It blocks on the disk, so it has its own thread, except in virtual time.
 caf::actor spawn_housekeeper(base_actor& parent, const housekeeper_dependencies& shared) {
-  const bool manual_scheduler = caf::get_or(parent.config(), "scheduler.policy", caf::atom("")) == caf::atom("testing");
-  return manual_scheduler ? parent.spawn<housekeeper, caf::monitored>(shared)
-                          : parent.spawn<housekeeper, caf::monitored + caf::detached>(shared);
+  return parent.spawn<housekeeper, caf::monitored>(shared);
 }
 
 }  // namespace crema::actors

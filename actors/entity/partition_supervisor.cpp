@@ -28,7 +28,7 @@ namespace {
 
 constexpr std::size_t read_chunk = 256;   // entries dispatched between mailbox checks
 constexpr std::size_t stash_max = 10000;  // messages kept in memory while the lane is read from disk
-constexpr milliseconds sweep_every{500};
+constexpr milliseconds sweep_every{500}, idle_sweep_every{10'000};
 constexpr std::size_t pooled_max = 32;
 constexpr milliseconds unused_under_pressure{500};
 // While a context's own threads are behind, its further messages activate no aggregates, and its callers are refused.
@@ -39,7 +39,9 @@ constexpr milliseconds look_at_backlog_every{5};
 struct barrier_passed {};
 struct look_at_backlog {};
 struct read_more {};
-struct sweep_now {};
+struct sweep_now {
+  std::uint64_t timer = 0;  // only the last one counts
+};
 struct restart_now {
   std::uint64_t id = 0, number = 0;
 };
@@ -176,6 +178,7 @@ class active_entities {
     }
     return true;
   }
+  bool empty() const noexcept { return by_use_.empty(); }
   void clear_cached_keys() { stored_ids_.clear(); }
 
   void kill_all() {
@@ -393,7 +396,7 @@ class partition_supervisor : public base_actor {
     shared_.directory.partition(guard_.where).set(caf::actor_cast<caf::actor>(this));
     suspension_ = shared_.directory.suspension.get();
     open_lane();
-    send_after(this, sweep_every, sweep_now{});
+    sweep_after(sweep_every);
     return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](handler_failed& m) { on_handler_failed(m); },
                   [this](const entity_ended& m) {
                     if (const auto id = entities_.ended(m)) restart_later(*id, false);
@@ -410,10 +413,12 @@ class partition_supervisor : public base_actor {
                     if (at != failing_undos_.end()) forward(std::move(failing_undos_.extract(at).mapped()));
                   },
                   [this](const suspension_changed& m) { on_suspension(m); }, [this](const evict_suspended& m) { evict(m.of); },
-                  [this](sweep_now) {
+                  [this](sweep_now m) {
+                    if (m.timer != sweep_timers_) return;
                     if (inbox_.state() == inbox::phase::live) receive_parked();
+                    const bool was_empty = entities_.empty();
                     entities_.sweep();
-                    send_after(this, sweep_every, sweep_now{});
+                    sweep_after(was_empty && inbox_.state() == inbox::phase::live ? idle_sweep_every : sweep_every);
                   });
   }
 
@@ -522,6 +527,11 @@ class partition_supervisor : public base_actor {
     }
   }
 
+  void sweep_after(milliseconds pause) {
+    is_idle_ = pause > sweep_every;
+    send_after(this, pause, sweep_now{++sweep_timers_});
+  }
+
   void receive_parked() {
     for (auto& d : shared_.dispatcher.unpark(guard_.where)) receive(std::move(d));
   }
@@ -583,6 +593,7 @@ class partition_supervisor : public base_actor {
   }
 
   void forward(delivery_ptr d) {
+    if (is_idle_) sweep_after(sweep_every);
     if (d->returns > 0 || d->attempts > 0) shared_.entities.spans.mark(mark_kind::redelivery, *d);
     std::uint64_t id = 0;
     try {
@@ -729,6 +740,8 @@ class partition_supervisor : public base_actor {
   const fence guard_;
   inbox inbox_;
   std::deque<delivery_ptr> stash_;  // until the reading from disk is done
+  std::uint64_t sweep_timers_ = 0;
+  bool is_idle_ = false;  // it has had no aggregate for a while
   const process::worker_pool* const workers_ = actor_scheduler::pool_of(home_system());
   std::deque<delivery_ptr> held_back_;  // messages, until the context's threads have caught up
   suspension_ptr suspension_;

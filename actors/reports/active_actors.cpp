@@ -59,8 +59,8 @@ json report_of(const services& shared, const actor_filter& filter, std::vector<a
 
 }  // namespace
 
-void survey_actors(services& shared, const process::worker_pool* workers, const actor_filter& filter, std::function<void(json)> done) {
-  auto stuck = workers != nullptr ? process::watchdog::stuck_steps(workers) : std::vector<process::stuck_step>();
+void survey_actors(services& shared, const void* owner, const actor_filter& filter, std::function<void(json)> done) {
+  auto stuck = process::watchdog::stuck_steps(owner);
   std::erase_if(stuck, [&](const auto& s) {
     return filter.context && (s.context != shared.system.contexts[*filter.context].name || (filter.id != 0 && s.aggregate != filter.id));
   });

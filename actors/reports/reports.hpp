@@ -14,7 +14,6 @@
 #include <crema/declaration.hpp>
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/guarded_clock.hpp"
-#include "base/process/worker_pool.hpp"
 #include "base/telemetry/trace.hpp"
 #include "core/backlog.hpp"
 #include "core/ports/service_transport.hpp"
@@ -60,9 +59,8 @@ void add_states_health(nlohmann::json& components, const services& shared);
 void add_shards_health(nlohmann::json& components, const services& shared);
 nlohmann::json circuit_breakers_report(const services& shared);
 nlohmann::json supervisors_report(const services& shared);
-/// As shard_operations::survey_actors(). `workers`: null in virtual time.
-void survey_actors(services& shared, const process::worker_pool* workers, const actor_filter& filter,
-                   std::function<void(nlohmann::json)> done);
+/// As shard_operations::survey_actors(). `owner`: of the shard's jobs.
+void survey_actors(services& shared, const void* owner, const actor_filter& filter, std::function<void(nlohmann::json)> done);
 nlohmann::json contexts_report(const services& shared);
 nlohmann::json books_report(services& shared);
 /// Returns the function to call before each scrape. It sets the metrics that are cheaper to sample than to maintain.

@@ -1,43 +1,38 @@
-// CAF's scheduler, on a worker pool that contains slow and stuck steps (base/process/worker_pool.hpp). Each context is one group.
+// CAF's scheduler for the actors of one shard. It has no thread of its own: see actor_threads.hpp.
 #pragma once
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
-#include <caf/detail/thread_safe_actor_clock.hpp>
 #include <caf/execution_unit.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
-#include <cstddef>
-#include <string>
-#include <thread>
+#include <cstdint>
 
-#include "base/process/worker_pool.hpp"
+#include "actors/runtime/actor_clock.hpp"
+#include "actors/runtime/actor_threads.hpp"
 
 namespace crema::actors {
 
-class actor_scheduler final : public caf::scheduler::abstract_coordinator, private caf::execution_unit, public process::worker_pool {
+class actor_scheduler final : public caf::scheduler::abstract_coordinator, public caf::execution_unit {
  public:
-  explicit actor_scheduler(caf::actor_system& actors);
+  actor_scheduler(caf::actor_system& actors, actor_threads& threads);
 
-  /// Has the actor system use this scheduler.
-  static void configure(caf::actor_system_config& config, std::size_t workers);
-  /// Null in virtual time.
-  static process::worker_pool* pool_of(caf::actor_system& actors) { return dynamic_cast<actor_scheduler*>(&actors.scheduler()); }
-  static group_id group_of(std::uint16_t context) noexcept { return context + group_id{1}; }
+  /// Has the actor system use this scheduler. The threads must outlive it.
+  static void configure(caf::actor_system_config& config, actor_threads& threads);
+  /// Both are null in virtual time.
+  static actor_threads* threads_of(caf::actor_system& actors);
+  static process::worker_pool* pool_of(caf::actor_system& actors);
+  static process::worker_pool::group_id group_of(std::uint16_t context) noexcept { return context + process::worker_pool::group_id{1}; }
 
   // For CAF
-  static caf::actor_system::module* make(caf::actor_system& actors, caf::detail::type_list<>) { return new actor_scheduler(actors); }
   void start() override;
   void stop() override;
-  void enqueue(caf::resumable* actor) override { submit(actor); }
+  void enqueue(caf::resumable* actor) override { threads_.workers.submit(actor); }
+  void exec_later(caf::resumable* actor) override { threads_.workers.submit(actor); }
   caf::actor_clock& clock() noexcept override { return clock_; }
 
  private:
-  void exec_later(caf::resumable* actor) override { submit(actor); }
-  bool run(job actor) override;
-  void on_abandoned(job actor, const std::string& report) override;
-
-  caf::detail::thread_safe_actor_clock clock_;
-  std::thread clock_thread_;
+  actor_threads& threads_;
+  actor_clock clock_;
 };
 
 }  // namespace crema::actors

@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "base/process/assertion.hpp"
-#include "base/process/wake_batch.hpp"
-#include "base/process/watched_thread.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/store.hpp"
 
@@ -67,7 +65,7 @@ std::shared_ptr<const storage::journal_record> journal::append(append_request&& 
     if (first) defer_until_ = std::chrono::steady_clock::now() + settings_.linger;
     wake = (first || urgent_ != was_urgent) && std::exchange(sleeps_, false);
   }
-  if (wake) changed_.notify_one();
+  if (wake) wake_();
   return record;
 }
 
@@ -97,38 +95,56 @@ void journal::remove_listener(int id) {
   listeners_.erase(id);
 }
 
-void journal::start() {
-  thread_ = std::thread([this] {
-    const process::watched_thread watched("journal");  // it counts the books
-    work();
-  });
+void journal::start(actor_threads& threads) {
+  loop_ = threads.journals->make_loop([this] { return step(); });
+  wake_ = [loop = loop_] { loop->wake(); };
+  if (threads.rounds) {
+    rounds_ = &*threads.rounds;
+    member_ = rounds_->add({[this] { return depth() > 0; }, wake_});
+  }
+  wake_();
 }
 
 void journal::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-  }
-  changed_.notify_one();
-  if (thread_.joinable()) thread_.join();
+  std::unique_lock lock(mutex_);
+  if (std::exchange(stopping_, true) || !loop_) return;
+  wake_();
+  process::loop_pool::before_blocking();
+  drained_.wait(lock, [this] { return is_drained_; });
+  lock.unlock();
+  loop_->stop();
+  if (rounds_ != nullptr) rounds_->remove(member_);
 }
 
-// Urgent steps are committed immediately. Deferrable steps wait for an urgent one or for their time limit.
-void journal::work() {
-  std::unique_lock lock(mutex_);
-  for (;;) {
-    sleeps_ = true;
-    changed_.wait(lock, [this] { return failed_ || stopping_ || !queue_.steps.empty(); });
-    sleeps_ = true;
-    changed_.wait_until(lock, defer_until_, [this] { return failed_ || stopping_ || urgent_; });
-    sleeps_ = false;
-    if (failed_ || queue_.steps.empty()) return;
-    if (settings_.batch_wait.count() > 0) changed_.wait_for(lock, settings_.batch_wait, [this] { return stopping_; });
-    auto taken = take_queue();
-    lock.unlock();
-    write(std::move(taken));
-    lock.lock();
+// What follows the responses takes a step of its own, so that they leave first.
+process::instant journal::step() {
+  publish();
+  if (!commit_)
+    if (const auto again = take_batch(); !commit_) return again;
+  if (!advance_commit(wake_)) return process::event_loop::when_woken;
+  if (rounds_ != nullptr) rounds_->leave(member_, std::chrono::steady_clock::now());
+  return process::event_loop::at_once;
+}
+
+// Urgent steps are committed immediately. Deferrable steps wait for an urgent one or for their time limit. Returns when to try again.
+process::instant journal::take_batch() {
+  const auto now = std::chrono::steady_clock::now();
+  const std::lock_guard lock(mutex_);
+  sleeps_ = true;
+  if (failed_ || queue_.steps.empty()) {
+    if (rounds_ != nullptr) rounds_->leave(member_, now);
+    is_drained_ = stopping_;
+    if (is_drained_) drained_.notify_one();
+    return process::event_loop::when_woken;
   }
+  if (!urgent_ && !stopping_ && now < defer_until_ && (rounds_ == nullptr || !rounds_->includes(member_))) return defer_until_;
+  sleeps_ = false;
+  if (!gathers_until_) gathers_until_ = now + settings_.batch_wait;
+  if (!stopping_ && now < *gathers_until_) return *gathers_until_;
+  if (const auto turn = rounds_ != nullptr ? rounds_->enter(member_, now) : now; now < turn) return turn;
+  gathers_until_.reset();
+  commit_.emplace(commit{take_queue()});
+  return now;
 }
 
 journal::batch journal::take_queue() {
@@ -148,12 +164,13 @@ journal::batch journal::take_queue() {
   return taken;
 }
 
-bool journal::pump() {
-  std::unique_lock lock(mutex_);
-  if (failed_ || queue_.steps.empty()) return false;
-  auto taken = take_queue();
-  lock.unlock();
-  write(std::move(taken));
+bool journal::pump(const storage::waker& wake) {
+  if (!commit_) {
+    const std::lock_guard lock(mutex_);
+    if (failed_ || queue_.steps.empty()) return false;
+    commit_.emplace(commit{take_queue()});
+  }
+  if (advance_commit(wake)) publish();
   return true;
 }
 
@@ -162,27 +179,36 @@ std::chrono::microseconds journal::commit_age() const noexcept {
   return std::chrono::microseconds(failed_ ? 0 : now_us - std::min(now_us, commit_began_us_.load(std::memory_order_relaxed)));
 }
 
-void journal::write(batch b) {
-  const auto began_us = time_.steady_us();
-  commit_began_us_.store(began_us, std::memory_order_relaxed);
-  const auto changing = std::count_if(b.steps.begin(), b.steps.end(), [](const auto& s) {
-    return s.record || !s.changes.empty() || !s.meta.empty() || !s.replacements.empty();
-  });
+// Returns whether the commit has ended, in success or failure.
+bool journal::advance_commit(const storage::waker& wake) {
+  auto& c = *commit_;
   try {
-    if (changing > 0)
-      log_.write(b.steps);
-    else if (confirm_ && std::any_of(b.waiters.begin(), b.waiters.end(), [](const auto& w) { return !w.deferrable; }))
-      confirm_();
-  } catch (const std::exception& e) { return fail(e); }
-  commit_began_us_.store(no_commit, std::memory_order_relaxed);
-  if (changing > 0) {
-    commit_seconds_.observe(static_cast<double>(time_.steady_us() - began_us) / 1e6);
-    batch_records_.observe(static_cast<double>(changing));
+    if (!std::exchange(c.has_begun, true)) {
+      commit_began_us_.store(time_.steady_us(), std::memory_order_relaxed);
+      c.changing = std::count_if(c.of.steps.begin(), c.of.steps.end(), [](const auto& s) {
+        return s.record || !s.changes.empty() || !s.meta.empty() || !s.replacements.empty();
+      });
+      if (c.changing > 0) c.tx = log_.prepare(c.of.steps);
+    }
+    const auto is_awaited = [](const auto& w) { return !w.deferrable; };
+    if (c.tx ? !c.tx->try_commit(wake) : confirm_ && std::ranges::any_of(c.of.waiters, is_awaited) && !confirm_(wake)) return false;
+  } catch (const std::exception& e) {
+    fail(e);
+    return true;
   }
-  publish(b);
+  const auto began_us = commit_began_us_.exchange(no_commit, std::memory_order_relaxed);
+  if (c.changing > 0) {
+    commit_seconds_.observe(static_cast<double>(time_.steady_us() - began_us) / 1e6);
+    batch_records_.observe(static_cast<double>(c.changing));
+  }
+  auto committed = std::move(c.of);
+  commit_.reset();
+  answer(std::move(committed));
+  return true;
 }
 
 void journal::drop_queue() {
+  commit_.reset();
   batch dropped;  // declared before the lock, so destroyed after it: their destructors may want to append
   const std::lock_guard lock(mutex_);
   std::swap(dropped, queue_);
@@ -190,20 +216,21 @@ void journal::drop_queue() {
 }
 
 void journal::fail(const std::exception& why) {
-  if (failed_.exchange(true)) return;
+  failed_ = true;
   if (dynamic_cast<const storage::superseded*>(&why) != nullptr)
     telemetry::log(telemetry::level::info,
                    "leadership lost: the actors on this node stop, and the next leader continues from the last commit");
   else
     telemetry::log(telemetry::level::error, "the journal could not be written; the node stops and recovers from disk",
                    {{"reason", why.what()}});
+  commit_->tx.reset();
+  const auto unknown = std::move(commit_->of);  // its callers learn that last: the process may end first
   drop_queue();
-  changed_.notify_one();
   if (on_failure_) on_failure_(why.what());
 }
 
-void journal::publish(batch& b) {
-  const auto done = std::make_shared<committed_batch>();
+void journal::answer(batch b) {
+  auto done = std::make_shared<committed_batch>();
   done->previous = durable_.load();
   done->records.reserve(b.steps.size());
   for (auto& s : b.steps)
@@ -211,12 +238,17 @@ void journal::publish(batch& b) {
   done->next = done->records.empty() ? done->previous : done->records.back()->sequence + done->records.back()->width();
   assert_that(done->records.empty() || done->records.front()->sequence >= done->previous, "records become durable in order");
   durable_.store(done->next, std::memory_order_release);
+  for (const auto& w : b.waiters)
+    if (!w.deferrable) w.tell();
+  unanswered_ = std::move(b.waiters);
+  unpublished_ = std::move(done);
+}
 
-  for (const bool deferrable : {false, true}) {
-    const process::wake_batch answers;
-    for (const auto& w : b.waiters)
-      if (w.deferrable == deferrable) w.tell();
-  }
+void journal::publish() {
+  const committed_batch_ptr done = std::exchange(unpublished_, nullptr);
+  if (!done) return;
+  for (const auto& w : std::exchange(unanswered_, {}))
+    if (w.deferrable) w.tell();
   if (done->records.empty()) return;
   const std::lock_guard lock(listeners_mutex_);
   for (const auto& [id, tell] : listeners_) tell(done);

@@ -1,7 +1,7 @@
 // The journal: batches the actors' appends, writes each batch in one transaction, then runs its callbacks.
 //
 // Actors call append() from any thread. It assigns the step its log position and queues it, so the effects of later sends are ordered after
-// it. The journal's thread does the rest; in virtual time, a test calls pump(). A failed write stops the journal permanently: the batch's
+// it. The journal's loop does the rest; in virtual time, a test calls pump(). A failed write stops the journal permanently: the batch's
 // callbacks do not run, `on_failure` is called, and the node must restart. A failed sync is never retried.
 #pragma once
 
@@ -17,9 +17,9 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
+#include "actors/runtime/actor_threads.hpp"
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/settings.hpp"
@@ -95,16 +95,18 @@ class journal {
   /// Called once, on the journal's thread.
   void on_failure(std::function<void(const std::string&)> f) { on_failure_ = std::move(f); }
 
-  /// `confirm` runs before responses that need no write. If it throws, that counts as a failed write. Set it only before the start.
-  void confirm_by(std::function<void()> confirm) { confirm_ = std::move(confirm); }
+  /// `confirm` runs before responses that need no write. It is called as transaction::try_commit() is. Set it before the start.
+  void confirm_by(std::function<bool(const storage::waker&)> confirm) { confirm_ = std::move(confirm); }
   bool confirms() const noexcept { return confirm_ != nullptr; }
 
-  void start();
-  /// Writes what is queued, then ends the thread. Later appends are refused.
+  /// The threads must outlive the journal.
+  void start(actor_threads& threads);
+  /// Writes what is queued, then ends the loop. Later appends are refused.
   void stop();
-  /// Writes one batch. Returns false if the queue was empty.
-  bool pump();
-  /// Discards the queued steps.
+  /// Writes one batch. Returns false if the queue was empty. If is_committing() afterwards, call it again once `wake` was called.
+  bool pump(const storage::waker& wake = {});
+  bool is_committing() const noexcept { return commit_.has_value(); }
+  /// Discards the queued steps, and the commit in progress. Not while the loop runs.
   void drop_queue();
 
  private:
@@ -118,36 +120,53 @@ class journal {
     std::vector<storage::commit_item> steps;
     std::vector<waiter> waiters;
   };
-  void work();
+  struct commit {
+    batch of;
+    std::unique_ptr<storage::transaction> tx = nullptr;  // null: no step changes anything
+    std::ptrdiff_t changing = 0;                         // steps
+    bool has_begun = false;
+  };
+  process::instant step();
+  process::instant take_batch();
   batch take_queue();  ///< under the lock
-  void write(batch b);
-  void publish(batch& b);
+  bool advance_commit(const storage::waker& wake);
+  void answer(batch b);
+  void publish();
   void fail(const std::exception& why);
 
   const runtime_settings& settings_;
   const clock& time_;
   storage::journal_writer log_;
   alignas(64) std::mutex mutex_;
-  std::condition_variable changed_;
+  std::condition_variable drained_;
   batch queue_;
-  bool sleeps_ = false;                                // the journal's thread is asleep
+  bool sleeps_ = false;                                // the loop waits for steps
   bool waits_ = false, urgent_ = false;                // steps are queued; one of them is urgent, or there are many
   std::chrono::steady_clock::time_point defer_until_;  // applies while no step is urgent
   boost::unordered_flat_map<storage::lane, std::uint64_t> epochs_;
   std::uint64_t next_sequence_, floor_ = 0;
-  bool stopping_ = false;
+  bool stopping_ = false, is_drained_ = false;
   std::atomic<std::size_t> depth_{0};
   static constexpr std::int64_t no_commit = INT64_MAX;
   std::atomic<std::int64_t> commit_began_us_{no_commit};
   alignas(64) std::atomic<std::uint64_t> durable_;  // read by all threads, so it shares no cache line with what appends write
   std::atomic<bool> failed_{false};
   std::function<void(const std::string&)> on_failure_;
-  std::function<void()> confirm_;
+  std::function<bool(const storage::waker&)> confirm_;
   std::mutex listeners_mutex_;
   std::map<int, listener> listeners_;
   int next_listener_ = 0;
-  std::thread thread_;
   telemetry::histogram batch_records_, commit_seconds_;
+
+  // Of the loop
+  std::optional<commit> commit_;
+  std::optional<process::instant> gathers_until_;  // by `batch_wait`
+  std::vector<batch::waiter> unanswered_;          // with the next, what remains of the last commit
+  std::shared_ptr<committed_batch> unpublished_;
+  commit_rounds* rounds_ = nullptr;
+  commit_rounds::member member_;
+  storage::waker wake_ = [] {};
+  std::shared_ptr<process::event_loop> loop_;  // `wake_` shares it, since the store may keep a copy of that
 };
 
 }  // namespace crema::actors

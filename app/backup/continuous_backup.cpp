@@ -1,7 +1,6 @@
 #include "app/backup/continuous_backup.hpp"
 
 #include <condition_variable>
-#include <deque>
 #include <limits>
 #include <nlohmann/json.hpp>
 
@@ -69,13 +68,21 @@ continuous_backup::continuous_backup(parts p)
           })) {}
 
 void continuous_backup::start() {
+  constexpr std::size_t threads_max = 3, intervals_kept = 30;
+  const auto pool = std::make_shared<process::loop_pool>(
+      process::loop_pool::options{.name = "backup", .threads = std::min(shards_.size(), threads_max), .step_time_max = send_interval / 4});
   for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
     std::filesystem::remove_all(parts_.shards[shard].directory / storage::base_backup_directory_name);
     follow_leadership(shard);
-    threads_.push_back(std::async(std::launch::async, [this, shard] {
-      process::name_thread("backup");
-      follow_commits(shard);
-    }));
+    const auto ended = std::make_shared<std::promise<void>>();
+    threads_.push_back(ended->get_future());
+    const auto step = [this, shard, ended, ends = std::deque<std::uint64_t>(intervals_kept, 0)]() mutable {
+      if (ends.empty()) return process::event_loop::when_woken;
+      const auto next = follow_commits(shard, ends);
+      if (ends.empty()) ended->set_value();
+      return next;
+    };
+    senders_.emplace_back(pool->make_loop(step))->wake();
   }
   repeat_for_shards([this](std::size_t shard) {
     expire(shard);
@@ -95,6 +102,7 @@ void continuous_backup::repeat_for_shards(std::function<void(std::size_t)> work)
 
 void continuous_backup::stop() {
   if (stopping_.request_stop()) aborts_at_ = std::chrono::steady_clock::now() + shutdown_wait;
+  for (const auto& sender : senders_) sender->wake();
 }
 
 continuous_backup::~continuous_backup() {
@@ -109,20 +117,23 @@ continuous_backup::shard_state continuous_backup::state_of(std::size_t shard) co
   return shards_[shard];
 }
 
-// A follower keeps recent commits, so that it can continue the leader's chain after a failover.
-void continuous_backup::follow_commits(std::size_t shard) {
-  constexpr std::size_t intervals_kept = 30;
-  auto& commits = parts_.shards[shard].commits;
-  std::deque<std::uint64_t> ends(intervals_kept, 0);
-  repeat_until(stopping_.get_token(), send_interval, [&] {
-    follow_leadership(shard);
+// A follower keeps recent commits, so that it can continue the leader's chain after a failover. `ends`: of those that it held at each of
+// the last calls; emptied by the last one.
+process::instant continuous_backup::follow_commits(std::size_t shard, std::deque<std::uint64_t>& ends) {
+  if (stopping_.stop_requested()) {
+    state_of(shard).leadership.request_stop();
     send_commits(shard);
-    if (!state_of(shard).writer) commits.drop_before(ends.front());
-    ends.pop_front();
-    ends.push_back(commits.held().end);
-  });
-  state_of(shard).leadership.request_stop();
+    ends.clear();
+    return process::event_loop::when_woken;
+  }
+  const auto next = std::chrono::steady_clock::now() + send_interval;
+  auto& commits = parts_.shards[shard].commits;
+  follow_leadership(shard);
   send_commits(shard);
+  if (!state_of(shard).writer) commits.drop_before(ends.front());
+  ends.pop_front();
+  ends.push_back(commits.held().end);
+  return next;
 }
 
 void continuous_backup::follow_leadership(std::size_t shard) {

@@ -1,14 +1,16 @@
 // Runs the continuous backup of one system (storage/backup/), and reports on it. Start here.
 //
-// Each shard has a thread that sends its commits once a second, while this node leads it. One more thread makes the base backups, one at a
+// A few threads send each shard's commits once a second, while this node leads it. One more thread makes the base backups, one at a
 // time, and removes what has expired. Another one watches the disk. Commits never wait for any of them.
 #pragma once
 
+#include <deque>
 #include <future>
 #include <set>
 
 #include "actors/runtime/clock.hpp"
 #include "app/backup/settings.hpp"
+#include "base/process/loop_pool.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "storage/backup/backup_writer.hpp"
 
@@ -69,7 +71,7 @@ class continuous_backup {
   std::uint64_t wall_ms() const { return static_cast<std::uint64_t>(parts_.time.wall().ms); }
   std::optional<std::int64_t> age_ms() const;
   std::set<std::string> errors() const;
-  void follow_commits(std::size_t shard);
+  process::instant follow_commits(std::size_t shard, std::deque<std::uint64_t>& ends);
   void follow_leadership(std::size_t shard);
   void send_commits(std::size_t shard);
   void expire(std::size_t shard);
@@ -86,7 +88,8 @@ class continuous_backup {
   mutable std::mutex mutex_;
   std::vector<shard_state> shards_;
   const int metrics_refresh_;
-  std::vector<std::future<void>> threads_;
+  std::vector<std::future<void>> threads_;                     // also of the last commits of each shard
+  std::vector<std::unique_ptr<process::event_loop>> senders_;  // by shard
 };
 
 }  // namespace crema::offsite

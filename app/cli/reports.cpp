@@ -332,10 +332,18 @@ std::string connection_of(const json& member, const std::string& asked) {
   return "DOWN for " + since + (why.empty() ? "" : ": " + why);
 }
 
-// "0, 2"
+// "0, 2, 4-23": a range stands for four shards or more.
 std::string shards_at(const json& member, const char* name) {
+  std::vector<std::uint64_t> shards;
+  for (const auto& shard : array_at(member, name))
+    if (shard.is_number_unsigned()) shards.push_back(shard.get<std::uint64_t>());
   std::string text;
-  for (const auto& shard : array_at(member, name)) text += (text.empty() ? "" : ", ") + dump_json(shard);
+  for (std::size_t i = 0; i < shards.size(); ++i) {
+    text += (text.empty() ? "" : ", ") + std::to_string(shards[i]);
+    auto last = i;
+    while (last + 1 < shards.size() && shards[last + 1] == shards[last] + 1) ++last;
+    if (last - i >= 3) text += "-" + std::to_string(shards[i = last]);
+  }
   return text;
 }
 

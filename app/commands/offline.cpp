@@ -54,15 +54,16 @@ storage::node_store_options to_read(const config::values& v) {
   return o;
 }
 
-storage::node_store_options to_restore(const config::values& v) {
+storage::node_store_options to_restore(const config::values& v, shard_id shards) {
   auto o = store_options_of(v);
+  for (auto* const bytes : {&o.log.log.segment_bytes, &o.state.preallocate_bytes}) *bytes /= shards;  // here each shard has its own
   o.state.to_restore = true;
   return o;
 }
 
 // Each flush rewrites much of the index, so they are few and large.
 storage::node_store_options to_replay(const config::values& v, shard_id shards) {
-  auto o = to_restore(v);
+  auto o = to_restore(v, shards);
   o.filter_bytes = config::settings_of(v).store.filter_bytes;  // views search for rows that are not there yet
   o.log.skips_log = true;
   const auto factor = std::max<shard_id>(4 / shards, 1);
@@ -113,7 +114,8 @@ std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& di
   if (const auto missing = std::find_if(all.begin(), all.end(), lacks_replica); missing != all.end())
     storage::throw_format_error(
         missing->string() + " has no data, as the replicas of that shard are on other nodes (cluster.replicas). Put " +
-        missing->filename().string() + " of such a node in its place, while that node is stopped; or take a backup.");
+        missing->filename().string() +
+        " of such a node in its place, with a copy of that node's `log` directory in it, while that node is stopped; or take a backup.");
   return all;
 }
 
@@ -175,6 +177,10 @@ void begin_history_in(storage::store& data, const system_declaration& system) {
 bool repair_log(const std::filesystem::path& directory, storage::node_store_options options, const system_declaration& system, bool yes) {
   options.state.read_only = !yes;
   auto state = storage::open_state_store(directory, options);
+  if (const auto place = storage::read_state_position(*state->read()); place && place->stream != storage::private_stream && !place->closed)
+    throw storage::storage_error(storage::storage_errc::unsupported,
+                                 "A log that several shards share cannot be truncated. Verify without --repair; if the log is damaged, "
+                                 "restore a backup.");
   const auto log = storage::log_directory_of(directory);
   const auto loss = storage::find_loss(*state, log);
   if (!loss) return true;
@@ -269,8 +275,8 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   const auto report = [&] {
     if (!options.replay && !upto.sequence && then == before) try {
         if (!is_safe_to_copy) throw storage::needs_replay("a data file is damaged, or was not closed");
-        return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings), system, process::random_number(),
-                                        on_all_cores(), now);
+        return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings, then), system,
+                                        process::random_number(), on_all_cores(), now);
       } catch (const storage::needs_replay& why) { std::cerr << "The journal is replayed, because " << why.what() << ".\n"; }
     if (options.dry_run) return storage::plan_restore(source, system, upto, on_all_cores(), then);
     for (const auto& shard : targets) to.push_back(storage::open_node_store(shard, to_replay(options.settings, then)));
@@ -285,8 +291,8 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   if (!download)
     for (const auto& shard : targets) storage::register_backup(shard, all.directories().front());
   if (targets.size() > 1)
-    std::cout << with_program_name("To start a cluster from it: crema serve --node n1 --cluster-listen HOST:PORT --data ")
-              << directory.string() << " --set cluster.shards=" << then << '\n';
+    std::cout << with_program_name("To serve it: crema serve --data ") << directory.string() << " --set cluster.shards=" << then
+              << "\nTo start a cluster from it, add: --node n1 --cluster-listen HOST:PORT\n";
   return cli::ok;
 }
 

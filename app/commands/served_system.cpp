@@ -12,17 +12,18 @@
 #include <thread>
 
 #include <crema/declaration.hpp>
-#include "actors/node.hpp"
-#include "actors/stored_feed.hpp"
+#include "actors/runtime/actor_threads.hpp"
 #include "app/cli/cli.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
 #include "cluster/member/member.hpp"
+#include "cluster/member/standalone_node.hpp"
 #include "cluster/member/system_environment.hpp"
 #include "config/text_formats.hpp"
 #include "core/permissions.hpp"
 #include "storage/erasure/redaction.hpp"
+#include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
@@ -35,8 +36,7 @@ namespace {
 void kill_this_process() { ::kill(::getpid(), SIGKILL); }
 
 // Where faults are enabled, the store fails when it is told to. A torn commit: another thread kills the process while this one writes.
-std::shared_ptr<storage::fault_plan> disk_faults_of(const config::node_settings& s) {
-  if (!s.runtime.faults_enabled) return nullptr;
+std::shared_ptr<storage::store> with_disk_faults(std::shared_ptr<storage::store> data, actors::node_dependencies& parts) {
   const auto seed = process::random_number();
   auto plan = std::make_shared<storage::fault_plan>(seed);
   plan->on_torn([random = std::make_shared<actors::random_source>(seed)] {
@@ -45,7 +45,8 @@ std::shared_ptr<storage::fault_plan> disk_faults_of(const config::node_settings&
       kill_this_process();
     }).detach();
   });
-  return plan;
+  parts.install_commit_hook = [plan](storage::commit_fault_hook ask) { plan->advise(std::move(ask)); };
+  return storage::make_faulty_store(std::move(data), plan);
 }
 
 // Memory is ahead of the disk, so no more requests may be served. Exit now, and recover at the next start.
@@ -98,40 +99,47 @@ void require_all_shards(const std::filesystem::path& directory, const cluster::n
     if (!std::filesystem::exists(directory / name)) missing.append(missing.empty() ? "" : ", ").append(name);
   }
   if (has_data && !missing.empty() && std::ranges::all_of(c.join, is_own))
-    throw config::config_error(directory.string() + " lacks " + missing +
-                               "; restore a backup, or name in cluster.join a node that has the data. If there were fewer shards, set "
-                               "cluster.shards back");
+    throw config::config_error(directory.string() + " lacks " + missing + "; restore a backup" +
+                               (c.node.empty() ? "" : ", or name in cluster.join a node that has the data"));
   for (shard_id shard = 0; !has_data && shard < c.shards; ++shard)
     storage::make_private_directories(directory / storage::name_of_shard(shard));
 }
 
-// Data in one shard and data in several lie in different places. Without this check, those that are there would look lost.
+// Changes nothing where there are data. A node that never got past its first start with another number begins anew.
+void require_shard_count(const std::filesystem::path& directory, const config::node_settings& s) {
+  const auto found = storage::shards_in(directory);
+  const bool has_one = std::filesystem::exists(directory / storage::data_file_name);
+  if ((found == 0 && !has_one) || (s.cluster.shards == 1 ? found == 0 : found == s.cluster.shards && !has_one)) return;
+  const auto stored = cluster::stored_shard_count(directory, s.store);
+  if (has_one && (found > 0 || stored > 1))
+    throw config::config_error((directory / storage::data_file_name).string() +
+                               " belongs to one of several shards. Set data.directory to the directory that has only shard-0, shard-1, …");
+  if (stored == s.cluster.shards) return;
+  if (stored != 0)
+    throw config::config_error(directory.string() + " has data in " + std::to_string(stored) + (stored == 1 ? " shard" : " shards") +
+                               ", and cluster.shards is " + std::to_string(s.cluster.shards) +
+                               with_program_name(". Set cluster.shards back; only 'crema restore --shards' changes the number"));
+  const storage::directory_lock lock(directory);
+  if (has_one) storage::write_contents(directory, {});
+  storage::remove_file(directory / storage::data_file_name);
+  for (auto shard = found; shard-- > 0;) std::filesystem::remove_all(directory / storage::name_of_shard(shard));
+}
+
 std::filesystem::path directory_of(const config::node_settings& s, const std::string& system_prefix) {
   auto directory = std::filesystem::path(s.data_directory) / system_prefix;
-  const auto shards = s.cluster.node.empty() ? 1 : s.cluster.shards;
   // Its shards were copied one after the other. Each would drop the next messages of one that was copied before it, as duplicates.
   if (std::filesystem::exists(directory / storage::manifest_file_name))
     throw config::config_error(directory.string() +
                                with_program_name(" is a backup of several shards; create a data directory from it with 'crema restore ") +
                                directory.string() + " --data NEW'");
-  const bool has_more = storage::shards_in(directory) > (shards > 1 ? shards : 0);
-  if (has_more || (shards > 1 && std::filesystem::exists(directory / storage::data_file_name)))
-    throw config::config_error(directory.string() + " has data in " + (has_more ? "more" : "fewer") + " shards than " +
-                               std::to_string(shards) + ", which cannot change; set cluster.shards back, or choose another data.directory");
-  if (shards > 1) require_all_shards(directory, s.cluster);
+  require_shard_count(directory, s);
+  if (s.cluster.shards > 1) require_all_shards(directory, s.cluster);
   return directory;
-}
-
-std::unique_ptr<storage::store> open_store(const served_system& s, const std::string& system_prefix, bool must_exist) {
-  auto options = store_options_of(s.settings, s.system, must_exist);
-  if (!s.recent_commits.empty()) options.log.recent_commits = s.recent_commits.front();
-  auto store = storage::open_node_store(directory_of(s.settings, system_prefix), options);
-  return s.disk_faults ? storage::make_faulty_store(std::move(store), s.disk_faults) : std::move(store);
 }
 
 std::vector<std::filesystem::path> shard_directories_of(const config::node_settings& s, const std::string& system_prefix) {
   const auto directory = std::filesystem::path(s.data_directory) / system_prefix;
-  if (s.cluster.node.empty() || s.cluster.shards == 1) return {directory};
+  if (s.cluster.shards == 1) return {directory};
   std::vector<std::filesystem::path> all;
   while (all.size() < s.cluster.shards) all.push_back(directory / storage::name_of_shard(all.size()));
   return all;
@@ -139,7 +147,8 @@ std::vector<std::filesystem::path> shard_directories_of(const config::node_setti
 
 std::vector<std::shared_ptr<storage::commit_buffer>> commit_buffers_of(const config::node_settings& s) {
   std::vector<std::shared_ptr<storage::commit_buffer>> all(s.backup.url.empty() ? 0 : shard_directories_of(s, {}).size());
-  for (auto& buffer : all) buffer = std::make_shared<storage::commit_buffer>(s.backup.buffer_bytes);
+  for (auto& buffer : all)
+    buffer = std::make_shared<storage::commit_buffer>(cluster::share_of(s.backup.buffer_bytes, all.size(), 16U << 20U));
   return all;
 }
 
@@ -147,10 +156,12 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
   s.metrics.make_gauge("crema_backup_enabled", "1 if backup.url is set").set(s.recent_commits.empty() ? 0 : 1);
   if (s.recent_commits.empty()) return nullptr;
   std::vector<offsite::continuous_backup::source> shards;
+  auto* const alone = dynamic_cast<cluster::standalone_node*>(s.runs.get());
   for (shard_id shard = 0; const auto& directory : shard_directories_of(s.settings, system_prefix)) {
-    auto* const host = s.store ? nullptr : &dynamic_cast<cluster::member&>(*s.runs).host(shard);
-    shards.push_back(
-        {s.store ? *s.store : host->state(), *s.recent_commits[shard++], directory, [host] { return host == nullptr || host->leads(); }});
+    auto* const host = alone != nullptr ? nullptr : &dynamic_cast<cluster::member&>(*s.runs).host(shard);
+    shards.push_back({alone != nullptr ? alone->store(shard) : host->state(), *s.recent_commits[shard], directory,
+                      [host] { return host == nullptr || host->leads(); }});
+    ++shard;
   }
   const auto history = [&s] { return std::string(s.runs->facade().history()); };
   const auto common_sequence = [&s, count = shards.size()] { return s.runs->facade().next_offset() / count; };
@@ -239,66 +250,48 @@ config::node_settings configure(const config::values& v, const system_declaratio
   return settings;
 }
 
-class single_node final : public deployment {
- public:
-  single_node(const actors::node_dependencies& parts, const actors::runtime_settings& settings)
-      : node_(parts, settings), feed_(*parts.system, *parts.store, [this] { return leader(); }) {}
-
-  system_facade& facade() noexcept override { return node_; }
-  std::vector<feed_source*> feeds() override { return {&feed_}; }
-  void start() override { node_.start(); }
-  void stop() override { node_.stop(); }
-  void cancel_backups() override { node_.cancel_backups(); }
-
- private:
-  // Always this node, in one term. The pointer does not own it.
-  actors::stored_feed::leader leader() { return {{std::shared_ptr<void>(), &node_}, 1}; }
-
-  actors::node node_;
-  actors::stored_feed feed_;
-};
-
 std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_prefix, bool must_exist, const shared_dependencies& shared) {
   const auto& settings = s.settings;
-  const auto directory = directory_of(settings, system_prefix);
-  const auto runtime = runtime_settings_of(settings);
-  actors::node_dependencies node;
-  node.system = &s.system;
-  node.store = s.store.get();
-  node.time = &shared.time;
-  node.metrics = &s.metrics;
-  node.traces = &s.traces;
-  node.sink = s.adapters.sink;
-  node.transport = s.services;
-  if (s.adapters.make_copy) node.copy = s.adapters.make_copy({});
-  if (s.disk_faults) node.install_commit_hook = [plan = s.disk_faults](storage::commit_fault_hook ask) { plan->advise(std::move(ask)); };
-  node.kill_process = kill_this_process;
-  node.on_failure = [name = s.system.name](const std::string& why) { end_process(name, why); };
-  if (s.store) return std::make_unique<single_node>(node, runtime);
-  const auto store = store_options_of(settings, s.system, must_exist);
-  const auto start_actors = [&settings](std::shared_ptr<storage::store> state, actors::node_dependencies parts, const auto& of_shard) {
-    if (const auto plan = disk_faults_of(settings)) {
-      state = storage::make_faulty_store(std::move(state), plan);
-      parts.install_commit_hook = [plan](storage::commit_fault_hook ask) { plan->advise(std::move(ask)); };
-    }
-    return cluster::start_actor_threads(std::move(state), std::move(parts), of_shard);
-  };
-  return cluster::make_member({cluster::make_system_environment(), settings.cluster, directory, store, runtime, node, CREMA_VERSION,
-                               storage::declaration_digest(s.system), start_actors, s.adapters.make_copy, s.recent_commits});
+  const bool is_standalone = settings.cluster.node.empty();
+  cluster::member_dependencies p;
+  p.directory = directory_of(settings, system_prefix);
+  p.cluster = settings.cluster;
+  p.store = store_options_of(settings, s.system, must_exist);
+  p.runtime = runtime_settings_of(settings);
+  p.node.system = &s.system;
+  p.node.time = &shared.time;
+  p.node.metrics = &s.metrics;
+  p.node.traces = &s.traces;
+  p.node.sink = s.adapters.sink;
+  p.node.transport = s.services;
+  p.node.kill_process = kill_this_process;
+  p.node.on_failure = [name = s.system.name](const std::string& why) { end_process(name, why); };
+  p.node.threads = std::make_shared<actors::actor_threads>(s.system, p.runtime.threads, p.cluster.shards);
+  if (!is_standalone || p.cluster.shards > 1) p.env = cluster::make_system_environment(p.node.threads->journals);
+  p.version = CREMA_VERSION;
+  p.make_copy = s.adapters.make_copy;
+  p.recent_commits = s.recent_commits;
+  if (p.runtime.faults_enabled) p.wrap_store = with_disk_faults;
+  if (is_standalone) return std::make_unique<cluster::standalone_node>(p);
+  p.declaration = storage::declaration_digest(s.system);
+  return cluster::make_member(p);
 }
 
 // Verifies suspect data before they are served.
 void check_before_serving(served_system& s, const process::signals& signals) {
-  if (!s.store) return;
-  if (const auto integrity_warning = s.store->integrity_warning(); !integrity_warning.empty())
-    std::cerr << program_name() << ": " << integrity_warning << "; all data is verified before '" << s.system.name << "' is served"
-              << std::endl;
+  auto* const alone = dynamic_cast<cluster::standalone_node*>(s.runs.get());
   const auto progress = [&](const std::string& what, std::uint64_t per_mille) {
     if (signals.wait_for(std::chrono::milliseconds(0)) == process::request::end)
       throw storage::storage_error(storage::storage_errc::stopped, "stopped before verification finished; start the node again");
     storage::progress_to_stderr(what, per_mille);
   };
-  storage::check_integrity(*s.store, s.system, {progress, process::available_cores()});
+  for (shard_id shard = 0; alone != nullptr && shard < s.settings.cluster.shards; ++shard) {
+    auto& store = alone->store(shard);
+    if (const auto integrity_warning = store.integrity_warning(); !integrity_warning.empty())
+      std::cerr << program_name() << ": " << integrity_warning << "; all data is verified before '" << s.system.name << "' is served"
+                << std::endl;
+    storage::check_integrity(store, s.system, {progress, process::available_cores()});
+  }
 }
 
 }  // namespace
@@ -311,8 +304,6 @@ served_system::served_system(const config::values& v, system_declaration declare
       services(
           std::make_shared<outbound::service_client>(system, settings.endpoints, settings.runtime.system, config::requires_sign_in(v))),
       recent_commits(commit_buffers_of(settings)),
-      disk_faults(settings.cluster.node.empty() ? disk_faults_of(settings) : nullptr),
-      store(settings.cluster.node.empty() ? open_store(*this, system_prefix, must_exist) : nullptr),
       metrics(shared.metrics, system_prefix.empty() ? telemetry::labels{} : telemetry::labels{{"system", system_prefix}}),
       traces(trace_settings_of(settings)),
       recent_metrics(system_prefix) {

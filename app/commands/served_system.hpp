@@ -23,7 +23,6 @@
 #include "config/settings.hpp"
 #include "core/ports/deployment.hpp"
 #include "storage/kv/directory/data_directory.hpp"
-#include "storage/kv/faulty/faulty_store.hpp"
 
 namespace crema::commands {
 
@@ -47,8 +46,6 @@ struct served_system {
   const config::node_settings settings;
   const std::shared_ptr<outbound::service_client> services;
   const std::vector<std::shared_ptr<storage::commit_buffer>> recent_commits;  ///< by shard; none without continuous backup
-  const std::shared_ptr<storage::fault_plan> disk_faults;                     ///< of `store`; absent where faults are not enabled
-  const std::unique_ptr<storage::store> store;                                ///< absent in a cluster: there the replica has it
   telemetry::metrics metrics;
   telemetry::trace_ring traces;
   telemetry::time_series recent_metrics;

@@ -15,6 +15,8 @@ namespace crema::process {
 /// Defers the creating thread's wake-ups for its lifetime. A nested batch has no effect.
 class wake_batch {
  public:
+  using wake_ups = std::vector<std::pair<const void*, std::function<void()>>>;
+
   /// `schedule_flush` is called at the first deferred wake-up, and must arrange a flush() soon. Without it, the destructor flushes.
   explicit wake_batch(std::function<void()> schedule_flush = {}) : schedule_flush_(std::move(schedule_flush)) {
     if (current == nullptr) current = this;
@@ -33,21 +35,35 @@ class wake_batch {
   static void wake(const void* whom, WakeUp wake_up) {
     if (current == nullptr) return wake_up();
     auto& kept = current->kept_;
-    if (std::any_of(kept.begin(), kept.end(), [whom](const auto& k) { return k.first == whom; })) return;
+    if (has(kept, whom)) return;
     kept.emplace_back(whom, std::move(wake_up));
     if (kept.size() == 1 && current->schedule_flush_) current->schedule_flush_();
   }
 
   /// Runs this thread's deferred wake-ups, if any. Also call it before waiting for a thread whose wake-up may be deferred.
   static void flush() {
-    while (current != nullptr && !current->kept_.empty())
-      for (const auto& [whom, wake_up] : std::exchange(current->kept_, {})) wake_up();
+    while (current != nullptr && !current->kept_.empty()) run(std::exchange(current->kept_, {}));
+  }
+
+  /// For a round that may end on another thread, which then calls run().
+  void move_to(wake_ups& of_round) {
+    for (auto& k : kept_)
+      if (!has(of_round, k.first)) of_round.push_back(std::move(k));
+    kept_.clear();
+  }
+  static void run(wake_ups&& all) {
+    for (const auto& [whom, wake_up] : all) wake_up();
+    all.clear();
   }
 
  private:
+  static bool has(const wake_ups& all, const void* whom) {
+    return std::any_of(all.begin(), all.end(), [whom](const auto& k) { return k.first == whom; });
+  }
+
   static inline thread_local wake_batch* current = nullptr;
   const std::function<void()> schedule_flush_;
-  std::vector<std::pair<const void*, std::function<void()>>> kept_;
+  wake_ups kept_;
 };
 
 }  // namespace crema::process

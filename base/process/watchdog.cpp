@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/process/loop_pool.hpp"
 #include "base/process/process.hpp"
 #include "base/process/quarantine.hpp"
 #include "base/process/watched_thread.hpp"
@@ -29,17 +30,18 @@ class watch {
   };
   struct lost_thread {
     stuck_step step;
-    const worker_pool* pool;  // null once that has ended
+    const void* owner;  // null once that has ended
   };
 
   watch() {
     std::thread([this] { run(); }).detach();
   }
 
-  std::mutex mutex;  // guards the next four; locked before a pool's
+  std::mutex mutex;  // guards the next five; locked before a pool's
   watchdog::settings settings;
   std::list<thread_entry> threads;
   std::vector<worker_pool*> pools;
+  std::vector<loop_pool*> loop_pools;
   std::vector<lost_thread> lost;
 
  private:
@@ -58,13 +60,15 @@ class watch {
         at = is_lost(*at) ? threads.erase(at) : std::next(at);
       }
       for (auto* const pool : pools) pool->supervise();
+      for (auto* const pool : loop_pools)
+        if (pool->supervise()) quiet = {};
     }
   }
 
   bool is_lost(thread_entry& e) {
     auto& thread = *e.thread;
-    const bool is_in_the_way = thread.pool() != nullptr && thread.pool()->is_stopping() && !thread.is_in_critical_section() &&
-                               thread.busy_time() >= watchdog::stuck_after;
+    const bool is_in_the_way = thread.busy_time() >= watchdog::stuck_after && thread.pool() != nullptr &&
+                               thread.pool()->is_stopping(thread.owner()) && !thread.is_in_critical_section();
     if (!is_in_the_way && thread.step_age() < std::min(watchdog::stuck_after, settings.step_timeout)) {
       e.stuck.reset();
       return false;
@@ -89,7 +93,7 @@ class watch {
     const auto report = step.name() + " did not return within " + std::to_string(settings.step_timeout.count()) +
                         " ms (runtime.stepTimeoutMs). Stack trace:" + step.stack_text();
     if (has_timed_out) quarantine::add({quarantine::build_id(), quarantine::names_of(label), label.identity, report});
-    lost.push_back({std::move(step), *pool});
+    lost.push_back({std::move(step), e.thread->owner()});
     (*pool)->replace(*e.thread, report);
     if (lost.size() == watchdog::lost_threads_max && settings.on_exhausted) settings.on_exhausted();
   }
@@ -108,13 +112,13 @@ void watchdog::configure(settings s) {
   the_watch().settings = std::move(s);
 }
 
-std::vector<stuck_step> watchdog::stuck_steps(const worker_pool* pool) {
+std::vector<stuck_step> watchdog::stuck_steps(const void* owner) {
   std::vector<stuck_step> all;
   const std::lock_guard lock(the_watch().mutex);
   for (const auto& e : the_watch().threads)
-    if (e.stuck && (pool == nullptr || pool == e.thread->pool())) all.push_back(*e.stuck);
+    if (e.stuck && (owner == nullptr || owner == e.thread->owner())) all.push_back(*e.stuck);
   for (const auto& l : the_watch().lost)
-    if (pool == nullptr || pool == l.pool) all.push_back(l.step);
+    if (owner == nullptr || owner == l.owner) all.push_back(l.step);
   return all;
 }
 
@@ -141,8 +145,22 @@ void watchdog::add(worker_pool& pool) {
 void watchdog::remove(worker_pool& pool) {
   const std::lock_guard lock(the_watch().mutex);
   std::erase(the_watch().pools, &pool);
+}
+
+void watchdog::add(loop_pool& pool) {
+  const std::lock_guard lock(the_watch().mutex);
+  the_watch().loop_pools.push_back(&pool);
+}
+
+void watchdog::remove(loop_pool& pool) {
+  const std::lock_guard lock(the_watch().mutex);
+  std::erase(the_watch().loop_pools, &pool);
+}
+
+void watchdog::forget_owner(const void* owner) {
+  const std::lock_guard lock(the_watch().mutex);
   for (auto& l : the_watch().lost)
-    if (l.pool == &pool) l.pool = nullptr;
+    if (l.owner == owner) l.owner = nullptr;
 }
 
 }  // namespace crema::process

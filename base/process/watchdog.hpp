@@ -13,6 +13,7 @@
 
 namespace crema::process {
 
+class loop_pool;
 class watched_thread;
 class worker_pool;
 
@@ -31,8 +32,8 @@ class watchdog {
   };
   static void configure(settings s);
 
-  /// Those that are stuck now, then the abandoned ones. With `pool`, only those of its threads.
-  static std::vector<stuck_step> stuck_steps(const worker_pool* pool = nullptr);
+  /// Those that are stuck now, then the abandoned ones. With `owner`, only those of its jobs (worker_pool.hpp).
+  static std::vector<stuck_step> stuck_steps(const void* owner = nullptr);
   /// If it is not 0, the process must end without running destructors: such a thread may still use the declaration.
   static std::size_t lost_threads();
 
@@ -41,6 +42,10 @@ class watchdog {
   static void remove(watched_thread& thread);
   static void add(worker_pool& pool);
   static void remove(worker_pool& pool);
+  static void add(loop_pool& pool);
+  static void remove(loop_pool& pool);
+  /// Another one may get its address.
+  static void forget_owner(const void* owner);
 };
 
 }  // namespace crema::process

@@ -72,11 +72,11 @@ bool watched_thread::sample(std::chrono::milliseconds elapsed) {
     processor_time_before_.reset();
     description_.reset();
   }
-  if (!is_in_step) {
+  if (const auto* const of_job = owner(); std::exchange(seen_owner_, of_job) != of_job || !is_in_step) {
     samples_in_steps_ = 0;
     busy_time_ = {};
-    return now != before;
   }
+  if (!is_in_step) return now != before;
   const bool waits_for_engine = now == before && (now & in_engine) != 0;  // a slow disk is not the step's fault
   if (samples_in_this_step_++ > 0 && !waits_for_engine) step_age_ += elapsed;
   if (samples_in_steps_++ > 0) busy_time_ += elapsed;

@@ -32,6 +32,7 @@ class watched_thread {
   static constinit inline thread_local watched_thread* current = nullptr;
 
   // By the thread itself. If its step was abandoned, only enter_step() returns.
+  void set_owner(const void* of_job) noexcept { owner_.store(of_job, std::memory_order_relaxed); }
   void enter_step(const step_label& label) noexcept {
     label_.store(&label, std::memory_order_relaxed);
     state_.store(state_.load(std::memory_order_relaxed) + next_step + in_step, std::memory_order_release);
@@ -63,6 +64,8 @@ class watched_thread {
   std::chrono::milliseconds step_age() const noexcept { return step_age_; }
   std::chrono::milliseconds busy_time() const noexcept { return busy_time_; }
   const worker_pool* pool() const noexcept { return pool_; }
+  /// Of the job that it runs for its pool.
+  const void* owner() const noexcept { return owner_.load(std::memory_order_relaxed); }
 
   /// Interrupts the thread to get its stack, once for each step. Returns nullopt until the thread has answered.
   std::optional<stuck_step> describe_step();
@@ -90,6 +93,7 @@ class watched_thread {
 
   std::atomic<std::uint64_t> state_{0};
   std::atomic<const step_label*> label_{nullptr};
+  std::atomic<const void*> owner_{nullptr};
   std::atomic<int> critical_sections_{0};
   const worker_pool* const pool_;
   const pthread_t handle_ = ::pthread_self();
@@ -105,6 +109,7 @@ class watched_thread {
   std::uint64_t seen_ = 0, asked_step_ = 0;
   std::uint32_t samples_in_steps_ = 0, samples_in_this_step_ = 0;
   std::chrono::milliseconds step_age_{0}, busy_time_{0};
+  const void* seen_owner_ = nullptr;
   std::chrono::nanoseconds processor_time_{0};
   std::optional<std::chrono::nanoseconds> processor_time_before_;  // of the present step
   std::optional<stuck_step> description_;                          // likewise

@@ -35,10 +35,9 @@ void worker_pool::start(std::size_t workers) {
 }
 
 void worker_pool::stop() {
-  prepare_to_stop();
+  prepare_to_stop(this);
+  await_jobs_of(this);
   std::unique_lock lock(mutex_);
-  awaits_idle_ = true;
-  idle_.wait(lock, [this] { return is_idle(); });
   has_stopped_ = true;
   for (auto& l : lanes_)
     while (!l.sleepers.empty()) wake_one(l);
@@ -48,15 +47,31 @@ void worker_pool::stop() {
   workers_.clear();
 }
 
-bool worker_pool::is_idle() const {
-  return std::ranges::all_of(lanes_, [](const lane& l) { return l.queue.empty(); }) &&
-         std::ranges::all_of(workers_, [](const worker& w) { return w.running == nullptr; });
+void worker_pool::prepare_to_stop(const void* owner) {
+  const std::lock_guard lock(mutex_);
+  stopping_.push_back(owner);
 }
 
-std::vector<worker_pool::job> worker_pool::take_leftovers() {
+bool worker_pool::is_stopping(const void* owner) const {
   const std::lock_guard lock(mutex_);
-  const auto all = std::exchange(shared_.queue, {});
-  return {all.begin(), all.end()};
+  return std::ranges::count(stopping_, owner) > 0;
+}
+
+void worker_pool::await_jobs_of(const void* owner) {
+  std::unique_lock lock(mutex_);
+  ++awaiting_jobs_;
+  job_ended_.wait(lock, [&] { return has_stopped_ || !has_jobs_of(owner); });
+  --awaiting_jobs_;
+  std::erase(stopping_, owner);
+  lock.unlock();
+  watchdog::forget_owner(owner);
+}
+
+bool worker_pool::has_jobs_of(const void* owner) const {
+  const auto is_its = [&](job j) { return j != nullptr && owner_of(j) == owner; };
+  const auto has_one = [&](const worker& w) { return (w.running != nullptr && w.watched->owner() == owner) || is_its(w.next); };
+  return std::ranges::any_of(workers_, has_one) ||
+         std::ranges::any_of(lanes_, [&](const lane& l) { return std::ranges::any_of(l.queue, is_its); });
 }
 
 [[gnu::flatten]] void worker_pool::submit(job j) {
@@ -109,8 +124,11 @@ bool worker_pool::may_continue_slowly(worker& w, group_id group) const noexcept 
       w.has_worked = false;
       const bool runs_again = run(j);
       if (runs_again) {
-        if (auto* const woken = w.next.exchange(nullptr)) share(shared_, woken, std::unique_lock(mutex_));
         std::unique_lock again(mutex_);
+        if (auto* const woken = w.next.exchange(nullptr)) {
+          shared_.queue.push_back(woken);
+          wake_one(shared_);
+        }
         auto& own = lanes_[w.group];
         share(own.is_isolated ? own : shared_, j, std::move(again));
       }
@@ -125,12 +143,12 @@ bool worker_pool::may_continue_slowly(worker& w, group_id group) const noexcept 
 // Null: the worker ends.
 worker_pool::job worker_pool::take(worker& w, std::unique_lock<std::mutex>& lock) {
   auto& own = lane_of(w);
+  if (awaiting_jobs_ > 0) job_ended_.notify_all();
   if (auto* const next = w.next.exchange(nullptr, std::memory_order_relaxed)) {
-    if (own.queue.empty() && !w.is_replaced) return w.running = next;
+    if (own.queue.empty() && !w.is_replaced) return begin(w, next);
     own.queue.push_back(next);
   }
   w.running = nullptr;
-  if (awaits_idle_) idle_.notify_one();
   if (w.is_replaced) {
     --w.slowed_by->replaced;
     wake_one(own);
@@ -145,10 +163,15 @@ worker_pool::job worker_pool::take(worker& w, std::unique_lock<std::mutex>& lock
     --own.workers;
     return nullptr;
   }
-  w.running = own.queue.front();
+  begin(w, own.queue.front());
   own.queue.pop_front();
   if (w.home != nullptr) own.queued_at.pop_front();
   return w.running;
+}
+
+worker_pool::job worker_pool::begin(worker& w, job j) const noexcept {
+  w.watched->set_owner(owner_of(j));
+  return w.running = j;
 }
 
 bool worker_pool::runs_only_caller() const {
@@ -235,7 +258,7 @@ void worker_pool::replace(const watched_thread& lost, const std::string& report)
   --at->slowed_by->replaced;
   at->thread.detach();
   workers_.erase(at);
-  idle_.notify_one();
+  job_ended_.notify_all();
 }
 
 }  // namespace crema::process

@@ -40,12 +40,15 @@ class worker_pool {
   /// Call it before any job runs.
   void add_group(const std::string& name);
   void start(std::size_t workers);
-  /// From now on, a thread that is busy with steps for watchdog::stuck_after is abandoned, so that stop() need not wait for the timeout.
-  void prepare_to_stop() noexcept { is_stopping_ = true; }
-  bool is_stopping() const noexcept { return is_stopping_; }
-  /// Waits until no job is left, then ends the threads. Jobs that are submitted later do not run: see take_leftovers().
+  /// Waits for the jobs whose owner is the pool, then ends the threads. Jobs that are submitted later do not run.
   void stop();
-  std::vector<job> take_leftovers();
+
+  /// From now on, a thread that is busy with this owner's steps for watchdog::stuck_after is abandoned, so that await_jobs_of() need not
+  /// wait for the timeout.
+  void prepare_to_stop(const void* owner);
+  bool is_stopping(const void* owner) const;
+  /// Waits until none of its jobs runs or is queued, and forgets the owner.
+  void await_jobs_of(const void* owner);
 
   /// Any thread.
   void submit(job j);
@@ -59,6 +62,7 @@ class worker_pool {
            current->pool->may_continue_slowly(*current, group);
   }
 
+  bool is_on_own_thread() const noexcept { return current != nullptr && current->pool == this; }
   /// Whether the calling job is the only one that runs on a shared worker, or waits for one.
   bool runs_only_caller() const;
   struct backlog {
@@ -75,6 +79,8 @@ class worker_pool {
   void replace(const watched_thread& lost, const std::string& report);
 
  protected:
+  /// Several owners may share a pool. Called while the job is queued.
+  virtual const void* owner_of(job /*j*/) const noexcept { return this; }
   /// Returns true if the job is to run again.
   virtual bool run(job j) = 0;
   /// run() will never return. Called by the watchdog's thread, so it must not block. It may submit jobs.
@@ -124,7 +130,8 @@ class worker_pool {
   void set_aside(worker& w);
   void hire(lane& in);
   lane& lane_of(const worker& w) noexcept { return w.home != nullptr ? *w.home : shared_; }
-  bool is_idle() const;
+  job begin(worker& w, job j) const noexcept;
+  bool has_jobs_of(const void* owner) const;
 
   static constinit inline thread_local worker* current = nullptr;
 
@@ -132,10 +139,11 @@ class worker_pool {
   std::deque<lane> lanes_;  // by group; the first is the shared one
   lane& shared_;
   std::list<worker> workers_;
-  std::condition_variable idle_;
-  bool awaits_idle_ = false, has_stopped_ = false;
+  std::condition_variable job_ended_;
+  std::size_t awaiting_jobs_ = 0;  // threads
+  std::vector<const void*> stopping_;
+  bool has_stopped_ = false;
   std::atomic<std::size_t> isolated_{0};  // groups
-  std::atomic<bool> is_stopping_{false};
 };
 
 }  // namespace crema::process

@@ -18,7 +18,7 @@ namespace fs = std::filesystem;
 
 class journal_on_disk {
  public:
-  journal_on_disk() { log_->start(); }
+  journal_on_disk() { log_->start(threads_); }
   ~journal_on_disk() {
     log_.reset();
     disk_.reset();
@@ -52,6 +52,7 @@ class journal_on_disk {
   const fs::path directory_ = fs::absolute("journal_bench.data");
   std::unique_ptr<storage::store> disk_ = storage::open_node_store(directory_, {});
   const actors::runtime_settings settings_;
+  actors::actor_threads threads_{bench::the_cafeteria(), 1};
   const actors::system_clock time_;
   telemetry::metrics metrics_;
   const value row_ = value::of(bench::an_order());

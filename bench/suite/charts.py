@@ -43,11 +43,10 @@ def draw_overload(row, file):
 
 
 def draw_scale(row, file):
-    figure, panels = matplotlib.pyplot.subplots(1, 2, figsize=SIZE)
-    for axes, what in zip(panels, ("orders", "reads")):
-        found = [m for m in row["metrics"] if m["name"].startswith(f"{what} of ") and m["name"].endswith("standalone")]
-        measured = [(1, 1), *((int(m["name"].split()[2]), m["median"]) for m in found)]
-        panel(axes, what.capitalize(), "nodes", "throughput / standalone", {"measured": measured, "goal": [(1, 1), *row["detail"][what]]})
+    figure, axes = matplotlib.pyplot.subplots(figsize=SIZE)
+    points = row["detail"]["processor time"]
+    panel(axes, "Processor time of an order", "shards", "µs", {"three nodes together": points})
+    axes.set(xticks=[shards for shards, _ in points], ylim=(0, 1.2 * max(time for _, time in points)))
     save(figure, file)
 
 

@@ -1,12 +1,11 @@
 """The processes that are measured: nodes of crema, and the bare server that they are measured against."""
 
 import contextlib
-import os
-import pathlib
 import resource
 import shutil
 import socket
 import subprocess
+import time
 
 import crema
 
@@ -14,8 +13,8 @@ from suite.figures import MeasuredWrongly
 
 
 def processor_s(process):
-    fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    """Of all its threads, from the kernel's clock for the process (clock_getcpuclockid)."""
+    return time.clock_gettime(~process.pid << 3 | 2)
 
 
 def listens(port):

@@ -46,12 +46,17 @@ class added_reader {
     page_request wanted{.limit = static_cast<std::uint32_t>(std::min(rows_per_read, rows_max_)), .sort = order.keys(), .count_limit = 0};
     std::vector<page> unread(shards_, page{.rows = {}, .has_more = true, .end = after});  // the next row is the last
     for (;;) {
+      std::vector<pending_page> asked(shards_);
+      for (std::size_t shard = 0; shard < shards_; ++shard) {
+        if (!unread[shard].rows.empty() || !unread[shard].has_more) continue;
+        wanted.after = unread[shard].end;
+        asked[shard] = source_.ask(shard, wanted);
+      }
       const stored_row* first = nullptr;
       for (std::size_t shard = 0; shard < shards_; ++shard) {
         auto& part = unread[shard];
-        if (part.rows.empty() && part.has_more) {
-          wanted.after = part.end;
-          auto next = source_.ask(shard, wanted);
+        if (asked[shard]) {
+          auto next = asked[shard]();
           if (!next) return next.why();
           part = std::move(*next);
           std::ranges::reverse(part.rows);

@@ -106,6 +106,11 @@ class cluster_facade final : public shard_facade {
     return is_remote() ? parts_.reader->ask_for({from, request, &finder, arguments})
                        : parts_.queries.find(from, finder, arguments, request);
   }
+  pending_page request_page(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
+                            const page_request& request) const override {
+    return is_remote() ? parts_.reader->request_page({from, request, finder, arguments})
+                       : shard_facade::request_page(from, finder, arguments, request);
+  }
   event_page events(const event_query& query) const override;
   std::string_view history() const noexcept override;
   std::uint64_t next_offset() const override;

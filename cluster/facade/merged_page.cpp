@@ -51,17 +51,21 @@ result<page> merged_page(const page_request& request, std::size_t shards, std::u
   wanted.may_be_short = request.may_be_short && request.offset == 0;
   wanted.limit = static_cast<std::uint32_t>(std::min({end, rows_max, std::max<std::uint64_t>(request.limit, skipped_rows_per_read)}));
   page all;
-  const auto read_shard = [&](std::size_t shard) -> result<page> {
-    auto part = ask(shard, wanted);
+  const auto read_shard = [&](const pending_page& asked) -> result<page> {
+    auto part = asked();
     if (!part || !part->needed_full_sort) return part;
     if (request.offset > rows_max) return offset_too_high(rows_max);
     all.needed_full_sort = true;
     return part;
   };
-  std::vector<shard_part> parts;
+  std::vector<pending_page> first_reads;
   for (std::size_t shard = 0; shard < shards; ++shard) {
     if (request.after.size() > 1) wanted.after = {request.after[shard]};
-    auto part = read_shard(shard);
+    first_reads.push_back(ask(shard, wanted));
+  }
+  std::vector<shard_part> parts;
+  for (const auto& asked : first_reads) {
+    auto part = read_shard(asked);
     if (!part || !part->complete) return part;
     all.total += part->total;
     all.is_counted = all.is_counted && part->is_counted;
@@ -82,7 +86,7 @@ result<page> merged_page(const page_request& request, std::size_t shards, std::u
       auto& part = parts[shard];
       if (part.is_used_up() && part.read.has_more && !part.has_stopped()) {
         wanted.after = part.read.end;
-        auto next = read_shard(shard);
+        auto next = read_shard(ask(shard, wanted));
         if (!next || !next->complete) return next;
         part = {std::move(*next)};
       }

@@ -5,13 +5,13 @@
 #include <cstdint>
 #include <functional>
 
-#include "core/stored.hpp"
+#include "core/ports/query_port.hpp"
 
 namespace crema::cluster {
 
-using shard_page_source = std::function<result<page>(std::size_t shard, const page_request&)>;
+using shard_page_source = std::function<pending_page(std::size_t shard, const page_request&)>;
 
-/// Asks each shard for at most `rows_max` rows at a time. It reads all rows that the offset skips, and none before a position.
+/// Asks all shards at once, for at most `rows_max` rows at a time. It reads all rows that the offset skips, and none before a position.
 result<page> merged_page(const page_request& request, std::size_t shards, std::uint64_t rows_max, const shard_page_source& ask);
 
 }  // namespace crema::cluster

@@ -106,7 +106,7 @@ class shard_server {
         queries_(replica_.system, replica_.state, p.runtime),
         directory_(p.directory) {
     std::filesystem::remove_all(directory_);  // left by an earlier run
-    for (auto& worker : workers_) worker = env_.make_loop(blocking::yes, [this] { return work(); });
+    for (auto& worker : workers_) worker = env_.make_loop(loop_kind::waiting, [this] { return work(); });
   }
 
   /// Throws decode_error. A request rejected as `stopped` should be retried on a node that has a replica.
@@ -332,11 +332,17 @@ class shard_calls {
     pass_on(number, to, asked);
   }
 
+  /// The result waits for the answer.
+  std::function<result<std::string>()> start(std::string asked) {
+    const awaited_value<result<std::string>> answer;
+    call(std::move(asked), answer.handler());
+    const auto wait_max = 2 * parts_.time_limit;  // a node that fails ticks no more
+    return [this, answer, wait_max] { return answer.wait(*parts_.env, wait_max).value_or(no_replica_answers()); };
+  }
+
   /// Waits for the answer. Throws query_rejected.
   std::string call(std::string asked) {
-    const auto wait_max = 2 * parts_.time_limit;  // a node that fails ticks no more
-    const auto ask = [&](reply done) { call(std::move(asked), std::move(done)); };
-    auto answer = wait_for_value<result<std::string>>(*parts_.env, wait_max, ask).value_or(no_replica_answers());
+    auto answer = start(std::move(asked))();
     if (!answer) throw query_rejected(answer.why());
     return std::move(*answer);
   }
@@ -557,26 +563,29 @@ std::optional<stored_row> shard_reader::get(collection_ref from, std::uint64_t i
   return row_in(calls_->call(row_request(from, id)), *resource_of(parts_.replica.system, from).row, id);
 }
 
-result<page> shard_reader::ask_for(const page_query& wanted) const try {
+pending_page shard_reader::request_page(const page_query& wanted) const {
   if (const auto view = virtual_view::of(parts_.replica.system, wanted.from)) {
     auto of_source = wanted;
     of_source.from = view->source();
     of_source.request = view->in_source(wanted.request);
     if (wanted.finder != nullptr) of_source.finder = &view->in_source(*wanted.finder);
-    return view->select(ask_for(of_source));
+    return [view, source = request_page(of_source)] { return view->select(source()); };
   }
   auto asked = encode(question::page, server_->derived().fingerprint_of(resource_of(parts_.replica.system, wanted.from).id, wanted.finder));
   put_page_query(asked, wanted, parts_.replica.system);
-  const auto answer = calls_->call(std::move(asked));
-  wire::reader in(answer);
-  page found;
-  decoder{in}(found.complete, found.total, found.is_counted, found.has_more, found.needed_full_sort);
-  found.begin = read_positions(in);
-  found.end = read_positions(in);
-  if (auto stop = read_positions(in); !stop.empty()) found.stopped_at = std::move(stop.front());
-  while (!in.done()) found.rows.push_back(read_stored_row(in, *resource_of(parts_.replica.system, wanted.from).row));
-  return found;
-} catch (const query_rejected& e) { return e.why(); }
+  return [answer = calls_->start(std::move(asked)), &row = *resource_of(parts_.replica.system, wanted.from).row]() -> result<page> {
+    const auto bytes = answer();
+    if (!bytes) return bytes.why();
+    wire::reader in(*bytes);
+    page found;
+    decoder{in}(found.complete, found.total, found.is_counted, found.has_more, found.needed_full_sort);
+    found.begin = read_positions(in);
+    found.end = read_positions(in);
+    if (auto stop = read_positions(in); !stop.empty()) found.stopped_at = std::move(stop.front());
+    while (!in.done()) found.rows.push_back(read_stored_row(in, row));
+    return found;
+  };
+}
 
 std::string shard_reader::old_numbers() const { return calls_->call(encode(question::old_numbers)); }
 

@@ -60,7 +60,9 @@ class shard_reader final : public storage::store {
   void fetch(collection_ref from, std::uint64_t id, row_handler done);
 
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
-  result<page> ask_for(const page_query& wanted) const;
+  result<page> ask_for(const page_query& wanted) const { return request_page(wanted)(); }
+  /// Its result throws nothing but decode_error.
+  pending_page request_page(const page_query& wanted) const;
   /// As storage::shard_map::list_old() has them.
   std::string old_numbers() const;
 

@@ -178,21 +178,37 @@ std::optional<stored_row> shard_router::get(collection_ref from, std::uint64_t i
 void shard_router::fetch(collection_ref from, std::uint64_t id, row_handler done) {
   if (is_starting()) return done(still_starting());
   if (is_global(from)) return shards_.front()->fetch(from, id, std::move(done));
-  if (from.view && may_be_in_any_shard(from, id)) return fetch_parts(0, from, id, {}, std::move(done));
+  if (from.view && may_be_in_any_shard(from, id)) return fetch_parts(from, id, std::move(done));
   (from.view ? *shards_[id % count()] : facade_of(from.index, id)).fetch(from, id, std::move(done));
 }
 
-// Searches this shard and the following ones for a view's row.
-void shard_router::fetch_parts(std::size_t shard, collection_ref from, std::uint64_t id, std::optional<stored_row> so_far,
-                               row_handler done) {
-  if (shard == count() || (so_far && !adds_up(from))) return done(std::move(so_far));
-  shards_[shard]->fetch(from, id, [=, this](result<std::optional<stored_row>> part) mutable {
-    if (!part) return done(std::move(part));
-    try {
-      add_part(system().views[from.index], so_far, std::move(*part));
-    } catch (const query_rejected& e) { return done(e.why()); }
-    fetch_parts(shard + 1, from, id, std::move(so_far), std::move(done));
-  });
+// Asks all shards at once for a view's row. Unless the view adds up, the first that has the row answers, so that no other is needed.
+void shard_router::fetch_parts(collection_ref from, std::uint64_t id, row_handler done) {
+  struct found_parts {
+    std::mutex mutex;
+    std::optional<stored_row> row;
+    row_handler done;  // empty once it was called
+  };
+  const auto found = std::make_shared<found_parts>();
+  found->done = std::move(done);
+  const auto answer = [found](std::optional<rejection> why) {
+    std::unique_lock lock(found->mutex);
+    const auto tell = std::exchange(found->done, nullptr);
+    auto row = std::exchange(found->row, std::nullopt);
+    lock.unlock();
+    if (tell) why ? tell(std::move(*why)) : tell(std::move(row));
+  };
+  const auto all = std::make_shared<gathering>(count(), answer);
+  for (auto* const shard : shards_)
+    shard->fetch(from, id, [=, this](result<std::optional<stored_row>> part) {
+      if (!part) return all->add(part.why());
+      const bool is_whole = *part && !adds_up(from);
+      try {
+        const std::lock_guard lock(found->mutex);
+        if (!is_whole || !found->row) add_part(system().views[from.index], found->row, std::move(*part));
+      } catch (const query_rejected& e) { return all->add(e.why()); }
+      is_whole ? answer(std::nullopt) : all->add(std::nullopt);
+    });
 }
 
 // Until `shard_map` is loaded, it reads the shards. For a remote shard, that would block the caller's thread.
@@ -257,45 +273,44 @@ std::vector<stored_row> shard_router::copied_rows(collection_ref from, std::size
   return storage::reference_rows_of(system().contexts[from.index], newest->rows);
 }
 
-// `matches`: the finder's condition; empty for a list.
-template <class Ask>
-result<page> shard_router::merged(collection_ref from, const page_request& request, Ask ask,
-                                  const std::function<bool(const value&)>& matches) const {
-  const auto part_of = [&](std::size_t shard, const page_request& wanted) -> result<page> {
-    if (request.without_shards[shard]) {
-      if (!wanted.after.empty() && !order_in_shard(wanted).fits(wanted.after.front(), *resource_of(system(), from).row))
-        return foreign_cursor();
-      auto copy = copied_rows(from, shard, request.without_shards);
-      std::erase_if(copy,
-                    [&](const stored_row& r) { return (matches && !matches(r.row)) || !passes(r.row, wanted.filters, system().formats); });
-      return cut_page(std::move(copy), wanted);
-    }
-    const auto& facade = *shards_[shard];
-    if (!facade.queries_wait({})) return ask(facade, wanted);
-    auto part = is_unavailable(facade) ? result<page>(has_no_leader()) : ask(facade, wanted);
-    if (part || part.why().kind != rejection_kind::overloaded) return part;
-    if (auto* const others = facade.others()) others->mark_unavailable();
-    return naming(shard_mask().set(shard), part.why());
+result<page> shard_router::merged(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
+                                  const page_request& request) const {
+  const auto copied_page = [&](std::size_t shard, const page_request& wanted) -> result<page> {
+    if (!wanted.after.empty() && !order_in_shard(wanted).fits(wanted.after.front(), *resource_of(system(), from).row))
+      return foreign_cursor();
+    auto copy = copied_rows(from, shard, request.without_shards);
+    std::erase_if(copy, [&](const stored_row& r) {
+      return (finder != nullptr && !is_found(r.row, *finder, arguments, system().formats)) ||
+             !passes(r.row, wanted.filters, system().formats);
+    });
+    return cut_page(std::move(copy), wanted);
   };
-  if (is_global(from)) return request.without_shards[0] ? naming(shard_mask().set(0), has_no_leader()) : part_of(0, request);
+  const auto part_of = [&](std::size_t shard, const page_request& wanted) -> pending_page {
+    if (request.without_shards[shard]) return [&copied_page, shard, wanted] { return copied_page(shard, wanted); };
+    const auto& facade = *shards_[shard];
+    if (!facade.queries_wait({})) return facade.request_page(from, finder, arguments, wanted);
+    return [&facade, shard, asked = is_unavailable(facade) ? pending_page() : facade.request_page(from, finder, arguments, wanted)] {
+      auto part = asked ? asked() : result<page>(has_no_leader());
+      if (part || part.why().kind != rejection_kind::overloaded) return part;
+      if (auto* const others = facade.others()) others->mark_unavailable();
+      return result<page>(naming(shard_mask().set(shard), part.why()));
+    };
+  };
+  if (is_global(from)) return request.without_shards[0] ? naming(shard_mask().set(0), has_no_leader()) : part_of(0, request)();
   if (!adds_up(from)) return merged_page(request, count(), parts_.rows_max, part_of);
   if (request.without_shards.any()) return naming(request.without_shards, has_no_leader());
   added_source source{part_of, [&](const value& row) { return passes(row, request.filters, system().formats); }};
-  if (matches) source.get = [&](std::size_t shard, std::uint64_t id) { return shards_[shard]->get(from, id); };
+  if (finder != nullptr) source.get = [&](std::size_t shard, std::uint64_t id) { return shards_[shard]->get(from, id); };
   return added_page(system().views[from.index], request, count(), parts_.rows_max, source);
 }
 
-result<page> shard_router::list(collection_ref from, const page_request& request) const {
-  const auto ask = [&](const query_port& s, const page_request& wanted) { return s.list(from, wanted); };
-  return merged(from, request, ask, {});
-}
+result<page> shard_router::list(collection_ref from, const page_request& request) const { return merged(from, nullptr, {}, request); }
 
 result<page> shard_router::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                                 const page_request& request) const {
   auto ordered = request;
   if (ordered.sort.empty() && finder.up_to) ordered.sort = {{finder.fields.back(), false}};
-  const auto ask = [&](const query_port& s, const page_request& wanted) { return s.find(from, finder, arguments, wanted); };
-  return merged(from, ordered, ask, [&](const value& row) { return is_found(row, finder, arguments, system().formats); });
+  return merged(from, &finder, arguments, ordered);
 }
 
 // One shard's events, with global offsets.
@@ -385,7 +400,7 @@ void shard_router::backup(const backup_request& wanted, std::function<void(std::
   const std::filesystem::path directory(wanted.directory);
   if (std::filesystem::exists(directory / storage::data_file_name))
     return done(rejection::invalid("directory", directory.string() + " has a backup of data in one shard; choose a new directory."));
-  parts_.await_cut([this, wanted, directory, done = std::move(done)](std::optional<rejection> why) {
+  const auto copy_shards = [this, wanted, directory, done = std::move(done)](std::optional<rejection> why) {
     if (why) return done(std::move(why));
     const auto made = std::make_shared<std::vector<std::atomic<bool>>>(count());
     const auto all = std::make_shared<gathering>(count(), [=, this](std::optional<rejection> failed) {
@@ -401,7 +416,9 @@ void shard_router::backup(const backup_request& wanted, std::function<void(std::
       };
       shards_[s]->backup({(directory / storage::name_of_shard(s)).string()}, take);
     }
-  });
+  };
+  await_linearizable(
+      [this, copy_shards](std::optional<rejection> why) { why ? copy_shards(std::move(why)) : parts_.await_cut(copy_shards); });
 }
 
 }  // namespace crema::cluster

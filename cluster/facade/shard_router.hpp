@@ -27,7 +27,7 @@ class shard_router final : public system_facade {
     std::uint64_t rows_max = 0;                     ///< rows read per shard at a time
     std::uint64_t seed = 0;                         ///< random
     const storage::shard_map* shard_map = nullptr;  ///< null if every number gives its shard
-    /// Calls back once the local shard states contain a consistent cut.
+    /// Calls back once the local shard states contain a consistent cut, with all that they have now.
     std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {};
     bool loads_shard_map = false;  ///< reject requests until `shard_map` is loaded; else only while a shard is remote
     /// Writes the manifest of a backup whose shards are all copied, or says why it cannot.
@@ -83,10 +83,11 @@ class shard_router final : public system_facade {
   bool adds_up(collection_ref from) const { return from.view && system().views[from.index].adds_up(); }
   bool is_global(collection_ref from) const { return from.view && system().views[from.index].is_global(); }
   bool may_be_in_any_shard(collection_ref from, std::uint64_t id) const;
-  void fetch_parts(std::size_t shard, collection_ref from, std::uint64_t id, std::optional<stored_row> so_far, row_handler done);
+  void fetch_parts(collection_ref from, std::uint64_t id, row_handler done);
   std::vector<stored_row> copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const;
-  template <class Ask>
-  result<page> merged(collection_ref from, const page_request& request, Ask ask, const std::function<bool(const value&)>& matches) const;
+  /// Without a finder, a list.
+  result<page> merged(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
+                      const page_request& request) const;
   event_page events_of(std::size_t shard, event_query query) const;
 
   const parts parts_;

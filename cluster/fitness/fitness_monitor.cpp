@@ -19,7 +19,7 @@ fitness_monitor::fitness_monitor(const node_settings& settings, std::shared_ptr<
       duplicates_(metrics.make_gauge("crema_cluster_duplicate_names", "Node names under which a second process was refused recently")),
       detector_(settings.node, settings.fitness),
       view_(std::make_shared<fitness_view>(fitness_view{settings.node})),
-      loop_(env_->make_loop(blocking::no, [this] { return step(); })) {
+      loop_(env_->make_loop(loop_kind::replica, [this] { return step(); })) {
   for (std::size_t d = 1; d < defect_names.size(); ++d)
     unfit_[static_cast<defect>(d)] =
         metrics.make_gauge("crema_cluster_unfit", "1 while this node is unfit for this reason", {{"reason", std::string(defect_names[d])}});

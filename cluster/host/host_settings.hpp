@@ -19,6 +19,7 @@ struct host_settings {
   std::chrono::milliseconds remove_after{0};  ///< remove a node that is silent this long; 0: never
   replica_placement placement;
   bool is_one_of_several = false;  ///< if set, the placement's first node is the preferred leader
+  std::uint64_t shards_led = 1;    ///< by each node, about. They share some of its limits
   replica_dependencies replica;    ///< without its id, order and events
   std::uint64_t seed = 0;          ///< random
   std::string version;             ///< of this program

@@ -7,6 +7,7 @@
 // Pure. `now` is steady.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -23,8 +24,11 @@ class leader_pacing {
     friend bool operator==(const notice&, const notice&) = default;
   };
 
+  /// Shards commit together, so each one's entry counts as large from its share on. That of a single command does not.
+  explicit leader_pacing(std::size_t shards_led = 1) : large_bytes_(std::max(large_entry_bytes / shards_led, large_entry_bytes / 4)) {}
+
   /// An entry has reached the state. What Raft sends from now until end_round() follows from its commit.
-  void applied(std::size_t entry_bytes, bool leads) { holds_ = is_busy_ = leads && entry_bytes >= large_entry_bytes; }
+  void applied(std::size_t entry_bytes, bool leads) { holds_ = is_busy_ = leads && entry_bytes >= large_bytes_; }
   void end_round() { holds_ = false; }
 
   /// Whether a Raft message may be passed to hold(). Any other message is sent at once, after the held ones.
@@ -49,6 +53,7 @@ class leader_pacing {
   static constexpr std::size_t large_entry_bytes = 8U << 10U, notice_bytes_max = 128;
   static constexpr std::chrono::milliseconds notices_wait_max{5}, metadata_interval{20}, busy_metadata_interval{80};
 
+  std::size_t large_bytes_;
   bool is_busy_ = false;  // this one leads, and its last entry was large
   bool holds_ = false;    // and was committed in this round
   std::vector<notice> held_;

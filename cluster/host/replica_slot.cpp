@@ -22,6 +22,7 @@ constexpr auto damage_file_name = "damaged";
 replica_slot::replica_slot(const host_settings& settings, replica_dependencies parts, read_access& readers)
     : settings_(settings), parts_(std::move(parts)), readers_(readers) {
   parts_.consensus.id = parts_.storage.new_log_id = settings_.seed | 1U;
+  parts_.storage = storage::with_node_log(std::move(parts_.storage), parts_.directory);
   readers_.state.follow([this]() -> storage::store& { return replica_->state(); });
   std::filesystem::remove_all(parts_.directory / "moved");  // where renew() did not get to its end
   std::ifstream(parts_.directory / storage::no_replica_file_name) >> noted_cluster_;
@@ -49,8 +50,10 @@ void replica_slot::begin(const members& who, std::string_view first_changes) {
 void replica_slot::found(std::size_t voters) {
   const auto alone = readers_.state.replacing();
   parts_.consensus.id = replica_->id();
+  const auto stream = replica_->leave_log();
   replica_.reset();
   begin({{parts_.consensus.id}}, voters > 1 ? put_first_voters(voters) : std::string());
+  parts_.storage.node_log->end_stream(stream);
 }
 
 void replica_slot::renew(replica_reset::reason why) {
@@ -73,20 +76,21 @@ void replica_slot::renew(replica_reset::reason why) {
   hide_replica();
   readers_.reads.forget_state();
   auto alone = readers_.state.replacing();
+  const auto stream = replica_->leave_log();
   replica_.reset();
   std::filesystem::remove_all(kept);
   storage::make_private_directories(kept);
-  const auto log = storage::log_directory_of(directory);
   const auto contents = storage::read_contents(directory);
   storage::write_contents(directory, {});  // if this ends in the middle, the next start finds nothing that counts
   storage::write_contents(kept, contents.value_or(storage::directory_contents{}));
   storage::rename_durably(directory / storage::data_file_name, kept / storage::data_file_name);
-  storage::rename_durably(log, kept / log.filename());
+  storage::sync_path(directory);
   storage::write_purge_mark(kept, storage::read_purge_mark(directory));  // so only a later erasure deletes it
   parts_.consensus.id = parts_.storage.new_log_id += 2;
   *parts_.is_damaged = false;
   begin({});
   alone.unlock();
+  parts_.storage.node_log->purge_stream(stream);
   if (!moved) return;
   for (const auto& gone : {kept, directory / "offered", directory / "incoming"}) std::filesystem::remove_all(gone);
 }

@@ -17,11 +17,11 @@ storage::superseded lost_leadership() { return storage::superseded("This node is
 
 shard_host::shard_host(host_dependencies parts)
     : parts_(std::move(parts)),
+      machine_loop_(env_.make_loop(loop_kind::replica, [this] { return step_machine(); })),
+      runner_loop_(env_.make_loop(loop_kind::waiting, [this] { return step_runner(); })),
       readers_(parts_.seed),
       machine_(parts_, machine_ports()),
-      runner_(runner_ports()),
-      machine_loop_(env_.make_loop(blocking::no, [this] { return step_machine(); })),
-      runner_loop_(env_.make_loop(blocking::yes, [this] { return step_runner(); })) {}
+      runner_(runner_ports()) {}
 
 shard_machine::ports shard_host::machine_ports() {
   const auto tick_facade = [this] {
@@ -35,6 +35,7 @@ shard_machine::ports shard_host::machine_ports() {
           .fitness = *parts_.fitness,
           .commits = *this,
           .post = lifetime_guard_.guard([this](input::any what) { post(std::move(what)); }),
+          .wake = [loop = machine_loop_] { loop->wake(); },
           .publish = [this](const shard_status& s) { publish(s); },
           .to_facade = [this](const input::message& m) { to_facade(m); },
           .tick_facade = tick_facade,
@@ -102,13 +103,14 @@ void shard_host::stop() {
 }
 
 instant shard_host::step_machine() try {
-  if (!is_running_) return event_loop::when_woken;
+  if (!is_running_ || machine_.awaits_disk()) return event_loop::when_woken;
   std::unique_lock lock(mutex_);
   auto inputs = std::exchange(inputs_, {});
   lock.unlock();
   const auto now = env_.now();
   signs_.busy_since = now;
   const auto next = machine_.step(std::move(inputs), now);
+  if (machine_.awaits_disk()) return event_loop::when_woken;
   signs_.busy_since = fitness_monitor::replica_signs::idle;
   return next;
 } catch (const std::exception& e) {
@@ -232,16 +234,40 @@ std::int64_t shard_host::lag_ms() noexcept {
 }
 
 void shard_host::commit(std::string_view changes) {
-  const auto propose = [&](auto done) { post(input::proposal{changes, runner_.term(), std::move(done)}); };
+  const auto propose = [&](auto done) { post(input::proposal{std::string(changes), runner_.term(), std::move(done)}); };
   if (wait_for_value<proposal_result>(env_, environment::no_limit, propose) != proposal_result::committed) throw lost_leadership();
 }
 
-void shard_host::confirm_leadership() {
-  const auto ask = [this](auto done) { post(input::leadership_check{runner_.term(), std::move(done)}); };
-  std::optional<bool> leads;
-  while (!leads)  // a leader without a majority steps down by itself
-    leads = wait_for_value<std::optional<bool>>(env_, environment::no_limit, ask).value_or(false);
-  if (!*leads) throw lost_leadership();
+bool shard_host::try_commit(std::string_view changes, const storage::waker& wake) {
+  const auto propose = [&](std::function<void(progress)> end) {
+    post(input::proposal{std::string(changes), runner_.term(), [end = std::move(end)](proposal_result r) {
+                           end(r == proposal_result::committed ? progress::succeeded : progress::failed);
+                         }});
+  };
+  return poll_request(propose, wake);
+}
+
+// If no majority answers, it asks again. A leader without one steps down by itself.
+bool shard_host::confirm_leadership(const storage::waker& wake) {
+  const auto ask = [this](std::function<void(progress)> end) {
+    post(input::leadership_check{runner_.term(), [end = std::move(end)](std::optional<bool> leads) {
+                                   end(!leads ? progress::none : *leads ? progress::succeeded : progress::failed);
+                                 }});
+  };
+  return poll_request(ask, wake);
+}
+
+bool shard_host::poll_request(const std::function<void(std::function<void(progress)>)>& begin, const storage::waker& wake) {
+  const auto found = request_.load();
+  if (found == progress::waiting) return false;
+  request_ = found == progress::none ? progress::waiting : progress::none;
+  if (found == progress::failed) throw lost_leadership();
+  if (found == progress::succeeded) return true;
+  begin([this, wake](progress reached) {
+    request_ = reached;
+    wake();
+  });
+  return false;
 }
 
 cluster_view shard_host::view() const {

@@ -5,7 +5,7 @@
 //                                                 ▼
 //                                            actor_runner ──▶ the actors, and the command forwarder
 //
-// Reads and commands bypass the state machine, which may be waiting for the disk. The calling thread forwards them, and the transport
+// Reads and commands bypass the state machine, which waits for the disk. The calling thread forwards them, and the transport
 // thread receives the responses (ADR 81). It also receives fitness reports and injected faults.
 //
 // A term is a fence: actors belong to one, and commit through commit(), which refuses once it is over.
@@ -111,10 +111,14 @@ class shard_host final : public storage::commit_order, public facade_host {
 
   /// Commits for the journal on the leader. Throws storage::superseded after leadership is lost, even if it is regained.
   void commit(std::string_view changes) override;
-  /// Returns once a majority says that this node still led when it was called. Throws as commit() does.
-  void confirm_leadership();
+  bool try_commit(std::string_view changes, const storage::waker& wake) override;
+  /// Returns true once a majority says that this node still led at the first call. Otherwise as try_commit().
+  bool confirm_leadership(const storage::waker& wake);
 
  private:
+  enum class progress : std::uint8_t { none, waiting, succeeded, failed };
+  /// The journal has one request to the machine at a time.
+  bool poll_request(const std::function<void(std::function<void(progress)>)>& begin, const storage::waker& wake);
   shard_machine::ports machine_ports();
   actor_runner::ports runner_ports();
   fitness_monitor::ports monitor_ports();
@@ -139,18 +143,19 @@ class shard_host final : public storage::commit_order, public facade_host {
   process::lifetime_guard lifetime_guard_;  // for other threads that work here
   std::atomic<bool> is_running_{false};
   std::shared_future<void> may_have_executed_;
+  std::atomic<progress> request_{progress::none};
 
   mutable std::mutex mutex_;  // guards the next three; no callbacks under it
   std::vector<input::any> inputs_;
   shard_status status_;
   std::string actors_failure_;
 
+  const std::shared_ptr<event_loop> machine_loop_, runner_loop_;  // the log may keep the first one's waker
   read_access readers_;
   state_listeners listeners_;
   routed_transport peer_connections_;
   shard_machine machine_;
   actor_runner runner_;
-  const std::unique_ptr<event_loop> machine_loop_, runner_loop_;
 };
 
 }  // namespace crema::cluster

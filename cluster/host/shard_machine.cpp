@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
@@ -35,6 +34,7 @@ shard_machine::shard_machine(host_settings settings, ports p)
 replica_dependencies shard_machine::wire_replica() {
   auto r = settings_.replica;
   r.order = &ports_.commits;
+  r.on_durable = ports_.wake;
   r.consensus.seed = settings_.seed;
   r.consensus.heartbeat_ticks = heartbeat_ticks;
   r.send = [this](const outgoing& o) { send_raft(o); };
@@ -66,9 +66,7 @@ void shard_machine::start(instant now) {
 
 instant shard_machine::step(std::vector<input::any> inputs, instant now) {
   now_ = now;
-  // A tick by itself syncs nothing, unless it is one for maintenance. So what it sends can wait for its end.
-  std::optional<process::wake_batch> together;
-  if (inputs.empty() && (ticks_ + 1) % maintenance_ticks != 0) together.emplace();
+  replica_->advance();  // what waited for the disk goes first
   for (auto& one : inputs) std::visit([this](auto& i) { this->take(i); }, one);
   if (now >= next_tick_) tick();
   replica_->advance();
@@ -83,10 +81,7 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
                         : replica_.leader_metadata()                                                   ? replica_.leader_metadata()->applied
                                                                                                        : 0;
   readers.reads.close(now, to_ms(now));
-  {
-    const process::wake_batch answers;
-    readers.reads.advance([this](std::uint64_t n) { return discover_leader(n); }, now, readable);
-  }
+  readers.reads.advance([this](std::uint64_t n) { return discover_leader(n); }, now, readable);
   replica_->advance();
   publish();
   check_actors();
@@ -99,7 +94,7 @@ void shard_machine::tick() {
   auto& readers = ports_.readers;
   const auto nobody_waits = [](const std::optional<rejection>&) {};
   apply_fitness();
-  advance_transfer();  // before this step's syncs, which would age a probe
+  advance_transfer();
   replica_->tick();
   const auto sent_before = raft_messages_;
   replica_->advance();
@@ -109,7 +104,6 @@ void shard_machine::tick() {
   if (ticks_ % 4 == 0) announce();
   if (has_beaten && readers.is_lease_wanted.exchange(false)) readers.reads.gather(nobody_waits);  // the question goes with the heartbeat
   if (ticks_ % maintenance_ticks == 0) {
-    const process::wake_batch reports;
     check_declaration();
     refuse_duplicate_name();
     if (keeps_leadership()) members_.retire_replica(*replica_, now_);
@@ -127,7 +121,11 @@ void shard_machine::tick() {
   const bool skips_one =
       replica_->applied() == 0 && replica_.has_fresh_metadata(now_) && ticks_ % 2 == 0;  // without a replica, Raft is idle
   if (skips_one) ++ticks_;
-  next_tick_ = tick_after(skips_one ? now_ + tick_interval : now_);
+  // Once in its term, a leader may delay a tick, so that the heartbeats of all shards leave together.
+  const auto term = replica_->agreement().status().term;
+  const bool is_off_beat = has_beaten && replica_->is_ready_to_lead() && now_.time_since_epoch() / tick_interval % heartbeat_ticks != 0;
+  const bool joins_beat = is_off_beat && settings_.shards_led > 1 && std::exchange(joined_beat_in_, term) != term;
+  next_tick_ = tick_after(skips_one || joins_beat ? now_ + tick_interval : now_);
 }
 
 void shard_machine::publish() {
@@ -189,7 +187,7 @@ void shard_machine::take(input::snapshot_arrived& s) {
 
 void shard_machine::take(input::snapshot_sent& s) {
   if (s.offer.empty()) yield_to_relay_of(peers_.name_of(s.to));
-  replica_->agreement().report_snapshot(s.to, !s.offer.empty() && send(peers_.name_of(s.to), raft_with_state_channel, std::move(s.offer)));
+  replica_->report_snapshot(s.to, !s.offer.empty() && send(peers_.name_of(s.to), raft_with_state_channel, std::move(s.offer)));
 }
 
 void shard_machine::take(input::proposal& p) { replica_->propose(p.changes, std::move(p.done), p.term); }
@@ -222,7 +220,6 @@ void shard_machine::send_raft(const outgoing& o) {
   if (node.empty()) return ports_.post(input::send_failed{to});
   auto bytes = encode(envelope{own_row(), o.what.snapshot, o.what.payload});
   if (o.state.empty() && pacing_.may_hold(o.what.payload.size())) return pacing_.hold({node, std::move(bytes)}, now_);
-  const process::wake_batch together;
   send_notices();
   if (o.state.empty()) {
     if (!send(node, raft_channel, std::move(bytes))) ports_.post(input::send_failed{to});

@@ -78,7 +78,7 @@ struct snapshot_sent {
   std::string offer;  ///< the message that follows it; empty: it did not arrive
 };
 struct proposal {
-  std::string_view changes;  ///< valid until `done` is called
+  std::string changes;
   std::uint64_t term = 0;
   std::function<void(proposal_result)> done;
 };
@@ -122,6 +122,7 @@ class shard_machine {
     fitness_monitor& fitness;
     storage::commit_order& commits;        ///< of the actors: they come back as proposals
     std::function<void(input::any)> post;  ///< for a later step; called on any thread
+    storage::waker wake;                   ///< for a step without an input
     std::function<void(const shard_status&)> publish;
     std::function<void(const input::message&)> to_facade;  ///< what is not for the machine. Throws decode_error
     std::function<void()> tick_facade;
@@ -139,6 +140,8 @@ class shard_machine {
   void start(instant now);
   /// `now` was read after the inputs came. Returns when the next step is due. After an exception, the node must stop.
   instant step(std::vector<input::any> inputs, instant now);
+  /// While this holds, no step is due: a replica whose disk hangs must fall silent. `wake` follows. Throws as step() does.
+  bool awaits_disk() { return replica_->awaits_disk(); }
 
  private:
   struct hand_over {
@@ -241,12 +244,13 @@ class shard_machine {
   membership members_;
   state_comparison comparison_;
   leader_lease lease_;
-  leader_pacing pacing_;
+  leader_pacing pacing_{settings_.shards_led};
   invariants invariants_;
   shard_status status_;
 
   instant now_, next_tick_;
   std::uint64_t ticks_ = 0, raft_messages_ = 0;  // so far
+  std::uint64_t joined_beat_in_ = 0;             // a term
   bool needs_another_step_ = false;              // at once
 
   std::optional<bootstrap> bootstrap_;                // until it knows of a cluster

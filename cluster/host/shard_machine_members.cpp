@@ -205,7 +205,7 @@ void shard_machine::check_declaration() {
 // The leader asks for one piece after the other.
 void shard_machine::compare_states() {
   if (!keeps_leadership()) status_.view.has_diverged = false;
-  if (!keeps_leadership() || !comparison_.take_turn(now_)) return;
+  if (!keeps_leadership() || !comparison_.take_turn(now_, settings_.shards_led)) return;
   std::map<std::string, std::uint64_t> digests;
   for (const auto& [name, r] : status_.view.reports)
     if (r.piece.number != 0 && r.piece.number == comparison_.digest().number) digests[name] = r.piece.digest;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/process/loop_pool.hpp"
+
 namespace crema::cluster {
 
 namespace {
@@ -32,6 +34,7 @@ std::unique_ptr<storage::snapshot> shared_state::read() const {
 
 std::unique_lock<std::shared_mutex> shared_state::replacing() {
   replaced_.request_stop();
+  process::loop_pool::before_blocking();
   std::unique_lock alone(mutex_);
   replaced_ = {};
   return alone;

@@ -85,9 +85,9 @@ bool state_comparison::hash(const storage::snapshot& state) {
   }
 }
 
-bool state_comparison::take_turn(std::chrono::steady_clock::time_point now) {
+bool state_comparison::take_turn(std::chrono::steady_clock::time_point now, std::uint64_t shards_led) {
   if (now < compares_at_) return false;
-  compares_at_ = now + std::chrono::seconds(2);
+  compares_at_ = now + std::chrono::seconds(2 * shards_led);  // the same bytes per second for each node
   return true;
 }
 

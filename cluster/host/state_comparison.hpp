@@ -64,7 +64,7 @@ class state_comparison {
 
   // Leader only:
   /// True: it is time to compare, and to ask for a piece.
-  bool take_turn(std::chrono::steady_clock::time_point now);
+  bool take_turn(std::chrono::steady_clock::time_point now, std::uint64_t shards_led = 1);
   /// The same piece again while its digests differ.
   state_chunk next_chunk(const storage::snapshot& state, const digest_verdict& last);
 

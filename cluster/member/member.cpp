@@ -3,9 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/process/process.hpp"
 #include "cluster/member/sharded_member.hpp"
+#include "storage/tables/format.hpp"
 
 namespace crema::cluster {
+
+std::uint64_t share_of(std::uint64_t whole, std::uint64_t parts, std::uint64_t least) noexcept {
+  return std::max(whole / parts, std::min(whole, least));
+}
 
 started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors::node_dependencies parts,
                                    const actors::runtime_settings& settings) {
@@ -23,7 +29,48 @@ started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors
 
 std::unique_ptr<member> make_member(const member_dependencies& p) {
   if (p.cluster.shards > 1) return std::make_unique<sharded_member>(p);
-  return std::make_unique<shard_member>(shard_member::parts::of_node(p, transport_factory_of(p, p.cluster.name)));
+  auto only = shard_member::parts::of_node(p, transport_factory_of(p, p.cluster.name));
+  if (p.make_copy) only.node.copy = p.make_copy({});
+  return std::make_unique<shard_member>(std::move(only));
+}
+
+storage::node_store_options share_of_shard(storage::node_store_options store, std::uint64_t replicas, std::uint64_t led) {
+  for (auto* const bytes : {&store.log.flush_bytes, &store.state.preallocate_bytes}) *bytes = share_of(*bytes, replicas);
+  store.log.memory_bytes_max = share_of(store.log.memory_bytes_max, replicas, 16U << 20U);
+  store.filter_bytes = share_of(store.filter_bytes, led, 64U << 10U);
+  return store;
+}
+
+actors::runtime_settings share_of_shard(actors::runtime_settings runtime, std::uint64_t led) {
+  runtime.scrub_bytes_per_s = share_of(runtime.scrub_bytes_per_s, led, 1);
+  runtime.cached_max = share_of(runtime.cached_max, led, 4096);
+  return runtime;
+}
+
+storage::node_store_options with_shared_parts(storage::node_store_options store, const std::filesystem::path& directory, environment& env) {
+  store.log.node_log = std::make_shared<storage::shared_log>(storage::log_directory_of(directory), storage::log_options_of(store).log,
+                                                             env.random(), std::bind_front(&environment::make_loop, &env, loop_kind::log));
+  if (store.log.flush_in_background) store.log.flush_threads = storage::make_flush_threads(std::max(1U, process::available_cores() / 4));
+  return store;
+}
+
+shard_id stored_shard_count(const std::filesystem::path& directory, storage::node_store_options store) {
+  namespace fs = std::filesystem;
+  store.state.read_only = true;
+  store.filter_bytes = 0;
+  const auto found = static_cast<shard_id>(storage::shards_in(directory));
+  bool is_used = false;
+  for (shard_id shard = 0; shard < std::max<shard_id>(found, 1); ++shard) {
+    const auto of_shard = found == 0 ? directory : directory / storage::name_of_shard(shard);
+    for (const auto* const sign : {storage::no_replica_file_name, "removed", "differing"}) is_used = is_used || fs::exists(of_shard / sign);
+    if (!fs::exists(of_shard / storage::data_file_name)) continue;
+    auto data = read_replica(replica_dependencies_of(of_shard, store));
+    if (!data) data = storage::open_node_store(of_shard, store);
+    const auto now = data->read();
+    if (now->get(storage::table::meta, "format")) return storage::read_shard_position(*now).shards;
+    is_used = is_used || has_joined_cluster(*now);
+  }
+  return is_used ? std::max<shard_id>(found, 1) : 0;
 }
 
 replica_dependencies replica_dependencies_of(const std::filesystem::path& directory, const storage::node_store_options& store) {
@@ -34,7 +81,7 @@ replica_dependencies replica_dependencies_of(const std::filesystem::path& direct
   for (const auto* const copy : {"offered", "lent", "removed", "differing", "log.lost", storage::base_backup_directory_name})
     parts.storage.purge.leftovers.push_back(directory / copy);
   parts.copy_in_background = store.log.flush_in_background;
-  parts.consensus.recent_bytes_max = std::min(share_of(store.log.flush_bytes, 2), parts.consensus.recent_bytes_max);
+  parts.consensus.recent_bytes_max = std::min(share_of(store.log.flush_bytes, 2, 1U << 20U), parts.consensus.recent_bytes_max);
   auto watched = store;
   watched.state.on_damage = [is_damaged = parts.is_damaged] { *is_damaged = true; };
   parts.open_state = [watched](const std::filesystem::path& at) { return storage::open_state_store(at, watched); };

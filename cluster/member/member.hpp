@@ -23,7 +23,7 @@ struct started_actors {
   std::shared_ptr<actors::node> node;
   std::function<void()> stop;
 };
-/// The actors of one term, with threads of their own. `parts`: without the store. Throws storage::storage_error.
+/// The actors of one term, on real threads. `parts`: without the store. Throws storage::storage_error.
 started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors::node_dependencies parts,
                                    const actors::runtime_settings& settings);
 
@@ -39,11 +39,28 @@ struct member_dependencies {
   std::function<decltype(start_actor_threads)> start_actors = start_actor_threads;
   std::function<std::shared_ptr<view_copy>(shard_position)> make_copy = {};  ///< of each shard's views
   std::vector<std::shared_ptr<storage::commit_buffer>> recent_commits = {};  ///< by shard, for continuous backup
+  /// May put another store between a shard's actors and its data.
+  std::function<std::shared_ptr<storage::store>(std::shared_ptr<storage::store>, actors::node_dependencies&)> wrap_store =
+      [](auto data, auto& /*parts*/) { return data; };
 };
 
 /// Opens the replicas, or makes them. Throws storage::storage_error, std::runtime_error, and std::invalid_argument, say for a system that
 /// cannot live in several shards.
 std::unique_ptr<member> make_member(const member_dependencies& p);
+
+/// Divides a node-wide size into `parts`, with a lower bound.
+std::uint64_t share_of(std::uint64_t whole, std::uint64_t parts, std::uint64_t least = 4U << 20U) noexcept;
+
+/// The options for one shard on a node that has so many `replicas`, and leads so many. Together, they have the memory and the disk
+/// space of one store.
+storage::node_store_options share_of_shard(storage::node_store_options store, std::uint64_t replicas, std::uint64_t led);
+actors::runtime_settings share_of_shard(actors::runtime_settings runtime, std::uint64_t led);
+/// Adds the log and the threads that the shards in this directory share.
+storage::node_store_options with_shared_parts(storage::node_store_options store, const std::filesystem::path& directory, environment& env);
+
+/// The number of shards that the data in this directory belong to; 0: there are none, or only those of a node that has joined no cluster.
+/// Changes nothing. Throws storage::storage_error.
+shard_id stored_shard_count(const std::filesystem::path& directory, storage::node_store_options store);
 
 /// A replica's storage location and options, without the parts needed to run it.
 replica_dependencies replica_dependencies_of(const std::filesystem::path& directory, const storage::node_store_options& store);

@@ -21,6 +21,14 @@ shard_member::parts shard_member::parts::of_node(const member_dependencies& p, t
   made.machine = std::make_shared<faulty_machine>(*p.node.time, *p.env, p.cluster.peer_connections.expiries.get());
   if (p.runtime.faults_enabled) made.node.time = made.machine.get();
   made.fitness = std::make_shared<fitness_monitor>(p.cluster, p.env, *made.node.time, *p.node.metrics);
+  made.store.log.log.run_sync = [machine = made.machine, fitness = made.fitness, run = p.store.log.log.run_sync](const auto& sync) {
+    const auto delayed = [&] {
+      machine->delay_sync();
+      sync();
+    };
+    fitness->measure([&] { run(delayed); });
+  };
+  made.store = with_shared_parts(std::move(made.store), p.directory, *p.env);
   return made;
 }
 
@@ -37,6 +45,7 @@ shard_member::shard_member(parts p)
 void shard_member::start() {
   // A follower parses commands, and may lead at any time.
   storage::check_fixed_settings(*host_.state().read(), *parts_.node.system);
+  if (parts_.whole == nullptr) parts_.store.log.node_log->purge_unclaimed();
   host_.start({facade_.forwarder(), facade_.requests(), facade_.faults_between_nodes(), reader_}, *parts_.node.metrics);
 }
 
@@ -69,11 +78,12 @@ running_actors shard_member::start_actors(storage::store& on, std::function<void
   runtime.seed = parts_.env->random();
   auto given = parts_.node;
   given.on_failure = std::move(on_failure);
-  given.confirm_leadership = [this] { host_.confirm_leadership(); };
+  given.confirm_leadership = std::bind_front(&shard_host::confirm_leadership, &host_);
   given.unpurged_node = [this](std::uint64_t purge) { return host_.unpurged_node(purge); };
   const auto& store = parts_.store;
   const auto learns = store.log.flush_in_background ? storage::learning::in_background : storage::learning::at_opening;
-  auto state = storage::make_filtered_store({std::shared_ptr<void>(), &on}, store.filter_bytes, learns, store.filter_learnt);
+  auto state = parts_.wrap_store(
+      storage::make_filtered_store({std::shared_ptr<void>(), &on}, store.filter_bytes, learns, store.filter_learnt), given);
   auto started = parts_.start_actors(std::move(state), std::move(given), runtime);
   const std::lock_guard lock(leading_mutex_);
   leading_ = started.node;
@@ -92,6 +102,7 @@ host_dependencies shard_member::host_dependencies_of() {
   h.remove_after = parts_.cluster.remove_after;
   h.placement = {parts_.runtime.place.shard, parts_.cluster.replicas};
   h.is_one_of_several = parts_.cluster.shards > 1;
+  h.shards_led = parts_.shards_led;
   h.seed = parts_.env->random();
   h.replica = replica_dependencies_of(parts_.directory, parts_.store);
   if (!parts_.recent_commits.empty()) h.replica.storage.recent_commits = parts_.recent_commits.at(h.placement.shard);
@@ -101,13 +112,6 @@ host_dependencies shard_member::host_dependencies_of() {
   h.start_actors = [this](storage::store& on, auto on_failure) { return start_actors(on, std::move(on_failure)); };
   h.fitness = parts_.fitness;
   h.is_node_ready = [this] { return whole().facade().ready(); };
-  h.replica.storage.log.run_sync = [this](const std::function<void()>& sync) {
-    const auto delayed = [&] {
-      parts_.machine->delay_sync();
-      sync();
-    };
-    parts_.fitness->measure([&] { parts_.store.log.log.run_sync(delayed); });
-  };
   h.version = parts_.version;
   h.declaration = parts_.declaration;
   h.check_declaration = [this](const storage::snapshot& state) { storage::check_format(state, *parts_.node.system); };

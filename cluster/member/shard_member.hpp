@@ -21,7 +21,8 @@ class shard_member final : public member {
     timestamp started_at = {};                                          ///< the same for all shards
     std::shared_ptr<faulty_machine> machine = {};
     std::shared_ptr<fitness_monitor> fitness = {};
-    member* whole = nullptr;  ///< that has all shards; null: this is the only one
+    std::uint64_t shards_led = 1;  ///< by each node, about
+    member* whole = nullptr;       ///< that has all shards; null: this is the only one
 
     /// Makes what all shards of a node share.
     static parts of_node(const member_dependencies& p, transport_factory connect);

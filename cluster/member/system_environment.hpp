@@ -2,11 +2,13 @@
 
 #include <memory>
 
+#include "base/process/loop_pool.hpp"
 #include "cluster/environment.hpp"
 
 namespace crema::cluster {
 
-/// The production environment: one thread per loop, started at its first wake-up, the kernel's clock, and TCP.
-std::shared_ptr<environment> make_system_environment();
+/// The production environment: a few threads for each kind of loop, the kernel's clock, and TCP. `replicas`: the threads for that kind,
+/// which must batch wake-ups; null: one of its own.
+std::shared_ptr<environment> make_system_environment(std::shared_ptr<process::loop_pool> replicas = nullptr);
 
 }  // namespace crema::cluster

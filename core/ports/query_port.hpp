@@ -24,6 +24,9 @@ inline const resource_declaration& resource_of(const system_declaration& system,
 /// Receives the row, nullopt if it does not exist, or an error. Called once, on any thread. Must not block or throw.
 using row_handler = std::function<void(result<std::optional<stored_row>>)>;
 
+/// Waits for a page that was requested, or reads it. Call it at most once. Throws query_rejected.
+using pending_page = std::function<result<page>()>;
+
 /// Thrown when a query is aborted for taking too long. It can be retried.
 class query_rejected : public std::runtime_error {
  public:
@@ -50,6 +53,14 @@ class query_port {
   /// `arguments` in the order of the finder's fields. Rejected as `list`.
   virtual result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                             const page_request& request) const = 0;
+
+  /// As find(), or as list() without a finder, but another node works on it at once. `arguments` must outlive the result.
+  virtual pending_page request_page(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
+                                    const page_request& request) const {
+    return [this, from, finder, &arguments, request] {
+      return finder != nullptr ? find(from, *finder, arguments, request) : list(from, request);
+    };
+  }
 
   /// Whether queries may miss acknowledged changes. If so, call await_linearizable() first.
   virtual bool may_lag() const noexcept { return false; }

@@ -18,7 +18,7 @@ data:
       ],
       "cluster.listen": "0.0.0.0:7000",
       "cluster.removeAfterMs": 120000,
-      "cluster.shards": 5,
+      "cluster.shards": 24,
       "http.drainDelayMs": 5000,
       "security.allowedHosts": [
         "crema",
@@ -140,7 +140,7 @@ spec:
         app.kubernetes.io/instance: crema
         app.kubernetes.io/component: node
       annotations:
-        checksum/settings: 4be642112dad53e74e4701aa449bc65de2355250944c9423a4716f581f58d515
+        checksum/settings: 129b66d46bf84cc9291ccba7ae50d7453c7b7b059d8105bb9ecff88f56ee3856
     spec:
       automountServiceAccountToken: false
       # Otherwise Kubernetes sets CREMA_PORT and others for the Services here, which look like settings.

@@ -283,7 +283,7 @@ groups:
           description: "`crema cluster status` names them. Start them, repair the network, or run `crema cluster remove`."
           runbook_url: docs/cluster.md#recovering-from-failures
 
-      # Each shard has its own log. No node can catch up in a shard without a leader, which has its own alert.
+      # Each shard numbers its own entries. No node can catch up in a shard without a leader, which has its own alert.
       - alert: CremaClusterNodeBehind
         expr: |
           crema_cluster_applied < on (namespace, job, shard) group_left () max by (namespace, job, shard) (crema_cluster_applied offset 1m)

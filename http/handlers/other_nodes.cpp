@@ -81,9 +81,8 @@ response add_up(shard_answers answers, const request& now, json all = {}) {
 std::size_t count_shards(const system_facade& facade) { return std::max<std::size_t>(facade.shards().size(), 1); }
 
 // Asks the leader of each shard, and has `combine` make one response.
-operation_plan ask_each_shard(system_facade& facade, node_request asked,
-                              std::function<response(const shard_answers&, const request&)> combine) {
-  return {[&facade, asked = std::move(asked), combine = std::move(combine)](const std::function<void(make_response)>& done) {
+operation_plan ask_each_shard(const site& s, node_request asked, std::function<response(const shard_answers&, const request&)> combine) {
+  return {[&s, &facade = s.facade, asked = std::move(asked), combine = std::move(combine)](const std::function<void(make_response)>& done) {
     struct gathering {
       std::mutex mutex;
       shard_answers answers;
@@ -94,22 +93,27 @@ operation_plan ask_each_shard(system_facade& facade, node_request asked,
     for (std::size_t shard = 0; shard < count_shards(facade); ++shard) {
       auto of_shard = asked;
       of_shard.target.append(asked.target.find('?') == std::string::npos ? "?" : "&").append("shard=").append(std::to_string(shard));
-      auto& others = *facade.shard(shard).others();
-      const auto take = [all, shard, done, combine, &others](result<node_response> a) {
-        if (!a) others.mark_unavailable();
+      auto* const others = facade.shard(shard).others();
+      const auto take = [all, shard, done, combine, others](result<node_response> a) {
+        if (!a) others->mark_unavailable();
         std::unique_lock lock(all->mutex);
         all->answers[shard] = std::move(a);
         if (--all->open > 0) return;
         lock.unlock();
         done([all, combine](const request& now) { return combine(all->answers, now); });
       };
-      others.is_unavailable() ? take(rejection::stopped("No leader can be reached; try again.")) : others.ask_leader(of_shard, take);
+      if (others == nullptr)
+        s.run_slowly([&s, of_shard, take] { handle_node(s, of_shard, take); });
+      else if (others->is_unavailable())
+        take(rejection::stopped("No leader can be reached; try again."));
+      else
+        others->ask_leader(of_shard, take);
     }
   }};
 }
 
-operation_plan add_up_shards(system_facade& facade, const request& r, json own = {}) {
-  return ask_each_shard(facade, asked_by(r, base_url(r, {})),
+operation_plan add_up_shards(const site& s, const request& r, json own = {}) {
+  return ask_each_shard(s, asked_by(r, base_url(r, {})),
                         [own = std::move(own)](const shard_answers& answers, const request& now) { return add_up(answers, now, own); });
 }
 
@@ -120,7 +124,7 @@ action change_backlog_in_shards(const site& s, const call& c) {
   shard_mask concerned;
   for (const auto& id : wanted.filter.ids) concerned.set(id.offset % s.shards.size());
   if (concerned.none()) concerned.set();
-  return ask_each_shard(s.facade, asked_by(c.r, {}), [concerned](const shard_answers& answers, const request& now) {
+  return ask_each_shard(s, asked_by(c.r, {}), [concerned](const shard_answers& answers, const request& now) {
     json all, failed = json::array();
     for (std::size_t shard = 0; shard < answers.size(); ++shard) {
       const auto [outcome, detail] = result_of_shard(answers[shard]);
@@ -143,7 +147,7 @@ response show_fault(const site& s, const request& r, const result<json>& fault) 
 
 // One fault, as the shards that have it show it together.
 operation_plan ask_for_fault(const site& s, node_request asked) {
-  return ask_each_shard(s.facade, std::move(asked), [&s](const shard_answers& answers, const request& now) {
+  return ask_each_shard(s, std::move(asked), [&s](const shard_answers& answers, const request& now) {
     json fault;
     std::uint64_t fired = 0;
     for (const auto& a : answers) {
@@ -160,7 +164,8 @@ operation_plan ask_for_fault(const site& s, node_request asked) {
 result<json> add_where_this_node_leads(system_facade& facade, const json& fields) {
   result<json> added(rejection::conflict("This node leads no shard, so this fault would never fire; send it to a node that leads one."));
   for (std::size_t shard = 0; shard < count_shards(facade); ++shard)
-    if (facade.shard(shard).others()->leader_is_local()) added = facade.shard(shard).add_fault(fields);
+    if (const auto* const others = facade.shard(shard).others(); others == nullptr || others->leader_is_local())
+      added = facade.shard(shard).add_fault(fields);
   return added;
 }
 
@@ -169,8 +174,8 @@ action add_cluster_fault(const site& s, const call_ptr& c, const fixed_path& pat
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
   auto fields = std::get<json>(parsed);
   const auto target = fields.value("target", json());
-  auto& of_nodes = *s.facade.faults_of_nodes();
-  if (target != "shard" && of_nodes.is_between_nodes(fields)) return show_fault(s, c->r, of_nodes.add(fields));
+  auto* const of_nodes = s.facade.faults_of_nodes();
+  if (of_nodes != nullptr && target != "shard" && of_nodes->is_between_nodes(fields)) return show_fault(s, c->r, of_nodes->add(fields));
   // The same in every shard. Six digits: a shard counts its own from 1, and those of nodes have seven.
   if (!s.shards.empty() && target != "shard") fields["id"] = 100'000 + process::random_number() % 900'000;
   if (target == "node") return show_fault(s, c->r, add_where_this_node_leads(s.facade, fields));
@@ -216,7 +221,7 @@ action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& pa
     shard = entry_id::parse((*c)[2]).value_or(entry_id()).offset % s.shards.size();
   } else if (!s.shards.empty() && asked == nullptr && path.path.find("{id}") == std::string_view::npos) {
     if (path.answer == change_backlog) return change_backlog_in_shards(s, *c);
-    return add_up_shards(s.facade, r);
+    return add_up_shards(s, r);
   }
   if (!s.shards.empty() && (!shard || *shard >= s.shards.size()))
     return render(bad_parameter("shard", "0 to " + std::to_string(s.shards.size() - 1) +
@@ -230,16 +235,17 @@ action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& pa
 action handle_cluster_faults(const site& s, const call_ptr& c, const fixed_path& path) {
   const auto& r = c->r;
   if (r.verb == method::post) return add_cluster_fault(s, c, path);
-  auto& of_nodes = *s.facade.faults_of_nodes();
+  auto* const of_nodes = s.facade.faults_of_nodes();
   const bool removes = r.verb == method::remove, is_of_one = c->size() == 3;
-  if (const auto id = is_of_one ? parse_id((*c)[2]) : std::nullopt) {
-    if (removes && of_nodes.remove(id) > 0) return response{204};
-    for (const auto& fault : of_nodes.all())
+  if (const auto id = is_of_one && of_nodes != nullptr ? parse_id((*c)[2]) : std::nullopt) {
+    if (removes && of_nodes->remove(id) > 0) return response{204};
+    for (const auto& fault : of_nodes->all())
       if (fault.at("id") == *id) return json_document(fault);
   }
   if (c->target.parameter("shard") != nullptr) return forward_to_leaders(s, c, path);
-  if (is_of_one) return removes ? add_up_shards(s.facade, r) : ask_for_fault(s, asked_by(r, base_url(r, {})));
-  return add_up_shards(s.facade, r, removes ? json{{"removed", of_nodes.remove({})}} : of_nodes.all());
+  if (is_of_one) return removes ? add_up_shards(s, r) : ask_for_fault(s, asked_by(r, base_url(r, {})));
+  if (of_nodes == nullptr) return add_up_shards(s, r);
+  return add_up_shards(s, r, removes ? json{{"removed", of_nodes->remove({})}} : of_nodes->all());
 }
 
 operation_plan ask_all_for_spans(system_facade& facade, const request& r, std::string trace_id) {

@@ -52,7 +52,8 @@ action handle_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
   if (auto refused = reject_method(r, path.allow)) return std::move(*refused);
   if (const auto why = has(path.traits, path_trait::is_operation) ? reject_form(r) : std::nullopt) return render(*why, r);
   if (!has(path.traits, path_trait::by_leader)) return path.answer(s, c);
-  const bool is_cluster_fault = has(path.traits, path_trait::is_fault) && s.facade.faults_of_nodes() != nullptr && !r.from_node;
+  const bool is_spread = s.facade.faults_of_nodes() != nullptr || !s.shards.empty();
+  const bool is_cluster_fault = has(path.traits, path_trait::is_fault) && is_spread && !r.from_node;
   return is_cluster_fault ? handle_cluster_faults(s, c, path) : forward_to_leaders(s, c, path);
 }
 
@@ -207,6 +208,7 @@ void router::handle_other_nodes(const std::function<void(std::function<void()> w
     });
   };
   for (auto& m : all_) {
+    if (run) m.run_slowly = run;
     if (auto* const others = m.facade.others()) answer(m, *others);
     for (auto* const shard : m.facade.shards())
       if (auto* const others = shard->others()) answer(m, *others);

@@ -145,6 +145,8 @@ struct site {
   const std::vector<std::string> staff_roles;
   const bool takes_anonymous;
   std::vector<std::unique_ptr<const site>> shards;  ///< for what only the leader of each knows; empty: there is one
+  /// Runs a request to one shard of a standalone node on another thread.
+  std::function<void(std::function<void()>)> run_slowly = [](const auto& work) { work(); };
   std::atomic<bool> is_draining = false;
   mutable std::once_flag openapi_is_made;  // when it is first asked for: it takes some milliseconds
   mutable std::string openapi;

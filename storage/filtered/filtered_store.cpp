@@ -44,6 +44,10 @@ class feeding_transaction final : public wrapping_transaction {
     groups_.add(added_);
     below_->commit();
   }
+  bool try_commit(const waker& wake) override {
+    groups_.add(std::exchange(added_, {}));
+    return below_->try_commit(wake);
+  }
 
  private:
   bloom_filter& groups_;

@@ -296,7 +296,7 @@ class journal_writer::batch {
     if (step.before_commit) last_.push_back(&step);
   }
 
-  void commit() {
+  std::unique_ptr<transaction> finish() {
     if (!block_.empty()) close_block();
     for (const auto& [ref, entry] : fresh_) put_waiting(ref, entry);
     put_counters();
@@ -308,7 +308,7 @@ class journal_writer::batch {
           entry && decode_row_header(decode_idempotency(*entry).row_bytes).sequence == sequence)
         tx_->erase(table::idempotency, key);
     for (const auto* const step : last_) step->before_commit(*tx_);
-    tx_->commit();
+    return std::move(tx_);
   }
 
  private:
@@ -415,7 +415,7 @@ class journal_writer::batch {
   }
 
   journal_writer& log_;
-  const std::unique_ptr<transaction> tx_;
+  std::unique_ptr<transaction> tx_;
   sorted_changes sorted_;
   std::vector<std::string> row_keys_;  // never reallocated: sorted_ refers to them
   wire::writer own_;                   // changes that follow from the records
@@ -429,10 +429,10 @@ class journal_writer::batch {
   bool has_records_ = false;
 };
 
-void journal_writer::write(std::span<const commit_item> steps) {
+std::unique_ptr<transaction> journal_writer::prepare(std::span<const commit_item> steps) {
   batch all(*this, steps.size());
   for (const auto& step : steps) all.add(step);
-  all.commit();
+  return all.finish();
 }
 
 }  // namespace crema::storage

@@ -136,7 +136,9 @@ class journal_writer {
 
   /// Writes the steps in log order, in one transaction; the last change to a key wins. Throws storage_error; then no step may be treated as
   /// committed, and the writer must not be used again.
-  void write(std::span<const commit_item> steps);
+  void write(std::span<const commit_item> steps) { prepare(steps)->commit(); }
+  /// Likewise, but the caller must commit.
+  [[nodiscard]] std::unique_ptr<transaction> prepare(std::span<const commit_item> steps);
 
  private:
   class batch;

@@ -22,8 +22,8 @@ std::uint64_t last_event_of(const log_entry& e) {
 
 // Entries that follow the state's last one without a gap.
 void visit_missing(const std::filesystem::path& log_directory, std::uint64_t last, const log_visitor& visit) {
-  visit_after_applied(log_directory, {{standalone_shard, last}}, [&, next = last + 1](const log_entry& e) mutable {
-    if (e.shard != standalone_shard || e.index != next) return;
+  visit_after_applied(log_directory, {{private_stream, last}}, [&, next = last + 1](const log_entry& e) mutable {
+    if (e.stream != private_stream || e.index != next) return;
     ++next;
     visit(e);
   });
@@ -55,16 +55,16 @@ std::optional<log_loss> find_loss(const store& state, const std::filesystem::pat
   loss.last_event_kept = read_number(*now, table::meta, next_sequence_key()).value_or(1) - 1;
   std::uint64_t kept = 0;
   const auto take_kept = [&](const log_entry& e) {
-    if (e.shard != standalone_shard) return;
+    if (e.stream != private_stream) return;
     kept = e.index;
     loss.last_event_kept = std::max(loss.last_event_kept, last_event_of(e));
   };
   const auto take_lost = [&](const log_entry& e) {
-    if (e.shard != standalone_shard || e.index <= place->index) return;
+    if (e.stream != private_stream || e.index <= place->index) return;
     ++loss.entries_lost;
     loss.last_event_lost = std::max(loss.last_event_lost, last_event_of(e));
   };
-  loss.damage = find_damage(log_directory, {{standalone_shard, place->index}}, take_kept, take_lost);
+  loss.damage = find_damage(log_directory, {{private_stream, place->index}}, take_kept, take_lost);
   loss.state_is_ahead = kept < place->index;
   if (!loss.damage.what.empty() && loss.state_is_ahead)
     visit_missing(log_directory, place->index, [&](const log_entry& e) {

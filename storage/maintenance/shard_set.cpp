@@ -48,7 +48,7 @@ std::unique_ptr<store> open_to_read(const fs::path& shard, node_store_options op
 }
 
 // A node makes a log wherever it writes; a backup has none.
-bool has_log(const fs::path& shard) { return fs::exists(log_directory_of(shard)) || fs::exists(shard / no_replica_file_name); }
+bool has_log(const fs::path& shard) { return fs::exists(find_log_directory(shard)) || fs::exists(shard / no_replica_file_name); }
 
 // Of at least `count` shards.
 std::vector<fs::path> require_shards(const fs::path& directory, std::size_t count) {

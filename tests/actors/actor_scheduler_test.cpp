@@ -8,6 +8,7 @@
 #include <caf/event_based_actor.hpp>
 #include <caf/scoped_actor.hpp>
 #include <catch2/catch.hpp>
+#include <future>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -17,7 +18,8 @@ namespace crema::actor_scheduler_test {
 namespace {
 
 struct config : caf::actor_system_config {
-  explicit config(std::size_t workers) { actors::actor_scheduler::configure(*this, workers); }
+  explicit config(std::size_t workers) : threads({}, workers) { actors::actor_scheduler::configure(*this, threads); }
+  actors::actor_threads threads;
 };
 
 struct notes {
@@ -117,6 +119,23 @@ TEST_CASE("scheduler: given one worker, then an actor that is always busy does n
   }
   CHECK(heard);
   CHECK(rounds <= 101);  // those of its first turn, and the last one sent in it
+}
+
+TEST_CASE("scheduler: given two actor systems on the same workers, then one ends while an actor of the other is busy") {
+  std::promise<void> began, gate;
+  config settings(2);
+  caf::actor_system busy(settings);
+  caf::anon_send(busy.spawn([&]() -> caf::behavior { return {[&](int) { began.set_value(), gate.get_future().wait(); }}; }), 0);
+  began.get_future().wait();
+  notes book;
+  {
+    caf::actor_system_config of_other;
+    actors::actor_scheduler::configure(of_other, settings.threads);
+    caf::actor_system other(of_other);
+    caf::anon_send(other.spawn(noting, &book, 'a'), 0);
+  }
+  CHECK(book.text == "a");
+  gate.set_value();
 }
 
 TEST_CASE("scheduler: a worker thread does not preempt the threads that wake it") {

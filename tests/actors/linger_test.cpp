@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 namespace {
 
 struct writer {
-  explicit writer(milliseconds linger) : settings{with(linger)}, log(*store, system, settings, time, metrics) { log.start(); }
+  explicit writer(milliseconds linger) : settings{with(linger)}, log(*store, system, settings, time, metrics) { log.start(threads); }
 
   static runtime_settings with(milliseconds linger) {
     runtime_settings s;
@@ -39,6 +39,7 @@ struct writer {
   runtime_settings settings;
   system_clock time;
   telemetry::metrics metrics;
+  actor_threads threads{system, 1};
   journal log;
 };
 

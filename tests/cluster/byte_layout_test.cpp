@@ -71,8 +71,8 @@ TEST_CASE("layout: a replica's own metadata has the documented bytes") {
   check_bytes(replica_row{300, {{1, 2}, {3}, {4}, {5}, true}, 7},
               "ac02 02 0100000000000000 0200000000000000 01 0300000000000000 01 0400000000000000 01 0500000000000000 01 0700000000000000");
   check_bytes(replica_row{}, "00 00 00 00 00 00 0000000000000000");
-  check_bytes(replica_identity{7, 300}, "0700000000000000 ac02");
-  check_bytes(replica_note{2, {300, 7, 301}}, "02 ac02 0700000000000000 ad02");
+  check_bytes(replica_identity{7}, "0700000000000000");
+  check_bytes(ballot{300, 7, 301}, "ac02 0700000000000000 ad02");
 }
 
 TEST_CASE("layout: given a row that all replicas have, then it has the documented key and bytes") {

@@ -25,6 +25,8 @@ struct three_replicas {
       p.consensus.id = id;
       p.copy_in_background = false;
       p.send = [this](const outgoing& o) { o.state.empty() ? sent.push_back(o.what) : void(++snapshots); };
+      p.storage = storage::with_node_log(p.storage, p.directory);
+      if (id == 1) leaders_log = p.storage.node_log;
       make_replica(p, has(who.voters, id) ? who : members{}, rows);
       all.try_emplace(id, p);
     }
@@ -56,6 +58,7 @@ struct three_replicas {
   const tests::temporary_directory directory;
   std::vector<message> sent;
   int snapshots = 0;
+  std::shared_ptr<storage::shared_log> leaders_log;
   std::map<replica_id, replica> all;
 };
 
@@ -69,6 +72,22 @@ TEST_CASE("damage: a snapshot is verified before it is sent") {
   t.run();
   CHECK(t.snapshots == (is_damaged ? 0 : 1));
   CHECK(t.leader().is_damaged() == is_damaged);
+}
+
+TEST_CASE("snapshot: the log is retained during the transfer, and as long again") {
+  three_replicas t({{1, 2}});
+  REQUIRE(t.leader().agreement().change_members({1, 2}, {3}));
+  t.run();
+  const auto is_retained_after = [&](int ticks) {
+    for (; ticks > 0; --ticks, t.run()) t.leader().tick();
+    return t.leaders_log->segments()->retains();
+  };
+  CHECK(is_retained_after(2000));
+  REQUIRE(t.leader().agreement().change_members({1, 2}, {}));
+  t.run();
+  t.leader().report_snapshot(3, true);
+  CHECK(is_retained_after(1990));
+  CHECK_FALSE(is_retained_after(20));
 }
 
 TEST_CASE("damage: a replica is copied after all if its shard cannot commit otherwise") {

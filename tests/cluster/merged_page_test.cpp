@@ -105,10 +105,10 @@ struct depot {
   }
 
   result<page> list(const page_request& request) const {
-    const auto ask = [&](std::size_t shard, const page_request& wanted) {
-      return storage::list_rows(*shards[shard]->read(), resource, wanted, sort_rows_max, context);
+    const auto ask = [&](std::size_t shard, const page_request& wanted) -> pending_page {
+      return [=, this] { return storage::list_rows(*shards[shard]->read(), resource, wanted, sort_rows_max, context); };
     };
-    return shards.size() == 1 ? ask(0, request) : merged_page(request, shards.size(), std::max(request.limit, 10U), ask);
+    return shards.size() == 1 ? ask(0, request)() : merged_page(request, shards.size(), std::max(request.limit, 10U), ask);
   }
 
   page_request any_request() {

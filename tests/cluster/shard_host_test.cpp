@@ -13,6 +13,7 @@
 #include <mutex>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <semaphore>
 #include <set>
 #include <string>
 #include <vector>
@@ -76,6 +77,8 @@ struct hosted_node {
     };
     p.replica.storage.log.segment_bytes = 1U << 16U;
     p.replica.storage.log.kept_bytes = 0;
+    p.replica.storage.node_log = std::make_shared<storage::shared_log>(storage::log_directory_of(directory), p.replica.storage.log, seed,
+                                                                       std::bind_front(&environment::make_loop, p.env, loop_kind::log));
     p.replica.storage.flush_bytes = 1U << 16U;
     p.replica.consensus.recent_bytes_max = 1U << 16U;
     p.replica.consensus.election_ticks = election_ticks;
@@ -374,7 +377,10 @@ TEST_CASE("a temporarily isolated leader stays leader if no other node was elect
   const auto leader = t.leader();
   t.put("a", "1");
   t.cut_off(leader, true);
-  auto confirmed = std::async(std::launch::async, [&] { t.at(leader).confirm_leadership(); });
+  auto confirmed = std::async(std::launch::async, [&] {
+    const auto woken = std::make_shared<std::counting_semaphore<>>(0);
+    while (!t.at(leader).confirm_leadership([woken] { woken->release(); })) woken->acquire();
+  });
   std::promise<bool> refused;
   t.at(leader).await_linearizable([&](const std::optional<rejection>& why) { refused.set_value(why.has_value()); });
   CHECK(refused.get_future().get());

@@ -54,6 +54,21 @@ TEST_CASE("shard router: a page has rows of all shards, in one order, and their 
   CHECK(t.whole.get({}, 7)->id == 7);
 }
 
+TEST_CASE("shard router: it requests the pages of all shards before it waits for one") {
+  struct remote : fake::facade {
+    pending_page request_page(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
+                              const page_request& request) const override {
+      *calls += "request ";
+      return [this, read = fake::facade::request_page(from, finder, arguments, request)] { return *calls += "wait ", read(); };
+    }
+    std::string* calls = nullptr;
+  } shards[2];
+  std::string calls;
+  for (auto& s : shards) s.calls = &calls;
+  CHECK(shard_router({{&shards[0], &shards[1]}, rows_max, 1}).list({}, {}));
+  CHECK(calls == "request request wait wait ");
+}
+
 TEST_CASE("shard router: oldest and newest mean time, whatever the numbers are") {
   three t;
   std::int64_t ms = 0;

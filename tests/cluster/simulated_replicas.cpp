@@ -119,7 +119,7 @@ class replicated_shard {
     if (!out.state.empty()) {
       const auto made = fs::last_write_time(out.state / storage::data_file_name);
       if (std::exchange(offered_[from], made) == made) ++result_.offered_again;
-      auto& sender = nodes_.at(from).there->agreement();
+      auto& sender = *nodes_.at(from).there;
       const bool arrives = !random_.one_in(4) && nodes_.contains(out.what.to);
       sender.report_snapshot(out.what.to, arrives);
       if (!arrives) return;

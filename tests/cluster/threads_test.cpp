@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "actors/runtime/actor_threads.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "cluster/member/member.hpp"
@@ -22,8 +23,8 @@ class silent_sink final : public notification_sink {
 };
 
 struct running_node {
-  running_node(const system_declaration& system, std::size_t index, const std::vector<std::string>& join,
-               const std::filesystem::path& root) {
+  running_node(const system_declaration& system, std::size_t index, const std::vector<std::string>& join, const std::filesystem::path& root)
+      : threads(std::make_shared<actors::actor_threads>(system, 2, 2)) {
     member_dependencies p;
     p.env = env;
     p.cluster = {.node = "n" + std::to_string(index + 1), .shards = 2, .replicas = 3, .join = join, .peer_connections = in_plain_text()};
@@ -34,11 +35,13 @@ struct running_node {
     p.runtime.partitions = 1;
     p.node = {.system = &system, .time = &time, .metrics = &metrics, .traces = &traces, .sink = std::make_shared<silent_sink>()};
     p.node.on_failure = [](const std::string& why) { FAIL(why); };
+    p.node.threads = threads;
     runs = make_member(p);
     runs->start();
   }
 
-  const std::shared_ptr<environment> env = make_system_environment();
+  const std::shared_ptr<actors::actor_threads> threads;
+  const std::shared_ptr<environment> env = make_system_environment(threads->journals);
   actors::system_clock time;
   telemetry::metrics metrics;
   telemetry::trace_ring traces{telemetry::trace_settings{}};
@@ -53,7 +56,7 @@ bool at_last(const auto& holds) { return eventually(holds) || eventually(holds) 
 TEST_CASE("threads: a loop steps when it is woken and when it is due, and never after its stop") {
   const auto env = make_system_environment();
   std::atomic<int> steps{0};
-  const auto loop = env->make_loop(blocking::no, [&] { return ++steps < 3 ? env->now() + 1ms : event_loop::when_woken; });
+  const auto loop = env->make_loop(loop_kind::replica, [&] { return ++steps < 3 ? env->now() + 1ms : event_loop::when_woken; });
   loop->wake();
   REQUIRE(eventually([&] { return steps == 3; }));
   loop->wake();

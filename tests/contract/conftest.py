@@ -9,15 +9,13 @@ from fixtures import make_node, node, phone, rng, sandbox, small_disk  # noqa: E
 def pytest_addoption(parser):
     parser.addoption("--cluster", choices=["steady", "restarting"],
                      help="run the tests against three nodes behind one address, either steady or during rolling restarts")
-
-
-    parser.addoption("--shards", type=int, default=1, help="number of shards in the cluster")
+    parser.addoption("--shards", type=int, default=1, help="number of shards, in the cluster or on the standalone node")
     parser.addoption("--replicas", type=int, default=0, help="replicas per shard; with fewer than 3, nodes forward some requests")
 
 
 def pytest_collection_modifyitems(config, items):
-    """With --cluster, runs the same contract against a cluster, except for tests that depend on a single process."""
-    if config.getoption("--cluster"):
+    """With --cluster or --shards, runs the same contract, except for tests that depend on a single process or shard."""
+    if config.getoption("--cluster") or config.getoption("--shards") > 1:
         not_for = ["one_process"] + ["one_shard"] * (config.getoption("--shards") > 1)
         kept = [i for i in items if "node" in i.fixturenames and "make_node" not in i.fixturenames and not any(map(i.get_closest_marker, not_for))]
         config.hook.pytest_deselected(items=[i for i in items if i not in kept])

@@ -49,6 +49,7 @@ def test_after_a_recovery_readers_begin_anew_and_a_group_misses_no_new_order(tmp
     an_order_in_each_shard(node)
     node.stop()
     shutil.copytree(node.data / "shard-1", tmp_path / "behind")
+    shutil.copytree(node.data / "log", tmp_path / "behind" / "log")
     node.start()
     lost, new = ([f"010{first + n:08}" for n in range(30)] for first in (100, 200))
     for phone in lost:

@@ -11,7 +11,7 @@ import time
 import pytest
 import requests
 
-from cluster import Cluster, answered, back_up, place_with_key, transfer_leadership
+from cluster import Cluster, answered, back_up, from_all_shards, place_with_key, transfer_leadership
 from crema import ANSWER_DEADLINE_S, BINARY, drink_of, mypages, order_body, place, run, total, wait_until
 
 
@@ -207,17 +207,33 @@ def test_a_node_that_lost_its_disk_comes_back_as_a_new_one(cluster, phone):
     place(lost, phone)
 
 
-@pytest.mark.parametrize("before, after", [(1, 3), (3, 1), (3, 2)])
-def test_another_number_of_shards_is_refused_where_data_are(tmp_path, before, after):
+@pytest.mark.parametrize("before, after", [(1, 3), (3, 1), (3, 2), (3, 5)])
+def test_another_number_of_shards_is_refused_and_changes_nothing(tmp_path, request, before, after):
     cluster = Cluster(tmp_path, settings={"cluster.shards": before})
-    cluster.start()
-    cluster.end()
-    node = cluster.nodes["n1"]
-    command = [BINARY, "serve", "--data", node.data, "--listen", "127.0.0.1:0", "--node", "n1", "--cluster-listen", "127.0.0.1:0",
-               "--set", "cluster.tls=false", "--set", f"cluster.shards={after}"]
-    refused = subprocess.run(command, capture_output=True, text=True, timeout=60)
-    assert refused.returncode == 1
-    assert "set cluster.shards back" in refused.stderr
+    request.addfinalizer(cluster.end)
+    node = cluster.start().nodes["n1"]
+    node.kill9()
+    files = sorted(node.data.rglob("*"))
+    node.settings["cluster.shards"] = after
+    assert node.launch().wait_for_exit() == 1
+    assert f"has data in {before} shard" in node.tail() and "Set cluster.shards back" in node.tail()
+    assert sorted(node.data.rglob("*")) == files
+    node.settings["cluster.shards"] = before
+    place_with_key(node.start())
+
+
+def test_a_new_node_with_another_number_of_shards_joins_once_that_is_corrected(tmp_path, request):
+    cluster = Cluster(tmp_path, settings={"cluster.shards": 3})
+    request.addfinalizer(cluster.end)
+    odd = cluster.nodes["n3"]
+    odd.settings["cluster.shards"] = 5
+    for node in cluster.nodes.values():
+        node.launch()
+    wait_for_log(odd, "shards")
+    odd.kill9()
+    odd.settings["cluster.shards"] = 3
+    odd.launch()
+    cluster.wait_for_members(cluster.nodes)
 
 
 def test_nodes_that_would_store_phone_numbers_differently_form_no_cluster(tmp_path, request):
@@ -385,11 +401,18 @@ def test_a_leader_whose_disk_fails_makes_room_for_another(tmp_path, phone):
         cluster.end()
 
 
-@pytest.mark.parametrize("settings, mib", [({"cluster.shards": 3}, 8), ({"cluster.shards": 6, "cluster.replicas": 2}, 6), ({"cluster.shards": 8}, 4)])
-def test_the_replicas_on_a_node_share_the_size_of_a_segment(tmp_path, settings, mib):
-    cluster = Cluster(tmp_path, settings={"data.logSegmentBytes": 24 << 20, **settings})
-    try:
-        cluster.start().nodes["n1"].stop()  # it may still be deleting a replica that has moved
-        assert {segment.stat().st_size for segment in cluster.nodes["n1"].data.glob("*/log/*.log")} == {mib << 20}
-    finally:
-        cluster.end()
+def test_more_shards_take_no_more_threads_and_no_more_log(tmp_path):
+    def footprint(shards):
+        cluster = Cluster(tmp_path / str(shards), settings={"cluster.shards": shards}, names=["n1"])
+        cluster.nodes["n1"].prefix = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]  # more cores justify more threads
+        try:
+            node = cluster.start().nodes["n1"]
+            from_all_shards(node, "/actuator/contexts")
+            threads = len(os.listdir(f"/proc/{node.process.pid}/task"))
+            return threads, {str(path.relative_to(node.data).parent) for path in node.data.rglob("log/*.log")}
+        finally:
+            cluster.end()
+
+    (threads, logs), (more_threads, more_logs) = footprint(4), footprint(24)
+    assert more_threads < threads + 10  # a pool adds a thread for a while if one of its loops blocks
+    assert logs == more_logs == {"log"}

@@ -110,6 +110,8 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     cluster.end()
     shutil.rmtree(nodes[0].data / "shard-1")
     shutil.copytree(nodes[2].data / "shard-1", nodes[0].data / "shard-1")
+    assert "copy that node's `log` directory into it" in run("cluster", "recover", "--data", nodes[0].data, "--yes").stderr
+    shutil.copytree(nodes[2].data / "log", nodes[0].data / "shard-1" / "log")
     recovered = run("cluster", "recover", "--data", nodes[0].data, "--yes")
     assert recovered.returncode == 0, recovered.stderr
     nodes[0].start()

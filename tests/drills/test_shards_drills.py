@@ -1,5 +1,6 @@
 """Data in several shards: clients see one system, regardless of the previous number of shards."""
 
+import contextlib
 import itertools
 import json
 import shutil
@@ -8,9 +9,11 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+import requests
 
 from cluster import NAMES, Cluster, an_order_in_each_shard, answered, back_up, leader_of_three_shards, place_with_key
 from crema import all_events, all_rows, books_balance, drink_of, id_of, nothing_under_way, order_body, place, run, set_status, total, wait_until
+from erasure import files_with, forget
 
 PHONES = [f"010{n:08}" for n in range(6)]
 SHARDS = {"cluster.shards": 3}
@@ -331,3 +334,95 @@ def test_a_fault_of_a_node_strikes_the_node_that_is_asked(tmp_path):
         wait_until(lambda: "1 of 3 voters would remain" in operate(n1, "cluster", "drain", "n2", fails=True), 30, "the verdict")
     finally:
         cluster.end()
+
+
+def test_a_standalone_node_with_shards_loses_no_order_when_it_is_killed(make_node):
+    node, orders, customers = make_node(SHARDS), [], itertools.count()
+
+    def keep_ordering():
+        with contextlib.suppress(requests.RequestException):
+            while True:
+                orders.append(place(node, f"010{next(customers):08}"))
+
+    for kill in range(1, 4):
+        with ThreadPoolExecutor(8) as pool:
+            running = [pool.submit(keep_ordering) for _ in range(8)]
+            wait_until(lambda: len(orders) > 200 * kill, 60, "orders")
+            node.kill9()
+            [customer.result() for customer in running]
+        node.start()
+    assert len(set(orders)) == len(orders) and {number % 3 for number in orders} == {0, 1, 2}
+    assert set(orders) <= {number for number, _ in all_rows(node, "orders")}
+    books_balance(node)
+    node.stop()
+    assert run("verify", "--data", node.data).returncode == 0
+
+
+def test_a_standalone_node_with_shards_is_restored_and_becomes_a_cluster(make_node, cluster_with, tmp_path):
+    node = make_node(SHARDS)
+    orders = an_order_in_each_shard(node).values()
+    back_up(node, tmp_path / "backup")
+    restored = make_node(SHARDS, started=False)
+    restore(tmp_path / "backup", restored.data)
+    assert total(restored.start(), "orders") == total(node, "orders")
+    node.stop()
+    last = cluster_with(node.data, 0).nodes["n3"]
+    assert all(drink_of(last, number) for number in orders)
+    books_balance(last)
+
+
+def test_a_standalone_node_with_one_unclosed_shard_is_refused_as_a_whole_and_closes_it(make_node, cluster_with):
+    node = make_node(SHARDS)
+    last = an_order_in_each_shard(node)[2]
+    phone = node.get(f"/orders/{last}").json()["phoneNumber"]
+    node.restart()
+    place(node, phone)
+    node.kill9()
+    refused = run("serve", "--data", node.data, "--listen", "127.0.0.1:0", "--node", "n1", "--cluster-listen", "127.0.0.1:0",
+                  "--set", "cluster.tls=false", "--set", "cluster.shards=3")
+    assert refused.returncode == 1 and "was not closed cleanly" in refused.stderr
+    count = total(node.start(), "orders")
+    node.stop()
+    assert total(cluster_with(node.data, 0).nodes["n2"], "orders") == count
+
+
+@pytest.mark.parametrize("closed", [True, False])
+def test_a_damaged_shared_log_is_replaced_only_if_no_shard_needs_it(make_node, closed):
+    node = make_node(SHARDS)
+    an_order_in_each_shard(node)
+    count = total(node, "orders")
+    node.stop() if closed else node.kill9()
+    with open(min(node.data.glob("log/*.log")), "r+b") as segment:
+        segment.write(b"damage")
+    if closed:
+        assert total(node.start(), "orders") == count
+    else:
+        assert node.launch().wait_for_exit() == 1 and "is damaged" in node.tail()
+
+
+def test_an_erasure_in_one_shard_leaves_nothing_in_the_shared_log(make_node):
+    node, gone, stays = make_node(SHARDS), "01073519468", "01086420975"
+    for phone in (gone, stays):
+        set_status(node, f"/orders/{place(node, phone)}", "OrderCanceled")
+    an_order_in_each_shard(node)
+    books_balance(node)
+    assert any(name.startswith("log/") for name in files_with(node.data, gone[3:]))
+    forget(node, f"phoneNumber={gone}")
+    assert files_with(node.data, gone[3:]) == set()
+    count = total(node, "orders")
+    node.kill9()
+    assert total(node.start(), "orders") == count and files_with(node.data, stays[3:])
+
+
+@pytest.mark.parametrize("in_cluster", [False, True])
+def test_a_shard_whose_commit_hangs_does_not_hold_up_the_others(make_node, tmp_path, in_cluster):
+    with leader_of_three_shards(tmp_path, FAULTS) if in_cluster else contextlib.nullcontext(make_node({**SHARDS, **FAULTS})) as node:
+        phones = {shard: node.get(f"/orders/{number}").json()["phoneNumber"] for shard, number in an_order_in_each_shard(node).items()}
+        operate(node, "fault", "add", "journal", "--kind", "slow", "--delay", "30000", "--shard", 1)
+        with ThreadPoolExecutor(1) as pool:
+            held = pool.submit(place, node, phones[1])
+            wait_until(lambda: listed(node, "fault")[0]["fired"], what="the slow commit")
+            for shard in 10 * (0, 2):
+                assert place(node, phones[shard]) % 3 == shard
+            assert not held.done()
+            node.kill9()

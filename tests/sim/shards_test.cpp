@@ -18,9 +18,10 @@ shards_run run_seeds(std::uint64_t seeds, std::size_t nodes) {
 }
 
 void check_moving_replicas(std::size_t nodes) {
-  constexpr std::uint64_t seeds = 6;
+  constexpr std::uint64_t seeds = 10;
   const auto all = run_seeds(seeds, nodes);
   CHECK(std::min({all.calls, all.kills, all.leased_reads, 2 * all.moves}) > seeds);
+  CAPTURE(all.restored, all.power_cuts, all.lost_disks);
   CHECK(std::min({all.restored, all.power_cuts, all.lost_disks}) > 0);
 }
 

@@ -81,7 +81,8 @@ def small_disk(tmp_path):
 def node(tmp_path_factory, request):
     """One node with default settings for all tests of a file. With --cluster, three nodes behind a load balancer."""
     kind = request.config.getoption("--cluster", None)
-    more = {name: request.config.getoption(f"--{name}") for name in ("shards", "replicas")} if kind else {}
+    shards = request.config.getoption("--shards", 1)
+    more = {"shards": shards, "replicas": request.config.getoption("--replicas")} if kind else {"settings": {"cluster.shards": shards} if shards > 1 else {}}
     shared = (BalancedCluster if kind else Node)(tmp_path_factory.mktemp("node"), system=system_of(request), **more)
     shared.start()
     if kind == "restarting":

@@ -148,7 +148,9 @@ TEST_CASE("view placement: random pages of a view that adds up equal those of on
     const auto e = compose<booked>(owner{random.between(1, 25)}, cents{random.between(0, 3)});
     for (auto* table : {&whole, &shards[random.below(3)]}) totals.projections[0].apply(*table, &e, {});
   }
-  const auto ask = [&](std::size_t shard, const page_request& wanted) { return page_of(shards[shard], wanted); };
+  const auto ask = [&](std::size_t shard, const page_request& wanted) -> pending_page {
+    return [=, &shards] { return page_of(shards[shard], wanted); };
+  };
   for (int question = 0; question < 300; ++question) {
     CAPTURE(question);
     page_request request{.limit = 1000, .sort = {}, .may_be_short = random.one_in(2)};
@@ -177,7 +179,9 @@ TEST_CASE("view placement: random pages of a view that adds up equal those of on
   const auto part = [](std::size_t shard, std::uint64_t id) {
     return stored_row{id, 0, value::of(compose<total>(owner{static_cast<std::int64_t>(shard)}, cents{1}, extras{}))};
   };
-  const auto find = [&](std::size_t shard, const page_request&) { return shard == 0 ? page{{part(0, 1)}} : page{}; };
+  const auto find = [&](std::size_t shard, const page_request&) -> pending_page {
+    return [=] { return shard == 0 ? page{{part(0, 1)}} : page{}; };
+  };
   CHECK_THROWS_WITH(cluster::added_page(totals, {}, 2, 100, {find, [](const value&) { return true; }, part}),
                     Contains("cannot add up 'owner'"));
 }

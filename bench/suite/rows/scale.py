@@ -1,111 +1,154 @@
-"""The throughput of a cluster compared with one node. Each node is limited to a share of one core, to simulate a small machine."""
+"""What shards and nodes cost, by processor time and by counts. Quotas would measure their own stalls."""
 
 import contextlib
 import functools
 import os
 import pathlib
+import re
 import tempfile
+import time
 
 import crema
 from cluster import Cluster
-from suite.figures import MeasuredWrongly, Metric, RowResult, at_least
+from suite.figures import Metric, RowResult, at_least, at_most
 from suite.load import Wrk, faultless
 from suite.pairs import measure_in_turn
-from suite.servers import node
+from suite.servers import node, processor_s
 
-SHARES = {3: 0.33, 6: 0.2}  # share of a core, by number of nodes; on two cores, the load tool needs the rest
-LOADS = {"orders": ["post"], "reads": ["get", 500]}
-GOALS = {"orders": {3: 1.6, 6: 3}, "reads": {3: 2.4, 6: 4.5}}
-PERIOD_US = 10_000
-GROUPS = pathlib.Path("/sys/fs/cgroup")
-
-
-def on_one_core(number):
-    """A command prefix that pins a node to one core. With only a quota, its threads would run in parallel, unlike on a small machine."""
-    cores = sorted(os.sched_getaffinity(0))
-    return ["taskset", "--cpu-list", str(cores[number % len(cores)])]
-
-
-@contextlib.contextmanager
-def held(nodes, share):
-    """Limits each node to this share of a core."""
-    made = []
-    try:
-        for number, one in enumerate(nodes):
-            controller = GROUPS / "cpu" if (GROUPS / "cpu").is_dir() else GROUPS
-            group = controller / f"crema-bench-{number}"
-            group.mkdir(exist_ok=True)
-            made.append(group)
-            if (group / "cpu.max").exists():
-                (group / "cpu.max").write_text(f"{int(share * PERIOD_US)} {PERIOD_US}")
-            else:
-                (group / "cpu.cfs_period_us").write_text(str(PERIOD_US))
-                (group / "cpu.cfs_quota_us").write_text(str(int(share * PERIOD_US)))
-            (group / "cgroup.procs").write_text(str(one.process.pid))
-        yield
-    except OSError as error:
-        raise MeasuredWrongly(f"the nodes cannot be limited to a share of a core, which requires root and cgroups: {error}") from error
-    finally:
-        for group in made:
-            for pid in (group / "cgroup.procs").read_text().split():
-                (group.parent / "cgroup.procs").write_text(pid)
-            group.rmdir()
+FEW, MANY = 3, 24
+SHARDS = (FEW, 6, 12, MANY)
+MIB = 1 << 20
 
 
 def spread(cluster):
-    """Whether each shard has a different leader."""
+    """Whether each shard is led by its preferred node."""
     shards = (cluster.status(cluster.nodes["n1"]) or {}).get("shards", [])
-    return len({shard.get("leader") for shard in shards} - {None, ""}) == len(cluster.nodes)
-
-
-def all_at_once(ports, what, seed, seconds):
-    """Orders or rows per second, summed over all ports."""
-    loads = [Wrk(port, *what, seed=seed + i, connections=200, seconds=seconds) for i, port in enumerate(ports)]
-    results = [load.result() for load in loads]
-    for result in results:
-        faultless(result)
-    return sum(result.per_second for result in results)
+    names = sorted(cluster.nodes)
+    return shards and all(shard.get("leader") == names[number % len(names)] for number, shard in enumerate(shards))
 
 
 @contextlib.contextmanager
-def sharded_cluster(bench, count, binary, prefix_of=lambda number: ()):
-    """A cluster of `count` nodes and `count` shards, with three replicas per shard."""
+def sharded_cluster(bench, count, binary, shards=None):
+    """A cluster of `count` nodes, with three replicas per shard. By default, it has as many shards as nodes."""
     with tempfile.TemporaryDirectory(dir=bench.directory) as directory:
-        settings = {**bench.settings, "cluster.shards": count, "cluster.replicas": 3}
+        settings = {**bench.settings, "cluster.shards": shards or count, "cluster.replicas": 3}
         cluster = Cluster(directory, settings=settings, names=[f"n{i + 1}" for i in range(count)])
-        for number, one in enumerate(cluster.nodes.values()):
-            one.binary, one.prefix = binary, prefix_of(number)
+        for one in cluster.nodes.values():
+            one.binary = binary
         try:
             cluster.start()
-            crema.wait_until(lambda: spread(cluster), 30, "each node leads a shard")
+            crema.wait_until(lambda: spread(cluster), 60, "the leaders are balanced", pause_s=0.2)
             yield cluster
         finally:
             cluster.end()
 
 
-def measure_with(bench, count, share):
-    """Returns {workload: per round, [rate of a standalone node, of the cluster, and of the --before cluster]}."""
-    with contextlib.ExitStack() as running:
-        sides = [[running.enter_context(node(bench.directory / "alone", bench.settings, make=functools.partial(crema.Node, prefix=on_one_core(0))))]]
-        for binary in filter(None, (crema.BINARY, bench.before)):
-            sides.append(running.enter_context(sharded_cluster(bench, count, binary, on_one_core)).running())
-        doors = [[one.port for one in side] for side in sides]
-        for ports in doors:
-            all_at_once(ports[:1], ["post"], 1, 2)  # some rows to read
+def standalone(bench, name, binary):
+    return node(bench.directory / name, bench.settings, make=functools.partial(crema.Node, binary=binary))
 
-        def load(ports, what):
-            return lambda n, seconds: all_at_once(ports, what, 10 * n, seconds)
-        with held([one for side in sides for one in side], share):
-            return {name: measure_in_turn(bench, f"scale, {name} of {count}", *(load(ports, what) for ports in doors)) for name, what in LOADS.items()}
+
+def threads_of(one):
+    return list(pathlib.Path(f"/proc/{one.process.pid}/task").iterdir())
+
+
+def counts_of(nodes, switches):
+    """Totals so far. The flushes are those of the whole disk. `switches`: by thread, so that one that ends takes no count with it."""
+    for thread in (thread for one in nodes for thread in threads_of(one)):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            switches[thread] = sum(map(int, re.findall(r"ctxt_switches:\s+(\d+)", (thread / "status").read_text())))
+    disk = nodes[0].data.stat().st_dev
+    flushes = int(pathlib.Path(f"/sys/dev/block/{os.major(disk)}:{os.minor(disk)}/stat").read_text().split()[15])
+    return {"processor time": 1e6 * sum(processor_s(one.process) for one in nodes), "disk flushes": flushes,
+            "context switches": sum(switches.values())}
+
+
+def orders_of(nodes):
+    """A side for measure_in_turn: 100 connections to each node. Its result has the counts for one order."""
+    def run(number, seconds):
+        switches = {}
+        before = counts_of(nodes, switches)
+        loads = [Wrk(one.port, "post", seed=10 * number + i, seconds=seconds) for i, one in enumerate(nodes)]
+        results = [faultless(load.result()) for load in loads]
+        orders = sum(result.requests for result in results)
+        return {**{name: (count - before[name]) / orders for name, count in counts_of(nodes, switches).items()},
+                "orders": sum(result.per_second for result in results)}
+    return run
+
+
+def idle_state_of(cluster):
+    """A side, likewise. Its result is the mean of the nodes."""
+    def run(_number, seconds):
+        nodes = cluster.running()
+        before = sum(processor_s(one.process) for one in nodes)
+        time.sleep(seconds)
+        totals = {"processor time of an idle node": 100 * (sum(processor_s(one.process) for one in nodes) - before) / seconds,
+                  "threads of a node": sum(len(threads_of(one)) for one in nodes),
+                  "memory of an idle node": sum(one.resident_bytes() for one in nodes) / MIB,
+                  "an empty data directory": sum(file.stat().st_blocks * 512 for one in nodes for file in one.data.rglob("*")) / MIB}
+        return {name: total / len(nodes) for name, total in totals.items()}
+    return run
+
+
+def failover_of(cluster):
+    """A side, likewise: from the death of an order's leader until the same order is accepted."""
+    def run(number, _seconds):
+        phone, shards = f"0101234{number:04}", cluster.status(cluster.nodes["n1"])["shards"]
+        leader = cluster.nodes[shards[crema.place(cluster.nodes["n1"], phone) % len(shards)]["leader"]]
+        survivor = next(one for one in cluster.running() if one is not leader)
+        leader.kill9()
+        began = time.monotonic()
+        crema.wait_until(lambda: survivor.post("/orders", json=crema.order_body(phone)).status_code == 201, 30, "an order")
+        took = time.monotonic() - began
+        leader.start()
+        crema.wait_until(lambda: spread(cluster), 60, "the leaders are balanced", pause_s=0.2)
+        return {"from a leader's death to the next order": took}
+    return run
+
+
+def compare(rounds, name, unit, goal, label=None):
+    """The first and the last side of each round."""
+    label = label or name
+    return [Metric(f"{label}, {FEW} shards", unit, [r[0][name] for r in rounds]),
+            Metric(f"{label}, {MANY} shards", unit, [r[-1][name] for r in rounds]),
+            Metric(f"{label}, {MANY} / {FEW} shards", "", [r[-1][name] / r[0][name] for r in rounds], goal and at_most(goal))]
+
+
+def cost_of_shards(bench):
+    """Returns the metrics, and the processor time of an order by the number of shards."""
+    with contextlib.ExitStack() as running:
+        clusters = [running.enter_context(sharded_cluster(bench, 3, crema.BINARY, shards)) for shards in SHARDS]
+        ends = (clusters[0], clusters[-1])
+        idle = measure_in_turn(bench, "scale, idle", *map(idle_state_of, ends))
+        busy = measure_in_turn(bench, "scale, orders", *(orders_of(cluster.running()) for cluster in clusters))
+        failovers = measure_in_turn(bench, "scale, failover", *map(failover_of, ends))
+    metrics = [*compare(busy, "processor time", "µs", 1.3, "processor time of an order"),
+               *compare(busy, "disk flushes", "", 1.2, "disk flushes for an order"),
+               *compare(busy, "context switches", "", None, "context switches for an order"),
+               *compare(idle, "threads of a node", "", 1),
+               *compare(idle, "memory of an idle node", "MiB", 1.3),
+               *compare(idle, "an empty data directory", "MiB", 1.5),
+               *compare(idle, "processor time of an idle node", "%", 1.5),
+               *compare(failovers, "from a leader's death to the next order", "s", 1.5)]
+    return metrics, [(shards, Metric("", "", [r[i]["processor time"] for r in busy]).median) for i, shards in enumerate(SHARDS)]
+
+
+def gain_of_nodes(bench):
+    with standalone(bench, "alone", crema.BINARY) as alone, sharded_cluster(bench, 6, crema.BINARY) as six:
+        rounds = measure_in_turn(bench, "scale, six nodes", orders_of([alone]), orders_of(six.running()))
+    return [Metric("six nodes / standalone, by processor time", "", [6 * one["processor time"] / all_six["processor time"] for one, all_six in rounds],
+                   at_least(3.5))]
+
+
+def against_before(bench):
+    with contextlib.ExitStack() as running:
+        programs = {"before": bench.before, "now": crema.BINARY}
+        sides = [[running.enter_context(standalone(bench, name, binary))] for name, binary in programs.items()]
+        sides += [running.enter_context(sharded_cluster(bench, 3, binary)).running() for binary in programs.values()]
+        rounds = measure_in_turn(bench, "scale, before", *map(orders_of, sides))
+    return [Metric(f"orders of {name} / before", "", [r[i + 1]["orders"] / r[i]["orders"] for r in rounds], at_least(1))
+            for name, i in (("a standalone node", 0), (f"{FEW} shards", 2))]
 
 
 def measure(bench):
-    metrics = []
-    for count, share in SHARES.items():
-        for what, rounds in measure_with(bench, count, share).items():
-            name = f"{what} of {count} nodes"
-            metrics.append(Metric(f"{name} / standalone", "", [many / one for one, many, *_ in rounds], at_least(GOALS[what][count])))
-            metrics.append(Metric(name, "/s", [many for _, many, *_ in rounds]))
-            if bench.before:
-                metrics.append(Metric(f"{name} / before", "", [many / then for _, many, then in rounds], at_least(1)))
-    return RowResult("scale", metrics, detail={what: list(goals.items()) for what, goals in GOALS.items()})
+    metrics, by_shards = cost_of_shards(bench)
+    return RowResult("scale", [*metrics, *gain_of_nodes(bench), *(against_before(bench) if bench.before else [])], detail={"processor time": by_shards})

@@ -15,9 +15,8 @@ nodes: 1
 # Additional nodes; must be fewer than `nodes`. Changing this does not restart the others. Use this instead of `kubectl scale`.
 extraNodes: 0
 
-# The number of shards in a cluster; a standalone node has one. Each shard has one leader, so choose at least as many as there will ever be
-# nodes. Only a restore changes the number later.
-shards: 5
+# The number of shards in a cluster: 24 serve 3 to 12 nodes. Only a restore changes the number later. A standalone node ignores this value.
+shards: 24
 
 # Settings by their names, as `crema config explain` prints them:
 #   payment.bulkhead.callTimeoutMs: 610

@@ -89,7 +89,7 @@ int try_lock(int file, int how) { return flock(file, how | LOCK_NB) == 0 ? 0 : e
 
 }  // namespace
 
-std::string name_of_shard(std::size_t shard) { return "shard-" + std::to_string(shard); }
+std::string name_of_shard(std::size_t shard) { return shard_directory_prefix + std::to_string(shard); }
 
 std::size_t shards_in(const fs::path& directory) {
   std::size_t count = 64;  // the most that cluster.shards allows

@@ -35,19 +35,31 @@ class faulty_transaction final : public transaction {
     live().erase(t, key);
   }
   void commit() override {
+    if (reaches_disk()) live().commit();
+    end_commit();
+  }
+  bool try_commit(const waker& wake) override {
+    if (reaches_disk() && !live().try_commit(wake)) return false;
+    end_commit();
+    return true;
+  }
+
+ private:
+  bool reaches_disk() {
     if (failed_) {
       inner_.reset();
       fail(*failed_, "commit after a failed write");
     }
-    const auto v = plan_->next(write_operation::commit);
-    if (!v.failure || v.kept) live().commit();
-    if (!v.failure) return;
-    if (*v.failure == storage_errc::io) broken_ = true;
+    if (!of_commit_) of_commit_ = plan_->next(write_operation::commit);
+    return !of_commit_->failure || of_commit_->kept;
+  }
+  void end_commit() {
+    if (!of_commit_->failure) return;
+    if (*of_commit_->failure == storage_errc::io) broken_ = true;
     inner_.reset();  // releases the writer slot, as a failed commit does
-    fail(*v.failure, "commit");
+    fail(*of_commit_->failure, "commit");
   }
 
- private:
   transaction& live() const {
     if (!inner_) throw std::logic_error("a transaction is used after its end");
     return *inner_;
@@ -63,6 +75,7 @@ class faulty_transaction final : public transaction {
   std::shared_ptr<fault_plan> plan_;
   std::atomic<bool>& broken_;
   std::optional<storage_errc> failed_;
+  std::optional<fault_plan::verdict> of_commit_;
 };
 
 class faulty_store final : public wrapping_store {

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "base/process/c_deleter.hpp"
+#include "base/process/small_pages.hpp"
 #include "base/text/program_name.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
@@ -171,7 +172,10 @@ void environment::open_env() {
   // A reader needs no lock file: the directory's lock keeps writers out.
   if (!options_.read_only) allocate_lock_file(directory_ / "lock.mdb", options_.readers_max);
   const unsigned flags = MDB_NOTLS | (options_.read_only ? MDB_RDONLY | MDB_NOLOCK : 0U);
-  check(mdb_env_open(env_.get(), directory_.c_str(), flags, private_file_mode), "open the store");
+  {
+    const process::small_pages for_lists;  // LMDB allocates 3 MiB for the pages of its largest transaction
+    check(mdb_env_open(env_.get(), directory_.c_str(), flags, private_file_mode), "open the store");
+  }
   MDB_envinfo info{};
   MDB_stat stat{};
   check(mdb_env_stat(env_.get(), &stat), "read the store's size");

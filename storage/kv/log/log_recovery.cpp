@@ -18,7 +18,7 @@ struct stored_entry {
   entry_head head;
   std::string_view payload;
 
-  log_entry entry() const { return {head.shard, head.term, head.index, payload, head.kind}; }
+  log_entry entry() const { return {head.stream, head.term, head.index, payload, head.kind, head.is_copy}; }
 };
 
 // A segment's entries, read some megabytes at a time.
@@ -53,27 +53,43 @@ class segment_bytes {
   std::string window_;
 };
 
-// As whole_entry, without reading more than that entry. A file that cannot be read tells nothing: reading all of it says why.
-std::optional<entry_head> first_entry_of(const found_segment& segment) try {
+// The notes with which a segment begins, and the entry after them. They were written after all earlier entries were durable.
+//
+// A file that cannot be read tells nothing: reading all of it says why.
+std::vector<entry_head> first_entries_of(const found_segment& segment) try {
   const segment_file file(segment.path, segment_file::use::read);
-  const auto bytes = file.read(0, segment_head_bytes + entry_head_bytes);
-  const auto in = decode_segment_head(bytes);
-  if (!in || in->number != segment.number) return std::nullopt;
-  const auto head = decode_entry_head(std::string_view(bytes).substr(segment_head_bytes), *in, segment_head_bytes);
-  if (!head || payload_check_of(file.read(bytes.size(), head->payload_bytes)) != head->payload_check) return std::nullopt;
-  return head;
-} catch (const storage_error&) { return std::nullopt; }
+  const auto in = decode_segment_head(file.read(0, segment_head_bytes));
+  std::vector<entry_head> found;
+  for (std::uint64_t at = segment_head_bytes; in && in->number == segment.number; at += entry_bytes(found.back().payload_bytes)) {
+    const auto head = decode_entry_head(file.read(at, entry_head_bytes), *in, at);
+    if (!head || payload_check_of(file.read(at + entry_head_bytes, head->payload_bytes)) != head->payload_check) break;
+    if (found.emplace_back(*head).kind != entry_kind::note) break;
+  }
+  return found;
+} catch (const storage_error&) { return {}; }
 
-// The first segment that is needed to read all entries after `upto`; 0 if unknown. Reads only the first entry of the newest segments: it
-// was written after all earlier entries were durable, and those have lower indexes.
+// The first segment that is needed to read all entries after `upto`; 0 if unknown.
 std::size_t first_behind(const std::vector<found_segment>& segments, last_indexes upto) {
-  for (auto n = segments.size(); n-- > 0 && !upto.empty();) {
-    const auto first = first_entry_of(segments[n]);
-    if (!first) continue;
-    const auto last = upto.find(first->shard);
-    if (last == upto.end() || first->index > last->second + 1) continue;
-    upto.erase(last);
+  for (auto n = segments.size(); n-- > 0;) {
+    for (const auto& first : first_entries_of(segments[n]))
+      if (const auto last = upto.find(first.stream);
+          last != upto.end() && first.kind != entry_kind::end && !first.is_copy && first.index <= last->second + 1)
+        upto.erase(last);
     if (upto.empty()) return n;
+  }
+  return 0;
+}
+
+// The first segment that any stream needed when the newest one began; 0 if unknown. A segment has the notes of all streams if another entry
+// follows them.
+std::size_t first_noted(const std::vector<found_segment>& segments) {
+  for (auto n = segments.size(); n-- > 0;) {
+    auto notes = first_entries_of(segments[n]);
+    if (notes.size() < 2 || notes.back().kind == entry_kind::note) continue;
+    notes.pop_back();
+    const auto needed = std::ranges::min(notes, {}, &entry_head::term).term;
+    while (n > 0 && segments[n].number > needed) --n;
+    return n;
   }
   return 0;
 }
@@ -98,7 +114,8 @@ class recovery {
     if (found_.empty())
       throw storage_error(storage_errc::corrupt,
                           "The log in " + directory.string() + " has no segment; restore a backup, or fetch the data from a replica.");
-    const auto kept = found_.begin() + static_cast<std::ptrdiff_t>(first_behind(found_, applied_));
+    const auto kept = found_.begin() + static_cast<std::ptrdiff_t>(applied_.empty() ? first_noted(found_) : first_behind(found_, applied_));
+    for (const auto& [stream, index] : applied_) log_.live.release(stream, index);
     kept_.assign(found_.begin(), kept);
     found_.erase(found_.begin(), kept);
   }
@@ -110,7 +127,7 @@ class recovery {
         damaged(found.path.parent_path() / segment_name(expected), {expected, 0}, "which is missing, although the next segment exists");
       read_segment(found);
     }
-    if (const auto& first = found_.front(); last_index_.empty() && first.number > 1)
+    if (const auto& first = found_.front(); !has_entries_ && first.number > 1)
       damaged(first.path, {first.number, 0}, "which has no entry, while the required previous segment is missing");
     std::vector<recovered_segment> kept;
     std::error_code error;
@@ -140,7 +157,7 @@ class recovery {
         continue;
       }
       log_.end = {found.number, at};
-      last_index_.erase(stray->head.shard);
+      last_index_.erase(stray->head.stream);
       while (take_entry(found, bytes, head, at)) {}
       at -= entry_alignment;
     }
@@ -148,7 +165,7 @@ class recovery {
 
   // Whether the preceding entries were durable when this one was written, and are applied.
   bool follows_applied(const entry_head& head) const {
-    const auto has = applied_.find(head.shard);
+    const auto has = applied_.find(head.stream);
     return passes_over_ && head.kind == entry_kind::changes && head.synced > log_.end && has != applied_.end() &&
            head.index <= has->second + 1;
   }
@@ -167,13 +184,13 @@ class recovery {
     if (!next) return false;
     const auto& head = next->head;
     if (found.number != log_.end.segment && head.synced != log_.end) return false;
-    check_index(found, at, head);
     const auto entry = next->entry();
-    if (head.kind == entry_kind::note)
-      last_index_[head.shard] = head.index - 1;
-    else
-      log_.segments.back().last[head.shard] = last_index_[head.shard] = head.index;
+    if (head.kind != entry_kind::end && !head.is_copy) check_index(found, at, head);
+    if (head.kind == entry_kind::note) last_index_[head.stream] = head.index - 1;
+    if (entry.is_original()) log_.segments.back().last[head.stream] = last_index_[head.stream] = head.index;
+    has_entries_ = true;
     remember(log_.notes, entry);
+    log_.live.add(head, {found.number, at});
     visit_(entry);
     at += entry_bytes(head.payload_bytes);
     log_.end = {found.number, at};
@@ -183,14 +200,14 @@ class recovery {
   }
 
   void check_index(const found_segment& found, std::uint64_t at, const entry_head& head) const {
-    const auto there = last_index_.find(head.shard);
+    const auto there = last_index_.find(head.stream);
     const bool is_first = there == last_index_.end();
-    if (const auto has = applied_.find(head.shard); is_first && has != applied_.end() && head.index > has->second + 1)
+    if (const auto has = applied_.find(head.stream); is_first && has != applied_.end() && head.index > has->second + 1)
       damaged(found.path, {found.number, at},
               "where the log begins with entry " + std::to_string(head.index) + ", but the data has only those up to " +
                   std::to_string(has->second));
     if (is_first || head.kind == entry_kind::note) return;
-    const bool replaces = head.index <= there->second && log_.notes.contains(head.shard);
+    const bool replaces = head.index <= there->second && log_.notes.contains(head.stream);
     if (head.index != there->second + 1 && !replaces)
       damaged(found.path, {found.number, at},
               "where entry " + std::to_string(head.index) + " follows entry " + std::to_string(there->second));
@@ -213,6 +230,7 @@ class recovery {
   const bool passes_over_;
   recovered_log log_;
   last_indexes last_index_;
+  bool has_entries_ = false;
 };
 
 // Reads entries sequentially from a log that is being written.
@@ -311,10 +329,11 @@ void visit_after_applied(const fs::path& directory, const last_indexes& applied,
   (void)recovery(directory, applied, visit, /*passes_over=*/true).run();
 } catch (const log_damaged&) {}  // beyond what is applied
 
-std::optional<std::uint64_t> read_shard(std::vector<found_segment> segments, const log_position& end, std::uint16_t shard,
-                                        std::uint64_t from, const std::function<bool(std::uint64_t segment)>& is_there,
-                                        const log_visitor& visit) {
-  segments.erase(segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(first_behind(segments, {{shard, from - 1}})));
+std::optional<std::uint64_t> read_stream(std::vector<found_segment> segments, const log_position& end, std::uint16_t stream,
+                                         std::uint64_t from, std::uint64_t segments_max,
+                                         const std::function<bool(std::uint64_t segment)>& is_there, const log_visitor& visit) {
+  segments.erase(segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(first_behind(segments, {{stream, from - 1}})));
+  const auto last_segment = segments.empty() ? 0 : segments.front().number + segments_max;
   entry_reader in(std::move(segments), end);
   for (auto last = from - 1;;) {
     std::optional<log_entry> entry;
@@ -325,8 +344,10 @@ std::optional<std::uint64_t> read_shard(std::vector<found_segment> segments, con
       return std::nullopt;
     }
     if (!entry) return last;
-    if (entry->shard != shard || entry->index < from || entry->kind == entry_kind::note) continue;
+    if (in.segment() > last_segment) return std::nullopt;
+    if (entry->stream != stream || entry->index < from || entry->is_copy) continue;
     if (entry->index > last + 1) return std::nullopt;
+    if (!entry->is_original()) continue;
     last = entry->index;
     visit(*entry);
   }

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/kv/log/live_entries.hpp"
 #include "storage/kv/log/segment.hpp"
 #include "storage/kv/log/write_ahead_log.hpp"
 
@@ -27,6 +28,7 @@ struct recovered_log {
   log_position known_durable;               ///< later data may be only in the page cache
   bool stale_after_end = false;             ///< entries were written behind the end that never were durable
   latest_notes notes;
+  live_entries live;
 };
 
 /// Reads the log for open_log, and throws the same errors.
@@ -35,12 +37,12 @@ recovered_log recover_log(const std::filesystem::path& directory, const last_ind
 /// Visits the same entries as recover_log, but does not throw on corruption: skips it if it is already applied, and otherwise stops.
 void visit_after_applied(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
 
-/// Reads a log that is being written. Visits the shard's entries, without notes, from index `from` to the durable position `end`. Returns
-/// the last index, or `from` - 1. Returns nullopt if there is a gap or a segment was recycled (`is_there` returns false). Throws
-/// storage_error (corrupt, io) and exceptions from `visit`.
-std::optional<std::uint64_t> read_shard(std::vector<found_segment> segments, const log_position& end, std::uint16_t shard,
-                                        std::uint64_t from, const std::function<bool(std::uint64_t segment)>& is_there,
-                                        const log_visitor& visit);
+/// Reads a log that is being written. Visits the stream's entries, without notes, from index `from` to the durable position `end`. Returns
+/// the last index, or `from` - 1. Returns nullopt if there is a gap or a segment was recycled (`is_there` returns false), or
+/// `segments_max` segments were read after the first. Throws storage_error (corrupt, io) and exceptions from `visit`.
+std::optional<std::uint64_t> read_stream(std::vector<found_segment> segments, const log_position& end, std::uint16_t stream,
+                                         std::uint64_t from, std::uint64_t segments_max,
+                                         const std::function<bool(std::uint64_t segment)>& is_there, const log_visitor& visit);
 
 // For `crema verify --repair`; no node may be running on the directory. A corrupt log is truncated at the corruption, because later entries
 // cannot be applied without the lost ones.

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <climits>
 #include <cstring>
 #include <utility>
 
@@ -21,7 +22,7 @@ constexpr std::string_view extension = ".log";
 constexpr std::size_t name_digits = 16;
 constexpr std::string_view magic = "CREMALOG";
 constexpr std::uint64_t version = 2;
-constexpr std::uint16_t kinds_end = 3;
+constexpr std::uint16_t kinds_end = 4, copy_flag = 0x100;
 
 // Little endian, as every machine that we build for is.
 template <class... Int>
@@ -64,8 +65,8 @@ std::optional<segment_head> decode_segment_head(std::string_view bytes) {
 
 std::array<char, entry_head_bytes> encode_entry_head(const entry_head& head, const segment_head& in, std::uint64_t offset) noexcept {
   std::array<char, entry_head_bytes> bytes;
-  const auto kind = static_cast<std::uint16_t>(head.kind);
-  put(bytes.data(), head.payload_bytes, head.shard, kind, head.term, head.index, head.synced.segment, head.synced.offset,
+  const auto kind = static_cast<std::uint16_t>(static_cast<unsigned>(head.kind) + (head.is_copy ? copy_flag : 0U));
+  put(bytes.data(), head.payload_bytes, head.stream, kind, head.term, head.index, head.synced.segment, head.synced.offset,
       head.payload_check);
   put(bytes.data() + entry_head_bytes - 8, check_of_entry(bytes.data(), in, offset));
   return bytes;
@@ -76,11 +77,12 @@ std::optional<entry_head> decode_entry_head(std::string_view bytes, const segmen
   entry_head head;
   std::uint16_t kind = 0;
   std::uint64_t check = 0;
-  take(bytes.data(), head.payload_bytes, head.shard, kind, head.term, head.index, head.synced.segment, head.synced.offset,
+  take(bytes.data(), head.payload_bytes, head.stream, kind, head.term, head.index, head.synced.segment, head.synced.offset,
        head.payload_check, check);
-  if (head.index == 0 || kind >= kinds_end) return std::nullopt;  // rejects most garbage without the checksum
+  if (head.index == 0 || kind % copy_flag >= kinds_end) return std::nullopt;  // rejects most garbage without the checksum
   if (check != check_of_entry(bytes.data(), in, offset)) return std::nullopt;
-  head.kind = static_cast<entry_kind>(kind);
+  head.kind = static_cast<entry_kind>(kind % copy_flag);
+  head.is_copy = kind >= copy_flag;
   return head;
 }
 
@@ -88,8 +90,10 @@ std::uint64_t payload_check_of(std::string_view stored) noexcept { return XXH3_6
 
 void remember(latest_notes& notes, const log_entry& entry) {
   if (entry.kind == entry_kind::note)
-    notes[entry.shard] = {std::string(entry.payload), entry.index};
-  else if (const auto note = notes.find(entry.shard); note != notes.end())
+    notes[entry.stream] = {std::string(entry.payload), entry.index};
+  else if (entry.kind == entry_kind::end)
+    notes.erase(entry.stream);
+  else if (const auto note = notes.find(entry.stream); note != notes.end() && !entry.is_copy)
     note->second.next_index = entry.index + 1;
 }
 
@@ -117,7 +121,8 @@ void segment_file::write(std::uint64_t from, std::vector<std::string_view> piece
   for (const auto& p : pieces)
     if (!p.empty()) parts.push_back({const_cast<char*>(p.data()), p.size()});  // the system only reads them
   for (auto left = parts.begin(); left != parts.end();) {
-    const auto n = pwritev(file_.get(), &*left, static_cast<int>(parts.end() - left), static_cast<off_t>(from));
+    const auto n =
+        pwritev(file_.get(), &*left, static_cast<int>(std::min<std::ptrdiff_t>(parts.end() - left, IOV_MAX)), static_cast<off_t>(from));
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) refuse("write", errno);
     auto done = static_cast<std::size_t>(n);

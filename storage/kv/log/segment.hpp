@@ -38,12 +38,13 @@ std::optional<segment_head> decode_segment_head(std::string_view bytes);
 
 struct entry_head {
   std::uint32_t payload_bytes = 0;
-  std::uint16_t shard = 0;
-  std::uint64_t term = 0;
-  std::uint64_t index = 0;          ///< of its shard, without gaps
+  std::uint16_t stream = 0;
+  std::uint64_t term = 0;           ///< in a note: the oldest segment with an unreleased entry of its stream
+  std::uint64_t index = 0;          ///< of its stream, without gaps
   log_position synced;              ///< the log was durable up to here when this was written
   std::uint64_t payload_check = 0;  ///< of the stored payload
   entry_kind kind = entry_kind::changes;
+  bool is_copy = false;
 };
 inline constexpr std::size_t entry_head_bytes = 56, entry_alignment = 8;
 
@@ -58,7 +59,7 @@ constexpr std::uint64_t entry_bytes(std::uint64_t payload_bytes) noexcept {
   return (entry_head_bytes + payload_bytes + entry_alignment - 1) / entry_alignment * entry_alignment;
 }
 
-/// Each segment repeats the latest note of every shard that has one, with the index of the entry that comes next.
+/// Each segment repeats the latest note of every stream that has one, with the index of the entry that comes next.
 struct latest_note {
   std::string payload;
   std::uint64_t next_index = 0;

@@ -103,6 +103,7 @@ class segment_supply {
   std::uint64_t set_recycling(bool recycles) {
     const std::lock_guard guard(mutex_);
     recycles_ = recycles;
+    if (recycles) replaceable_ = 0;
     changed_.notify_all();
     return next_ + (working_ ? 1 : 0);
   }
@@ -142,6 +143,7 @@ class segment_supply {
         else
           remove_oldest_spent(lock);
       } catch (const storage_error&) { try_again_ = false; }  // take() tries again, and throws
+      if (!recycles_) options_.on_purge();
     }
   }
 
@@ -152,12 +154,14 @@ class segment_supply {
       spent_.pop_front();
     }
     const auto number = next_;
+    const bool takes_space = spent.empty() && replaceable_ == 0;
+    if (spent.empty() && !takes_space) --replaceable_;
     working_ = true;
     lock.unlock();
     std::unique_ptr<segment_file> made;
     std::exception_ptr failure;
     try {
-      if (spent.empty()) require_space();
+      if (takes_space) require_space();
       made = make_segment(directory_, {log_id_, number}, options_.segment_bytes, spent);
     } catch (const storage_error& e) {
       failure = std::current_exception();
@@ -188,6 +192,7 @@ class segment_supply {
     lock.lock();
     working_ = false;
     if (failure) keep_spent();
+    if (!failure && !recycles_) ++replaceable_, try_again_ = true;
     changed_.notify_all();
     if (failure) std::rethrow_exception(failure);
   }
@@ -219,6 +224,7 @@ class segment_supply {
   bool working_ = false;        // a thread makes or removes a file; the rest of this is not locked meanwhile
   bool try_again_ = true;       // no try has failed since the last look for room
   bool recycles_ = true;
+  std::uint64_t replaceable_ = 0;  // deleted instead of recycled, so as many new ones may use the disk's reserve
   bool stopping_ = false;
   std::thread thread_;
 };
@@ -226,7 +232,7 @@ class segment_supply {
 // Refuses operations after a failure, and writes if it is read-only.
 class segmented_log final : public write_ahead_log {
  public:
-  segmented_log(fs::path directory, const log_options& options, recovered_log recovered, last_indexes applied)
+  segmented_log(fs::path directory, const log_options& options, recovered_log recovered)
       : directory_(std::move(directory)),
         options_(options),
         id_(recovered.id),
@@ -234,24 +240,24 @@ class segmented_log final : public write_ahead_log {
         segments_(std::move(recovered.segments)),
         end_(recovered.end),
         durable_(end_),
-        released_(std::move(applied)) {
+        live_(std::move(recovered.live)) {
     if (!options_.read_only) continue_from_end(recovered.known_durable, recovered.stale_after_end);
   }
 
-  void append(const log_entry& entry) override {
+  void append(std::span<const log_entry> entries) override {
     require_usable();
-    const auto bytes = entry.payload.size();
-    if (bytes > payload_bytes_max)
-      throw storage_error(storage_errc::unsupported, "A commit of " + std::to_string(bytes) + " bytes is too large for the log.");
+    for (const auto& e : entries)
+      if (e.payload.size() > payload_bytes_max)
+        throw storage_error(storage_errc::unsupported,
+                            "A commit of " + std::to_string(e.payload.size()) + " bytes is too large for the log.");
     or_break([&] {
-      const bool is_full = end_.offset + entry_bytes(bytes) > options_.segment_bytes;
-      if (end_.offset > segment_head_bytes && (is_full || (end_.segment < purged_below_ && supply_->is_ready()))) {
-        go_to_next_segment();
-        for (const auto& [shard, n] : notes_) write({shard, 0, n.next_index, n.payload, entry_kind::note});
+      while (!entries.empty()) {
+        if (end_.offset > segment_head_bytes && (count_fitting(entries.first(1)) == 0 || is_left_for_purge())) go_to_next_segment();
+        const auto some = entries.first(std::max<std::size_t>(count_fitting(entries), 1));
+        write(some);
+        entries = entries.subspan(some.size());
       }
-      write(entry);
     });
-    remember(notes_, entry);
   }
 
   void sync() override {
@@ -259,47 +265,115 @@ class segmented_log final : public write_ahead_log {
     or_break([&] { make_durable(); });
   }
 
-  void release(std::uint16_t shard, std::uint64_t index) override {
+  bool compact() override {
+    constexpr std::uint64_t copied_bytes_max = 1U << 20U;
+    require_usable();
+    assert_that(durable_ == end_, "only durable entries are copied, since others may replace them");
+    const std::lock_guard no_purge_begins(compacting_);
+    if (notes_.empty()) return false;
+    if (end_.segment < purged_below_) {
+      if (!is_left_for_purge()) return false;
+      or_break([&] { go_to_next_segment(); });
+      return true;
+    }
+    std::unique_lock lock(mutex_);
+    const auto oldest = live_.oldest_segment().value_or(end_.segment);
+    const bool is_too_long = end_.segment - oldest >= spare_segments + live_times * live_.bytes() / options_.segment_bytes;
+    const auto wanted = live_.before(std::max<std::uint64_t>(purged_below_, is_too_long ? oldest + 1 : 0), copied_bytes_max);
+    lock.unlock();
+    const auto found = read_entries(wanted);
+    std::vector<log_entry> copies;
+    for (const auto& e : found) copies.emplace_back(e.view()).is_copy = true;
+    append(copies);
+    return !wanted.empty();
+  }
+
+  std::optional<stream_contents> contents_of(std::uint16_t stream, std::uint64_t applied) override {
+    const auto note = notes_.find(stream);
+    if (note == notes_.end()) return std::nullopt;
+    std::unique_lock lock(mutex_);
+    auto wanted = live_.of(stream);
+    lock.unlock();
+    std::erase_if(wanted, [&](const auto& e) { return e.index <= applied; });
+    const auto last = note->second.next_index - 1;
+    if (last != applied + wanted.size() || (!wanted.empty() && wanted.back().index != last))
+      throw storage_error(storage_errc::corrupt, "The log in " + directory_.string() + " does not continue from entry " +
+                                                     std::to_string(applied) + " of the data: it ends with entry " + std::to_string(last) +
+                                                     ", and has " + std::to_string(wanted.size()) +
+                                                     " later ones. Restore a backup; in a cluster, empty the node's data directory.");
+    release(stream, applied);
+    return stream_contents{note->second.payload, read_entries(wanted)};
+  }
+
+  void release(std::uint16_t stream, std::uint64_t index) override {
     {
       const std::lock_guard guard(mutex_);
-      auto& upto = released_[shard];
-      upto = std::max(upto, index);
+      live_.release(stream, index);
     }
     drop_released_segments();
   }
 
-  void retain_after(std::uint16_t shard, std::uint64_t index, std::uint64_t bytes_max) override {
+  void retain_after(std::uint16_t stream, std::uint64_t index, std::uint64_t bytes_max) override {
     const std::lock_guard guard(mutex_);
-    wanted_ = {shard, wanted_ ? std::min(wanted_->behind, index) : index, bytes_max};
+    auto& wanted = wanted_.try_emplace(stream, wanted_entries{index}).first->second;
+    wanted = {std::min(wanted.behind, index), bytes_max};
   }
 
-  bool read(std::uint16_t shard, std::uint64_t from, const log_visitor& visit) const override {
+  void end_retention(std::uint16_t stream) override {
+    std::unique_lock lock(mutex_);
+    wanted_.erase(stream);
+    lock.unlock();
+    options_.on_purge();
+  }
+
+  bool retains() const override {
+    const std::lock_guard guard(mutex_);
+    return !wanted_.empty();
+  }
+
+  bool read(std::uint16_t stream, std::uint64_t from, const log_visitor& visit, std::uint64_t segments_max) const override {
     std::unique_lock lock(mutex_);
     std::vector<found_segment> segments;
     for (const auto& s : segments_) segments.push_back({s.number, path_of(s.number)});
     const auto end = durable_;
-    const auto released = released_.contains(shard) ? released_.at(shard) : 0;
+    const auto released = live_.released(stream);
     lock.unlock();
     const auto is_there = [this](std::uint64_t segment) { return has_segment(segment); };
-    const auto last = read_shard(std::move(segments), end, shard, from, is_there, visit);
+    const auto last = read_stream(std::move(segments), end, stream, from, segments_max, is_there, visit);
     return last && *last >= released;
   }
 
-  void begin_purge() override { purged_below_ = supply_.value().set_recycling(false); }
+  std::uint64_t begin_purge() override {
+    std::unique_lock lock(compacting_);
+    const auto purge = purged_below_ = supply_.value().set_recycling(false);
+    lock.unlock();
+    options_.on_purge();
+    return purge;
+  }
 
-  bool finish_purge() override {
+  bool finish_purge(std::uint64_t purge) override {
     drop_released_segments();
-    if (list_segments(directory_).front().number < purged_below_) return false;
+    if (list_segments(directory_).front().number < purge) return false;
     sync_path(directory_);
-    supply_->set_recycling(true);
+    const std::lock_guard lock(compacting_);
+    if (purge == purged_below_) supply_->set_recycling(true);
     return true;
   }
 
-  log_usage usage() const override {
+  std::vector<std::uint16_t> streams() const override {
+    const std::lock_guard guard(mutex_);
+    auto all = live_.streams();
+    for (const auto& [stream, note] : notes_)
+      if (std::ranges::count(all, stream) == 0) all.push_back(stream);
+    return all;
+  }
+
+  log_usage usage(std::uint16_t stream) const override {
     const std::lock_guard guard(mutex_);
     const auto spent = spent_segments();
     log_usage all{segments_.size(), 0, file_bytes_of(spent)};
     for (auto s = segments_.begin() + spent; s != segments_.end(); ++s) all.bytes += s->end;
+    if (notes_.contains(stream)) all.bytes = live_.bytes(stream);
     return all;
   }
   bool has_capacity() const noexcept override { return !supply_ || supply_->has_capacity(); }
@@ -312,6 +386,9 @@ class segmented_log final : public write_ahead_log {
 
  private:
   static constexpr std::uint64_t payload_bytes_max = 1ULL << 31U;
+  // The unreleased entries may be spread over so many times their size, and so many segments more. So at most a third of what is written
+  // are copies.
+  static constexpr std::uint64_t live_times = 3, spare_segments = 4;
   static constexpr std::string_view fill{"\0\0\0\0\0\0\0", entry_alignment - 1};
 
   void continue_from_end(const log_position& known_durable, bool stale_after_end) {
@@ -330,6 +407,10 @@ class segmented_log final : public write_ahead_log {
     }
     segments_.erase(std::next(current), segments_.end());
     sync_path(directory_);
+    if (!notes_.empty()) {  // a crash may have cut off those at the segment's beginning
+      write_notes();
+      make_durable();
+    }
     supply_.emplace(directory_, id_, end_.segment + (ready ? 2 : 1), std::move(ready), options_);
   }
 
@@ -372,19 +453,75 @@ class segmented_log final : public write_ahead_log {
     options_.run_sync([this] { file_->sync(); });
     const std::lock_guard guard(mutex_);
     durable_ = end_;
+    for (const auto& [head, at] : unsynced_) live_.add(head, at);
+    unsynced_.clear();
   }
 
-  void write(const log_entry& entry) {
-    const auto stored = entry.payload;
-    const auto bytes = entry_bytes(stored.size());
-    const auto head = encode_entry_head(
-        {static_cast<std::uint32_t>(stored.size()), entry.shard, entry.term, entry.index, durable_, payload_check_of(stored), entry.kind},
-        {id_, end_.segment}, end_.offset);
-    file_->write(end_.offset, {{head.data(), head.size()}, stored, fill.substr(0, bytes - entry_head_bytes - stored.size())});
+  // Of the first entries, into the present segment.
+  std::size_t count_fitting(std::span<const log_entry> entries) const {
+    std::size_t count = 0;
+    for (auto end = end_.offset; count < entries.size(); ++count)
+      if ((end += entry_bytes(entries[count].payload.size())) > options_.segment_bytes) break;
+    return count;
+  }
+  bool is_left_for_purge() { return end_.segment < purged_below_ && supply_->is_ready(); }
+
+  void write(std::span<const log_entry> entries) {
+    std::vector<std::array<char, entry_head_bytes>> heads;
+    std::vector<std::string_view> pieces;
+    heads.reserve(entries.size());
+    pieces.reserve(3 * entries.size());
+    auto at = end_;
+    for (const auto& e : entries) {
+      const auto size = e.payload.size(), bytes = entry_bytes(size);
+      const auto term = e.kind == entry_kind::note ? oldest_segment_of(e.stream) : e.term;
+      const entry_head head{static_cast<std::uint32_t>(size), e.stream, term,     e.index, durable_,
+                            payload_check_of(e.payload),      e.kind,   e.is_copy};
+      const auto& encoded = heads.emplace_back(encode_entry_head(head, {id_, at.segment}, at.offset));
+      pieces.insert(pieces.end(), {{encoded.data(), encoded.size()}, e.payload, fill.substr(0, bytes - entry_head_bytes - size)});
+      unsynced_.emplace_back(head, at);
+      at.offset += bytes;
+    }
+    file_->write(end_.offset, std::move(pieces));
     const std::lock_guard guard(mutex_);
     assert_that(segments_.back().number == end_.segment, "entries are appended only to the last segment");
-    segments_.back().end = end_.offset += bytes;
-    if (entry.kind != entry_kind::note) segments_.back().last[entry.shard] = entry.index;
+    segments_.back().end = end_.offset = at.offset;
+    for (const auto& e : entries) {
+      if (e.is_original()) segments_.back().last[e.stream] = e.index;
+      remember(notes_, e);
+    }
+  }
+
+  std::uint64_t oldest_segment_of(std::uint16_t stream) const {
+    const std::lock_guard guard(mutex_);
+    return live_.oldest_segment(stream).value_or(end_.segment);
+  }
+
+  void write_notes() {
+    const auto latest = notes_;
+    std::vector<log_entry> all;
+    for (const auto& [stream, n] : latest) all.push_back({stream, 0, n.next_index, n.payload, entry_kind::note});
+    if (!all.empty()) write(all);
+  }
+
+  // Leaves out those that are released meanwhile, since their segment may be gone.
+  std::vector<owned_entry> read_entries(const std::vector<live_entries::location>& wanted) const {
+    std::vector<owned_entry> found;
+    std::optional<segment_file> file;
+    for (std::uint64_t open = 0; const auto& w : wanted) try {
+        if (std::exchange(open, w.at.segment) != w.at.segment || !file) file.emplace(path_of(open), segment_file::use::read);
+        const auto bytes = file->read(w.at.offset, w.bytes);
+        const auto head = decode_entry_head(bytes, {id_, open}, w.at.offset);
+        auto payload = head ? bytes.substr(entry_head_bytes, head->payload_bytes) : std::string();
+        if (!head || payload_check_of(payload) != head->payload_check)
+          throw storage_error(storage_errc::corrupt, "The log is damaged: segment " + file->path().string() + " at offset " +
+                                                         std::to_string(w.at.offset) + " has changed; check the disk.");
+        found.push_back({{w.stream, head->term, w.index, {}, head->kind}, std::move(payload)});
+      } catch (const storage_error&) {
+        const std::lock_guard guard(mutex_);
+        if (live_.contains(w)) throw;
+      }
+    return found;
   }
 
   void go_to_next_segment() {
@@ -397,18 +534,20 @@ class segmented_log final : public write_ahead_log {
       end_ = {end_.segment + 1, segment_head_bytes};
     }
     drop_released_segments();
+    write_notes();
   }
 
   // Drops released segments, oldest first, except the retained ones.
   void drop_released_segments() {
     if (!supply_) return;
     const auto missing = options_.retention_free_bytes_min - std::min(options_.retention_free_bytes_min, bytes_free(directory_));
+    const std::lock_guard in_order(dropping_);
     std::vector<fs::path> spent;
     {
       const std::lock_guard guard(mutex_);
       auto kept = file_bytes_of(spent_segments());
       const auto most = std::min(options_.kept_bytes, kept - std::min(kept, missing));
-      if (wanted_ && (missing > 0 || kept > options_.kept_bytes + wanted_->bytes_max)) wanted_.reset();
+      std::erase_if(wanted_, [&](const auto& w) { return missing > 0 || kept > options_.kept_bytes + w.second.bytes_max; });
       auto first = segments_.begin();
       for (; (kept > most && !is_wanted(*first)) || (kept > 0 && first->number < purged_below_); ++first) {
         kept -= file_bytes(*first);
@@ -422,7 +561,8 @@ class segmented_log final : public write_ahead_log {
   // The number of oldest segments that are released. The one with the last durable entry stays, so that its loss cannot look like a new
   // log.
   std::ptrdiff_t spent_segments() const {
-    const auto stays = [this](const auto& s) { return s.number >= durable_.segment || !is_spent(s); };
+    const auto needed = std::min(durable_.segment, live_.oldest_segment().value_or(durable_.segment));
+    const auto stays = [needed](const auto& s) { return s.number >= needed; };
     return std::find_if(segments_.begin(), segments_.end(), stays) - segments_.begin();
   }
   std::uint64_t file_bytes(const recovered_segment& s) const { return std::max(s.end, options_.segment_bytes); }
@@ -430,21 +570,15 @@ class segmented_log final : public write_ahead_log {
     return std::accumulate(segments_.begin(), segments_.begin() + segments, std::uint64_t{0},
                            [this](std::uint64_t sum, const auto& s) { return sum + file_bytes(s); });
   }
-  bool is_spent(const recovered_segment& s) const {
-    return std::all_of(s.last.begin(), s.last.end(), [&](const auto& last) {
-      const auto upto = released_.find(last.first);
-      return upto != released_.end() && last.second <= upto->second;
+
+  bool is_wanted(const recovered_segment& s) const {
+    return std::ranges::any_of(wanted_, [&s](const auto& w) {
+      const auto last = s.last.find(w.first);
+      return last != s.last.end() && last->second > w.second.behind;
     });
   }
 
-  bool is_wanted(const recovered_segment& s) const {
-    if (!wanted_) return false;
-    const auto last = s.last.find(wanted_->shard);
-    return last != s.last.end() && last->second > wanted_->behind;
-  }
-
   struct wanted_entries {
-    std::uint16_t shard = 0;
     std::uint64_t behind = 0, bytes_max = 0;
   };
 
@@ -454,14 +588,17 @@ class segmented_log final : public write_ahead_log {
   std::optional<segment_supply> supply_;  // of a log that is written to
   std::unique_ptr<segment_file> file_;    // that of the end
   bool broken_ = false;
-  latest_notes notes_;
+  std::vector<std::pair<entry_head, log_position>> unsynced_;
+  std::mutex compacting_;                       // a purge begins between two calls of compact()
+  std::mutex dropping_;                         // the supply gets segments in order
   std::atomic<std::uint64_t> purged_below_{0};  // a segment number
 
-  mutable std::mutex mutex_;  // guards the rest, which the writing thread reads without it
+  mutable std::mutex mutex_;  // guards the rest, which the writing thread reads without it, except for the last two
+  latest_notes notes_;
   std::vector<recovered_segment> segments_;
   log_position end_, durable_;
-  last_indexes released_;
-  std::optional<wanted_entries> wanted_;  // and not needed here any more
+  live_entries live_;
+  std::map<std::uint16_t, wanted_entries> wanted_;  // by stream, and not needed here any more
 };
 
 }  // namespace
@@ -482,12 +619,12 @@ void make_log(const fs::path& directory, std::uint64_t log_id, const log_options
 }
 
 std::unique_ptr<write_ahead_log> no_log() {
-  return std::make_unique<segmented_log>(fs::path(), log_options{.read_only = true}, recovered_log{}, last_indexes{});
+  return std::make_unique<segmented_log>(fs::path(), log_options{.read_only = true}, recovered_log{});
 }
 
 std::unique_ptr<write_ahead_log> open_log(const fs::path& directory, const log_options& options, const log_visitor& visit,
                                           const last_indexes& applied) {
-  return std::make_unique<segmented_log>(directory, options, recover_log(directory, applied, visit), applied);
+  return std::make_unique<segmented_log>(directory, options, recover_log(directory, applied, visit));
 }
 
 }  // namespace crema::storage

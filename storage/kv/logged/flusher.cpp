@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/process/assertion.hpp"
-#include "base/process/process.hpp"
 #include "base/text/program_name.hpp"
 #include "storage/write_set.hpp"
 
@@ -46,17 +45,17 @@ void flush_to_store(store& into, const layer& what, const state_position& place)
   tx->commit();
 }
 
-flusher::flusher(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, std::uint64_t log_id, std::shared_ptr<memtable> active,
+flusher::flusher(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, stream_id stream, std::shared_ptr<memtable> active,
                  const logged_options& options)
     : state_(std::move(state)),
       log_(std::move(log)),
-      log_id_(log_id),
+      stream_(stream),
       options_(options),
       now_(std::make_shared<const in_memory>(in_memory{std::move(active), nullptr})) {
   memory_bytes_ = now()->bytes();
   if (options_.log.read_only) return;
   poll_free_space();
-  if (options_.flush_in_background) thread_ = std::thread([this] { work(); });
+  if (options_.flush_threads) loop_ = options_.flush_threads->make_loop([this] { return step(); });
 }
 
 void flusher::stop() {
@@ -64,13 +63,13 @@ void flusher::stop() {
     const std::lock_guard guard(mutex_);
     stopping_ = true;
   }
-  changed_.notify_all();
-  if (thread_.joinable()) thread_.join();
+  if (loop_) loop_->stop();
 }
 
 void flusher::wait_for_memory() {
   if (memory_bytes() <= free_bytes() && !failed_) return;
   look();  // at a start there may be more than is due
+  if (loop_) process::loop_pool::before_blocking();
   const auto began = std::chrono::steady_clock::now();
   std::unique_lock lock(mutex_);
   const auto no_flush_ends = [&] { return !failure_.empty() || no_capacity_; };
@@ -113,8 +112,8 @@ void flusher::take(std::uint64_t number, std::string_view changes) {
 
 void flusher::look(bool at_once) {
   const bool due = rotate_memtable(at_once);
-  if (thread_.joinable()) {
-    if (due) changed_.notify_all();
+  if (loop_) {
+    if (due) loop_->wake();
     return;
   }
   const std::lock_guard guard(foreground_flush_);
@@ -166,7 +165,7 @@ void flusher::poll_free_space() noexcept try {
 void flusher::note_open() {
   const auto tx = state_->write();
   const auto before = read_state_position(*tx);
-  put_state_position(*tx, {log_id_, before ? before->index : 0, false});
+  put_state_position(*tx, state_position::in(stream_, before ? before->index : 0));
   tx->commit();
 }
 
@@ -178,21 +177,13 @@ void flusher::try_again() noexcept {
     no_capacity_ = false;
     flush_began_ = std::chrono::steady_clock::now();
   }
-  changed_.notify_all();
+  if (loop_) loop_->wake();
 }
 
-void flusher::work() {
-  process::name_thread("flusher");
-  process::schedule_as_batch();
-  for (;;) {
-    {
-      std::unique_lock lock(mutex_);
-      changed_.wait(lock, [this] { return stopping_ || (now()->flushing && !no_capacity_ && failure_.empty()); });
-      if (stopping_) return;
-    }
-    flush();
-    (void)rotate_memtable(false);  // what has come meanwhile
-  }
+process::instant flusher::step() {
+  if (!now()->flushing || no_capacity_ || failed_) return process::event_loop::when_woken;
+  flush();
+  return rotate_memtable(false) ? process::event_loop::at_once : process::event_loop::when_woken;  // what has come meanwhile
 }
 
 void flusher::flush() {
@@ -213,7 +204,7 @@ void flusher::flush() {
     memory_bytes_.store(present->active->bytes(), std::memory_order_relaxed);
   }
   changed_.notify_all();
-  log_->release(standalone_shard, present->flushing->published());
+  log_->release(stream_.number, present->flushing->published());
 }
 
 void flusher::note_failure(const std::exception& e) {
@@ -233,7 +224,7 @@ void flusher::note_failure(const std::exception& e) {
 }
 
 void flusher::write_state(const memtable& what, bool closed) const {
-  flush_to_store(*state_, {&what, what.published()}, {log_id_, what.published(), closed});
+  flush_to_store(*state_, {&what, what.published()}, {stream_.log, what.published(), closed, 0, stream_.number});
 }
 
 void flusher::close(bool without_log) {
@@ -243,7 +234,7 @@ void flusher::close(bool without_log) {
   if (present->flushing) write_state(*present->flushing, false);
   write_state(*present->active, without_log);
   set_now({std::make_shared<memtable>(present->active->published()), nullptr});
-  log_->release(standalone_shard, present->active->published());
+  log_->release(stream_.number, present->active->published());
 }
 
 // If each commit waited as long as flushing it takes, the inflow would equal the flush rate. So the delay is a multiple of that time which

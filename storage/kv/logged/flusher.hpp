@@ -1,6 +1,6 @@
 // Owns the memtables and flushes them to the state store. Private to storage/kv/logged.
 //
-// The committing thread rotates the memtable when it is full. The flusher thread writes it out, then releases it and its part of the log. A
+// The committing thread rotates the memtable when it is full. A background loop writes it out, then releases it and its part of the log. A
 // flush that runs out of space is retried when space is available. Any other failure stops all writes.
 #pragma once
 
@@ -15,7 +15,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/kv/memtable/memtable.hpp"
@@ -52,7 +51,7 @@ void flush_to_store(store& into, const layer& what, const state_position& place)
 class flusher {
  public:
   /// `active`: what the log has and the state does not.
-  flusher(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, std::uint64_t log_id, std::shared_ptr<memtable> active,
+  flusher(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, stream_id stream, std::shared_ptr<memtable> active,
           const logged_options& options);
   ~flusher() { stop(); }
 
@@ -88,7 +87,7 @@ class flusher {
   void close(bool without_log);
 
  private:
-  void work();
+  process::instant step();
   void stop();
   bool rotate_memtable(bool at_once);
   void flush();
@@ -103,7 +102,7 @@ class flusher {
 
   const std::shared_ptr<store> state_;
   const std::shared_ptr<write_ahead_log> log_;
-  const std::uint64_t log_id_;
+  const stream_id stream_;
   const logged_options options_;
   // Held only to copy the pointer. This standard library's atomic shared_ptr has a data race.
   mutable std::mutex pointer_mutex_;
@@ -116,7 +115,7 @@ class flusher {
   std::atomic<shortage> limited_by_{shortage::disk};          // and what keeps it from more
   std::atomic<bool> failed_{false};                           // there is a failure_
 
-  std::mutex foreground_flush_;                                        // without a thread, the callers of look() flush in turn
+  std::mutex foreground_flush_;                                        // without a loop
   std::mutex changing_;                                                // guards inserts into the active memtable, and its rotation
   std::shared_ptr<chunk_pool> pool_ = std::make_shared<chunk_pool>();  // under changing_
   std::mutex mutex_;
@@ -125,8 +124,8 @@ class flusher {
   // Timing of the current and the last flush. Real time rather than the node's clock: it measures the disk, and affects only delays.
   std::chrono::steady_clock::time_point flush_began_;
   std::chrono::nanoseconds last_flush_{0};
-  std::string failure_;  // a flush error other than lack of space; flushing has stopped
-  std::thread thread_;
+  std::string failure_;                        // a flush error other than lack of space; flushing has stopped
+  std::unique_ptr<process::event_loop> loop_;  // null: the callers of look() flush
 };
 
 }  // namespace crema::storage

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/process/wake_batch.hpp"
 #include "base/text/program_name.hpp"
 #include "core/wire.hpp"
 #include "storage/kv/directory/data_directory.hpp"
@@ -101,40 +102,64 @@ class merged_snapshot final : public snapshot {
 // The commit order of a standalone node: every log entry is committed.
 class own_order final : public commit_order {
  public:
-  own_order(write_ahead_log& log, flusher& memory, const logged_options& options)
+  own_order(write_ahead_log& log, std::uint16_t stream, flusher& memory, const logged_options& options)
       : log_(log),
+        node_log_(options.node_log.get()),
+        stream_(stream),
         memory_(memory),
         skips_log_(options.skips_log),
         recent_(options.recent_commits),
         index_(memory.now()->active->published()) {}
 
   void commit(std::string_view changes) override {
-    memory_.wait_for_memory();
-    if (std::exchange(broken_, true))
-      throw storage_error(
-          storage_errc::io,
-          with_program_name("An earlier commit failed, so the state on disk is unknown; restart crema: it recovers from disk."));
-    if (!skips_log_) {
-      log_.append({standalone_shard, standalone_term, index_ + 1, changes});
-      log_.sync();
-      if (!std::exchange(noted_, true)) memory_.note_open();
-    }
-    noted_ = true;
-    memory_.take(++index_, changes);
-    if (recent_) recent_->add(changes);
-    broken_ = false;
-    memory_.look();
+    begin(changes);
+    process::wake_batch::flush();
+    if (!skips_log_) node_log_ != nullptr ? node_log_->sync() : log_.sync();
+    end(changes);
+  }
+
+  bool try_commit(std::string_view changes, const waker& wake) override {
+    if (node_log_ == nullptr) return commit(changes), true;
+    if (ticket_ == 0) begin(changes);
+    if (!node_log_->is_durable(ticket_, wake)) return false;
+    end(changes);
+    return true;
   }
 
   /// The state store knows that there are commits which it does not have.
   bool noted() const noexcept { return noted_; }
 
  private:
+  void begin(std::string_view changes) {
+    memory_.wait_for_memory();
+    if (std::exchange(broken_, true))
+      throw storage_error(
+          storage_errc::io,
+          with_program_name("An earlier commit failed, so the state on disk is unknown; restart crema: it recovers from disk."));
+    const log_entry entry{stream_, standalone_term, index_ + 1, changes};
+    if (node_log_ != nullptr)
+      ticket_ = node_log_->append(entry);
+    else if (!skips_log_)
+      log_.append(entry);
+  }
+
+  void end(std::string_view changes) {
+    ticket_ = 0;
+    if (!std::exchange(noted_, true) && !skips_log_) memory_.note_open();
+    memory_.take(++index_, changes);
+    if (recent_) recent_->add(changes);
+    broken_ = false;
+    memory_.look();
+  }
+
   write_ahead_log& log_;
+  shared_log* const node_log_;
+  const std::uint16_t stream_;
   flusher& memory_;
   const bool skips_log_;
   const std::shared_ptr<commit_buffer> recent_;
-  std::uint64_t index_;  // of the last commit
+  std::uint64_t index_;            // of the last commit
+  shared_log::ticket ticket_ = 0;  // of the one in progress
   bool noted_ = false;
   bool broken_ = false;  // one failed on its way to the log
 };
@@ -186,6 +211,14 @@ class logged_transaction final : public transaction {
     into_.bytes = changes_.size();
     if (!changes_.empty()) into_.order.commit(changes_.view());
     end();
+  }
+  bool try_commit(const waker& wake) override {
+    require_open();
+    into_.bytes = changes_.size();
+    below_.reset();  // a snapshot belongs to one thread
+    if (!changes_.empty() && !into_.order.try_commit(changes_.view(), wake)) return false;
+    end();
+    return true;
   }
 
  private:
@@ -258,25 +291,29 @@ void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
 class logged_store final : public replica_store {
  public:
   /// `order`: of a replica's commits; null: a standalone node.
-  logged_store(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, std::uint64_t log_id, std::shared_ptr<memtable> active,
+  logged_store(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, stream_id stream, std::shared_ptr<memtable> active,
                const logged_options& options, commit_order* order)
       : state_(std::move(state)),
         log_(std::move(log)),
-        log_id_(log_id),
-        options_(options),
-        memory_(state_, log_, log_id, std::move(active), options),
-        own_order_(*log_, memory_, options),
-        is_standalone_(order == nullptr),
-        committing_{is_standalone_ ? own_order_ : *order, memory_},
-        purger_({*this, *state_, *log_, [this] { memory_.look(true); }, options.flush_in_background},
+        stream_(stream),
+        options_(with_threads(options)),
+        memory_(state_, log_, stream, std::move(active), options_),
+        own_order_(*log_, stream.number, memory_, options_),
+        closes_without_log_(order == nullptr),
+        committing_{order == nullptr ? own_order_ : *order, memory_},
+        purger_({*this, *state_, *log_, stream.number, [this] { memory_.look(true); }, options_.flush_threads.get()},
                 options.log.read_only ? purge_options{} : options.purge) {}
 
   // Every acknowledged change is in the log. If this flush fails, the next open replays it.
   ~logged_store() override {
     purger_.stop();
-    if (options_.log.read_only || !state_->integrity_warning().empty() || (!own_order_.noted() && memory_.now()->active->empty())) return;
+    const bool has_changed = own_order_.noted() || has_left_log_ || !memory_.now()->active->empty();
+    if (options_.log.read_only || !state_->integrity_warning().empty()) return;
     try {
-      memory_.close(is_standalone_);
+      const auto place = read_state_position(*state_->read());
+      const bool was_left_open = closes_without_log_ && place && !place->closed;  // by a crash
+      if (!has_changed && !was_left_open) return;
+      memory_.close(closes_without_log_ || has_left_log_);
     } catch (const std::exception&) {}
   }
 
@@ -293,6 +330,8 @@ class logged_store final : public replica_store {
     memory_.look();
   }
 
+  void leave_log() noexcept override { has_left_log_ = true; }
+
   // Copies the state store, then the memtables. The copy gets its final name only when it is complete.
   void copy_to(const fs::path& directory, const std::stop_token& stop) const override {
     make_empty_directory(directory);
@@ -303,7 +342,7 @@ class logged_store final : public replica_store {
       const auto memory = memory_.now();
       const auto over = memory->as_published();
       state_->copy_to(unfinished, stop);
-      complete_copy(*options_.open_copy(unfinished), over, log_id_);
+      complete_copy(*options_.open_copy(unfinished), over, stream_.log);
       rename_durably(unfinished / data_file_name, directory / data_file_name);
       fs::remove_all(unfinished, error);
       if (error)
@@ -321,7 +360,7 @@ class logged_store final : public replica_store {
   // Retained log segments are deleted when the state needs their space.
   store_usage usage() const override {
     auto all = state_->usage();
-    const auto log = log_->usage();
+    const auto log = log_->usage(stream_.number);
     all.bytes_used += log.bytes;
     all.bytes_limit += log.bytes + (all.limited_by == shortage::disk ? log.kept_bytes : 0);
     all.memory_bytes = memory_.memory_bytes();
@@ -348,13 +387,22 @@ class logged_store final : public replica_store {
   }
 
  private:
+  static logged_options with_threads(logged_options o) {
+    if (!o.flush_in_background || o.log.read_only)
+      o.flush_threads = nullptr;
+    else if (!o.flush_threads)
+      o.flush_threads = make_flush_threads(1);
+    return o;
+  }
+
   const std::shared_ptr<store> state_;
   const std::shared_ptr<write_ahead_log> log_;
-  const std::uint64_t log_id_;
+  const stream_id stream_;
   const logged_options options_;
   flusher memory_;
   own_order own_order_;
-  const bool is_standalone_;
+  const bool closes_without_log_;
+  bool has_left_log_ = false;
   committing committing_;
   purger purger_;
 };
@@ -365,6 +413,14 @@ void require_nothing(const snapshot& state) {
       throw_format_error("The data file is not empty but names no write-ahead log. Restore a backup, or use another --data directory.");
 }
 
+[[noreturn]] void refuse_replica() {
+  throw storage_error(
+      storage_errc::unsupported,
+      with_program_name(
+          "This data is a cluster replica; only a node of that cluster can open it. Start it with --node and its other settings. For a "
+          "copy, run 'crema backup' while it runs. If most nodes are permanently lost, run 'crema cluster recover'."));
+}
+
 // Replays the entries that the state lacks into a memtable.
 class log_replay {
  public:
@@ -373,13 +429,7 @@ class log_replay {
   }
 
   void take(const log_entry& entry) {
-    if (entry.shard != standalone_shard) return;
-    if (entry.kind != entry_kind::changes)
-      throw storage_error(
-          storage_errc::unsupported,
-          with_program_name(
-              "This data is a cluster replica; only a node of that cluster can open it. Start it with --node and its other settings. For a "
-              "copy, run 'crema backup' while it runs. If most nodes are permanently lost, run 'crema cluster recover'."));
+    if (entry.kind != entry_kind::changes) refuse_replica();
     last_ = entry.index;
     if (entry.index <= place_.index) return;
     try {
@@ -407,35 +457,52 @@ class log_replay {
 
 // A log, and what it has that the state store does not.
 struct opened_log {
-  std::uint64_t id = 0;
+  stream_id stream;
   std::shared_ptr<memtable> missing;
   std::shared_ptr<write_ahead_log> log;
 };
 
 opened_log open_behind(const state_position& place, const fs::path& directory, const logged_options& options) {
-  opened_log opened{place.log_id, std::make_shared<memtable>(place.index), nullptr};
+  opened_log opened{{place.log_id, private_stream}, std::make_shared<memtable>(place.index), nullptr};
   log_replay missing(place, *opened.missing, options.recent_commits.get());
-  opened.log = open_log(directory, options.log, [&](const log_entry& e) { missing.take(e); }, {{standalone_shard, place.index}});
+  opened.log = open_log(directory, options.log, [&](const log_entry& e) { missing.take(e); }, {{private_stream, place.index}});
   missing.finish();
   return opened;
 }
 
 // The state store records its log only when a commit depends on it, so that an unfinished directory stays unfinished until then.
 opened_log begin_log(const fs::path& directory, std::uint64_t index, const logged_options& options) {
-  if (options.log.read_only) return {options.new_log_id, std::make_shared<memtable>(index), no_log()};
+  if (options.log.read_only) return {{options.new_log_id, private_stream}, std::make_shared<memtable>(index), no_log()};
   make_log(directory, options.new_log_id, options.log);
   return open_behind({options.new_log_id, index, true}, directory, options);
 }
 
-void require_its_log(const state_position& place, const fs::path& directory) {
-  const auto id = id_of_log(directory);
-  if (id == place.log_id) return;
-  if (!id)
+[[noreturn]] void refuse_log(const fs::path& directory) {
+  if (!id_of_log(directory))
     throw storage_error(storage_errc::corrupt,
                         "This data is incomplete: its log is missing, because " + directory.string() +
                             " has no segment. The log holds the latest acknowledged changes; put it back, or restore a backup.");
   throw storage_error(storage_errc::corrupt,
                       "The log in " + directory.string() + " belongs to other data; put the original log back, or restore a backup.");
+}
+
+// A standalone shard's note is empty.
+opened_log open_in_node_log(store& state, const fs::path& data, const logged_options& options) {
+  auto& log = *options.node_log;
+  const auto stored = read_state_position(*state.read());
+  if (!stored) require_nothing(*state.read());
+  auto place = stored.value_or(state_position{.closed = true});
+  auto found = place.stream != private_stream ? resume_stream(state, place, data, options) : std::nullopt;
+  if (!found && !place.closed) refuse_log(place.stream == private_stream ? log_directory_of(data) : log.directory());
+  if (found && !found->note.empty()) refuse_replica();
+  if (!found) {
+    log.discard(log_directory_of(data));
+    place = state_position::in(log.add_stream(place.index, found.emplace()), place.index);
+  }
+  opened_log opened{{place.log_id, place.stream}, std::make_shared<memtable>(place.index), log.segments()};
+  log_replay missing(place, *opened.missing, options.recent_commits.get());
+  for (const auto& e : found->entries) missing.take(e.view());
+  return opened;
 }
 
 opened_log open_or_begin(const snapshot& state, const fs::path& directory, const logged_options& options) {
@@ -445,11 +512,11 @@ opened_log open_or_begin(const snapshot& state, const fs::path& directory, const
     return begin_log(directory, 0, options);
   }
   if (!place->closed) {
-    require_its_log(*place, directory);
+    if (id_of_log(directory) != place->log_id) refuse_log(directory);
     return open_behind(*place, directory, options);
   }
   try {
-    if (id_of_log(directory) == place->log_id) return open_behind(*place, directory, options);
+    if (place->stream == private_stream && id_of_log(directory) == place->log_id) return open_behind(*place, directory, options);
   } catch (const storage_error& e) {
     if (e.code() != storage_errc::corrupt) throw;
   }
@@ -460,9 +527,47 @@ opened_log open_or_begin(const snapshot& state, const fs::path& directory, const
 
 fs::path log_directory_of(const fs::path& data) { return data / log_directory_name; }
 
-std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const fs::path& directory, const logged_options& options) {
-  auto opened = open_or_begin(*state->read(), directory, options);
-  return std::make_unique<logged_store>(std::move(state), std::move(opened.log), opened.id, std::move(opened.missing), options, nullptr);
+fs::path find_log_directory(const fs::path& data) {
+  const auto own = log_directory_of(data), named = fs::weakly_canonical(data);
+  return fs::exists(own) || !named.filename().string().starts_with(shard_directory_prefix) ? own : log_directory_of(named.parent_path());
+}
+
+logged_options with_node_log(logged_options options, const fs::path& data) {
+  if (!options.node_log) options.node_log = std::make_shared<shared_log>(find_log_directory(data), options.log, options.new_log_id);
+  return options;
+}
+
+std::optional<stream_contents> resume_stream(store& state, state_position& place, const fs::path& data, const logged_options& options) {
+  auto& log = *options.node_log;
+  const auto own = log_directory_of(data);
+  const stream_id stream{place.log_id, place.stream};
+  auto found = own != log.directory() ? shared_log(own, {.read_only = true}, 0).resume(stream, place.index) : std::nullopt;
+  if (found) {
+    place = state_position::in(log.add_stream(place.index, *found), place.index);
+    const auto tx = state.write();
+    put_state_position(*tx, place);
+    tx->commit();
+  } else {
+    found = log.resume(stream, place.index);
+  }
+  if (found) log.discard(own);
+  return found;
+}
+
+std::shared_ptr<process::loop_pool> make_flush_threads(std::size_t count) {
+  constexpr std::chrono::seconds flush_time_max{1};
+  return std::make_shared<process::loop_pool>(
+      process::loop_pool::options{.name = "flusher", .threads = count, .step_time_max = flush_time_max, .is_background = true});
+}
+
+// Where no node runs, a shard that was not closed still needs its node's log.
+std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const fs::path& directory, const logged_options& given) {
+  const auto place = read_state_position(*state->read());
+  const auto data = directory.parent_path();
+  const auto options = place && place->stream != private_stream && !place->closed ? with_node_log(given, data) : given;
+  auto opened = options.node_log ? open_in_node_log(*state, data, options) : open_or_begin(*state->read(), directory, options);
+  return std::make_unique<logged_store>(std::move(state), std::move(opened.log), opened.stream, std::move(opened.missing), options,
+                                        nullptr);
 }
 
 void apply_commits(store& copy, const std::vector<std::string>& commits) {
@@ -475,12 +580,11 @@ void apply_commits(store& copy, const std::vector<std::string>& commits) {
   flush_to_store(copy, {&step, step.published()}, place_of_copy(place.copy_of, step.published()));
 }
 
-std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_position& place,
-                                                  std::shared_ptr<write_ahead_log> log, const logged_options& options,
+std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_position& place, const logged_options& options,
                                                   commit_order& order) {
   if (options.recent_commits) options.recent_commits->restart(place.index);
-  return std::make_unique<logged_store>(std::move(state), std::move(log), place.log_id, std::make_shared<memtable>(place.index), options,
-                                        &order);
+  return std::make_unique<logged_store>(std::move(state), options.node_log->segments(), stream_id{place.log_id, place.stream},
+                                        std::make_shared<memtable>(place.index), options, &order);
 }
 
 std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const state_position& place, const std::vector<log_entry>& behind,
@@ -489,7 +593,8 @@ std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const st
   auto missing = std::make_shared<memtable>(place.index);
   log_replay all(place, *missing);
   for (const auto& e : behind) all.take(e);
-  return std::make_unique<logged_store>(std::move(state), no_log(), place.log_id, std::move(missing), options, nullptr);
+  return std::make_unique<logged_store>(std::move(state), no_log(), stream_id{place.log_id, place.stream}, std::move(missing), options,
+                                        nullptr);
 }
 
 std::optional<state_position> read_state_position(const snapshot& state) try {
@@ -501,6 +606,7 @@ std::optional<state_position> read_state_position(const snapshot& state) try {
   place.index = in.fixed64();
   place.closed = in.byte() != 0;
   if (!in.done()) place.copy_of = in.fixed64();
+  if (!in.done()) place.stream = static_cast<std::uint16_t>(in.varint());
   return place;
 } catch (const decode_error& e) {
   throw storage_error(storage_errc::corrupt,
@@ -512,7 +618,8 @@ void put_state_position(transaction& state, const state_position& place) {
   wire::put_fixed64(bytes, place.log_id);
   wire::put_fixed64(bytes, place.index);
   bytes.push_back(place.closed ? '\1' : '\0');
-  if (place.copy_of != 0) wire::put_fixed64(bytes, place.copy_of);
+  if (place.copy_of != 0 || place.stream != private_stream) wire::put_fixed64(bytes, place.copy_of);
+  if (place.stream != private_stream) wire::put_varint(bytes, place.stream);
   state.put(table::applied, place_key, bytes);
 }
 

@@ -24,14 +24,16 @@
 #include <string>
 #include <vector>
 
-#include "storage/kv/log/write_ahead_log.hpp"
+#include "base/process/loop_pool.hpp"
+#include "storage/kv/log/shared_log.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
 
-/// A standalone node has one shard and is always its leader.
-inline constexpr std::uint16_t standalone_shard = 0;
+/// The only stream in the log of a standalone node with one shard.
+inline constexpr std::uint16_t private_stream = 0;
+/// A standalone node is always the leader.
 inline constexpr std::uint64_t standalone_term = 1;
 
 /// A state store's log and its position in that log. Written with every flush.
@@ -40,6 +42,9 @@ struct state_position {
   std::uint64_t index = 0;    ///< entries up to this one are in the state
   bool closed = false;        ///< and there were no others when it was closed
   std::uint64_t copy_of = 0;  ///< in an unmodified copy: the id of its source's log
+  std::uint16_t stream = private_stream;
+
+  static state_position in(stream_id of, std::uint64_t index) { return {of.log, index, false, 0, of.number}; }
 };
 
 /// Nothing where none was ever written. Throws storage_error (corrupt).
@@ -64,8 +69,13 @@ struct logged_options {
   /// Opens what copy_to of the state store made, to write to it.
   std::function<std::shared_ptr<store>(const std::filesystem::path&)> open_copy;
   purge_options purge;
-  std::shared_ptr<commit_buffer> recent_commits;  ///< gets each commit, also those that are replayed; may be null
+  std::shared_ptr<commit_buffer> recent_commits;      ///< gets each commit, also those that are replayed; may be null
+  std::shared_ptr<shared_log> node_log;               ///< null: the store has a log of its own
+  std::shared_ptr<process::loop_pool> flush_threads;  ///< null: likewise. See make_flush_threads()
 };
+
+/// Threads that flush and purge stores.
+std::shared_ptr<process::loop_pool> make_flush_threads(std::size_t count);
 
 /// Gives commits their numbers and makes them durable.
 class commit_order {
@@ -73,6 +83,8 @@ class commit_order {
   virtual ~commit_order() = default;
   /// Returns once readers of the store see the changes. Throws storage_error: then they may be seen later, or never.
   virtual void commit(std::string_view changes) = 0;
+  /// As transaction::try_commit().
+  virtual bool try_commit(std::string_view changes, const waker& /*wake*/) { return commit(changes), true; }
 };
 
 /// A replica's store. Consensus decides the commit order, so the replica applies the commits (cluster/replica.hpp).
@@ -80,19 +92,30 @@ class replica_store : public store {
  public:
   /// The next entry, which is committed. One thread; a transaction may be open on another.
   virtual void apply(std::uint64_t index, std::string_view changes) = 0;
+  /// No entry follows. From its end on, the state needs no log.
+  virtual void leave_log() noexcept = 0;
 };
 
 /// Writes the next commits of its source to a copy, in one transaction.
 void apply_commits(store& copy, const std::vector<std::string>& commits);
 
-/// `place`: the log position of `state`. The caller applies the committed entries after it. Throws storage_error.
-std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_position& place,
-                                                  std::shared_ptr<write_ahead_log> log, const logged_options& options, commit_order& order);
+/// `place`: the position of `state` in `options.node_log`. The caller applies the committed entries after it. Throws storage_error.
+std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_position& place, const logged_options& options,
+                                                  commit_order& order);
 
 /// Where the log of a data directory is.
 std::filesystem::path log_directory_of(const std::filesystem::path& data);
+/// Likewise, but a shard's directory without a log of its own uses that of its node.
+std::filesystem::path find_log_directory(const std::filesystem::path& data);
 
-/// `state` must have no other writer. `directory`: the log directory, created if `state` is new.
+/// `options`, with the log of this data directory as `node_log` if it has none.
+logged_options with_node_log(logged_options options, const std::filesystem::path& data);
+/// The entries of `options.node_log` after `place`. Nothing: the stream is not there. A shard that was brought from another node, with that
+/// node's log in its directory, moves its stream to this node's log; that changes `place`. Throws storage_error.
+std::optional<stream_contents> resume_stream(store& state, state_position& place, const std::filesystem::path& data,
+                                             const logged_options& options);
+
+/// `state` must have no other writer. `directory`: for a log of its own, created if `state` is new.
 /// Throws storage_error: corrupt (the log is damaged, missing, or belongs to other data), format, full, io.
 std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const std::filesystem::path& directory,
                                          const logged_options& options);

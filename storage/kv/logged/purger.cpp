@@ -1,14 +1,13 @@
 #include "storage/kv/logged/purger.hpp"
 
 #include <algorithm>
-#include <condition_variable>
 #include <fstream>
 #include <set>
 #include <sstream>
 #include <utility>
 
-#include "base/process/process.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/logged/logged_store.hpp"
 #include "storage/kv/logged/purge_mark.hpp"
 #include "storage/write_set.hpp"
 
@@ -66,6 +65,12 @@ void register_backup(const fs::path& directory, const fs::path& backup) {
 
 purger::purger(parts of, purge_options options) : of_(std::move(of)), options_(std::move(options)) {
   if (!options_.directory.empty()) purged_ = read_purge_mark(options_.directory);
+  if (of_.threads != nullptr) loop_ = of_.threads->make_loop([this] { return step(); });
+}
+
+void purger::stop() {
+  stop_.request_stop();
+  if (loop_) loop_->stop();
 }
 
 // A backup must also succeed when the node's own disk is full.
@@ -83,47 +88,49 @@ void purger::note_backup(const fs::path& backup) const try {
 void purger::poll() noexcept try {
   const std::lock_guard lock(mutex_);
   if (options_.directory.empty() || is_working_ || requested_purge(*of_.whole.read()) <= purged_) return;
-  if (!of_.in_background) return void(advance({}));
+  if (!loop_) return void(advance({}));
   is_working_ = true;
-  thread_ = std::jthread([this](const std::stop_token& stop) { work(stop); });
+  loop_->wake();
 } catch (const std::exception& e) {
   is_working_ = false;
   options_.on_error(e.what());
 }
 
-void purger::work(const std::stop_token& stop) {
-  process::name_thread("purger");
+process::instant purger::step() {
   constexpr std::chrono::milliseconds poll_every{100}, retry_after{30'000};
-  process::schedule_as_batch();
-  std::mutex unshared;
-  std::unique_lock lock(unshared);
-  while (!stop.stop_requested()) {
-    const auto reached = advance(stop);
-    if (reached == progress::complete) break;
-    std::condition_variable_any().wait_for(lock, stop, reached == progress::failed ? retry_after : poll_every, [] { return false; });
-  }
+  const auto reached = advance(stop_.get_token());
+  if (reached != progress::complete) return std::chrono::steady_clock::now() + (reached == progress::failed ? retry_after : poll_every);
   is_working_ = false;
+  return process::event_loop::when_woken;
 }
 
-// The log drops only what is flushed. So once it is purged, the state store has all removals.
+// The log's purge begins only when the state store has all removals, and the log has released them. Otherwise it might copy them.
 purger::progress purger::advance(const std::stop_token& stop) try {
-  if (begun_ == 0) {
-    begun_ = requested_purge(*of_.whole.read());
-    of_.log.begin_purge();
+  if (begun_ == 0) begun_ = requested_purge(*of_.whole.read());
+  if (log_purge_ == 0) {
+    if (requested_purge(*of_.state.read()) < begun_) of_.flush();
+    const auto flushed = of_.state.read();
+    if (requested_purge(*flushed) < begun_) return progress::waiting;
+    of_.log.release(of_.stream, read_state_position(*flushed).value().index);
+    log_purge_ = of_.log.begin_purge();
   }
-  if (!of_.log.finish_purge()) {
+  is_log_purged_ = is_log_purged_ || of_.log.finish_purge(log_purge_);
+  if (!is_log_purged_) {
     of_.flush();
     return progress::waiting;
   }
   static std::mutex one_rewrite;  // each needs disk space for a second file, and all shards get their requests at once
   const std::unique_lock turn(one_rewrite, std::try_to_lock);
   if (!turn) return progress::waiting;
+  if (loop_) process::loop_pool::before_blocking();
   of_.state.rewrite(stop);
   for (const auto& leftover : options_.leftovers)
     if (read_purge_mark(leftover) < begun_) fs::remove_all(leftover);
   if (options_.on_purge) options_.on_purge(of_.whole);
   write_erasure_lists();
   write_purge_mark(options_.directory, begun_);
+  log_purge_ = 0;
+  is_log_purged_ = false;
   purged_ = std::exchange(begun_, 0);
   return progress::complete;
 } catch (const std::exception& e) {

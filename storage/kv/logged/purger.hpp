@@ -6,13 +6,14 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <stop_token>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <vector>
 
+#include "base/process/loop_pool.hpp"
 #include "storage/kv/log/write_ahead_log.hpp"
 #include "storage/store.hpp"
 
@@ -48,8 +49,9 @@ class purger {
     const store& whole;
     store& state;
     write_ahead_log& log;
+    std::uint16_t stream;
     std::function<void()> flush;
-    bool in_background = true;  ///< false: poll() does the work
+    process::loop_pool* threads = nullptr;  ///< null: poll() does the work
   };
   purger(parts of, purge_options options);
 
@@ -58,21 +60,23 @@ class purger {
   std::uint64_t purged() const noexcept { return purged_; }
   void note_backup(const std::filesystem::path& backup) const;
   /// No call of poll() may follow.
-  void stop() { thread_ = {}; }
+  void stop();
 
  private:
   enum class progress : std::uint8_t { complete, waiting, failed };
-  void work(const std::stop_token& stop);
+  process::instant step();
   progress advance(const std::stop_token& stop);
   void write_erasure_lists() const;
 
   const parts of_;
   const purge_options options_;
   std::atomic<std::uint64_t> purged_{0};
-  std::uint64_t begun_ = 0;  // the request in progress; 0: none
+  std::uint64_t begun_ = 0, log_purge_ = 0;  // the request in progress, and its number in the log; 0: none
+  bool is_log_purged_ = false;
   std::mutex mutex_;
   std::atomic<bool> is_working_{false};
-  std::jthread thread_;
+  std::stop_source stop_;
+  std::unique_ptr<process::event_loop> loop_;
 };
 
 }  // namespace crema::storage

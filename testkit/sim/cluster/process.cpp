@@ -9,7 +9,7 @@ namespace crema::sim {
 
 class process::loop final : public cluster::event_loop {
  public:
-  loop(process& owner, cluster::blocking kind, step_function step) : owner_(owner), kind_(kind), step_(std::move(step)) {
+  loop(process& owner, cluster::loop_kind kind, step_function step) : owner_(owner), kind_(kind), step_(std::move(step)) {
     owner_.loops_.push_back(this);
   }
   ~loop() override { stop(); }
@@ -26,20 +26,20 @@ class process::loop final : public cluster::event_loop {
       is_woken_ = false;
       if (!owner_.is_killed_) due_ = step_();
     };
-    if (kind_ == cluster::blocking::no && !owner_.do_all_loops_wait_) return step();
+    if (kind_ != cluster::loop_kind::waiting && !owner_.do_all_loops_wait_) return step();
     stepping_ = is_woken_ ? owner_.spawn(step) : owner_.start_task(step);
   }
 
  private:
   process& owner_;
-  const cluster::blocking kind_;
+  const cluster::loop_kind kind_;
   const step_function step_;
   bool is_woken_ = false;
   cluster::instant due_ = when_woken;
   std::shared_future<void> stepping_;
 };
 
-std::unique_ptr<cluster::event_loop> process::make_loop(cluster::blocking kind, cluster::event_loop::step_function step) {
+std::unique_ptr<cluster::event_loop> process::make_loop(cluster::loop_kind kind, cluster::event_loop::step_function step) {
   return std::make_unique<loop>(*this, kind, std::move(step));
 }
 

@@ -38,7 +38,7 @@ class process final : public cluster::environment {
                                                    cluster::transport_events events) override {
     return network_.attach(node_, owner, std::move(events), [this] { return is_paused(); });
   }
-  std::unique_ptr<cluster::event_loop> make_loop(cluster::blocking kind, cluster::event_loop::step_function step) override;
+  std::unique_ptr<cluster::event_loop> make_loop(cluster::loop_kind kind, cluster::event_loop::step_function step) override;
   std::shared_future<void> spawn(std::function<void()> work) override { return start_task(std::move(work), lag()); }
   /// Outside a task, it gives up at once.
   bool wait(const std::shared_future<void>& done, std::chrono::milliseconds limit) override;

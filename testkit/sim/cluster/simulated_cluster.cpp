@@ -25,6 +25,14 @@ void log_process(std::string_view what, const simulated_cluster::machine& m, std
   telemetry::log(telemetry::level::info, what, {{"node", node}, {"moment", at}, {"failure", m.failure}});
 }
 
+// As the journal's loop does. A killed process leaves it unfinished.
+void commit_batch(actors::journal& journal, process& life) {
+  const auto woken = std::make_shared<std::promise<void>>();
+  const auto wake = [woken] { std::exchange(*woken, {}).set_value(); };
+  do journal.pump(wake);
+  while (journal.is_committing() && life.wait(woken->get_future(), cluster::environment::no_limit));
+}
+
 auto common_rows(const storage::store& state) {
   std::map<std::pair<storage::table, std::string>, std::string> all;
   const auto now = state.read();
@@ -220,7 +228,7 @@ bool simulated_cluster::take_step(machine& m, testing::rng& schedule, std::uint6
         has_ended(s.commit) && now_ >= m.commits_from && s.actors.node().runs() && s.actors.shared().journal.depth() > 0;
     if (!(can_commit && schedule.one_in(commit_one_in)) && run_random_actor(s.actors, schedule)) return true;
     if (!can_commit) continue;
-    s.commit = m.life->start_task([&s]() noexcept { s.actors.commit(); });
+    s.commit = m.life->start_task([&m, &s]() noexcept { commit_batch(s.actors.shared().journal, *m.life); });
     break;
   }
   return run_process(m);

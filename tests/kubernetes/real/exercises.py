@@ -93,7 +93,7 @@ def test_three_nodes_begin_with_shards(terminal):
     terminal.type("helm uninstall crema --wait; kubectl delete pvc --all")
     terminal.type(block("Three nodes").splitlines()[-1])
     terminal.type(ROLLED_OUT)
-    assert "with 5 shards" in terminal.type("kubectl exec crema-0 -- crema cluster status")
+    assert "with 24 shards" in terminal.type("kubectl exec crema-0 -- crema cluster status")
 
 
 def test_a_drained_node_is_sent_nothing(terminal):

@@ -24,7 +24,7 @@ namespace fs = std::filesystem;
 namespace {
 
 struct read_entry {
-  std::uint16_t shard;
+  std::uint16_t stream;
   std::uint64_t term, index;
   std::string payload;
   friend bool operator==(const read_entry&, const read_entry&) = default;
@@ -53,7 +53,7 @@ struct bed {
     entry_list found;
     auto reading = options;
     reading.read_only = true;
-    (void)open_log(directory, reading, [&](const log_entry& e) { found.push_back({e.shard, e.term, e.index, std::string(e.payload)}); });
+    (void)open_log(directory, reading, [&](const log_entry& e) { found.push_back({e.stream, e.term, e.index, std::string(e.payload)}); });
     return found;
   }
   std::vector<fs::path> files() const {
@@ -106,16 +106,16 @@ std::string refusal(const bed& b, storage_errc expected = storage_errc::corrupt)
 
 }  // namespace
 
-TEST_CASE("log: entries come back in their order with shard, term and index, from many segments, also after reopening") {
+TEST_CASE("log: entries come back in their order with stream, term and index, from many segments, also after reopening") {
   bed b;
   entry_list expected;
   for (int life = 0; life < 3; ++life) {
     const auto log = b.open();
     for (std::uint64_t n = 1; n <= 20; ++n) {
       const auto index = static_cast<std::uint64_t>(life) * 20 + n;
-      for (const std::uint16_t shard : {std::uint16_t{0}, std::uint16_t{5}}) {
-        log->append({shard, index / 7, index, payload_of(index + shard)});
-        expected.push_back({shard, index / 7, index, payload_of(index + shard)});
+      for (const std::uint16_t stream : {std::uint16_t{0}, std::uint16_t{5}}) {
+        log->append({stream, index / 7, index, payload_of(index + stream)});
+        expected.push_back({stream, index / 7, index, payload_of(index + stream)});
       }
       log->sync();
     }
@@ -250,15 +250,15 @@ TEST_CASE("log: given a segment that is missing, of another log, or renamed, the
   }
 }
 
-TEST_CASE("log: unneeded segments are deleted or reused, but never those that a shard still needs") {
+TEST_CASE("log: unneeded segments are deleted or reused, but never those that a stream still needs") {
   bed b;
   entry_list expected;
   {
     const auto log = b.open();
     for (std::uint64_t n = 1; n <= 200; ++n) {
-      for (const std::uint16_t shard : {std::uint16_t{0}, std::uint16_t{1}}) {
-        log->append({shard, 1, n, payload_of(n)});
-        expected.push_back({shard, 1, n, payload_of(n)});
+      for (const std::uint16_t stream : {std::uint16_t{0}, std::uint16_t{1}}) {
+        log->append({stream, 1, n, payload_of(n)});
+        expected.push_back({stream, 1, n, payload_of(n)});
       }
       log->sync();
       log->release(0, n);
@@ -313,7 +313,7 @@ TEST_CASE("log: what was written and never synced does not come back behind a la
 TEST_CASE("log: given entries in a new segment that were never synced, when the first is torn, then the log ends before it for good") {
   bed b;
   const auto entry = [](std::uint64_t n) { return read_entry{0, 1, n, std::string(90, static_cast<char>('a' + n))}; };
-  const auto append = [](write_ahead_log& log, const read_entry& e) { log.append({e.shard, e.term, e.index, e.payload}); };
+  const auto append = [](write_ahead_log& log, const read_entry& e) { log.append({e.stream, e.term, e.index, e.payload}); };
   entry_list expected;
   {
     const auto log = b.open();
@@ -387,18 +387,18 @@ TEST_CASE("log: given a segment that could not be let go of, then the others sta
   CHECK(failed > 10);
 }
 
-// The entries that read() returns for a shard, and whether they are complete.
-std::pair<std::vector<std::string>, bool> read_from(const write_ahead_log& log, std::uint64_t from, std::uint16_t shard = 0) {
+// The entries that read() returns for a stream, and whether they are complete.
+std::pair<std::vector<std::string>, bool> read_from(const write_ahead_log& log, std::uint64_t from, std::uint16_t stream = 0) {
   std::vector<std::string> found;
-  const bool all = log.read(shard, from, [&](const log_entry& e) {
-    CHECK(e.shard == shard);
+  const bool all = log.read(stream, from, [&](const log_entry& e) {
+    CHECK(e.stream == stream);
     CHECK(e.index == from + found.size());
     found.emplace_back(e.payload);
   });
   return {found, all};
 }
 
-TEST_CASE("log: it can be read from any entry on, by shard, up to what is durable") {
+TEST_CASE("log: it can be read from any entry on, by stream, up to what is durable") {
   bed b;
   const auto log = b.open();
   constexpr std::uint64_t entries = 40;
@@ -478,6 +478,19 @@ TEST_CASE("log: given somebody who gets a copy of the state, then what is behind
   CHECK_FALSE(read_from(*log, 21).second);
 }
 
+TEST_CASE("log: given a disk below its reserve, then a purge replaces the segments that it deletes") {
+  bed b;
+  (void)append_some(*b.open(), 1, 40);
+  b.options.reserve_bytes = 1ULL << 60U;
+  const auto log = b.open();
+  const auto purge = log->begin_purge();
+  for (std::uint64_t n = 41; n < 100; ++n) {
+    log->release(0, n - 1);
+    (void)append_some(*log, n, n);
+  }
+  CHECK(log->finish_purge(purge));
+}
+
 TEST_CASE("log: opening it reads nothing of what is kept, whatever has become of that, and all that is behind") {
   bed b;
   const auto all = append_some(*b.open(), 1, 40);
@@ -553,13 +566,13 @@ TEST_CASE("log: the bytes of a segment and an entry are frozen") {
   CHECK_FALSE(decode_entry_head({bytes.data(), bytes.size()}, {2, 2}, 40));
 }
 
-TEST_CASE("log: given a shard that has a note, when the segment with it is long gone, then the latest one is still there") {
+TEST_CASE("log: given a stream that has a note, when the segment with it is long gone, then the latest one is still there") {
   bed b;
   std::uint64_t n = 0;
   for (const auto* const text : {"first note", "second note"}) {
     const auto log = b.open();
     log->append({0, 0, n + 1, text, entry_kind::note});
-    log->append({3, 0, 1, "of another shard", entry_kind::note});
+    log->append({3, 0, 1, "of another stream", entry_kind::note});
     for (const auto end = n + 40; n < end;) {
       (void)append_some(*log, n + 1, n + 1);
       log->release(0, ++n);
@@ -568,13 +581,13 @@ TEST_CASE("log: given a shard that has a note, when the segment with it is long 
   REQUIRE(b.files().size() < 8);
   std::map<std::uint16_t, std::string> notes;
   const auto log = open_log(b.directory, b.options, [&](const log_entry& e) {
-    if (e.kind == entry_kind::note) notes[e.shard] = e.payload;
+    if (e.kind == entry_kind::note) notes[e.stream] = e.payload;
   });
-  CHECK(notes == std::map<std::uint16_t, std::string>{{0, "second note"}, {3, "of another shard"}});
-  CHECK(read_from(*log, n).first == std::vector<std::string>{payload_of(n)});  // a note is not an entry of the shard
+  CHECK(notes == std::map<std::uint16_t, std::string>{{0, "second note"}, {3, "of another stream"}});
+  CHECK(read_from(*log, n).first == std::vector<std::string>{payload_of(n)});  // a note is not an entry of the stream
 }
 
-TEST_CASE("log: given a shard that has a note, then an entry may take the place of another, and a note may leave some out") {
+TEST_CASE("log: given a stream that has a note, then an entry may take the place of another, and a note may leave some out") {
   bed b;
   const auto indexes = [&] {
     std::vector<std::uint64_t> found;
@@ -597,7 +610,7 @@ TEST_CASE("log: given a shard that has a note, then an entry may take the place 
   CHECK(refusal(b).find("where entry 11 follows entry 9") != std::string::npos);
 }
 
-TEST_CASE("log: given a shard without a note, when an entry takes the place of another, then the log is damaged") {
+TEST_CASE("log: given a stream without a note, when an entry takes the place of another, then the log is damaged") {
   bed b;
   (void)append_some(*b.open(), 1, 3);
   b.open()->append({0, 1, 2, "x"});

@@ -539,7 +539,7 @@ TEST_CASE("logged: readers see only whole commits during concurrent writes and f
 TEST_CASE("logged store: given a cluster node's data, when they are opened standalone, then the error explains how to open them") {
   bed b;
   put(*b.open(), "a", "1");
-  open_log(b.log, b.options.log, [](const log_entry&) {})->append({standalone_shard, 1, 2, "", entry_kind::members});
+  open_log(b.log, b.options.log, [](const log_entry&) {})->append({private_stream, 1, 2, "", entry_kind::members});
   CHECK_THROWS_WITH(b.open(), Catch::Contains("--node") && Catch::Contains("crema backup") && Catch::Contains("crema cluster recover"));
 }
 

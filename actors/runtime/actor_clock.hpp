@@ -1,0 +1,43 @@
+// Delivers the delayed messages of one actor system from a shared thread. CAF's own clock needs a thread for each system, and wakes it for
+// each message. Crema's actors use neither receive timeouts, request timeouts nor groups. Thread-safe.
+#pragma once
+
+#include <caf/actor_clock.hpp>
+#include <caf/mailbox_element.hpp>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include "base/process/loop_pool.hpp"
+
+namespace crema::actors {
+
+class actor_clock final : public caf::actor_clock {
+ public:
+  explicit actor_clock(process::loop_pool& threads) : loop_(threads.make_loop([this] { return deliver_due(); })) {}
+
+  /// No message is delivered afterwards.
+  void stop() { loop_->stop(); }
+
+  void schedule_message(time_point at, caf::strong_actor_ptr receiver, caf::mailbox_element_ptr content) override;
+  void cancel_all() override;
+
+  void schedule_message(time_point, caf::group, caf::strong_actor_ptr, caf::message) override;
+  void set_ordinary_timeout(time_point, caf::abstract_actor*, caf::atom_value, std::uint64_t) override { refuse(); }
+  void set_multi_timeout(time_point, caf::abstract_actor*, caf::atom_value, std::uint64_t) override { refuse(); }
+  void set_request_timeout(time_point, caf::abstract_actor*, caf::message_id) override { refuse(); }
+  void cancel_ordinary_timeout(caf::abstract_actor*, caf::atom_value) override {}
+  void cancel_request_timeout(caf::abstract_actor*, caf::message_id) override {}
+  void cancel_timeouts(caf::abstract_actor*) override {}
+
+ private:
+  static void refuse();
+  process::instant deliver_due();
+
+  std::mutex mutex_;  // no message is destroyed under it: its destructor may send another
+  std::multimap<time_point, std::pair<caf::strong_actor_ptr, caf::mailbox_element_ptr>> waiting_;
+  const std::unique_ptr<process::event_loop> loop_;
+};
+
+}  // namespace crema::actors
