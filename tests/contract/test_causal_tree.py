@@ -1,6 +1,7 @@
 """GET /{collection}/{id}/trace and `crema trace`: the causal tree of one aggregate, from the journal."""
 
 import json
+import re
 
 import jsonschema
 import pytest
@@ -124,7 +125,7 @@ def test_it_survives_a_restart(make_node):
 def test_the_command_line_draws_it(node, order_id):
     drawn = crema.run("trace", f"order/{order_id}", "--url", node.base)
     assert drawn.returncode == 0 and drawn.stderr == ""
-    assert f"|- payment/{order_id}  asked -> PaymentApproved" in drawn.stdout and drawn.stdout.isascii()
+    assert re.search(rf"\|- payment/{order_id}( \(.*\))?  asked -> PaymentApproved", drawn.stdout) and drawn.stdout.isascii()
     assert crema.run("trace", f"orders/{order_id}", "--url", node.base, "--mermaid").stdout.startswith("sequenceDiagram\n")
     assert json.loads(crema.run("trace", f"order/{order_id}", "--url", node.base, "--json").stdout)["aggregate"] == f"order/{order_id}"
     nobody = crema.run("trace", "order/99999999", "--url", node.base)

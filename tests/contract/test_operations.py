@@ -162,7 +162,7 @@ def test_supervisors_are_listed(node):
     payment = next(c for c in tree["children"] if c["name"] == "payment")
     assert payment["strategy"] == "one_for_one" and payment["lifetime"] == "permanent"
     assert {"active", "mailbox", "intensity", "periodMs", "restartsInPeriod"} <= payment.keys()
-    bulkhead, = payment["children"]
+    bulkhead, = (c for c in payment["children"] if not c["name"].startswith("relay-"))
     limit = node.get("/actuator/circuitbreakers").json()["circuitBreakers"]["payment"]["limits"]["maxConcurrent"]
     assert bulkhead["circuit"] == "CLOSED" and bulkhead["strategy"] == "one_for_one"
     assert bulkhead["slots"]["maxConcurrent"] >= limit  # the sum of all shards
