@@ -1,11 +1,16 @@
 # All services are reachable only from this machine.
 #   docker compose up                      one node, http://127.0.0.1:8080
 #   docker compose --profile cluster up    three nodes that serve one system, behind the same address
+#   docker compose --profile services up   the cafeteria as five microservices, behind a gateway at the same address
 #   docker compose --profile observe up    one node with UIs for its traces and metrics: docs/observe.md
 # Run one profile at a time, because they share that address. To stop it, replace `up` with `down`. With the cluster:
 #   docker compose kill n1                 the other nodes keep serving
 #   docker compose exec n2 crema cluster status
-# Debian's podman-compose knows no profiles. Name the services: podman-compose up crema, up haproxy, or up traced grafana.
+# With the microservices:
+#   docker compose kill drink              orders go on, and `docker compose start drink` makes their drinks
+#   docker compose exec gateway crema fault add payment --kind slow --delay 3000
+# Debian's podman-compose knows no profiles. Name the services: podman-compose up crema, up haproxy, up traced grafana, or
+# up gateway order payment sale drink customercenter.
 x-confined: &confined
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -25,22 +30,26 @@ x-member: &member
     certificates:
       condition: service_completed_successfully
 
+x-microservice: &microservice
+  <<: *member
+  profiles: [services]
+
 services:
   crema: &alone
     <<: *node
     profiles: [default]
     environment: &open
       CREMA_SECURITY__INSECURE: "true" # reachable only from this machine
-      CREMA_SECURITY__ALLOWED_HOSTS: crema,traced,n1,n2,n3,haproxy # for clients in other containers
+      CREMA_SECURITY__ALLOWED_HOSTS: crema,traced,n1,n2,n3,haproxy,gateway,order,payment,sale,drink,customercenter # for clients in other containers
     ports: ["127.0.0.1:${CREMA_PORT:-8080}:8080"]
     volumes: ["crema:/data"]
 
   certificates:
     image: crema
     build: .
-    profiles: [cluster]
+    profiles: [cluster, services]
     read_only: true
-    command: certs /certificates n1 n2 n3
+    command: certs /certificates n1 n2 n3 gateway order payment sale drink customercenter
     volumes: ["certificates:/certificates"]
 
   n1:
@@ -94,6 +103,85 @@ services:
     depends_on: [n1, n2, n3]
     restart: unless-stopped
 
+  gateway:
+    <<: *microservice
+    hostname: gateway
+    environment: &gateway
+      <<: *open
+      CREMA_CLUSTER__CONTEXTS: none
+      CREMA_CLUSTER__NODE: gateway
+      CREMA_CLUSTER__LISTEN: 0.0.0.0:7000
+      CREMA_CLUSTER__ADVERTISE: gateway:7000
+      CREMA_CLUSTER__JOIN: gateway:7000,order:7000,payment:7000,sale:7000,drink:7000,customercenter:7000
+      CREMA_CLUSTER__AUTHORITY_FILE: /certificates/authority.pem
+      CREMA_CLUSTER__CERTIFICATE_FILE: /certificates/gateway.pem
+      CREMA_CLUSTER__KEY_FILE: /certificates/gateway-key.pem
+      CREMA_FAULTS__ENABLED: "true"
+      CREMA_HTTP__MANAGEMENT_TOKEN: ${CREMA_TOKEN:-drill} # fault injection requires one
+      CREMA_TOKEN: ${CREMA_TOKEN:-drill} # for commands in the container
+    ports: ["127.0.0.1:${CREMA_PORT:-8080}:8080"]
+    volumes: ["gateway:/data", "certificates:/certificates:ro"]
+
+  order:
+    <<: *microservice
+    hostname: order
+    environment:
+      <<: *gateway
+      CREMA_CLUSTER__CONTEXTS: order
+      CREMA_CLUSTER__NODE: order
+      CREMA_CLUSTER__ADVERTISE: order:7000
+      CREMA_CLUSTER__CERTIFICATE_FILE: /certificates/order.pem
+      CREMA_CLUSTER__KEY_FILE: /certificates/order-key.pem
+    volumes: ["order:/data", "certificates:/certificates:ro"]
+
+  payment:
+    <<: *microservice
+    hostname: payment
+    environment:
+      <<: *gateway
+      CREMA_CLUSTER__CONTEXTS: payment
+      CREMA_CLUSTER__NODE: payment
+      CREMA_CLUSTER__ADVERTISE: payment:7000
+      CREMA_CLUSTER__CERTIFICATE_FILE: /certificates/payment.pem
+      CREMA_CLUSTER__KEY_FILE: /certificates/payment-key.pem
+    volumes: ["payment:/data", "certificates:/certificates:ro"]
+
+  sale:
+    <<: *microservice
+    hostname: sale
+    environment:
+      <<: *gateway
+      CREMA_CLUSTER__CONTEXTS: sale
+      CREMA_CLUSTER__NODE: sale
+      CREMA_CLUSTER__ADVERTISE: sale:7000
+      CREMA_CLUSTER__CERTIFICATE_FILE: /certificates/sale.pem
+      CREMA_CLUSTER__KEY_FILE: /certificates/sale-key.pem
+    volumes: ["sale:/data", "certificates:/certificates:ro"]
+
+  drink:
+    <<: *microservice
+    hostname: drink
+    environment:
+      <<: *gateway
+      CREMA_CLUSTER__CONTEXTS: drink
+      CREMA_CLUSTER__NODE: drink
+      CREMA_CLUSTER__ADVERTISE: drink:7000
+      CREMA_CLUSTER__CERTIFICATE_FILE: /certificates/drink.pem
+      CREMA_CLUSTER__KEY_FILE: /certificates/drink-key.pem
+    volumes: ["drink:/data", "certificates:/certificates:ro"]
+
+  customercenter:
+    <<: *microservice
+    hostname: customercenter
+    environment:
+      <<: *gateway
+      CREMA_CLUSTER__CONTEXTS: customercenter
+      CREMA_CLUSTER__NODE: customercenter
+      CREMA_CLUSTER__ADVERTISE: customercenter:7000
+      CREMA_CLUSTER__CERTIFICATE_FILE: /certificates/customercenter.pem
+      CREMA_CLUSTER__KEY_FILE: /certificates/customercenter-key.pem
+    volumes: ["customercenter:/data", "certificates:/certificates:ro"]
+
   traced:
     <<: *alone
     profiles: [observe]
@@ -141,3 +229,9 @@ volumes:
   n1:
   n2:
   n3:
+  gateway:
+  order:
+  payment:
+  sale:
+  drink:
+  customercenter:

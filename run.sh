@@ -2,7 +2,8 @@
 # Builds Crema and starts the cafeteria on http://127.0.0.1:8080 with its data in ./data.
 #   ./run.sh [crema serve arguments]      ./run.sh --listen 127.0.0.1:9090 --data /tmp/cafe      ./run.sh hotel      ./run.sh --all
 #   ./run.sh --cluster 3                  three nodes that serve it together
-#   ./run.sh cafe                         builds and starts the café (examples/cafe), with its data in ./data/cafe; also with --cluster
+#   ./run.sh --services                   one process for each context, and a gateway; --only drink starts one again
+#   ./run.sh cafe                         builds and starts the café (examples/cafe), with its data in ./data/cafe; also with --cluster or --services
 #   ./run.sh cafe --payments stripe       guests pay online, in a sandbox that runs beside the node; also toss
 #   ./run.sh cafe --payments stripe --payments-key FILE --data data/stripe      at the provider: examples/cafe/docs/payments-guide.md
 # --all has its data in ./data/all, as a directory holds one system or several.
@@ -50,7 +51,7 @@ for argument in "$@"; do
         --set=http.listen=*) listen=${argument#--set=http.listen=} ;;
         --help | -h) say_help ;;
         --all) system=--all ;;
-        --cluster) is_cluster=yes ;;
+        --cluster | --services) is_cluster=yes ;;
         -*) ;;
         cafe) system=cafe program=cafe ;;
         *) system=$argument ;;

@@ -201,6 +201,7 @@ void node::start() {
   if (given_.transport && settings_.faults_enabled)
     shared_->transport = with_faults(given_.transport, {*given_.time, faults_, shared_->spans, shared_->directory, answers_});
   shared_->send_to_shard = given_.send_to_shard;
+  shared_->is_shard_down = given_.is_shard_down;
   shared_->references =
       std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, shared_->directory.reference_copier);
   shared_->dispatcher.count_stored();
@@ -295,7 +296,7 @@ void node::ask(command_request r, response_handler on_answer) {
   d->payload = std::move(r.command);
   d->trace = r.trace;
   d->principal = std::move(r.principal);
-  if (creates && !context.key_of) d->to.id = shared_->contexts[r.context].allocate_id(shared_->settings.place);
+  if (creates && !context.key_of) d->to.id = shared_->contexts[r.context].allocate_id(context, shared_->settings.place);
   if (creates && context.key_of) try {
       d->to.key = process::run_step({command_name(d->payload), context.name, 0, d->identity()}, [&] { return context.key_of(d->payload); });
     } catch (const std::exception& e) {

@@ -63,6 +63,8 @@ struct node_dependencies {
   std::string name{};                                       ///< of this node, for traces
   std::function<void(const message_batch&)> send_to_shard;  ///< to that shard's leader; lost batches are resent
   const storage::shard_map* shard_map = nullptr;
+  /// Whether the shard's microservice is known to be down, so that no ask waits for it. Any thread.
+  std::function<bool(shard_id)> is_shard_down = [](shard_id) { return false; };
   /// For fault injection: sets the hook that `store` calls before a commit ({} removes it), and kills this process.
   std::function<void(storage::commit_fault_hook)> install_commit_hook;
   std::function<void()> kill_process;

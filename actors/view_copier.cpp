@@ -38,7 +38,7 @@ view_copier::view_copier(const system_declaration& system, const storage::store&
   for (const auto& v : system.views)
     if (!storage::spans_shards(v, in))
       views_.push_back({&v});
-    else if (in.shard == 0)
+    else if (storage::follows_all_shards(v, in))
       global_views_.push_back({&v});
   refresh_ = metrics.add_refresh([this, lag = std::shared_ptr<const telemetry::gauge>()]() mutable {
     if (position_ == 0) return;
@@ -172,18 +172,20 @@ bool view_copier::copy_global(copied_global_view& view, const std::stop_token& s
   storage::shown_order stored;
   {
     std::vector<std::unique_ptr<storage::snapshot>> snapshots;
-    std::vector<const storage::snapshot*> shards{snapshots.emplace_back(from_.read()).get()};
-    stored = storage::shown_order::read(*shards.front(), *view.declared);
+    const auto own = from_.read();
+    const auto in = storage::read_shard_position(*own);
+    stored = storage::shown_order::read(*own, *view.declared);
     if (view.order.count > 0 && (stored.build != view.order.build || stored.count < view.order.count)) {
       to_.give_up();
       throw copy_failed("the view '" + view.declared->name + "' was built again; starting a new copy");
     }
-    const auto state = storage::read_build_state(*shards.front(), {view.declared->resource.id});
+    const auto state = storage::read_build_state(*own, {view.declared->resource.id});
     view.is_complete = state && state->phase == storage::build_phase::complete;
     if (stored.count == view.order.count || (state && state->phase == storage::build_phase::clearing)) return false;
     try {
-      while (shards.size() < storage::read_shard_position(*shards.front()).shards)
-        shards.push_back(snapshots.emplace_back(shards_->state_of(static_cast<shard_id>(shards.size())).read()).get());
+      std::vector<const storage::snapshot*> shards;
+      for (shard_id s = 0; s < in.shards; ++s)
+        shards.push_back(s == in.shard ? own.get() : snapshots.emplace_back(shards_->state_of(s).read()).get());
       storage::shown_order::visit(shards, *view.declared, types_, view.order.count, [&](const storage::record_ptr& r) {
         some.push_back(r);
         return some.size() < records_per_commit && !stop.stop_requested();

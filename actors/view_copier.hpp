@@ -44,7 +44,7 @@ class view_copier {
     storage::visible_records records{{declared}};
     bool has_failed = false;
   };
-  // One that spans shards follows the order in which the first shard has shown their records.
+  // One that spans shards follows the order in which its first shard has shown their records.
   struct copied_global_view {
     const view_declaration* declared;
     storage::shown_order order{};
@@ -66,7 +66,7 @@ class view_copier {
   view_copy& to_;
   const storage::shard_map* const shards_;
   std::vector<copied_view> views_;
-  std::vector<copied_global_view> global_views_;  ///< only in the first shard
+  std::vector<copied_global_view> global_views_;  ///< those whose rows this shard has
   std::uint64_t next_event_ = 0;                  ///< all records before this sequence are in the copy of the events
   place last_;
   bool caught_up_ = false;  ///< as last reported to the copy

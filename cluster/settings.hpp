@@ -33,13 +33,16 @@ struct fitness_limits {
 struct node_settings {
   std::string node;                                  ///< its name; empty: standalone
   std::string name = "crema";                        ///< of the cluster
-  std::uint32_t shards = 1;                          ///< fixed at bootstrap
+  std::uint32_t shards = 1;                          ///< fixed at bootstrap; of all microservices together
   std::uint32_t replicas = 0;                        ///< of each shard; 0: each node has one
   std::vector<std::string> join;                     ///< peer addresses of other nodes
   std::chrono::milliseconds remove_after{0};         ///< a node that is not in `join` and is silent for so long; 0: never
   std::chrono::milliseconds query_time_limit{3000};  ///< of a question to a node that has a shard: for a fail-over, and the answer
   transport_settings peer_connections;
   fitness_limits fitness = {};
+  std::vector<std::string> contexts = {};       ///< that this node runs, or "none"; empty: the system is not split
+  std::vector<std::string> microservices = {};  ///< the groups of core/microservices.hpp
+  std::string microservice = {};                ///< the stored name of the one with `contexts`; empty: a gateway
 };
 
 }  // namespace crema::cluster

@@ -317,6 +317,12 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.replicas, "cluster.replicas", integer(0, 64),
        "Number of replicas per shard: 3 tolerate the loss of one node, 5 the loss of two. Additional nodes add capacity. 0 puts every "
        "shard on every node. It must be the same on all nodes.");
+  bind(s.contexts, "cluster.contexts", list(),
+       "Contexts that this node runs, as a microservice: one context, or a group of cluster.microservices. 'none' makes the node a "
+       "gateway. If empty, the system is not split, and each node runs all contexts.");
+  bind(s.microservices, "cluster.microservices", list(),
+       "Groups of contexts that share a microservice, such as order+payment+sale. Each other context is a microservice by itself. Use the "
+       "same list on all nodes. cluster.shards and cluster.replicas then apply to each microservice.");
   bind(s.join, "cluster.join", list("HOST:PORT", is_host_and_port),
        "Peer addresses (cluster.listen) of the cluster's nodes, which may include this node. Use the same list on all nodes. A new cluster "
        "starts once all listed nodes are up.");
@@ -486,7 +492,12 @@ std::optional<std::string> contradiction_in(const values& v) {
 
   if (!v.get_list("cluster.join").empty() && !has("cluster.node"))
     return "cluster.join is set, but cluster.node is not: name this node with --node";
-  if (v.get_int("cluster.replicas") != 0 && v.get_int("cluster.shards") <= 1)
+  const bool is_split = !v.get_list("cluster.contexts").empty();
+  if (is_split && v.get_list("cluster.join").empty())
+    return "cluster.contexts is set, but cluster.join is not: list the peer addresses of all microservices (docs/microservices.md)";
+  if (!is_split && !v.get_list("cluster.microservices").empty())
+    return "cluster.microservices is set, but cluster.contexts is not: name this node's contexts with --contexts, or none for a gateway";
+  if (v.get_int("cluster.replicas") != 0 && v.get_int("cluster.shards") <= 1 && !is_split)
     return "cluster.replicas is set, but there is only one shard, so additional nodes would be idle: set cluster.shards to 2 or more";
   if (v.get_bool("faults.enabled") && !has("http.managementToken") && !is_loopback(v.get_text("http.listen")))
     return "faults.enabled is true, and http.listen is not a loopback address: set http.managementToken to restrict fault injection";

@@ -172,10 +172,11 @@ bool context_declaration::is_used(const system_settings& settings) const {
 bool context_declaration::may_ask(const record_type& command) const noexcept { return std::ranges::find(asks, &command) != asks.end(); }
 
 std::optional<shard_id> context_declaration::shard_for(std::uint64_t id, const value& command, shard_id shards) const {
-  if (id != 0 && !key_of) return shard_of(id, shards);
+  const auto own = microservice.shards(shards);
+  if (id != 0 && !key_of) return own.of(id);
   const auto home = placement_hash ? placement_hash(command) : std::nullopt;
-  if (home) return shard_of(*home, shards);
-  return key_of ? std::optional(shard_of(crema::placement_hash(key_of(command)), shards)) : std::nullopt;
+  if (home) return own.of(*home);
+  return key_of ? std::optional(own.of(crema::placement_hash(key_of(command)))) : std::nullopt;
 }
 
 const event_handler* context_declaration::evolver_of(const record_type& event) const noexcept {
@@ -277,7 +278,8 @@ std::vector<const text_format*> system_declaration::used_formats() const {
 bool system_declaration::receives_cross_shard(const context_declaration& receiver) const noexcept {
   const auto is_keyed = receiver.key_of != nullptr;
   const auto is_own = [&](const record_type* command) { return receiver.handler_of(*command) != nullptr; };
-  return std::ranges::any_of(contexts, [&](const auto& asker) { return std::ranges::any_of(asker.asks, is_own); }) ||
+  return receiver.microservice.count > 1 ||
+         std::ranges::any_of(contexts, [&](const auto& asker) { return std::ranges::any_of(asker.asks, is_own); }) ||
          std::ranges::any_of(policies, [&](const auto& p) { return p.receiver == receiver.index && (p.to != nullptr || is_keyed); }) ||
          std::ranges::any_of(schedules, [&](const auto& s) { return receiver.handler_of(*s.command) && (s.to != 0 || is_keyed); }) ||
          find_by<&sweep_declaration::receiver>(sweeps, receiver.index) != nullptr;

@@ -45,7 +45,9 @@ result<consumer_group*> open_for_http(event_feed& f, const std::string& name) {
 // Picks an unclaimed partition that has events, round-robin.
 std::optional<std::uint32_t> free_partition(event_feed& f, consumer_group& g, const topic& t) {
   for (std::uint32_t i = 0, first = g.turns[t.key]; i < t.partitions(); ++i)
-    if (const auto p = (first + i) % t.partitions(); g.next_of(t, p) < f.end_of(t, p) && !g.partition_claims.contains({t.key, p})) return p;
+    if (const auto p = (first + i) % t.partitions();
+        g.next_of(t, p) < f.end_of(t, p) && !f.is_down(t, p) && !g.partition_claims.contains({t.key, p}))
+      return p;
   return std::nullopt;
 }
 
@@ -55,7 +57,7 @@ result<batch> claim_batch(event_feed& f, const batch_request& wanted) {
   auto& g = **opened;
   const auto& t = *wanted.of;
   for (std::uint32_t p = 0; p < t.partitions(); ++p)
-    if (g.next_of(t, p) > f.end_of(t, p))
+    if (g.next_of(t, p) > f.end_of(t, p) && !f.is_down(t, p))
       return rejection::conflict("This group has committed an offset beyond the end of partition " + std::to_string(p) +
                                  ", and would skip events; reset its offsets, or delete it.");
   batch made;

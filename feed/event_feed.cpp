@@ -98,6 +98,11 @@ void event_feed::stop() {
   waiters_.clear();
 }
 
+bool event_feed::is_down(std::size_t system, std::size_t shard) const {
+  const auto* const others = systems_[system].facade->shard(shard).others();
+  return others != nullptr && others->is_down();
+}
+
 void event_feed::run() {
   process::name_thread("event feed");
   std::vector<std::unique_ptr<subscription>> subscriptions;
@@ -134,7 +139,7 @@ void event_feed::count() {
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard) {
       const auto& facade = systems_[s].facade->shard(shard);
       auto& index = indexes_[s][shard];
-      if (facade.history().empty()) continue;  // this node has no copy yet
+      if (facade.history().empty() || is_down(s, shard)) continue;  // this node has no copy yet
       // Ask another node only for events that its leader has announced. A shard without a leader would block all consumers.
       if (facade.queries_wait({}) && (!facade.others()->has_leader() || facade.next_offset() <= index.counted())) continue;
       guarded([&] { is_whole = index.count() && is_whole; });
@@ -186,8 +191,12 @@ void event_feed::wake_waiters(bool all) {
 void event_feed::await_linearizable(std::function<void(bool)> done) {
   auto& facade = *systems_.front().facade;
   if (!facade.may_lag()) return await_counted(std::move(done));
-  facade.await_linearizable([this, to = mailbox_, done = std::move(done)](const std::optional<rejection>& why) {
-    to->add([this, done, failed = why.has_value()] { failed ? done(false) : await_counted(done); });
+  facade.await_available_shards({}, [this, to = mailbox_, done = std::move(done)](const result<shard_mask>& missing) {
+    to->add([this, done, missing] {
+      bool failed = !missing;
+      for (std::size_t shard = 0; !failed && shard < indexes_.front().size(); ++shard) failed = (*missing)[shard] && !is_down(0, shard);
+      failed ? done(false) : await_counted(done);
+    });
   });
 }
 
@@ -195,7 +204,7 @@ void event_feed::await_counted(std::function<void(bool)> done) {
   std::vector<std::pair<const shard_index*, std::uint64_t>> goals;
   for (std::size_t s = 0; s < systems_.size(); ++s)
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
-      goals.emplace_back(&indexes_[s][shard], systems_[s].facade->shard(shard).next_offset());
+      if (!is_down(s, shard)) goals.emplace_back(&indexes_[s][shard], systems_[s].facade->shard(shard).next_offset());
   const auto is_reached = [this, goals] {
     const bool all = std::all_of(goals.begin(), goals.end(), [](const auto& g) { return g.first->counted() >= g.second; });
     is_indexed_ = is_indexed_ || all;

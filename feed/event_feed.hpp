@@ -86,12 +86,14 @@ class event_feed {
   coordinator& groups() noexcept { return groups_; }
   shard_index& index_of(const topic& t, std::uint32_t partition) { return indexes_[t.system][t.shard_of(partition)]; }
   std::uint64_t end_of(const topic& t, std::uint32_t partition) { return index_of(t, partition).end_of(t.select(partition)); }
+  /// Whether the partition belongs to a microservice that is down. It cannot be read then, and end_of() may be behind.
+  bool is_down(const topic& t, std::uint32_t partition) const { return is_down(t.system, t.shard_of(partition)); }
   /// Events of the topic that the group has not committed. Nothing: it does not read the topic.
   std::optional<std::uint64_t> lag_of(const consumer_group& g, const topic& t);
   /// Whether the indexes have caught up at least once. Until then end_of() may be far behind.
   bool is_indexed() const noexcept { return is_indexed_; }
-  /// `done(true)` once the indexes have every event that any node acknowledged before this call. False: no majority can be reached, or
-  /// counting takes long; ask again.
+  /// `done(true)` once the indexes have every event that any node acknowledged before this call, except in microservices that are down.
+  /// False: no majority can be reached, or counting takes long; ask again.
   void await_linearizable(std::function<void(bool)> done);
   /// `done(true)` as soon as `ready`, which is asked after each piece of work; `done(false)` after `wait_ms`.
   void await(std::int64_t wait_ms, std::function<bool()> ready, std::function<void(bool)> done);
@@ -118,6 +120,7 @@ class event_feed {
     std::vector<task> tasks;
     bool counts, ends_waits;
   };
+  bool is_down(std::size_t system, std::size_t shard) const;
   void run();
   std::optional<turn> await_turn();
   void count();

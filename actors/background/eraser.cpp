@@ -166,7 +166,7 @@ std::optional<std::string> eraser::clear_obstacles(const storage::redaction& pla
 bool eraser::has_rebuilt_global_views(job& j, const storage::snapshot& now) {
   append_request request;
   for (const auto& view : shared_.system.views) {
-    if (shard_ != 0 || !storage::spans_shards(view, shared_.settings.place) || !storage::takes_personal_data(view)) continue;
+    if (!storage::follows_all_shards(view, shared_.settings.place) || !storage::takes_personal_data(view)) continue;
     const auto key = storage::rebuild_request_key(view.resource.id.id);
     if (!j.has_requested_rebuilds && !j.state.aggregates.empty()) {
       request.derived.meta.emplace_back(key, "1");

@@ -24,9 +24,9 @@ struct global_view_status {
   std::vector<shard_id> silent;          ///< shards that do not answer
   bool is_following = false;             ///< its projector runs
 
-  /// Without a projector, only the first shard's growth is known. `end`: of that journal.
-  std::uint64_t lag(std::uint64_t end) const noexcept {
-    return is_following ? behind : std::max(behind, storage::journal_follower::lag(positions.empty() ? 0 : positions.front(), end));
+  /// Without a projector, only the growth of its own shard is known. `end`: of that journal.
+  std::uint64_t lag(shard_id own, std::uint64_t end) const noexcept {
+    return is_following ? behind : std::max(behind, storage::journal_follower::lag(positions.empty() ? 0 : positions[own], end));
   }
 };
 

@@ -13,6 +13,7 @@
 #include "base/telemetry/log.hpp"
 #include "core/addressing.hpp"
 #include "core/json.hpp"
+#include "core/microservices.hpp"
 #include "storage/tables/restore_marks.hpp"
 #include "storage/tables/schedule_marks.hpp"
 
@@ -78,6 +79,7 @@ class schedule_service : public base_actor {
     const auto now = shared_.time.wall();
     restored_ = storage::read_restore_mark(*stored).value_or(storage::restore_mark{});
     for (const auto& declared : shared_.system.schedules) {
+      if (!fires_in(shared_.system, declared, shared_.settings.place)) continue;
       timetable times(declared, shared_.system, shared_.settings);
       if (stored->get(storage::table::meta, storage::due_after_restore_key(declared))) after_restore_.push_back(times);
       const auto mark = storage::read_schedule_mark(*stored, declared.name).value_or(storage::schedule_mark{now}).at;
@@ -165,7 +167,7 @@ class schedule_service : public base_actor {
     m.from = r->subject;
     m.to = {receiver.index, declared.to, receiver.key_of ? receiver.key_of(command) : std::string()};
     const bool is_new = declared.to == 0 && !receiver.key_of;
-    if (is_new) m.to.id = shared_.contexts[receiver.index].allocate_id(here);
+    if (is_new) m.to.id = shared_.contexts[receiver.index].allocate_id(receiver, here);
     const auto shard = here.shards == 1 || is_new ? here.shard : shared_.locations.shard_of(m.to, command);
     m.ref.where = shard == here.shard ? shared_.locations.lane_of(m.to) : storage::lane_to_shard(receiver.index, shard);
     m.correlation = r->correlation = m.to;  // so a new number counts as allocated
@@ -194,7 +196,9 @@ nlohmann::json schedules_report(const system_declaration& system, const runtime_
                                 timestamp now) {
   auto all = nlohmann::json::array();
   for (const auto& declared : system.schedules) {
-    if (!declared.has_calendar || settings.place.shard != 0 || !system.receiver_of(*declared.command)->is_used(settings.system)) continue;
+    if (!declared.has_calendar || !fires_in(system, declared, settings.place) ||
+        !system.receiver_of(*declared.command)->is_used(settings.system))
+      continue;
     const timetable times(declared, system, settings);
     const auto mark = storage::read_schedule_mark(stored, declared.name).value_or(storage::schedule_mark{now});
     nlohmann::json j{{"name", declared.name}, {"cron", times.cron}, {"timeZone", times.zone}};

@@ -1,4 +1,5 @@
-// Fires the schedules of a system. It runs in shard 0, so once in a cluster. A due time and its command are one record (docs/adr/0101).
+// Fires the schedules of a system. Each fires in one shard, so once in a cluster. A due time and its command are one record
+// (docs/adr/0101).
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -33,7 +34,7 @@ struct scheduler_dependencies {
 /// `parent` monitors it.
 caf::actor spawn_scheduler(base_actor& parent, const scheduler_dependencies& shared);
 
-/// Expression, time zone, last and next due time of each schedule whose context is used; empty except in shard 0. Any thread.
+/// Expression, time zone, last and next due time of each schedule that fires in this shard, and whose context is used. Any thread.
 nlohmann::json schedules_report(const system_declaration& system, const runtime_settings& settings, const storage::snapshot& stored,
                                 timestamp now);
 

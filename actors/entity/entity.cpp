@@ -418,7 +418,8 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     if (d->deadline_ms != 0) a->deadline_ms = std::min(a->deadline_ms, d->deadline_ms);
     if (!continues_work) a->client = d->client;
     c.questions.push_back({number, a->trace.span_id, command, receiver->index, a->to.id, now_us});
-    send_ask(std::move(a), shared_.settings.place.shards > 1 && (request.to || receiver->key_of));
+    send_ask(std::move(a),
+             shared_.settings.place.shards > 1 && (request.to || receiver->key_of || shared_.locations.is_foreign(*receiver)));
   }
   d->stop_own_time();
   c.if_rejected = std::move(o.if_rejected);
@@ -434,7 +435,7 @@ std::string entity::key_of(const context_declaration& receiver, const value& com
   });
 }
 
-// A partner with the asker's own number lives in its shard.
+// A partner with the asker's own number lives in its shard, unless it belongs to another microservice.
 inline void entity::send_ask(delivery_ptr ask, bool may_be_elsewhere) {
   if (may_be_elsewhere)
     if (const auto shard = shared_.locations.shard_of(ask->to, ask->payload); shard != shared_.settings.place.shard)
@@ -536,8 +537,8 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
         if (number) to.id = *number;
         if (receiver.creates_child(command.type())) to.id = allocate_child(receiver, command);
         auto where = shared_.locations.lane_of(to);
-        // A receiver with the sender's own number lives in the same shard.
-        if (const auto in = shared_.settings.place; in.shards > 1 && (number || receiver.key_of))
+        // A receiver with the sender's own number lives in the same shard, unless it is foreign.
+        if (const auto in = shared_.settings.place; in.shards > 1 && (number || receiver.key_of || shared_.locations.is_foreign(receiver)))
           if (const auto shard = shared_.locations.shard_of(to, command); shard != in.shard)
             where = storage::lane_to_shard(to.context, shard);
         add(std::move(to), where, std::move(command));
@@ -545,7 +546,8 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
     }
     for (const auto& s : shared_.system.sweeps) {
       const auto command = s.event == &event.type() ? run_step([&] { return s.make(event.data(), meta); }) : value();
-      for (shard_id shard = 0; command && shard < shared_.settings.place.shards; ++shard) {
+      const auto receivers = shared_.locations.shards_of(shared_.system.contexts[s.receiver]);
+      for (auto shard = receivers.first; command && shard < receivers.end(); ++shard) {
         const bool is_here = shard == shared_.settings.place.shard;
         auto& m = add({s.receiver, 0, {}},
                       is_here ? storage::lane{s.receiver, storage::sweep_partition} : storage::lane_to_shard(s.receiver, shard), command);
@@ -557,10 +559,15 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
     for (const auto& n : shared_.system.notifications) {
       auto text = n.event == &event.type() ? run_step([&] { return n.make(event.data(), meta); }) : std::nullopt;
       if (!text) continue;
-      if (const auto& service = shared_.settings.notification_service; !service.empty() && !text->to.empty())
+      if (const auto& service = shared_.settings.notification_service; !service.empty() && !text->to.empty()) {
         add_call({value::of(std::move(*text)), service});
-      else
-        add({n.context, who_.id, {}}, {n.context, storage::call_partition}, value::of(std::move(*text)));
+        continue;
+      }
+      auto& m = add({n.context, who_.id, {}}, {n.context, storage::call_partition}, value::of(std::move(*text)));
+      if (const auto& notifier = shared_.system.contexts[n.context]; shared_.locations.is_foreign(notifier)) {
+        m.ref.where = storage::lane_to_shard(n.context, notifier.microservice.beside(shared_.settings.place));
+        m.first_history = std::stoull(shared_.history, nullptr, 16);  // its id stays the one that it has here
+      }
     }
   }
   for (const auto& c : o.calls) add_call(c);
@@ -579,7 +586,7 @@ std::uint64_t entity::allocate_child(const context_declaration& child, const val
   if (run_step([&] { return child.placement_hash(command); }) != who_.id)
     throw std::logic_error("'" + std::string(command.type().name) + "' must have its parent's number in '" +
                            std::string(child.state->fields[child.parent->field].name) + "'; use number_as<…> in the policy");
-  return shared_.contexts[child.index].allocate_id(shared_.settings.place);
+  return shared_.contexts[child.index].allocate_id(child, shared_.settings.place);
 }
 
 std::shared_ptr<const storage::stored_call> entity::stored_call_of(const service_declaration& service, const value& call,

@@ -98,6 +98,7 @@ struct entity_dependencies {
   pending_holds& holds;
   message_dispatcher& dispatcher;
   actors::directory& directory;
+  const std::string& history;
 };
 
 class entity : public base_actor {

@@ -77,7 +77,9 @@ class arrivals : public base_actor {
     for (auto& m : messages) {
       m.first_id = m.ref.id;
       m.causation = 0;  // this record's: sequences of another shard mean nothing here
-      m.ref.where = m.sweep_cursor ? storage::lane{m.to.context, storage::sweep_partition} : shared_.locations.lane_of(m.to);
+      m.ref.where = m.sweep_cursor    ? storage::lane{m.to.context, storage::sweep_partition}
+                    : m.is_outbound() ? storage::lane{m.to.context, storage::call_partition}
+                                      : shared_.locations.lane_of(m.to);
     }
     // Effects follow their cause in the merged event stream. The receipt makes the commit urgent.
     append_request request{.record = shared_.records.new_record({index_of(b), 0, {}}), .not_before = last.sequence + 1, .deferrable = true};

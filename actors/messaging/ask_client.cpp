@@ -7,6 +7,8 @@
 
 #include "actors/messaging/ask_message.hpp"
 #include "base/telemetry/log.hpp"
+#include "base/text/text.hpp"
+#include "core/microservices.hpp"
 
 namespace crema::actors {
 
@@ -74,6 +76,10 @@ class ask_client : public base_actor {
     int unanswered_probes = 0;
 
     bool is_open() const noexcept { return unanswered_probes > unanswered_probes_max; }
+    void stop_probing() noexcept {
+      probe_at_ms.reset();
+      unanswered_probes = 0;
+    }
   };
   struct reserved_numbers {
     std::uint64_t at_start = 0, requested = 0, durable = 0;
@@ -83,7 +89,7 @@ class ask_client : public base_actor {
 
   void receive(outgoing_ask ask) {
     ++shared_.contexts[ask->from.context].asks_to_other_shards[ask->to.context];
-    if (shards_[ask.to()].is_open()) return refuse_as_unreachable(ask);
+    if (is_unreachable(ask.to())) return refuse_as_unreachable(ask);
     std::string body;
     try {
       body = encode_ask(*ask, shared_.types);
@@ -135,7 +141,8 @@ class ask_client : public base_actor {
     auto& n = numbers_[a.context];
     const auto last = shared_.contexts[a.context].last_id.load();
     if (a.id <= n.at_start || a.id > last) return true;
-    if (const auto ahead = numbers_reserved * place_.shards; a.id + ahead / 2 > n.requested)
+    if (const auto ahead = numbers_reserved * shards_per_microservice(shared_.locations.system, place_.shards);
+        a.id + ahead / 2 > n.requested)
       reserve({a.context, n.requested = last + ahead, {}});
     return a.id <= n.durable;
   }
@@ -166,8 +173,7 @@ class ask_client : public base_actor {
     auto m = ask_message::decode(b.messages);
     shared_.journal.advance_to(m.next_sequence);
     if (shards_.at(b.from).is_open()) set_circuit(b.from, false);
-    shards_[b.from].probe_at_ms.reset();
-    shards_[b.from].unanswered_probes = 0;
+    shards_[b.from].stop_probing();
     for (auto& item : m.items) {
       if (item.is == kind::reply) on_reply(b.from, item);
       if (item.is == kind::retry) on_retry(item);
@@ -241,6 +247,10 @@ class ask_client : public base_actor {
   void probe_if_silent(shard_id to, std::int64_t now_ms) {
     auto& shard = shards_[to];
     if (!shard.probe_at_ms || now_ms < *shard.probe_at_ms) return;
+    if (shared_.is_shard_down(to)) {  // its return is known without a probe, and sooner
+      shared_.open_circuits &= ~(std::uint64_t{1} << to);
+      return shard.stop_probing();
+    }
     shard.probe_at_ms = now_ms + probe_shard_every.count();
     queue(to, {kind::probe});
     if (shard.is_open()) return;
@@ -249,7 +259,7 @@ class ask_client : public base_actor {
   }
 
   bool gives_up(outgoing_ask& ask, std::int64_t now_ms) const {
-    if (shards_[ask.to()].is_open())
+    if (is_unreachable(ask.to()))
       refuse_as_unreachable(ask);
     else if (now_ms >= ask->deadline_ms)
       ask.answer({.refused = rejection::timed_out("'" + partner_of(ask) + "' did not answer in time.")});
@@ -270,6 +280,8 @@ class ask_client : public base_actor {
 
   // Refusals
 
+  bool is_unreachable(shard_id to) const { return shards_[to].is_open() || shared_.is_shard_down(to); }
+
   void set_circuit(shard_id to, bool is_open) const {
     const auto bit = std::uint64_t{1} << to;
     is_open ? shared_.open_circuits |= bit : shared_.open_circuits &= ~bit;
@@ -281,8 +293,8 @@ class ask_client : public base_actor {
   const std::string& partner_of(const outgoing_ask& ask) const { return shared_.locations.system.contexts[ask->to.context].name; }
 
   void refuse_as_unreachable(outgoing_ask& ask) const {
-    ask.answer({.refused = rejection::overloaded("The '" + partner_of(ask) + "' lives in shard " + std::to_string(ask.to()) +
-                                                 ", which does not answer, so its circuit is open.")});
+    const auto shard = capitalized(describe_shard(shared_.locations.system, {ask.to(), place_.shards}));
+    ask.answer({.refused = rejection::overloaded(shard + " does not answer, so the circuit of '" + partner_of(ask) + "' is open.")});
   }
 
   void fail(outgoing_ask& ask, const std::exception& why) const {

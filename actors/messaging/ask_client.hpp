@@ -48,7 +48,8 @@ struct ask_client_dependencies {
   std::vector<context_status>& contexts;
   message_dispatcher& dispatcher;
   const std::function<void(const message_batch&)>& send_to_shard;
-  std::atomic<std::uint64_t>& open_circuits;  ///< a bit for each shard
+  std::atomic<std::uint64_t>& open_circuits;  ///< a bit for each shard that is silent
+  const std::function<bool(shard_id)>& is_shard_down;
 };
 
 /// `parent` monitors it.

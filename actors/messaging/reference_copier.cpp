@@ -175,7 +175,9 @@ class reference_copier : public base_actor {
   bool has_heard_enough() const {
     const auto heard = 1 + static_cast<shard_id>(std::ranges::count_if(peers_, [](const peer& p) { return p.answered > 0; }));
     const milliseconds waited(shared_.time.steady_ms() - loaded_ms_);
-    return heard == shards_ || waited >= (2 * heard > shards_ ? majority_suffices_after : reference_data::sync_time_limit);
+    const auto is_awaited = [this](const peer& p) { return p.answered == 0 && shared_.references.is_owner(p.shard); };
+    return std::ranges::none_of(peers_, is_awaited) ||
+           waited >= (2 * heard > shards_ ? majority_suffices_after : reference_data::sync_time_limit);
   }
 
   bool try_complete(const waiter& w) const {

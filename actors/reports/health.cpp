@@ -4,13 +4,17 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <numeric>
+#include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/guarded_clock.hpp"
 #include "actors/supervision/services.hpp"
+#include "base/text/text.hpp"
 #include "core/json.hpp"
+#include "core/microservices.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/layout.hpp"
@@ -147,6 +151,103 @@ json journal_health(const journal& j) {
 
 json json_of(const storage::build_state& b) { return {{"name", b.name}, {"state", b.status()}, {"done", b.done}, {"total", b.total}}; }
 
+constexpr std::chrono::seconds rate_period{5};
+
+// The first offset whose record is not older than `since_ms`. The search starts at the end, so an idle journal costs one read.
+std::uint64_t first_offset_since(const storage::snapshot& now, const type_catalog& types, std::int64_t since_ms) {
+  const auto is_recent = [&](std::uint64_t offset) {
+    storage::journal_reader reader(now, offset);
+    const auto r = reader.next();
+    return !r || storage::decode_head(r->sequence, r->body, types).at.ms >= since_ms;
+  };
+  std::uint64_t recent = storage::next_sequence(now), step = 1;
+  for (; step < recent && is_recent(recent - step); step *= 2) recent -= step;
+  while ((step /= 2) > 0)
+    if (step < recent && is_recent(recent - step)) recent -= step;
+  return recent;
+}
+
+// What a shard has sent per second during the last `rate_period`. It is read from the journal, so it costs nothing until it is asked for,
+// and the rates of all shards add up.
+struct recent_traffic {
+  std::map<std::tuple<std::uint16_t, std::uint16_t, std::string_view>, double> sent;  // by sender, receiver and kind
+  std::map<const record_type*, double> events;
+
+  void add(const storage::journal_record& r, double rate) {
+    if (!r.compensating)
+      for (const auto& event : r.events) events[&event.type()] += rate;
+    if (r.arrived_from) return;  // the sender's shard counts them
+    for (const auto& m : r.messages) {
+      if (m.payload.as<verdict>() != nullptr) continue;
+      const auto* const kind = m.payload.as<notification>() != nullptr ? "notifications" : m.call ? "calls" : "messages";
+      sent[{m.from.context, m.to.context, kind}] += rate;
+    }
+  }
+};
+
+// Divides the period's offsets into slices. The first records of a slice stand for all of it. Empty if the journal is unreadable; the
+// scrub reports that error.
+recent_traffic sample_traffic(const services& shared) try {
+  constexpr std::uint64_t slices = 16, slice_records_max = 32;
+  const auto now = shared.store.read();
+  const auto since_ms = std::max(shared.time.wall().ms, shared.records.last().ms) - milliseconds(rate_period).count();
+  const auto first = first_offset_since(*now, shared.types, since_ms), end = storage::next_sequence(*now);
+  const auto slice_offsets = std::max(slice_records_max, (end - first + slices - 1) / slices);
+  recent_traffic traffic;
+  for (auto from = first; from < end; from += slice_offsets) {
+    const auto to = std::min(end, from + slice_offsets);
+    std::vector<storage::journal_record> sample;
+    storage::journal_reader reader(*now, from);
+    auto r = reader.next();
+    for (; r && r->sequence < to && sample.size() < slice_records_max; r = reader.next())
+      if (r->sequence >= from) sample.push_back(storage::decode_body(r->sequence, r->partition, r->body, shared.types));
+    const auto sampled_to = r ? std::min(to, r->sequence) : to;
+    const auto weight = static_cast<double>(to - from) / static_cast<double>(sampled_to - from);
+    for (const auto& record : sample) traffic.add(record, weight / static_cast<double>(rate_period.count()));
+  }
+  return traffic;
+} catch (const std::exception&) { return {}; }
+
+// The other contexts that this one is declared to reach. Every shard lists them all, so none is lost with a missing shard.
+json links_of(const services& shared, const context_declaration& c, const recent_traffic& traffic) {
+  const auto& system = shared.system;
+  std::map<std::uint16_t, json> links;  // by receiver
+  const auto add = [&](std::uint16_t to, const char* kind) {
+    const auto found = traffic.sent.find({c.index, to, kind});
+    links[to][kind] = found == traffic.sent.end() ? 0.0 : found->second;
+  };
+  for (const auto* const command : c.asks)
+    if (const auto* const partner = system.receiver_of(*command)) links[partner->index]["asks"] = true;
+  for (const auto& p : system.policies)
+    if (c.evolver_of(*p.event) != nullptr) add(p.receiver, "messages");
+  for (const auto& s : system.sweeps)
+    if (c.evolver_of(*s.event) != nullptr) add(s.receiver, "messages");
+  for (const auto& n : system.notifications) {
+    if (c.evolver_of(*n.event) == nullptr) continue;
+    add(n.context, "notifications");
+    if (const auto* const service = system.find_context(shared.settings.notification_service)) add(service->index, "notifications");
+  }
+  for (const auto& to : system.contexts) {
+    // A context does not declare its calls, but it handles their results.
+    const auto is_caller = [&](const call_declaration& call) { return call.unknown_type && c.handler_of(*call.unknown_type); };
+    if (to.service && std::ranges::any_of(to.service->calls, is_caller)) add(to.index, "calls");
+    for (const auto& event : c.events) {
+      const auto projects = [&](const view_declaration& v) { return v.context == to.index && !v.source && v.projection_of(*event.type); };
+      if (std::ranges::none_of(system.views, projects)) continue;
+      const auto found = traffic.events.find(event.type);
+      auto& rate = links[to.index]["events"];
+      rate = (rate.is_null() ? 0.0 : rate.get<double>()) + (found == traffic.events.end() ? 0.0 : found->second);
+    }
+  }
+  json all = json::array();
+  for (auto& [to, link] : links) {
+    if (to == c.index || !is_shown(shared, system.contexts[to])) continue;
+    link["name"] = system.contexts[to].name;
+    all.push_back(std::move(link));
+  }
+  return all;
+}
+
 }  // namespace
 
 std::vector<storage::build_state> readable_builds(const storage::store& of) try {
@@ -172,20 +273,44 @@ void add_states_health(json& components, const services& shared) {
   }
 }
 
+// The first shard of the context for which this holds.
+static std::optional<shard_id> find_shard(const services& shared, const context_declaration& c,
+                                          const std::function<bool(shard_id)>& holds) {
+  const auto shards = shared.locations.shards_of(c);
+  for (auto shard = shards.first; !c.service && shard < shards.end(); ++shard)
+    if (holds(shard)) return shard;
+  return std::nullopt;
+}
+
+static bool is_circuit_open(const services& shared, shard_id to) {
+  return (shared.open_circuits >> to & 1U) != 0 || shared.is_shard_down(to);
+}
+
+// Of a context that this shard may ask.
+static std::optional<shard_id> unreachable_shard(const services& shared, const context_declaration& partner) {
+  const auto asks_it = [&](const context_declaration& asker) {
+    return !shared.locations.is_foreign(asker) &&
+           std::ranges::any_of(asker.asks, [&](const record_type* command) { return partner.handler_of(*command) != nullptr; });
+  };
+  if (partner.microservice.count == 1 || std::ranges::none_of(shared.system.contexts, asks_it)) return std::nullopt;
+  return find_shard(shared, partner, std::bind_front(is_circuit_open, std::cref(shared)));
+}
+
 void add_shards_health(json& components, const services& shared) {
   const auto in = shared.settings.place;
   for (shard_id to = 0; to < in.shards; ++to)
     if ((shared.open_circuits >> to & 1U) != 0) components["asks"]["openCircuits"].push_back(to);
   if (components.contains("asks")) components["asks"]["status"] = "UP";
   for (const auto& view : shared.system.views) {
-    if (in.shard != 0 || !storage::spans_shards(view, in)) continue;
+    if (!storage::follows_all_shards(view, in)) continue;
     auto status = shared.global_views[view.index].get();
     if (!status.is_following) {
-      status.silent.resize(in.shards - 1);
-      std::iota(status.silent.begin(), status.silent.end(), shard_id{1});
+      status.silent.resize(in.shards);
+      std::iota(status.silent.begin(), status.silent.end(), shard_id{0});
+      std::erase(status.silent, in.shard);
     }
     components["views"]["status"] = "UP";
-    components["views"]["details"][view.resource.collection] = {{"behind", status.lag(shared.journal.durable())},
+    components["views"]["details"][view.resource.collection] = {{"behind", status.lag(in.shard, shared.journal.durable())},
                                                                 {"silentShards", status.silent}};
   }
 }
@@ -194,7 +319,7 @@ json health_report(const services& shared, const guarded_clock& time, bool recov
   const auto usage = shared.store.usage();
   json contexts = json::object();
   for (const auto& c : shared.system.contexts)
-    if (is_shown(shared, c)) contexts[c.name] = shared.contexts[c.index].running ? "UP" : "STOPPED";
+    if (is_shown(shared, c) && !shared.locations.is_foreign(c)) contexts[c.name] = shared.contexts[c.index].running ? "UP" : "STOPPED";
   json room{{"status", shared.store.has_capacity() ? "UP" : "DOWN"},
             {"bytesUsed", usage.bytes_used},
             {"bytesLimit", usage.bytes_limit},
@@ -232,6 +357,10 @@ json circuit_breakers_report(const services& shared) {
           {"callTimeoutMs", s.call_timeout.count()},
           {"failureRatePercent", s.failure_rate_percent},
           {"openMs", s.open_time.count()}}}};
+    if (const auto shard = unreachable_shard(shared, c)) {
+      all[c.name]["state"] = "OPEN";
+      all[c.name]["unreachable"] = capitalized(describe_shard(shared.system, {*shard, shared.settings.place.shards})) + " does not answer.";
+    }
     if (const auto o = b.opening.get()) {
       auto& opened = all[c.name]["opened"];
       opened = {{"at", to_iso_text(o->at)}, {"calls", o->window.calls}, {"failed", o->window.failed}, {"slow", o->window.slow}};
@@ -274,17 +403,23 @@ json contexts_report(const services& shared) {
   json all = json::array();
   const auto builds = readable_builds(shared.store);
   const storage::derived_catalog declared(shared.system);
+  const auto traffic = sample_traffic(shared);
   for (const auto& c : shared.system.contexts) {
     if (!is_shown(shared, c)) continue;
     const auto& s = shared.contexts[c.index];
-    const auto* state = !s.running ? "stopped" : s.lanes_closed > 0 ? "starting" : "running";
+    const auto* state = find_shard(shared, c, shared.is_shard_down) ? "unavailable"
+                        : !s.running                                ? "stopped"
+                        : s.lanes_closed > 0                        ? "starting"
+                                                                    : "running";
     all.push_back({{"name", c.name},
                    {"state", state},
                    {"active", s.active.load()},
                    {"outbox", s.all_waiting()},
+                   {"timers", s.timers.load()},
                    {"mailbox", s.mailbox.load()},
                    {"restarts", s.restarts.load()},
-                   {"deadLetters", s.dead_letters.load()}});
+                   {"deadLetters", s.dead_letters.load()},
+                   {"links", links_of(shared, c, traffic)}});
     if (c.service) all.back()["kind"] = "service";
     for (const auto& b : builds)
       if (const auto* const of = declared.find(b.of); of != nullptr && of->context == c.index) all.back()["builds"].push_back(json_of(b));

@@ -79,9 +79,9 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
                 {{"asker", context.name}, {"partner", partner->name}});
   }
   for (const auto& view : shared.system.views)
-    if (in.shard == 0 && storage::spans_shards(view, in))
+    if (storage::follows_all_shards(view, in))
       lag(shared.system.contexts[view.context].name + "/projector-" + view.name,
-          [&shared, &view] { return shared.global_views[view.index].get().lag(shared.journal.durable()); });
+          [&shared, &view, in] { return shared.global_views[view.index].get().lag(in.shard, shared.journal.durable()); });
   gauge("crema_active_aggregates", "Aggregates in memory", value_of(shared.active));
   gauge("crema_journal_queue", "Steps waiting for the journal", [&shared] { return shared.journal.depth(); });
   gauge("crema_undos_failing", "Undos that failed repeatedly and are being retried", [&shared] { return shared.undos.stuck(); });

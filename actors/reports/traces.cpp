@@ -322,7 +322,7 @@ std::optional<storage::causal_forest> read_causes(const services& shared, const 
   std::vector<std::unique_ptr<storage::snapshot>> others(count);
   std::vector<const storage::snapshot*> shards(count, &now);
   for (shard_id s = 0; s < count; ++s)
-    if (s != here) shards[s] = (others[s] = shared.locations.shard_map->state_of(s).read()).get();
+    if (s != here) shards[s] = shared.is_shard_down(s) ? nullptr : (others[s] = shared.locations.shard_map->state_of(s).read()).get();
   return storage::read_causal_forest(shards, here, shared.settings.partitions, shared.types, context, id);
 }
 

@@ -78,7 +78,8 @@ struct context_status {
   bulkhead_status bulkhead;
   service_status service;
 
-  std::uint64_t allocate_id(shard_position in) noexcept {
+  std::uint64_t allocate_id(const context_declaration& of, shard_position shard) noexcept {
+    const auto in = of.microservice.within(shard);
     auto before = last_id.load();
     while (!last_id.compare_exchange_weak(before, next_number(before, in))) {}
     return next_number(before, in);

@@ -17,11 +17,14 @@ struct locator {
   storage::lane lane_of(const storage::address& a) const noexcept {
     return {a.context, storage::partition_of(a, settings.partitions, settings.place.shards)};
   }
-  /// The shard of a receiver that is addressed by key, or by a number other than the sender's.
+  /// Whether the context's aggregates live in other shards only, those of another microservice.
+  bool is_foreign(const context_declaration& c) const noexcept { return !shards_of(c).contains(settings.place.shard); }
+  shard_range shards_of(const context_declaration& c) const noexcept { return c.microservice.shards(settings.place.shards); }
+  /// The shard of a receiver that is foreign, or addressed by key, or by a number other than the sender's.
   shard_id shard_of(const storage::address& to, const value& command) const {
     const auto& receiver = system.contexts[to.context];
     if (receiver.key_of == nullptr) return shard_map->of(to.context, to.id);
-    return receiver.shard_for(to.id, command, settings.place.shards).value_or(settings.place.shard);
+    return receiver.shard_for(to.id, command, settings.place.shards).value_or(receiver.microservice.beside(settings.place));
   }
 };
 

@@ -4,6 +4,8 @@
 
 #include "actors/runtime/base_actor.hpp"
 #include "base/process/step.hpp"
+#include "base/text/text.hpp"
+#include "core/microservices.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -36,6 +38,12 @@ reference_data::reference_data(const system_declaration& system, const runtime_s
       copies_(settings.place.shards) {
   for (shard_id owner = 0; owner < copies_.size(); ++owner)
     if (owner != settings.place.shard) copies_[owner] = storage::reference_part::read(*own.read(), owner).rows;
+}
+
+bool reference_data::is_owner(shard_id shard) const noexcept {
+  return std::ranges::any_of(system_.contexts, [&](const context_declaration& c) {
+    return c.is_reference_data && c.microservice.shards(settings_.place.shards).contains(shard);
+  });
 }
 
 bool reference_data::has_rows(const storage::snapshot& now, const context_declaration& c) {
@@ -110,15 +118,19 @@ bool reference_data::reading::has_any(const record_type& state) {
   const auto& context = context_with(all_.system_, state);
   if (context.archived && storage::is_refolding(*all_.own_.read(), context)) failure_ = not_refolded(context);
   if (has_rows(*all_.own_.read(), context)) return true;
-  if (all_.settings_.place.shards == 1) return false;
+  const auto here = all_.settings_.place;
+  const auto owners = context.microservice.shards(here.shards);
+  if (owners.count == 1 && owners.first == here.shard) return false;
   if (synced_ == nullptr || synced_->goal != sync_goal::all_shards) {
     needs_ = sync_goal::all_shards;
     return false;
   }
   if (synced_->populated.contains(context.id)) return true;
-  if (!synced_->missing.empty())
-    failure_ = rejection::overloaded("Shard " + std::to_string(synced_->missing.front()) + " does not answer, and this request depends " +
-                                     "on whether it has any '" + context.name + "'. Send it again when that shard is available.");
+  if (const auto lost = std::ranges::find_if(synced_->missing, [&](shard_id s) { return owners.contains(s); });
+      lost != synced_->missing.end())
+    failure_ = rejection::overloaded(capitalized(describe_shard(all_.system_, {*lost, here.shards})) +
+                                     " does not answer, and this request depends on whether it has any '" + context.name +
+                                     "'. Send it again when that shard is available.");
   return false;
 }
 

@@ -62,6 +62,8 @@ class reference_data {
   void set_copy(shard_id owner, std::string rows);
   bool has_caught_up() const noexcept { return has_caught_up_; }
   void set_caught_up() noexcept { has_caught_up_ = true; }
+  /// Whether aggregates of reference data can live in the shard.
+  bool is_owner(shard_id shard) const noexcept;
   static bool has_rows(const storage::snapshot& now, const context_declaration& c);
 
   /// The lookups of one decision. Propagates the store's exceptions.

@@ -89,14 +89,15 @@ class context_supervisor : public supervisor {
     if (std::ranges::any_of(shared_.system.views, [&](const auto& v) { return owned(v) && !storage::spans_shards(v, here); }))
       add(role::projector, storage::view_partition, "projector", &slots.projector(own));
     for (const auto& v : shared_.system.views)
-      if (owned(v) && storage::spans_shards(v, here) && here.shard == 0)
+      if (owned(v) && storage::follows_all_shards(v, here))
         add(role::global_projector, static_cast<std::uint16_t>(first_global_view_partition + v.index), "projector-" + v.name,
             &slots.global_projector(v.index));
     if (context_.service || std::ranges::any_of(shared_.system.notifications, owned))
       add(role::calls, storage::call_partition, "calls", &slots.calls(own));
     if (std::ranges::count(shared_.system.sweeps, own, &sweep_declaration::receiver) > 0)
       add(role::sweeper, storage::sweep_partition, "sweeper", &slots.sweeper(own));
-    for (shard_id to = 0; to < here.shards && shared_.system.receives_cross_shard(context_); ++to)
+    const auto shards = shared_.locations.shards_of(context_);
+    for (auto to = shards.first; to < shards.end() && shared_.system.receives_cross_shard(context_); ++to)
       if (const auto lane = storage::lane_to_shard(own, to); to != here.shard)
         add(role::relay, lane.partition, "relay-" + std::to_string(to), &slots.relay(lane));
     return all;
@@ -187,7 +188,7 @@ class context_supervisor : public supervisor {
     for (std::size_t i = 0; i < children().size(); ++i)
       if (!children()[i].handle) start(i);
     shared_.contexts[context_.index].running = true;
-    telemetry::log(telemetry::level::info, "a context started", {{"context", context_.name}});
+    if (!shared_.locations.is_foreign(context_)) telemetry::log(telemetry::level::info, "a context started", {{"context", context_.name}});
     send_after(this, look_whether_open_every, look_whether_open{});
   }
 

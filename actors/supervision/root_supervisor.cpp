@@ -1,5 +1,6 @@
 #include "actors/supervision/root_supervisor.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <string>
@@ -19,6 +20,7 @@
 #include "actors/messaging/journal_server.hpp"
 #include "actors/messaging/reference_copier.hpp"
 #include "actors/supervision/supervisor.hpp"
+#include "core/microservices.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
@@ -42,7 +44,8 @@ class root_supervisor : public supervisor {
     all.push_back({"timers", &shared_.directory.timers});
     all.push_back({"housekeeper", &shared_.directory.housekeeper});
     if (!shared_.system.books.empty()) all.push_back({"bookkeeper", &shared_.directory.bookkeeper});
-    if (!shared_.system.schedules.empty() && shared_.settings.place.shard == 0) all.push_back({"schedules"});
+    const auto fires_here = [&](const auto& schedule) { return fires_in(shared_.system, schedule, shared_.settings.place); };
+    if (std::ranges::any_of(shared_.system.schedules, fires_here)) all.push_back({"schedules"});
     all.push_back({"builder", &shared_.directory.builder});
     if (shared_.settings.faults_enabled) all.push_back({"faults", &shared_.directory.fault_injector});
     if (shared_.settings.place.shards > 1) {
@@ -84,8 +87,8 @@ class root_supervisor : public supervisor {
     if (which == "builder") return spawn_builder(*this, {s.system, s.types, s.settings, s.time, s.store, s.journal});
     if (which == "arrivals") return spawn_arrivals(*this, {s.types, s.store, s.journal, s.records, s.locations, s.dispatcher});
     if (which == "askClient")
-      return spawn_ask_client(
-          *this, {s.locations, s.types, s.time, s.store, s.journal, s.records, s.contexts, s.dispatcher, s.send_to_shard, s.open_circuits});
+      return spawn_ask_client(*this, {s.locations, s.types, s.time, s.store, s.journal, s.records, s.contexts, s.dispatcher,
+                                      s.send_to_shard, s.open_circuits, s.is_shard_down});
     if (which == "askServer")
       return spawn_ask_server(*this,
                               {s.system, s.types, s.settings, s.time, s.journal, s.contexts, s.dispatcher, s.directory, s.send_to_shard});

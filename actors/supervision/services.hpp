@@ -58,6 +58,7 @@ struct services {
   std::shared_ptr<notification_sink> sink;  ///< set before any actor runs, like the next four
   std::shared_ptr<service_transport> transport;
   std::function<void(const message_batch&)> send_to_shard;
+  std::function<bool(shard_id)> is_shard_down = [](shard_id) { return false; };
   purge_check unpurged_copy;
   std::shared_ptr<reference_data> references;
   const std::uint64_t first_sequence;  ///< where this run of the node began in the journal
@@ -87,8 +88,8 @@ struct services {
                                              holds, undos, failed, closing, directory}};
   actors::directory directory;
   const entity_dependencies for_entities{
-      system,   types, settings,   time,     store, journal, faults, random, spans, records, locations, references, keeps_creation_times,
-      contexts, holds, dispatcher, directory};
+      system,   types, settings,   time,      store,  journal, faults, random, spans, records, locations, references, keeps_creation_times,
+      contexts, holds, dispatcher, directory, history};
 };
 
 }  // namespace crema::actors

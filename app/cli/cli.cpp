@@ -126,6 +126,8 @@ struct arguments {
   bool rebuild_views = false, dry_run = false, repair = false, yes = false, replay = false;
   std::string directory, restore_to;
   std::uint32_t shards = 0;
+  std::string contexts;
+  std::vector<std::string> microservices;
   std::optional<std::uint32_t> shard;
   std::string action = "list";
   backlog_options backlog;
@@ -328,6 +330,8 @@ class command_line {
     c.add_option("--join", args_.join, "Peer address of a cluster node; repeat for each node (cluster.join)")
         ->type_name("HOST:PORT")
         ->allow_extra_args(false);
+    c.add_option("--contexts", args_.contexts, "Run only these contexts, as a microservice; none: a gateway (cluster.contexts)")
+        ->type_name("NAME,…");
     c.footer(
         "Examples:\n  crema serve {system} --config settings.json --data ./data\n"
         "  crema serve --listen 0.0.0.0:8080 --set log.level=debug\n"
@@ -335,6 +339,8 @@ class command_line {
         "  CREMA_PAYMENT__BULKHEAD__CALL_TIMEOUT_MS=610 crema serve\n"
         "  crema serve --node n2 --cluster-listen 10.0.0.2:7000 --join 10.0.0.1:7000 --join 10.0.0.3:7000\n"
         "                                                  one of several nodes: docs/cluster.md\n"
+        "  crema serve --contexts drink --node drink --cluster-listen 10.0.0.4:7000 --join 10.0.0.1:7000 …\n"
+        "                                                  one context in a process of its own: docs/microservices.md\n"
         "Stop it with SIGTERM: requests in flight finish first.");
   }
 
@@ -680,6 +686,11 @@ class command_line {
         ->check(CLI::ExistingFile);
     r.add_option("--shards", args_.shards, "Number of shards to restore into (cluster.shards); default: unchanged")
         ->check(CLI::Range(1, 64));
+    r.add_option("--microservices", args_.microservices,
+                 "Split to restore into: each, none, or groups as in cluster.microservices; default: unchanged")
+        ->type_name("SPLIT")
+        ->delimiter(',')
+        ->allow_extra_args(false);
     take_system(r, "--system");
     take_settings(r);
     r.footer(
@@ -694,7 +705,8 @@ class command_line {
         "  crema restore /var/backups/crema-1 --data ./before --to 4711\n"
         "  crema restore /var/backups/crema-1 --to 4711 --dry-run\n"
         "  crema restore /mnt/archive/crema-1 --data ./data-new --erasures ./data/erasures\n"
-        "  crema restore ./data --data ./data-3 --shards 3            split one node's data into three shards");
+        "  crema restore ./data --data ./data-3 --shards 3            split one node's data into three shards\n"
+        "  crema restore ./data --data ./split --microservices each   one directory for each context");
   }
 
   void add_check_upgrade() {
@@ -811,6 +823,7 @@ class command_line {
     if (!args_.node_name.empty()) from.flags.push_back({"cluster.node", args_.node_name, "--node"});
     if (!args_.node_listen.empty()) from.flags.push_back({"cluster.listen", args_.node_listen, "--cluster-listen"});
     if (!args_.join.empty()) from.flags.push_back({"cluster.join", CLI::detail::join(args_.join, ","), "--join"});
+    if (!args_.contexts.empty()) from.flags.push_back({"cluster.contexts", args_.contexts, "--contexts"});
     if (!actions_.inherited_address.empty()) from.flags.push_back({"http.listen", actions_.inherited_address, "LISTEN_FDS"});
     return config::load(actions_.settings(args_.system), from);
   }
@@ -819,6 +832,7 @@ class command_line {
     const bool names_system = app_.get_subcommand("restore")->count("--system") > 0;
     restore_options o{names_system ? args_.system : "", settings(), args_.directory, {}, {}, args_.dry_run, args_.erasures, args_.shards};
     o.replay = args_.replay;
+    o.microservices = args_.microservices;
     if (args_.restore_to.empty()) return o;
     const auto* end = args_.restore_to.data() + args_.restore_to.size();
     std::uint64_t sequence = 0;

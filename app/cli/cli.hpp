@@ -40,10 +40,11 @@ struct restore_options {
   std::filesystem::path backup;
   std::optional<std::uint64_t> to_sequence;  ///< the last event to keep; at most one of these two is set
   std::optional<timestamp> to_time;
-  bool dry_run = false;            ///< says what would be restored, and writes nothing
-  std::filesystem::path erasures;  ///< a list of erasures to repeat, in addition to that of the backup; empty: none
-  std::uint32_t shards = 0;        ///< the new shard count; 0: unchanged
-  bool replay = false;             ///< also where the backup could be copied
+  bool dry_run = false;                         ///< says what would be restored, and writes nothing
+  std::filesystem::path erasures;               ///< a list of erasures to repeat, in addition to that of the backup; empty: none
+  std::uint32_t shards = 0;                     ///< the new shard count, of each microservice if there are any; 0: unchanged
+  std::vector<std::string> microservices = {};  ///< the new groups, or "each", or "none"; empty: unchanged
+  bool replay = false;                          ///< also where the backup could be copied
 };
 
 struct token_options {

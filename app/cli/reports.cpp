@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cmath>
 #include <iomanip>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <numeric>
 #include <set>
@@ -365,6 +366,7 @@ json row_of(const json& member, const std::string& asked) {
            {"address", text_at(member, "address")},
            {"connection", connection_of(member, asked)}};
   if (member.contains("replicas")) row["shards"] = shards_at(member, "replicas");
+  if (member.contains("microservice")) row["microservice"] = text_at(member, "microservice");
   const bool heard = member.contains("version");
   row["version"] = text_at(member, "version");
   row["up"] = heard ? seconds(number_at(member, "upMs")) : "";
@@ -372,6 +374,34 @@ json row_of(const json& member, const std::string& asked) {
   row["disk free"] = heard ? gib_of(number_at(member, "diskFreeBytes")) : "";
   row["behind"] = member.contains("behind") ? std::to_string(number_at(member, "behind")) : "";
   return row;
+}
+
+// "order, payment"
+std::string joined(const json& names) {
+  std::string text;
+  for (const auto& name : names)
+    if (name.is_string()) text += (text.empty() ? "" : ", ") + one_line(name.get<std::string>());
+  return text;
+}
+
+void print_microservices(std::ostream& out, const json& microservices) {
+  json rows = json::array();
+  for (const auto& m : microservices)
+    rows.push_back({{"microservice", text_at(m, "name")},
+                    {"status", text_at(m, "status")},
+                    {"nodes", joined(array_at(m, "nodes"))},
+                    {"shards", shards_at(m, "shards")},
+                    {"contexts", joined(array_at(m, "contexts"))}});
+  print_table(out, rows, {"microservice", "status", "nodes", "shards", "contexts"}, "");
+  out << '\n';
+}
+
+// One line for each status, DOWN first.
+void print_microservice_health(std::ostream& out, const json& details) {
+  std::map<std::string, json> by_status;
+  for (const auto& [name, status] : details.items())
+    if (status.is_string()) by_status[status.get<std::string>()].push_back(name);
+  for (const auto& [status, names] : by_status) out << "  microservices " << one_line(status) << ": " << joined(names) << '\n';
 }
 
 void print_cluster(std::ostream& out, const json& document) {
@@ -383,10 +413,13 @@ void print_cluster(std::ostream& out, const json& document) {
     if (!document.contains("shards")) out << ", led by " << one_line(leader) << " in term " << number_at(document, "term");
     out << '\n';
   }
+  const auto& microservices = array_at(document, "microservices");
+  if (!microservices.empty()) print_microservices(out, microservices);
   json rows = json::array();
   for (const auto& member : array_at(document, "nodes")) rows.push_back(row_of(member, text_at(document, "node")));
   std::vector<std::string> columns{"node", "role", "connection", "behind", "load", "disk free", "version", "up", "address"};
   if (document.contains("shards")) columns.insert(columns.begin() + 2, "shards");
+  if (!microservices.empty()) columns.insert(columns.begin() + 1, "microservice");
   print_table(out, rows, columns, "No nodes are known yet.");
   std::set<std::string> chosen;
   for (const auto& shard : array_at(document, "shards"))
@@ -422,8 +455,11 @@ int show_health(const remote& node, bool live) {
   if (state.empty()) node.fail(a);
   node.print(health, [&](const json& document) {
     node.out << state << '\n';
+    const auto& components = member_at(document, "components");
+    print_microservice_health(node.out, member_at(member_at(components, "microservices"), "details"));
     std::set<std::string> said;  // each shard has its own component
-    for (const auto& [name, c] : member_at(document, "components").items()) {
+    for (const auto& [name, c] : components.items()) {
+      if (name == "microservices") continue;
       if (text_at(c, "status") == "DOWN" && array_at(c, "problems").empty())
         node.out << "  " << one_line(name) << ": " << one_line(dump_json(c), long_text) << '\n';
       for (const auto& p : array_at(c, "problems"))

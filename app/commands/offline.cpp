@@ -17,6 +17,7 @@
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
 #include "core/json.hpp"
+#include "core/microservices.hpp"
 #include "http/identity/audit_log.hpp"
 #include "http/identity/development_tokens.hpp"
 #include "http/identity/machines.hpp"
@@ -24,6 +25,7 @@
 #include "storage/backup/scratch_directory.hpp"
 #include "storage/erasure/restored_erasures.hpp"
 #include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 #include "storage/maintenance/log_loss.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/page_damage.hpp"
@@ -87,6 +89,51 @@ system_declaration system_of_backup(const system_catalog& systems, const std::st
   return systems.find(named.empty() ? std::string(*written_by) : named);
 }
 
+// Damage is left to the report.
+system_declaration system_of_data(const system_catalog& systems, const std::string& named, const storage::store& data) {
+  auto system = systems.find(named);
+  try {
+    storage::split_as_stored(system, *data.read());
+  } catch (const storage::storage_error& e) {
+    if (e.code() != storage::storage_errc::corrupt) throw;
+  }
+  return system;
+}
+
+// `wanted`: as in restore_options.
+void split_for_restore(system_declaration& system, std::vector<std::string> wanted, const storage::snapshot& from) try {
+  if (wanted.empty()) return storage::split_as_stored(system, from);
+  if (wanted == std::vector<std::string>{"none"}) return;
+  std::erase(wanted, "each");
+  split_into_microservices(system, wanted);
+} catch (const std::invalid_argument& e) { throw config::config_error(std::string("--microservices: ") + e.what()); }
+
+// Gives each microservice a data directory for its first node, which is the only member of its shards. The first one also gets the
+// coordination shard.
+void hand_to_microservices(const std::vector<std::filesystem::path>& shards, const system_declaration& system, const config::values& v) {
+  const auto count = static_cast<shard_id>(shards.size());
+  const auto directory = shards.front().parent_path();
+  for (shard_id s = 0; s < count; ++s) {
+    auto parts = cluster::replica_dependencies_of(shards[s], to_restore(v, count));
+    parts.consensus.id = parts.storage.new_log_id = process::random_number() | 1U;
+    cluster::make_replica(parts, {{parts.consensus.id}});
+  }
+  std::cout << "Start one node on each directory. Further nodes and a gateway begin with empty ones:\n";
+  for (shard_id index = 0; index < system.microservices.size(); ++index) {
+    const auto own = directory / microservice_name(system, index);
+    storage::make_private_directories(own);
+    for (shard_id s = 0; s < count; ++s)
+      if (microservice_of(system, {s, count}).value_or(0) == index)
+        storage::rename_durably(shards[s], own / shards[s].filename());
+      else
+        storage::make_private_directories(own / shards[s].filename());
+    std::cout << "  " << own.string() << '\n';
+  }
+  storage::sync_path(directory);
+  std::cout << "All need: --set cluster.microservices=" << split_text(system)
+            << " --set cluster.shards=" << shards_per_microservice(system, count) << '\n';
+}
+
 // Uses the settings that are stored with the data. Other ones would give other canonical forms.
 void add_formats_of_source(system_declaration& system, module_list modules, const config::values& v, const storage::store& from) {
   modules.require_for(system);
@@ -125,7 +172,11 @@ void require_no_data(const std::filesystem::path& directory) {
 }
 
 // To restore into.
-std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::path& directory, shard_id shards) {
+std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::path& directory, const system_declaration& system,
+                                                        shard_id shards) {
+  for (const auto& contexts : system.microservices)
+    if (const auto own = directory / system.contexts[contexts.front()].name; std::filesystem::exists(own))
+      storage::throw_format_error(own.string() + " exists already; choose a new or empty directory with --data");
   if (shards == 1) return {directory};
   require_no_data(directory);
   std::vector<std::filesystem::path> all;
@@ -212,13 +263,13 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
                                    "This data belongs to a cluster node and cannot be repaired locally: remove the directory, and start "
                                    "the node. It then copies the data from the other nodes.");
     check_place(all, shard, *replica);
-    return say(storage::verify(*replica, systems.find(options.system), on_all_cores()));
+    return say(storage::verify(*replica, system_of_data(systems, options.system, *replica), on_all_cores()));
   }
-  const auto system = systems.find(options.system);
-  if (options.repair && !repair_log(directory, store_options, system, options.yes)) return cli::failed;
+  if (options.repair && !repair_log(directory, store_options, systems.find(options.system), options.yes)) return cli::failed;
   store_options.state.read_only = !options.rebuild_views;
   const auto store = storage::open_node_store(directory, store_options);
   check_place(all, shard, *store);
+  const auto system = system_of_data(systems, options.system, *store);
   // Once it is changed, a node cannot tell that it was a backup. One of several shards is never served.
   if (options.rebuild_views && !all.has_shard_directories() && storage::is_backup(*store->read())) begin_history_in(*store, system);
   return say(options.rebuild_views ? storage::rebuild_and_verify(*store, system, on_all_cores())
@@ -232,7 +283,8 @@ int verify_across_shards(const system_catalog& systems, const cli::verify_option
     auto replica = cluster::read_replica(cluster::replica_dependencies_of(directory, to_read(options.settings)));
     shards.push_back(replica ? std::move(replica) : all.open_source(shards.size(), to_read(options.settings)));
   }
-  const auto report = storage::verify_across_shards(storage::data_source(shards), systems.find(options.system), on_all_cores());
+  const auto report =
+      storage::verify_across_shards(storage::data_source(shards), system_of_data(systems, options.system, *shards.back()), on_all_cores());
   if (options.json) {
     if (!report.clean()) std::cout << storage::to_json(report);
   } else {
@@ -263,14 +315,21 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
     from.push_back(all.open_source(from.size(), to_read(options.settings)));
   }
   auto system = system_of_backup(systems, options.system, *from.front()->read());
-  (void)storage::catalog_of_source(*from.front()->read(), system);
+  auto as_stored = system;
+  storage::split_as_stored(as_stored, *from.back()->read());
+  split_for_restore(system, options.microservices, *from.back()->read());
+  (void)storage::catalog_of_source(*from.back()->read(), system);
   add_formats_of_source(system, module_list(systems.modules()), options.settings, *from.front());
-  const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
+  const auto before = static_cast<shard_id>(from.size()),
+             then = total_shards(system, options.shards == 0 ? shards_per_microservice(as_stored, before) : options.shards);
+  if (then > shard_mask().size())
+    throw config::config_error("--shards: the microservices would have " + std::to_string(then) +
+                               " shards together, and 64 is the limit; choose fewer");
   const storage::data_source source(from);
   const auto complete_until = download ? report_end(*download, source, system) : timestamp{};
   const auto upto = storage::resolve_target(source, system, target, actors::system_clock().wall(), complete_until);
   const auto erasures = storage::erasures_to_restore(source, read_erasure_lists(all, options.erasures), then, process::random_token());
-  const auto targets = options.dry_run ? std::vector<std::filesystem::path>() : shard_directories_in(directory, then);
+  const auto targets = options.dry_run ? std::vector<std::filesystem::path>() : shard_directories_in(directory, system, then);
   const auto now = actors::system_clock().wall();
   const auto report = [&] {
     if (!options.replay && !upto.sequence && then == before) try {
@@ -290,7 +349,9 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   if (!erasures.empty() && !targets.empty()) repeat_erasures(targets, options.settings, system, erasures, now);
   if (!download)
     for (const auto& shard : targets) storage::register_backup(shard, all.directories().front());
-  if (targets.size() > 1)
+  if (!targets.empty() && !system.microservices.empty())
+    hand_to_microservices(targets, system, options.settings);
+  else if (targets.size() > 1)
     std::cout << with_program_name("To serve it: crema serve --data ") << directory.string() << " --set cluster.shards=" << then
               << "\nTo start a cluster from it, add: --node n1 --cluster-listen HOST:PORT\n";
   return cli::ok;
@@ -306,6 +367,7 @@ int check_directory(const system_catalog& systems, const cli::restore_options& o
     from.push_back(all.open_source(from.size(), to_read(options.settings)));
   }
   auto system = system_of_backup(systems, options.system, *from.front()->read());
+  storage::split_as_stored(system, *from.back()->read());
   add_formats_of_source(system, module_list(systems.modules()), options.settings, *from.front());
   const auto report = storage::check_upgrade(storage::data_source(from), system);
   std::cout << storage::to_text(report);

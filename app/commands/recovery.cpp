@@ -1,5 +1,6 @@
 #include "app/commands/recovery.hpp"
 
+#include <map>
 #include <optional>
 
 #include "actors/runtime/clock.hpp"
@@ -36,7 +37,7 @@ struct shard_ends {
   std::vector<std::uint64_t> next_sequences;
   std::vector<stored_id> contexts;
   std::optional<storage::group_offsets> offsets;
-  std::vector<stored_id> global_views;
+  std::multimap<shard_id, stored_id> global_views;  // by the shard that has the rows
 };
 
 shard_ends read_ends(const system_catalog& systems, const std::vector<std::filesystem::path>& shards, storage::node_store_options options) {
@@ -52,10 +53,11 @@ shard_ends read_ends(const system_catalog& systems, const std::vector<std::files
     if (const auto found = now->get(storage::table::meta, "system")) name = *found;
   }
   if (name.empty()) return ends;
-  const auto system = systems.find(name);
+  auto system = systems.find(name);
+  storage::split_as_stored(system, *stores.front()->read());
   ends.contexts = system.catalog().contexts;
   for (const auto& view : system.views)
-    if (view.is_global()) ends.global_views.push_back(view.resource.id.id);
+    if (view.is_global()) ends.global_views.emplace(view.first_shard(static_cast<shard_id>(shards.size())), view.resource.id.id);
   ends.offsets.emplace(offsets_within_ends(system, stores));
   return ends;
 }
@@ -73,9 +75,9 @@ void recover_shards(const system_catalog& systems, const std::vector<std::filesy
       if (!ends.offsets) return;
       // What follows other shards may have seen records that these have lost.
       tx.erase(storage::table::meta, storage::books_key());
-      if (shard != shards.front()) return;
-      for (const auto view : ends.global_views) tx.put(storage::table::meta, storage::rebuild_request_key(view), "1");
-      ends.offsets->write(tx);
+      for (const auto& [first, view] : ends.global_views)
+        if (shards[first] == shard) tx.put(storage::table::meta, storage::rebuild_request_key(view), "1");
+      if (shard == shards.front()) ends.offsets->write(tx);
     });
 }
 

@@ -21,6 +21,7 @@
 #include "cluster/member/standalone_node.hpp"
 #include "cluster/member/system_environment.hpp"
 #include "config/text_formats.hpp"
+#include "core/microservices.hpp"
 #include "core/permissions.hpp"
 #include "storage/erasure/redaction.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
@@ -115,6 +116,12 @@ void require_shard_count(const std::filesystem::path& directory, const config::n
     throw config::config_error((directory / storage::data_file_name).string() +
                                " belongs to one of several shards. Set data.directory to the directory that has only shard-0, shard-1, …");
   if (stored == s.cluster.shards) return;
+  if (stored != 0 && !s.cluster.contexts.empty())
+    throw config::config_error(
+        directory.string() + " has data in " + std::to_string(stored) + (stored == 1 ? " shard" : " shards") +
+        ", and these microservices have " + std::to_string(s.cluster.shards) +
+        with_program_name(" together. Set cluster.shards, cluster.contexts and cluster.microservices back; only 'crema restore' "
+                          "changes them. A new context must join an existing microservice"));
   if (stored != 0)
     throw config::config_error(directory.string() + " has data in " + std::to_string(stored) + (stored == 1 ? " shard" : " shards") +
                                ", and cluster.shards is " + std::to_string(s.cluster.shards) +
@@ -219,6 +226,25 @@ system_declaration with_permissions(const config::values& v, system_declaration 
   return system;
 }
 
+system_declaration with_microservices(const config::values& v, system_declaration system) try {
+  if (!v.get_list("cluster.contexts").empty()) split_into_microservices(system, v.get_list("cluster.microservices"));
+  return system;
+} catch (const std::invalid_argument& e) { throw config::config_error(std::string("cluster.microservices: ") + e.what()); }
+
+// Finds the node's own microservice, and counts the shards of all.
+void place_microservice(cluster::node_settings& s, const system_declaration& system) {
+  if (system.microservices.empty()) return;
+  if (const auto most = (shard_mask().size() - 1) / system.microservices.size(); s.shards > most)
+    throw config::config_error("cluster.shards is " + std::to_string(s.shards) + ", but each of " +
+                               std::to_string(system.microservices.size()) + " microservices can have " + std::to_string(most) +
+                               " at most");
+  s.shards = total_shards(system, s.shards);
+  if (s.contexts == std::vector<std::string>{"none"}) return;
+  try {
+    s.microservice = system.contexts[system.microservices[microservice_with(system, s.contexts)].front()].stored_name;
+  } catch (const std::invalid_argument& e) { throw config::config_error(std::string("cluster.contexts: ") + e.what()); }
+}
+
 system_declaration with_formats(system_declaration system, const module_list& modules) {
   modules.require_for(system);
   system.formats = config::built_in_formats();
@@ -242,6 +268,7 @@ storage::sync_runner measured_syncs(const shared_dependencies& shared) {
 config::node_settings configure(const config::values& v, const system_declaration& system, const std::string& section,
                                 const shared_dependencies& shared, system_adapters& adapters) {
   auto settings = config::settings_of(v, system, section);
+  place_microservice(settings.cluster, system);
   shared.modules.bind_settings(config::binder(v), settings, {&system, 1});
   for (const auto& m : shared.modules) m->add_adapters(system, settings.runtime, adapters, shared.client);
   config::check_services(system, settings.runtime.system, section);
@@ -298,7 +325,7 @@ void check_before_serving(served_system& s, const process::signals& signals) {
 
 served_system::served_system(const config::values& v, system_declaration declared, const std::string& system_prefix, bool must_exist,
                              const shared_dependencies& shared)
-    : system(with_formats(with_permissions(v, std::move(declared), system_prefix), shared.modules)),
+    : system(with_formats(with_permissions(v, with_microservices(v, std::move(declared)), system_prefix), shared.modules)),
       prefix(system_prefix.empty() ? "" : "/" + system_prefix),
       settings(configure(v, system, system_prefix.empty() ? "" : system_prefix + ".", shared, adapters)),
       services(

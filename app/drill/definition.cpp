@@ -22,6 +22,7 @@ json embedded_json(const std::string& name) {
 
 definition::definition(const std::string& name) : system(name) {
   const json j = embedded_json("definitions.json").at(name), next = j.value("followUp", json::object());
+  j.at("contexts").get_to(contexts);
   orders = j.at("orders");
   shard_key = j.value("shardKey", "");
   needs = j.value("needs", json::array());

@@ -15,9 +15,10 @@ struct definition {
   explicit definition(const std::string& name);
 
   std::string system;
-  std::string orders;     ///< the collection to which customers post
-  std::string shard_key;  ///< the field of an order that selects its shard; empty if a row of `needs` selects it
-  json needs;             ///< [{collection, as, body}]: rows that an order refers to, each by the field `as`
+  std::vector<std::string> contexts;  ///< all but external services
+  std::string orders;                 ///< the collection to which customers post
+  std::string shard_key;              ///< the field of an order that selects its shard; empty if a row of `needs` selects it
+  json needs;                         ///< [{collection, as, body}]: rows that an order refers to, each by the field `as`
   /// If an order calls no other context synchronously: the collection of the row that results from it, and a status change that does.
   std::string follow_up, follow_up_status;
   std::string partner;          ///< the context that is called synchronously

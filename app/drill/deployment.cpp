@@ -24,43 +24,78 @@ constexpr std::size_t response_bytes_max = 16U << 20U, log_tail_bytes = 2000;
 }  // namespace
 
 deployment::deployment(const std::string& system, std::size_t count, const json& settings)
-    : token_(process::random_token()), nodes_(count) {
+    : system_(system), token_(process::random_token()) {
   std::cout << "Starting " << count << (count == 1 ? " node" : " nodes") << " of " << system << " in " << workspace_.directory().string()
             << std::endl;
   std::filesystem::create_directory(workspace_.directory() / backup_directory);
   json all = settings;
-  all["http"]["managementToken"] = token_;  // not an argument, which other users could read
-  std::ofstream(workspace_.directory() / "settings.json") << all.dump();
-  for (std::size_t i = 0; i < count; ++i) {
-    auto& n = nodes_[i];
-    n.name = "n" + std::to_string(i + 1);
-    n.address = workspace_.reserve_address();
-    n.arguments = {"serve",
-                   system,
-                   "--config=settings.json",
-                   "--data=" + n.name,
-                   "--listen=" + n.address,
-                   "--set=faults.enabled=true",
-                   "--set=data.preallocateBytes=0"};
-  }
-  if (count > 1) configure_cluster();
-  for (auto& n : nodes_) n.pid = workspace_.spawn(n.arguments, n.name + ".log");
-  for (const auto& n : nodes_) await_ready(n);
+  if (count > 1) all["cluster"]["shards"] = count;
+  write_settings(std::move(all));
+  for (std::size_t i = 1; i <= count; ++i) upstreams_.push_back(&define_node("n" + std::to_string(i)));
+  start_all();
   if (count > 1 && !eventually([this] { return has_balanced_leaders(); })) fail("n1", "does not report one leader on each node");
 }
 
-void deployment::configure_cluster() {
-  std::vector<std::string> certs{"certs", "certs"};
-  for (auto& n : nodes_) {
-    certs.push_back(n.name);
-    const auto address = workspace_.reserve_address();
-    n.arguments.insert(n.arguments.end(),
-                       {"--node=" + n.name, "--cluster-listen=" + address, "--set=cluster.shards=" + std::to_string(nodes_.size()),
-                        "--set=cluster.authorityFile=certs/authority.pem", "--set=cluster.certificateFile=certs/" + n.name + ".pem",
-                        "--set=cluster.keyFile=certs/" + n.name + "-key.pem"});
-    for (auto& member : nodes_) member.arguments.push_back("--join=" + address);
-  }
-  if (await_exit(workspace_.spawn(certs, "certs.log"), "certs") != 0) fail("certs", "failed");
+deployment::deployment(const definition& system, const json& settings) : system_(system.system), token_(process::random_token()) {
+  std::cout << "Starting " << system.contexts.size() << " microservices of " << system_ << " and a gateway in "
+            << workspace_.directory().string() << std::endl;
+  write_settings(settings);
+  auto& gateway = define_node("gateway");
+  gateway.arguments.emplace_back("--contexts=none");
+  upstreams_.push_back(&gateway);
+  for (const auto& context : system.contexts) define_node(context).arguments.push_back("--contexts=" + context);
+  start_all();
+  if (!eventually([this] { return request("GET", "/actuator/cluster").at("status") == "UP"; }))
+    fail(gateway.name, "does not report that all microservices are up");
+}
+
+void deployment::write_settings(json settings) {
+  settings["http"]["managementToken"] = token_;  // not an argument, which other users could read
+  std::ofstream(workspace_.directory() / "settings.json") << settings.dump();
+}
+
+deployment::node& deployment::define_node(const std::string& name) {
+  auto& n = nodes_.emplace_back();
+  n.name = name;
+  n.address = workspace_.reserve_address();
+  n.peer_address = workspace_.reserve_address();
+  n.arguments = {"serve",
+                 system_,
+                 "--config=settings.json",
+                 "--data=" + n.name,
+                 "--listen=" + n.address,
+                 "--set=faults.enabled=true",
+                 "--set=data.preallocateBytes=0"};
+  return n;
+}
+
+// The first certificate creates the authority.
+void deployment::configure_peer(node& n) {
+  n.arguments.insert(n.arguments.end(),
+                     {"--node=" + n.name, "--cluster-listen=" + n.peer_address, "--set=cluster.authorityFile=certs/authority.pem",
+                      "--set=cluster.certificateFile=certs/" + n.name + ".pem", "--set=cluster.keyFile=certs/" + n.name + "-key.pem"});
+  for (const auto& peer : nodes_) n.arguments.push_back("--join=" + peer.peer_address);
+  if (await_exit(workspace_.spawn({"certs", "certs", n.name}, "certs.log"), "certs") != 0) fail("certs", "failed");
+}
+
+void deployment::start_all() {
+  if (nodes_.size() > 1)
+    for (auto& n : nodes_) configure_peer(n);
+  for (auto& n : nodes_) n.pid = workspace_.spawn(n.arguments, n.name + ".log");
+  for (const auto& n : nodes_) await_ready(n);
+}
+
+void deployment::add_node(const std::string& name, const std::string& context) {
+  auto& n = define_node(name);
+  n.arguments.push_back("--contexts=" + context);
+  configure_peer(n);
+  start_again(n);
+}
+
+deployment::node& deployment::node_named(const std::string& name) {
+  const auto found = std::ranges::find(nodes_, name, &node::name);
+  if (found == nodes_.end()) throw std::logic_error("the drill has no node " + name);
+  return *found;
 }
 
 bool deployment::has_balanced_leaders() const {
@@ -88,8 +123,8 @@ response deployment::send_to(const node& n, const std::string& method, const std
 
 response deployment::send(const std::string& method, const std::string& path, const json& body) const {
   auto at = turn_++;
-  for (const auto end = at + nodes_.size(); at < end && !nodes_[at % nodes_.size()].is_ready;) ++at;
-  return send_to(nodes_[at % nodes_.size()], method, path, body);
+  for (const auto end = at + upstreams_.size(); at < end && !upstreams_[at % upstreams_.size()]->is_ready;) ++at;
+  return send_to(*upstreams_[at % upstreams_.size()], method, path, body);
 }
 
 json deployment::request(const std::string& method, const std::string& path, const json& body) const {
@@ -106,7 +141,7 @@ void deployment::probe() {
   std::this_thread::sleep_for(probe_period);
   for (auto& n : nodes_) {
     if (n.pid != 0 && workspace_.reap(n.pid)) fail(n.name, "exited unexpectedly");
-    n.is_ready = send_to(n, "GET", "/actuator/health/readiness", nullptr).status == 200;
+    n.is_ready = n.pid != 0 && send_to(n, "GET", "/actuator/health/readiness", nullptr).status == 200;
   }
 }
 
@@ -132,7 +167,7 @@ int deployment::await_exit(pid_t child, const std::string& name) {
 
 void deployment::restart(std::size_t index, int signal) {
   auto& n = nodes_.at(index);
-  kill(n.pid, signal);
+  ::kill(n.pid, signal);
   if (await_exit(std::exchange(n.pid, 0), n.name) != 0 && signal != SIGKILL) fail(n.name, "did not shut down cleanly");
   start_again(n);
 }
@@ -149,12 +184,19 @@ void deployment::start_again(node& n) {
   await_ready(n);
 }
 
-void deployment::lose_disk() {
-  auto& n = nodes_.front();
-  kill(n.pid, SIGKILL);
+void deployment::kill(const std::string& name) {
+  auto& n = node_named(name);
+  ::kill(n.pid, SIGKILL);
   await_exit(std::exchange(n.pid, 0), n.name);
   n.is_ready = false;
-  std::filesystem::remove_all(workspace_.directory() / n.name);
+}
+
+void deployment::start(const std::string& name) { start_again(node_named(name)); }
+
+void deployment::lose_disk() {
+  const auto& name = nodes_.front().name;
+  kill(name);
+  std::filesystem::remove_all(workspace_.directory() / name);
 }
 
 void deployment::restore() {

@@ -1,4 +1,5 @@
-// The nodes of a drill: one standalone node, or a cluster with one shard per node. It also acts as their load balancer.
+// The nodes of a drill: one standalone node, a cluster with one shard per node, or microservices behind a gateway. It also acts as their
+// load balancer.
 //
 // Any thread may call send() and request(); the rest belongs to the main thread. Errors are std::runtime_error.
 #pragma once
@@ -6,6 +7,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <string>
 #include <vector>
@@ -26,8 +28,10 @@ class deployment {
 
   /// Returns when all nodes are ready, and each leads one shard. `settings` is the content of their settings file.
   deployment(const std::string& system, std::size_t count, const json& settings = json::object());
+  /// A gateway, and one node for each context, which has its name. Returns when all are ready, and all microservices are up.
+  explicit deployment(const definition& system, const json& settings = json::object());
 
-  /// Sends a request to the next ready node, on a new connection, without retries.
+  /// Sends a request to the gateway or to the next ready node, on a new connection, without retries.
   response send(const std::string& method, const std::string& path, const json& body = nullptr) const;
   /// For preparation and inspection: retries after 503, and throws unless the request succeeds.
   json request(const std::string& method, const std::string& path, const json& body = nullptr) const;
@@ -39,6 +43,12 @@ class deployment {
   void restart(std::size_t index, int signal);
   /// The same for a node that is about to end by itself.
   void restart_after_crash(std::size_t index);
+  /// Sends SIGKILL, and waits for the exit.
+  void kill(const std::string& name);
+  /// Starts a node that was killed, and waits until it is ready.
+  void start(const std::string& name);
+  /// Starts another node of the context's microservice, and waits until it is ready.
+  void add_node(const std::string& name, const std::string& context);
   /// Kills the only node, and deletes its data directory.
   void lose_disk();
   /// Restores that directory from the continuous backup, and starts the node.
@@ -50,13 +60,17 @@ class deployment {
 
  private:
   struct node {
-    std::string name, address;
+    std::string name, address, peer_address;
     std::vector<std::string> arguments;
     pid_t pid = 0;  ///< 0: not expected to run
     std::atomic<bool> is_ready = false;
   };
 
-  void configure_cluster();
+  void write_settings(json settings);
+  node& define_node(const std::string& name);
+  void configure_peer(node& n);
+  void start_all();
+  node& node_named(const std::string& name);
   bool has_balanced_leaders() const;
   void probe();
   void start_again(node& n);
@@ -66,8 +80,9 @@ class deployment {
   [[noreturn]] void fail(const std::string& name, const std::string& problem) const;
 
   workspace workspace_;
-  const std::string token_;
-  std::vector<node> nodes_;
+  const std::string system_, token_;
+  std::deque<node> nodes_;
+  std::vector<const node*> upstreams_;  ///< the nodes that receive requests; constant after construction
   mutable std::atomic<std::size_t> turn_ = 0;
 };
 

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <csignal>
 #include <iostream>
+#include <set>
 #include <sstream>
 
 #include "app/drill/definition.hpp"
@@ -143,36 +144,82 @@ void breaker(const definition& system, milliseconds time, report& out) {
                " ms.");
 }
 
+json microservice_status(const json& cluster, const std::string& name) {
+  for (const auto& status : cluster.at("microservices"))
+    if (status.at("name") == name) return status;
+  throw std::logic_error("definitions.json names the context " + name + ", which is no microservice");
+}
+
+bool is_spread_over_nodes(const deployment& nodes, const std::string& microservice) {
+  const auto cluster = nodes.request("GET", "/actuator/cluster"), status = microservice_status(cluster, microservice);
+  std::set<json> leaders;
+  for (const auto& shard : status.at("shards")) leaders.insert(cluster.at("shards").at(shard.get<std::size_t>()).at("leader"));
+  return leaders == status.at("nodes").get<std::set<json>>() && leaders.size() == cluster_size;
+}
+
+// A new leader counts from zero, so these are the calls that the present leaders have executed.
+bool is_called_in_every_shard(const deployment& nodes, const std::string& context) {
+  const auto status = microservice_status(nodes.request("GET", "/actuator/cluster"), context);
+  return std::ranges::all_of(status.at("shards"), [&](const json& shard) {
+    const auto circuits = nodes.request("GET", "/actuator/circuitbreakers?shard=" + shard.dump());
+    return circuits.at("circuitBreakers").at(context).at("total").at("passed") > 0;
+  });
+}
+
+tally measure_overload(deployment& nodes, workload& load, const definition::overload& overload, milliseconds time) {
+  return load.run(overload.customers.back(), overload.pause_max,
+                  [&] { run_phase(nodes, time, [&] { return load.so_far().requests() >= sample_requests_min; }); });
+}
+
+tally overload_one_shard(const definition& system, const definition::overload& overload, milliseconds time, report& out) {
+  deployment nodes(system, {{system.partner, overload.settings}});
+  workload load(nodes, system, workload::kind::partner_calls);
+  const auto counted = measure_overload(nodes, load, overload, time);
+  out.add_row("1 shard, 1 node", counted);
+  // A gain over a node that wastes its slots would prove nothing.
+  out.check(!has_opened(nodes, system.partner), "The circuit of the single shard stays closed");
+  check_capacity(system.partner, overload, counted, out);
+  load.verify(out);
+  return counted;
+}
+
 // Figures for scaling out are known only of the cafeteria's original, so all systems use its limits and its load.
+// Shards and nodes are added in separate steps, so that the table shows which of them causes the gain.
 void scale(const definition& system, milliseconds time, report& out) {
   const auto overload = definition("cafeteria").breaker;
-  describe_overload(system.partner, overload);
-  std::vector<std::string> cores;
-  tally single;
-  for (const auto count : {std::size_t{1}, cluster_size}) {
-    deployment nodes(system.system, count, {{system.partner, overload.settings}});
-    workload load(nodes, system, workload::kind::partner_calls);
-    const auto cpu_before = nodes.cpu_time();
-    const auto counted = load.run(overload.customers.back(), overload.pause_max,
-                                  [&] { run_phase(nodes, time / 2, [&] { return load.so_far().requests() >= sample_requests_min; }); });
-    cores.push_back(decimal((nodes.cpu_time() - cpu_before) / counted.duration, 2));
-    out.add_row(count == 1 ? "1 node" : std::to_string(count) + " nodes and shards", counted);
-    if (count == 1) {
-      single = counted;
-      // A gain over a node that wastes its slots would prove nothing.
-      out.check(!has_opened(nodes, system.partner), "The circuit of the single node stays closed");
-      check_capacity(system.partner, overload, single, out);
-    } else {
-      out.check(load.shards_used(count) == count, "Every shard accepts requests");
-      out.check(counted.accepted_percent() > single.accepted_percent(), "The cluster accepts a larger share than the single node");
+  const auto& partner = system.partner;
+  const auto count = std::to_string(cluster_size);
+  describe_overload(partner, overload);
+  const auto one_shard = overload_one_shard(system, overload, time / 3, out);
+
+  print_line("A new deployment follows, with " + count + " shards in each microservice");
+  deployment nodes(system, {{partner, overload.settings}, {"cluster", {{"shards", cluster_size}}}});
+  workload load(nodes, system, workload::kind::partner_calls);
+  const auto one_node = measure_overload(nodes, load, overload, time / 3);
+  out.add_row(count + " shards, 1 node", one_node);
+  const auto joining = load.run(overload.customers.back(), overload.pause_max, [&] {
+    for (std::size_t i = 2; i <= cluster_size; ++i) {
+      const auto name = partner + "-" + std::to_string(i);
+      print_line("Adding the node " + name + " to the microservice " + partner);
+      nodes.add_node(name, partner);
     }
-    load.verify(out);
-  }
-  out.add_note("The limit here is the bulkhead of " + system.partner + ". Each shard has its own, and each node leads one shard.");
-  out.add_note("The cluster has more capacity than these customers need, so the gain is less than the number of shards.");
-  out.add_note("A larger bulkhead on one node would also raise the limit. This drill does not measure CPU scaling:");
-  out.add_note("the single node used " + cores.front() + " cores and the cluster " + cores.back() + ", of the " +
-               std::to_string(process::available_cores()) + " that all nodes share.");
+    out.check(nodes.eventually([&] { return is_spread_over_nodes(nodes, partner); }),
+              "Each of the " + count + " nodes of " + partner + " leads one of its shards");
+  });
+  out.add_row("while nodes join", joining);
+  const auto cpu_before = nodes.cpu_time();
+  const auto scaled = measure_overload(nodes, load, overload, time / 3);
+  const auto cores = decimal((nodes.cpu_time() - cpu_before) / scaled.duration, 2);
+  out.add_row(count + " shards, " + count + " nodes", scaled);
+  out.check(is_called_in_every_shard(nodes, partner), "Every shard of " + partner + " executes calls");
+  out.check(scaled.accepted_percent() > one_shard.accepted_percent(), count + " shards accept a larger share than the single shard");
+  load.verify(out);
+  out.add_note("The rows count the nodes of " + partner + ". Each other microservice has one node throughout.");
+  out.add_note("The limit here is the bulkhead of " + partner + ". Each shard has its own, so shards raise this limit, and nodes do not.");
+  out.add_note(count + " shards have more capacity than these customers need, so the gain is less than the number of shards.");
+  out.add_note("Nodes add replicas and processors. This drill does not measure CPU scaling:");
+  out.add_note("in the last row, all processes together used " + cores + " of the " + std::to_string(process::available_cores()) +
+               " cores that they share.");
 }
 
 void rolling(const definition& system, milliseconds time, report& out) {
@@ -199,45 +246,54 @@ json context_status(const deployment& nodes, const std::string& context) {
   throw std::logic_error("definitions.json names the context " + context + ", which does not exist");
 }
 
-void set_running(deployment& nodes, const std::string& context, bool running) {
-  print_line((running ? "Starting the context " : "Stopping the context ") + context);
-  nodes.request("POST", "/actuator/contexts/" + context + (running ? "/start" : "/stop"), json::object());
-  const std::string wanted = running ? "running" : "stopped";
-  if (!nodes.eventually([&] { return context_status(nodes, context).value("state", "") == wanted; }))
-    throw std::runtime_error("the context " + context + " is still not " + wanted);
+bool reports_as_down(const deployment& nodes, const std::vector<std::string>& expected) {
+  const auto cluster = nodes.request("GET", "/actuator/cluster");
+  std::vector<std::string> names;
+  for (const auto& status : cluster.at("microservices"))
+    if (status.at("status") != "UP") names.push_back(status.at("name"));
+  return names == expected;
 }
 
-tally measure_stopped(deployment& nodes, workload& load, const std::string& context, milliseconds time, report& out) {
-  set_running(nodes, context, false);
-  const auto counted =
-      load.run(steady_customers, steady_pause_max, [&] { run_phase(nodes, time, [&] { return load.so_far().requests() > 0; }); });
-  out.add_row(context + " stopped", counted);
-  return counted;
+void kill_microservice(deployment& nodes, const std::string& name, report& out) {
+  print_line("Killing the process of " + name + " with SIGKILL");
+  nodes.kill(name);
+  out.check(nodes.eventually([&] { return reports_as_down(nodes, {name}); }), "The gateway reports " + name + " as down, and no other");
+}
+
+void start_microservice(deployment& nodes, const std::string& name, report& out) {
+  print_line("Starting the process of " + name + " again");
+  nodes.start(name);
+  out.check(nodes.eventually([&] { return reports_as_down(nodes, {}); }), "All microservices are up");
 }
 
 void partner_down(const definition& system, milliseconds phase, report& out) {
   const auto& partner = system.stopped_partner;
-  deployment nodes(system.system, 1);
+  deployment nodes(system);
   workload load(nodes, system, workload::kind::partner_calls);
-  const auto stopped = measure_stopped(nodes, load, partner, phase, out);
-  out.check(stopped.accepted == 0 && stopped.rejected > 0, "Requests are rejected, because they call " + partner + " synchronously");
-  set_running(nodes, partner, true);
+  kill_microservice(nodes, partner, out);
+  const auto killed =
+      load.run(steady_customers, steady_pause_max, [&] { run_phase(nodes, phase, [&] { return load.so_far().rejected > 0; }); });
+  out.add_row(partner + " killed", killed);
+  out.check(killed.accepted == 0 && killed.rejected > 0, "Requests are rejected, because they call " + partner + " synchronously");
+  start_microservice(nodes, partner, out);
   const auto started = load.run(steady_customers, steady_pause_max, [&] { keep_accepting(nodes, load, phase); });
   out.add_row(partner + " started again", started);
   out.check(started.accepted > 0, "Requests are accepted again");
-  if (started.rejected > 0) out.add_note("A circuit breaker that opens during an outage rejects requests for some seconds after it.");
+  if (started.rejected > 0) out.add_note("A circuit breaker that opens during an outage rejects requests for some time after it.");
   load.verify(out);
 }
 
 void receiver_down(const definition& system, milliseconds phase, report& out) {
-  deployment nodes(system.system, 1);
+  deployment nodes(system);
   workload load(nodes, system, workload::kind::orders);
   const auto waiting = [&] { return context_status(nodes, system.later).at("outbox").get<std::size_t>(); };
-  const auto stopped = measure_stopped(nodes, load, system.later, phase, out);
-  out.check(stopped.all_accepted(), "All requests are accepted, because " + system.later + " works asynchronously");
-  const bool queued = nodes.eventually([&] { return waiting() >= stopped.accepted; });
+  kill_microservice(nodes, system.later, out);
+  const auto killed = load.run(steady_customers, steady_pause_max, [&] { keep_accepting(nodes, load, phase); });
+  out.add_row(system.later + " killed", killed);
+  out.check(killed.all_accepted(), "All requests are accepted, because " + system.later + " works asynchronously");
+  const bool queued = nodes.eventually([&] { return waiting() >= killed.accepted; });
   out.check(queued, "Their messages wait in the outbox (" + std::to_string(waiting()) + ")");
-  set_running(nodes, system.later, true);
+  start_microservice(nodes, system.later, out);
   out.check(nodes.eventually([&] { return waiting() == 0; }), "All messages are delivered");
   load.verify(out);
 }
@@ -500,9 +556,9 @@ int run_drill(const std::string& name, const std::string& system_name, const std
 
 constexpr const char* help_footer = R"(Drills:
   breaker     Overload a slow context, then make it fail. Its bulkhead rejects the excess, and its circuit opens.
-  scale       Overload a slow context on one node, then on three nodes with three shards.
+  scale       Overload a slow microservice with one shard, then with three. Then add two nodes to it alone.
   rolling     Restart the three nodes of a cluster under load, one at a time.
-  down        Stop a context that is called synchronously, then one that works asynchronously.
+  down        Kill the process of a microservice that is called synchronously, then of one that works asynchronously.
   zombie      Make the liveness probe fail, then kill and restart the node.
   supervisor  Crash actors under load, and watch their supervisors. Then let a rule loop, block, and crash the process.
   disk-loss   Kill the node under load, delete its data, restore its continuous backup, and count the missing orders.

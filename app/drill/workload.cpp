@@ -4,7 +4,6 @@
 #include <iostream>
 #include <iterator>
 #include <random>
-#include <set>
 #include <thread>
 
 #include "base/process/process.hpp"
@@ -116,13 +115,6 @@ void workload::measure(const std::string& method, const std::string& path, const
   tally_.add(response, latency);
   if (response.is_success()) accepted_at_[accepted_ids_.emplace_back(id_of(response.body))] = start + latency;
   if (response.has_unknown_outcome()) ++unknown_outcomes_;
-}
-
-std::size_t workload::shards_used(std::size_t shards) const {
-  const std::lock_guard lock(mutex_);
-  std::set<std::uint64_t> used;
-  for (const auto id : accepted_ids_) used.insert(id % shards);
-  return used.size();
 }
 
 std::vector<std::uint64_t> workload::stored_ids() const {

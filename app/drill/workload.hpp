@@ -34,8 +34,6 @@ class workload {
   tally run(int customers, std::chrono::milliseconds pause_max, const std::function<void()>& meanwhile);
   /// Of the current run.
   tally so_far() const;
-  /// The number of shards that have accepted a request.
-  std::size_t shards_used(std::size_t shards) const;
   /// When each request was accepted that is not stored, oldest first. verify() then reports these as lost, and passes.
   std::vector<steady_clock::time_point> write_off_missing();
   /// Checks that the stored rows match the responses of all runs, and that the books balance.

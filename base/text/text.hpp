@@ -34,6 +34,12 @@ inline bool take(std::string_view& text, char c) noexcept {
 /// Removes spaces and tabs at both ends, as around HTTP header values.
 std::string_view trimmed(std::string_view text) noexcept;
 
+/// With its first letter in upper case, if that is ASCII.
+inline std::string capitalized(std::string text) {
+  if (!text.empty() && text.front() >= 'a' && text.front() <= 'z') text.front() = static_cast<char>(text.front() - 'a' + 'A');
+  return text;
+}
+
 /// A name for SQL: "seller.taxId" becomes "seller_tax_id".
 std::string snake_case(std::string_view name);
 

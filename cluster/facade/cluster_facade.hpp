@@ -42,6 +42,8 @@ class facade_host {
   virtual bool takes_requests() const = 0;
   /// Also true while the leader transfers leadership or starts its actors.
   virtual bool knows_leader() const = 0;
+  /// As of other_nodes.
+  virtual bool is_down() const noexcept = 0;
   /// Calls `go` once the local state has all changes acknowledged before this call, or with a rejection. May call it synchronously.
   virtual void await_linearizable(std::function<void(std::optional<rejection>)> go) = 0;
   /// An upper bound on the staleness of the local state.
@@ -96,7 +98,7 @@ class cluster_facade final : public shard_facade {
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override {
     return is_remote() ? parts_.reader->get(from, id) : parts_.queries.get(from, id);
   }
-  bool queries_wait(std::optional<std::uint64_t> /*id*/) const noexcept override { return is_remote(); }
+  bool queries_wait(const query_scope& /*reads*/) const noexcept override { return is_remote(); }
   void fetch(collection_ref from, std::uint64_t id, row_handler done) override { parts_.reader->fetch(from, id, std::move(done)); }
   result<page> list(collection_ref from, const page_request& request) const override {
     return is_remote() ? parts_.reader->ask_for({from, request}) : parts_.queries.list(from, request);

@@ -31,13 +31,15 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
     std::function<std::string()> leader;  ///< empty: none is known
     std::function<std::vector<std::string>()> reachable;
     std::function<bool(const std::string& node, std::string message)> send;  ///< false: it is lost
+    std::function<bool()> is_down = [] { return false; };
   };
   explicit node_requests(parts p) : parts_(std::move(p)), waiting_(parts_.seed) {}
 
   // other_nodes
   bool leader_is_local() const override { return parts_.leader() == parts_.node; }
   bool has_leader() const override { return !parts_.leader().empty(); }
-  bool is_unavailable() const override { return leader_wait_timed_out_ && !has_leader(); }
+  bool is_unavailable() const override { return is_down() || (leader_wait_timed_out_ && !has_leader()); }
+  bool is_down() const override { return parts_.is_down(); }
   void mark_unavailable() override { leader_wait_timed_out_ = true; }
   void ask_leader(const node_request& asked, node_responses done) override;
   void ask_all(const node_request& asked, std::function<void(std::vector<node_response>)> done) override;

@@ -12,6 +12,7 @@
 #include "actors/runtime/delivery.hpp"
 #include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
+#include "base/text/text.hpp"
 #include "cluster/facade/added_page.hpp"
 #include "cluster/facade/command_forwarder.hpp"
 #include "cluster/facade/merged_page.hpp"
@@ -51,12 +52,7 @@ rejection still_starting(completion progress = completion::not_done) {
 bool is_unavailable(const shard_facade& shard) { return shard.others() != nullptr && shard.others()->is_unavailable(); }
 
 rejection has_no_leader() { return rejection::overloaded("No leader is known, as a majority of the replicas has not been reached."); }
-
-rejection naming(shard_mask missing, rejection why) {
-  why.detail = (missing.count() == 1 ? "Shard " + list_shards(missing) + " is" : "Shards " + list_shards(missing) + " are") +
-               " unavailable. " + why.detail;
-  return why;
-}
+rejection has_too_few_nodes() { return rejection::overloaded("Too few of its nodes can be reached."); }
 
 bool passes(const value& row, const std::vector<row_filter>& filters, const text_formats& formats) {
   return std::ranges::all_of(filters, [&](const row_filter& filter) {
@@ -130,27 +126,45 @@ nlohmann::json merge_cluster_status(const std::vector<nlohmann::json>& shards) {
   return all;
 }
 
+rejection shard_router::naming(shard_mask missing, rejection why) const {
+  auto names = (missing.count() == 1 ? "shard " : "shards ") + list_shards(missing);
+  if (!system().microservices.empty()) {
+    names.clear();
+    for (shard_id shard = 0; shard < count(); ++shard)
+      if (missing[shard]) names.append(names.empty() ? "" : " and ").append(describe_shard(system(), {shard, count()}));
+  }
+  why.detail = capitalized(std::move(names)) + (missing.count() == 1 ? " is" : " are") + " unavailable. " + why.detail;
+  return why;
+}
+
+rejection shard_router::unavailable(shard_id shard) const { return naming(shard_mask().set(shard), has_too_few_nodes()); }
+
+void shard_router::ask_in(shard_id shard, command_request request, response_handler on_answer) {
+  if (!is_down(shard)) return shards_[shard]->ask(std::move(request), std::move(on_answer));
+  const auto cause = capitalized(describe_shard(system(), {shard, count()})) + " is unavailable";
+  on_answer({without_leader(cause, progress_before(request)), {}, false});
+}
+
 // Unplaced aggregates are routed by idempotency key, so that a retry finds the stored response.
 void shard_router::ask(command_request request, response_handler on_answer) {
   if (is_starting()) return on_answer({still_starting(progress_before(request)), {}, false});
   const auto& context = system().contexts[request.context];
-  if (const auto id = request.id) return facade_of(context.index, *id).ask(std::move(request), std::move(on_answer));
+  if (const auto id = request.id) return ask_in(home_of(context.index, *id), std::move(request), std::move(on_answer));
   std::optional<shard_id> placed;
   try {
     placed =
         process::run_step({request.command.type().name, context.name, 0, actors::identity_of_request(request.idempotency, request.trace)},
-                          [&] { return context.shard_for(0, request.command, static_cast<shard_id>(count())); });
+                          [&] { return context.shard_for(0, request.command, count()); });
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "the shard of a command cannot be computed", {{"context", context.name}, {"error", e.what()}});
     return on_answer({rejection::failed("The '" + context.name + "' failed to handle the request."), {}, false});
   }
+  const auto own = context.microservice.shards(count());
   const auto by_key = [&](const idempotency_key& k) {
-    return parts_.shard_map != nullptr ? parts_.shard_map->of_request(context.index, k)
-                                       : storage::shard_of_key(k, static_cast<shard_id>(count()));
+    return parts_.shard_map != nullptr ? parts_.shard_map->of_request(context.index, k) : storage::shard_of_key(k, own);
   };
-  const auto anywhere = [&] { return request.idempotency ? by_key(*request.idempotency) : random_.next(); };
-  auto& facade = *shards_[placed ? *placed : anywhere() % count()];
-  facade.ask(std::move(request), std::move(on_answer));
+  if (!placed) placed = request.idempotency ? by_key(*request.idempotency) : own.of(random_.next());
+  ask_in(*placed, std::move(request), std::move(on_answer));
 }
 
 bool shard_router::is_old(std::uint64_t id) const {
@@ -159,31 +173,41 @@ bool shard_router::is_old(std::uint64_t id) const {
          std::any_of(all.begin(), all.end(), [&](const auto& c) { return parts_.shard_map->is_old(c.index, id); });
 }
 
-bool shard_router::may_be_in_any_shard(collection_ref from, std::uint64_t id) const {
-  return (from.view && system().views[from.index].chooses_numbers()) || is_old(id);
+shard_range shard_router::shards_for(const query_scope& reads) const {
+  if (!reads.collection) return {0, count()};
+  const auto from = *reads.collection;
+  const auto all = shards_of(system(), from, count());
+  const bool is_anywhere = !reads.id || (from.view && system().views[from.index].chooses_numbers()) || is_old(*reads.id);
+  return is_anywhere ? all : shard_range{all.of(*reads.id), 1};
 }
 
 std::optional<stored_row> shard_router::get(collection_ref from, std::uint64_t id) const {
-  if (is_global(from)) return shards_.front()->get(from, id);
+  const auto read = [&](shard_id shard) {
+    if (is_down(shard)) throw query_rejected(unavailable(shard));
+    return shards_[shard]->get(from, id);
+  };
+  const auto all = shards_for({from, id});
+  std::optional<stored_row> row;
   if (adds_up(from)) {
-    std::optional<stored_row> whole;
-    for (const auto* const s : shards_) add_part(system().views[from.index], whole, s->get(from, id));
-    return whole;
+    for (auto shard = all.first; shard < all.end(); ++shard) add_part(system().views[from.index], row, read(shard));
+    return row;
   }
-  auto row = shards_[id % count()]->get(from, id);
-  for (std::size_t s = 0; !row && s < count() && may_be_in_any_shard(from, id); ++s) row = shards_[s]->get(from, id);
+  const auto likely = all.of(id);
+  row = read(likely);
+  for (auto shard = all.first; !row && shard < all.end(); ++shard)
+    if (shard != likely) row = read(shard);
   return row;
 }
 
 void shard_router::fetch(collection_ref from, std::uint64_t id, row_handler done) {
   if (is_starting()) return done(still_starting());
-  if (is_global(from)) return shards_.front()->fetch(from, id, std::move(done));
-  if (from.view && may_be_in_any_shard(from, id)) return fetch_parts(from, id, std::move(done));
-  (from.view ? *shards_[id % count()] : facade_of(from.index, id)).fetch(from, id, std::move(done));
+  const auto all = from.view ? shards_for({from, id}) : shard_range{home_of(from.index, id), 1};
+  if (all.count > 1) return fetch_parts(all, from, id, std::move(done));
+  is_down(all.first) ? done(unavailable(all.first)) : shards_[all.first]->fetch(from, id, std::move(done));
 }
 
 // Asks all shards at once for a view's row. Unless the view adds up, the first that has the row answers, so that no other is needed.
-void shard_router::fetch_parts(collection_ref from, std::uint64_t id, row_handler done) {
+void shard_router::fetch_parts(shard_range parts, collection_ref from, std::uint64_t id, row_handler done) {
   struct found_parts {
     std::mutex mutex;
     std::optional<stored_row> row;
@@ -198,9 +222,9 @@ void shard_router::fetch_parts(collection_ref from, std::uint64_t id, row_handle
     lock.unlock();
     if (tell) why ? tell(std::move(*why)) : tell(std::move(row));
   };
-  const auto all = std::make_shared<gathering>(count(), answer);
-  for (auto* const shard : shards_)
-    shard->fetch(from, id, [=, this](result<std::optional<stored_row>> part) {
+  const auto all = std::make_shared<gathering>(parts.count, answer);
+  for (auto shard = parts.first; shard < parts.end(); ++shard)
+    is_down(shard) ? all->add(unavailable(shard)) : shards_[shard]->fetch(from, id, [=, this](result<std::optional<stored_row>> part) {
       if (!part) return all->add(part.why());
       const bool is_whole = *part && !adds_up(from);
       try {
@@ -217,40 +241,44 @@ bool shard_router::is_starting() const noexcept {
   return parts_.loads_shard_map || std::any_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->queries_wait({}); });
 }
 
-bool shard_router::queries_wait(std::optional<std::uint64_t> id) const noexcept try {
+bool shard_router::queries_wait(const query_scope& reads) const noexcept try {
   if (is_starting()) return true;
-  if (id && !is_old(*id)) return shards_[*id % count()]->queries_wait(id);
-  return std::any_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->queries_wait({}); });
+  const auto all = shards_for(reads);
+  return std::any_of(shards_.begin() + all.first, shards_.begin() + all.end(), [](const auto* s) { return s->queries_wait({}); });
 } catch (const std::exception&) { return true; }  // the query will tell why
 
-void shard_router::await_linearizable_of(std::uint64_t id, std::function<void(std::optional<rejection>)> go) {
-  is_starting() || is_old(id) ? await_linearizable(std::move(go)) : shards_[id % count()]->await_linearizable(std::move(go));
+// A read of one row waits for the next leader, even if another request has given up on it.
+void shard_router::await_linearizable_of(const query_scope& reads, std::function<void(std::optional<rejection>)> go) {
+  if (is_starting()) return go(still_starting());
+  const auto all = shards_for(reads);
+  if (all.count == 1 && !is_down(all.first)) return shards_[all.first]->await_linearizable(std::move(go));
+  await_shards(all, [go = std::move(go)](shard_mask, std::optional<rejection> why) { go(std::move(why)); });
 }
 
-void shard_router::await_shards(std::function<void(shard_mask, std::optional<rejection>)> go) {
-  if (is_starting()) return go(shard_mask().set(), still_starting());
+void shard_router::await_shards(shard_range wanted, std::function<void(shard_mask, std::optional<rejection>)> go) {
   const auto missing = std::make_shared<std::atomic<std::uint64_t>>(0);
-  const auto all = std::make_shared<gathering>(count(), [missing, go = std::move(go)](std::optional<rejection> why) {
+  const auto all = std::make_shared<gathering>(wanted.count, [this, missing, go = std::move(go)](std::optional<rejection> why) {
     const shard_mask shards(missing->load());
     go(shards, why ? std::optional(naming(shards, std::move(*why))) : std::nullopt);
   });
-  for (std::size_t shard = 0; shard < count(); ++shard) {
+  for (auto shard = wanted.first; shard < wanted.end(); ++shard) {
     auto take = [all, missing, shard, others = shards_[shard]->others()](std::optional<rejection> why) {
       if (why) *missing |= std::uint64_t{1} << shard;
       if (why && others != nullptr) others->mark_unavailable();
       all->add(std::move(why));
     };
-    is_unavailable(*shards_[shard]) ? take(has_no_leader()) : shards_[shard]->await_linearizable(std::move(take));
+    is_unavailable(*shards_[shard]) ? take(is_down(shard) ? has_too_few_nodes() : has_no_leader())
+                                    : shards_[shard]->await_linearizable(std::move(take));
   }
 }
 
-void shard_router::await_linearizable(std::function<void(std::optional<rejection>)> go) {
-  await_shards([go = std::move(go)](shard_mask, std::optional<rejection> why) { go(std::move(why)); });
-}
-
-void shard_router::await_available_shards(std::function<void(result<shard_mask>)> go) {
-  await_shards([shards = count(), go = std::move(go)](shard_mask missing, std::optional<rejection> why) {
-    missing.count() < shards ? go(missing) : go(std::move(*why));
+// Each shard has a copy of reference data.
+void shard_router::await_available_shards(const query_scope& reads, std::function<void(result<shard_mask>)> go) {
+  if (is_starting()) return go(still_starting());
+  const bool has_copies = reads.collection && !reads.collection->view && system().contexts[reads.collection->index].is_reference_data;
+  const auto wanted = shards_for({has_copies ? std::nullopt : reads.collection});
+  await_shards(wanted, [wanted, go = std::move(go)](shard_mask missing, std::optional<rejection> why) {
+    missing.count() < wanted.count ? go(missing) : go(std::move(*why));
   });
 }
 
@@ -285,23 +313,26 @@ result<page> shard_router::merged(collection_ref from, const finder_declaration*
     });
     return cut_page(std::move(copy), wanted);
   };
-  const auto part_of = [&](std::size_t shard, const page_request& wanted) -> pending_page {
+  const auto all = shards_for({from});
+  const auto part_of = [&](std::size_t position, const page_request& wanted) -> pending_page {
+    const auto shard = all.first + position;
     if (request.without_shards[shard]) return [&copied_page, shard, wanted] { return copied_page(shard, wanted); };
     const auto& facade = *shards_[shard];
     if (!facade.queries_wait({})) return facade.request_page(from, finder, arguments, wanted);
-    return [&facade, shard, asked = is_unavailable(facade) ? pending_page() : facade.request_page(from, finder, arguments, wanted)] {
+    return [this, &facade, shard, asked = is_unavailable(facade) ? pending_page() : facade.request_page(from, finder, arguments, wanted)] {
       auto part = asked ? asked() : result<page>(has_no_leader());
       if (part || part.why().kind != rejection_kind::overloaded) return part;
       if (auto* const others = facade.others()) others->mark_unavailable();
       return result<page>(naming(shard_mask().set(shard), part.why()));
     };
   };
-  if (is_global(from)) return request.without_shards[0] ? naming(shard_mask().set(0), has_no_leader()) : part_of(0, request)();
-  if (!adds_up(from)) return merged_page(request, count(), parts_.rows_max, part_of);
-  if (request.without_shards.any()) return naming(request.without_shards, has_no_leader());
+  const auto missing = request.without_shards & (shard_mask().set() >> (shard_mask().size() - all.count) << all.first);
+  if (missing.any() && (is_global(from) || adds_up(from))) return naming(missing, has_no_leader());
+  if (all.count == 1 && missing.none()) return part_of(0, request)();
+  if (!adds_up(from)) return merged_page(request, all.count, parts_.rows_max, part_of);
   added_source source{part_of, [&](const value& row) { return passes(row, request.filters, system().formats); }};
-  if (finder != nullptr) source.get = [&](std::size_t shard, std::uint64_t id) { return shards_[shard]->get(from, id); };
-  return added_page(system().views[from.index], request, count(), parts_.rows_max, source);
+  if (finder != nullptr) source.get = [&](std::size_t position, std::uint64_t id) { return shards_[all.first + position]->get(from, id); };
+  return added_page(system().views[from.index], request, all.count, parts_.rows_max, source);
 }
 
 result<page> shard_router::list(collection_ref from, const page_request& request) const { return merged(from, nullptr, {}, request); }
@@ -325,8 +356,7 @@ event_page shard_router::events_of(std::size_t shard, event_query query) const {
 
 event_page shard_router::events(const event_query& query) const {
   if (query.context && query.id) {
-    const auto home = std::find(shards_.begin(), shards_.end(), &facade_of(*query.context, *query.id));
-    auto part = events_of(static_cast<std::size_t>(home - shards_.begin()), query);
+    auto part = events_of(home_of(*query.context, *query.id), query);
     part.next = std::max(part.next, query.from);  // never back: the leader's events may be ahead of its metadata
     return part;
   }
@@ -335,7 +365,8 @@ event_page shard_router::events(const event_query& query) const {
   all.next = std::numeric_limits<std::uint64_t>::max();  // up to here, every shard has told what it has
   auto wanted = query;
   wanted.trail.reset();
-  for (std::size_t shard = 0; shard < count(); ++shard) {
+  const auto sources = query.context ? system().contexts[*query.context].microservice.shards(count()) : shard_range{0, count()};
+  for (auto shard = sources.first; shard < sources.end(); ++shard) {
     auto part = events_of(shard, wanted);
     std::move(part.events.begin(), part.events.end(), std::back_inserter(all.events));
     if (part.next < all.next) all.at_end = part.at_end;  // only the shard that is furthest behind can let the reader advance
@@ -385,14 +416,39 @@ nlohmann::json shard_router::health() const {
     for (const auto& [name, component] : of_shard.items())
       if (name != "cluster") all[name + " of shard " + std::to_string(shard)] = component;
   }
-  if (auto status = cluster_status(); !status.is_null()) all["cluster"] = std::move(status);
+  auto status = cluster_status();
+  if (status.is_null()) return all;
+  if (const auto found = status.find("microservices"); found != status.end()) {
+    const bool are_up = std::ranges::all_of(*found, [](const auto& m) { return m.at("status") == "UP"; });
+    all["microservices"] = {{"status", are_up ? "UP" : "DOWN"}};
+    for (const auto& m : *found) all["microservices"]["details"][m.at("name").get<std::string>()] = m.at("status");
+  }
+  all["cluster"] = std::move(status);
   return all;
 }
 
 nlohmann::json shard_router::cluster_status() const {
   std::vector<nlohmann::json> of_each;
   for (auto* const s : shards_) of_each.push_back(s->cluster_status());
-  return of_each.front().is_null() ? nullptr : merge_cluster_status(of_each);  // null: the shards are in no cluster
+  if (of_each.front().is_null()) return nullptr;  // the shards are in no cluster
+  auto all = merge_cluster_status(of_each);
+  for (const auto& contexts : system().microservices) {
+    const auto& first = system().contexts[contexts.front()];
+    const auto own = first.microservice.shards(count());
+    nlohmann::json shown{{"name", first.name}, {"status", "UP"}, {"nodes", nlohmann::json::array()}};
+    for (const auto context : contexts) shown["contexts"].push_back(system().contexts[context].name);
+    for (auto shard = own.first; shard < own.end(); ++shard) {
+      shown["shards"].push_back(shard);
+      if (is_down(shard) || of_each[shard].at("leader") == "") all["status"] = shown["status"] = "DOWN";
+    }
+    for (auto& node : all["nodes"])
+      if (node.value("microservice", "") == first.stored_name) {
+        shown["nodes"].push_back(node.at("node"));
+        node["microservice"] = first.name;
+      }
+    all["microservices"].push_back(std::move(shown));
+  }
+  return all;
 }
 
 // A failed backup leaves nothing.

@@ -4,6 +4,8 @@
 // event's offset encodes its shard: `sequence · shards + shard`. An event is published only once all other shards have reached it, so
 // subscribers see strictly increasing offsets.
 //
+// In a system of microservices, a request needs only the shards of the microservice that it concerns.
+//
 // Leader-only information is available from each shard's facade. Thread-safe.
 #pragma once
 
@@ -15,6 +17,7 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
+#include "core/microservices.hpp"
 #include "core/ports/system_facade.hpp"
 #include "storage/tables/shard_map.hpp"
 
@@ -43,10 +46,10 @@ class shard_router final : public system_facade {
   const system_declaration& system() const noexcept override { return shards_.front()->system(); }
   void ask(command_request request, response_handler on_answer) override;
   bool may_lag() const noexcept override { return true; }
-  void await_linearizable(std::function<void(std::optional<rejection>)> go) override;
-  void await_linearizable_of(std::uint64_t id, std::function<void(std::optional<rejection>)> go) override;
-  void await_available_shards(std::function<void(result<shard_mask>)> go) override;
-  bool queries_wait(std::optional<std::uint64_t> id) const noexcept override;
+  void await_linearizable(std::function<void(std::optional<rejection>)> go) override { await_linearizable_of({}, std::move(go)); }
+  void await_linearizable_of(const query_scope& reads, std::function<void(std::optional<rejection>)> go) override;
+  void await_available_shards(const query_scope& reads, std::function<void(result<shard_mask>)> go) override;
+  bool queries_wait(const query_scope& reads) const noexcept override;
   void fetch(collection_ref from, std::uint64_t id, row_handler done) override;
   std::int64_t lag_ms() const noexcept override;
   other_nodes* others() const noexcept override { return shards_.front()->others(); }
@@ -72,18 +75,24 @@ class shard_router final : public system_facade {
   void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override;
 
  private:
-  std::size_t count() const noexcept { return shards_.size(); }
-  shard_facade& facade_of(std::uint16_t context, std::uint64_t id) const {
-    return *shards_[parts_.shard_map != nullptr ? parts_.shard_map->of(context, id) : id % count()];
+  shard_id count() const noexcept { return static_cast<shard_id>(shards_.size()); }
+  shard_id home_of(std::uint16_t context, std::uint64_t id) const {
+    return parts_.shard_map != nullptr ? parts_.shard_map->of(context, id) : shards_of(system(), {false, context}, count()).of(id);
   }
+  shard_facade& facade_of(std::uint16_t context, std::uint64_t id) const { return *shards_[home_of(context, id)]; }
+  shard_range shards_for(const query_scope& reads) const;
   /// Whether the number may predate resharding, in any context.
   bool is_old(std::uint64_t id) const;
   bool is_starting() const noexcept;
-  void await_shards(std::function<void(shard_mask missing, std::optional<rejection> why)> go);
+  bool is_down(shard_id shard) const { return shards_[shard]->others() != nullptr && shards_[shard]->others()->is_down(); }
+  /// Says which shards are missing, or which microservices.
+  rejection naming(shard_mask missing, rejection why) const;
+  rejection unavailable(shard_id shard) const;
+  void ask_in(shard_id shard, command_request request, response_handler on_answer);
+  void await_shards(shard_range wanted, std::function<void(shard_mask missing, std::optional<rejection> why)> go);
   bool adds_up(collection_ref from) const { return from.view && system().views[from.index].adds_up(); }
   bool is_global(collection_ref from) const { return from.view && system().views[from.index].is_global(); }
-  bool may_be_in_any_shard(collection_ref from, std::uint64_t id) const;
-  void fetch_parts(collection_ref from, std::uint64_t id, row_handler done);
+  void fetch_parts(shard_range parts, collection_ref from, std::uint64_t id, row_handler done);
   std::vector<stored_row> copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const;
   /// Without a finder, a list.
   result<page> merged(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/host/membership.hpp"
+#include "base/text/text.hpp"
 
 namespace crema::cluster {
 
@@ -83,6 +83,7 @@ stop_verdict evaluate_other_voters(const cluster_view& v, const std::string& nod
 
 json show_node(const cluster_view& v, const std::string& name, const node_row& row) {
   json node{{"node", name}, {"address", row.address}, {"role", role_of(v, row.replica)}, {"drained", v.drained.contains(name)}};
+  if (!row.microservice.empty()) node["microservice"] = row.microservice;
   if (v.drained.contains(name)) node["stop"] = show_verdict(evaluate_stop(v, name));
   if (const auto l = v.peer_connections.find(name); l != v.peer_connections.end()) {
     node["connection"] = l->second.up ? "UP" : "DOWN";
@@ -100,7 +101,8 @@ json show_node(const cluster_view& v, const std::string& name, const node_row& r
   return node;
 }
 
-std::string in_shard(const cluster_view& v) { return v.shard ? " in shard " + std::to_string(*v.shard) : ""; }
+std::string name_of_shard(const cluster_view& v) { return v.shard_name.empty() ? "shard " + std::to_string(*v.shard) : v.shard_name; }
+std::string in_shard(const cluster_view& v) { return v.shard ? " in " + name_of_shard(v) : ""; }
 
 // A majority of the voters has to be reached; with one less there is none.
 void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems) {
@@ -113,11 +115,12 @@ void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems
   } else if (leader_of(v).empty()) {
     const auto evidence = voters == 0 ? " has not seen a leader since it started"
                                       : " reaches " + std::to_string(reached) + " of the " + std::to_string(voters) + " voters";
-    problems.push_back((v.shard ? "Shard " + std::to_string(*v.shard) + " has no leader: " : "There is no leader: ") + v.node + evidence +
-                       ". " + (v.shard ? "Its requests" : "Requests") + " wait for one, up to their deadline.");
+    problems.push_back((v.shard ? capitalized(name_of_shard(v)) + " has no leader: " : "There is no leader: ") + v.node + evidence + ". " +
+                       (v.shard ? "Its requests" : "Requests") +
+                       (v.placement.microservice.empty() ? " wait for one, up to their deadline." : " fail, and its messages wait."));
   } else if (voters > 2 && reached == voters / 2 + 1) {
     problems.push_back(v.shard && v.replicas != 0
-                           ? "If shard " + std::to_string(*v.shard) + " loses one more replica, it stops until that replica is back."
+                           ? "If " + name_of_shard(v) + " loses one more replica, it stops until that replica is back."
                            : "If one more node is lost, nothing can be changed until it is back.");
   }
 }
@@ -148,7 +151,7 @@ std::vector<std::string> problems_of(const cluster_view& v) {
     if (!is_reached(v, name)) problems.push_back(name + " cannot be reached from " + v.node + ".");
     const auto r = v.reports.find(name);
     if (r == v.reports.end()) continue;
-    versions.insert(r->second.version);
+    if (!v.placement.one_per_microservice && v.placement.admits(row)) versions.insert(r->second.version);
     if (is_member(v.who, row.replica) && behind(v, r->second) > behind_much)
       problems.push_back(name + " is " + std::to_string(behind(v, r->second)) + " entries behind" + in_shard(v) + ", and is catching up.");
     if (r->second.disk_free_bytes < disk_free_few)
@@ -180,9 +183,7 @@ json show(const cluster_view& v) {
 
 stop_verdict evaluate_stop(const cluster_view& v, const std::string& node) {
   if (!v.drained.contains(node)) return not_drained(node);
-  // Whether a drained node keeps a replica is the same for every shard.
-  if (std::ranges::count(replica_placement{0, v.replicas}.among(v.nodes, v.drained), node) == 0)
-    return is_member(v.who, v.nodes.at(node).replica) ? still_moving(v, node) : stop_verdict{};
+  if (std::ranges::count(v.placed(), node) == 0) return is_member(v.who, v.nodes.at(node).replica) ? still_moving(v, node) : stop_verdict{};
   if (!v.who.voters_outgoing.empty()) return {stop_state::pending, "The voters are being changed."};
   if (auto others = evaluate_other_voters(v, node); others.state != stop_state::safe) return others;
   if (const auto leader = leader_of(v); leader.empty() || leader == node) return {stop_state::pending, "No other node leads yet."};

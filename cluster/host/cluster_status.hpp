@@ -11,6 +11,7 @@
 #include "cluster/consensus.hpp"
 #include "cluster/fitness/fitness_view.hpp"
 #include "cluster/host/host_messages.hpp"
+#include "cluster/host/membership.hpp"
 #include "cluster/transport/peer_transport.hpp"
 
 namespace crema::cluster {
@@ -31,8 +32,16 @@ struct cluster_view {
   std::string chosen_leader;                  ///< by an operator
   std::uint64_t rebuilds = 0;                 ///< of the replica here, since the start
   fitness_view fitness;
-  bool is_stale = false;  ///< the replica here is stalled, so no leader and no reports are known
+  bool is_stale = false;             ///< the replica here is stalled, so no leader and no reports are known
+  replica_placement placement = {};  ///< as this node is set up; `replicas` takes precedence
+  std::string shard_name = {};       ///< as in host_settings
 
+  /// The nodes that should have a replica.
+  std::vector<std::string> placed() const {
+    auto wanted = placement;
+    wanted.replicas = replicas;
+    return wanted.among(nodes, drained);
+  }
   bool is_voter(const std::string& name) const {
     const auto known = nodes.find(name);
     return known != nodes.end() && has(who.voters, known->second.replica);

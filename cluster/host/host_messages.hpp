@@ -41,13 +41,14 @@ inline void log_undecodable(const std::string& node, const decode_error& e) {
 /// A node's replica id and address. Also stored in the state, so that every replica knows it (membership.hpp).
 struct node_row {
   replica_id replica = 0;
-  std::string address;  ///< for peer connections
+  std::string address;            ///< for peer connections
+  std::string microservice = {};  ///< the stored name of the one that it runs; empty: none, or the system is not split
   friend bool operator==(const node_row&, const node_row&) = default;
 };
 using node_rows = std::map<std::string, node_row>;  // by the node's name
 void layout(auto& io, is<node_row> auto& row) {
   io.fixed64(row.replica);
-  io(row.address);
+  io(row.address, row.microservice);
 }
 
 /// Broadcast by a node that wants to join or has a new address. The leader acts on it.

@@ -18,6 +18,8 @@ struct host_settings {
   std::vector<std::string> join;              ///< addresses of the cluster's nodes; needed for bootstrap
   std::chrono::milliseconds remove_after{0};  ///< remove a node that is silent this long; 0: never
   replica_placement placement;
+  std::string microservice;        ///< as in node_row
+  std::string shard_name;          ///< as describe_shard() gives it; empty: by its number
   bool is_one_of_several = false;  ///< if set, the placement's first node is the preferred leader
   std::uint64_t shards_led = 1;    ///< by each node, about. They share some of its limits
   replica_dependencies replica;    ///< without its id, order and events

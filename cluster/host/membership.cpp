@@ -93,9 +93,16 @@ std::string put_first_voters(std::optional<std::uint64_t> count) {
 
 std::vector<std::string> replica_placement::among(const node_rows& nodes, const std::set<std::string>& drained) const {
   std::vector<std::string> ring, spare;
-  for (const auto& [name, row] : nodes) (drained.contains(name) ? spare : ring).push_back(name);
+  for (const auto& [name, row] : nodes)
+    if (admits(row)) (drained.contains(name) ? spare : ring).push_back(name);
   if (!ring.empty()) std::rotate(ring.begin(), ring.begin() + static_cast<std::ptrdiff_t>(shard % ring.size()), ring.end());
   ring.insert(ring.end(), spare.begin(), spare.end());
+  if (std::set<std::string> represented; one_per_microservice) {
+    std::vector<std::string> first_of_each;
+    for (auto& name : ring)
+      if (represented.insert(nodes.at(name).microservice).second) first_of_each.push_back(std::move(name));
+    return first_of_each;
+  }
   if (replicas != 0 && ring.size() > replicas) ring.resize(replicas);
   return ring;
 }
@@ -128,11 +135,19 @@ bootstrap_status bootstrap::word(time now) const {
   return w;
 }
 
-bool bootstrap::is_bootstrap_node(time now) const {
+std::vector<std::string> bootstrap::founders(time now, const replica_placement& placement, const node_row& own) const {
+  node_rows all{{node_, own}};
+  for (const auto& [node, said] : words_)
+    if (is_there(node, now)) all.emplace(node, said.row);
+  return placement.among(all, {});
+}
+
+bool bootstrap::is_bootstrap_node(time now, const replica_placement& placement, const node_row& own_row) const {
   const auto own = word(now);
-  return own.complete && *own.knows.begin() == node_ && std::all_of(own.knows.begin(), own.knows.end(), [&](const std::string& node) {
-           return node == node_ || words_.at(node).word == own;
-         });
+  const auto agrees = [&](const std::string& node) { return node == node_ || words_.at(node).word == own; };
+  const auto is_admitted = [&](const std::string& node) { return placement.admits(node == node_ ? own_row : words_.at(node).row); };
+  const auto first = std::ranges::find_if(own.knows, is_admitted);
+  return own.complete && first != own.knows.end() && *first == node_ && std::ranges::all_of(own.knows, agrees);
 }
 
 bool membership::is_running(replica_id id, time now) const {

@@ -40,8 +40,11 @@ std::string put_first_voters(std::optional<std::uint64_t> count);
 /// Assigns a shard's replicas and leader to nodes. Deterministic: the same nodes always give the same placement.
 struct replica_placement {
   shard_id shard = 0;
-  std::uint32_t replicas = 0;  ///< 0: each node has one
+  std::uint32_t replicas = 0;         ///< 0: each node has one
+  std::string microservice = {};      ///< set: only nodes that run it have one
+  bool one_per_microservice = false;  ///< so that the loss of any microservice costs one vote. The gateways count as one
 
+  bool admits(const node_row& node) const noexcept { return microservice.empty() || node.microservice == microservice; }
   /// Returns the preferred leader first. Nodes form a ring, sorted by name, and each shard starts one node further. A drained node gets a
   /// replica only if there are too few others.
   std::vector<std::string> among(const node_rows& nodes, const std::set<std::string>& drained) const;
@@ -51,7 +54,7 @@ struct replica_placement {
 ///
 /// A node with an empty directory cannot distinguish a new cluster from the loss of its own disk. So it waits until every configured node
 /// is reachable and has no cluster either, and all of them report the same about the same set of nodes. Then the node whose name sorts
-/// first bootstraps. Once any node has a cluster, all others join it.
+/// first bootstraps, of those that may have a replica. Once any node has a cluster, all others join it.
 class bootstrap {
  public:
   using time = std::chrono::steady_clock::time_point;
@@ -61,11 +64,15 @@ class bootstrap {
 
   /// A node answered at this address.
   void meet(const std::string& address, const std::string& node);
-  void hear(const std::string& node, bootstrap_status word, time now) { words_[node] = {std::move(word), now}; }
+  void hear(const std::string& node, bootstrap_status word, time now, node_row row = {}) {
+    words_[node] = {std::move(word), now, std::move(row)};
+  }
 
   bootstrap_status word(time now) const;
+  /// The nodes without a cluster that would have a replica. `own`: this node's row.
+  std::vector<std::string> founders(time now, const replica_placement& placement, const node_row& own) const;
   /// Whether this node should bootstrap the cluster now.
-  bool is_bootstrap_node(time now) const;
+  bool is_bootstrap_node(time now, const replica_placement& placement = {}, const node_row& own_row = {}) const;
   /// Addresses from which no node without a cluster has reported recently.
   std::vector<std::string> silent(time now) const;
 
@@ -73,6 +80,7 @@ class bootstrap {
   struct heard {
     bootstrap_status word;
     time at;
+    node_row row;
   };
   bool is_there(const std::string& node, time now) const;
 

@@ -142,6 +142,7 @@ void shard_host::publish(const shard_status& status) {
   const bool has_advanced = status.view.applied != status_.view.applied,
              has_other_lead = status.leadership_version != status_.leadership_version;
   status_.update(status);
+  is_down_ = status.is_down;
   lock.unlock();
   if (has_advanced) listeners_.wake();
   if (has_other_lead) runner_loop_->wake();

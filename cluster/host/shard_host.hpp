@@ -97,6 +97,7 @@ class shard_host final : public storage::commit_order, public facade_host {
   std::vector<std::string> reachable() const override { return peer_connections_.reachable(); }
   bool takes_requests() const override;
   bool knows_leader() const override;
+  bool is_down() const noexcept override { return is_down_; }
   /// Without a replica, waits until the shard metadata are that recent.
   void await_linearizable(read_handler go) override;
   /// May return unknown_lag_ms.
@@ -151,6 +152,7 @@ class shard_host final : public storage::commit_order, public facade_host {
   std::string actors_failure_;
 
   const std::shared_ptr<event_loop> machine_loop_, runner_loop_;  // the log may keep the first one's waker
+  std::atomic<bool> is_down_{false};
   read_access readers_;
   state_listeners listeners_;
   routed_transport peer_connections_;

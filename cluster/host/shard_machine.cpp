@@ -28,6 +28,8 @@ shard_machine::shard_machine(host_settings settings, ports p)
   status_.view.cluster = settings_.cluster;
   status_.view.node = settings_.node;
   if (settings_.is_one_of_several) status_.view.shard = settings_.placement.shard;
+  status_.view.placement = settings_.placement;
+  status_.view.shard_name = settings_.shard_name;
   if (replica_.cluster_id() == 0) bootstrap_.emplace(settings_.node, settings_.join);
 }
 
@@ -100,8 +102,10 @@ void shard_machine::tick() {
   replica_->advance();
   const bool has_beaten = raft_messages_ != sent_before || replica_->who().voters.size() == 1;
   if (++ticks_ % 2 == 0) ports_.tick_facade();
-  if (bootstrap_ && ticks_ % 2 == 0) discover_cluster();
-  if (ticks_ % 4 == 0) announce();
+  // Each shard of each node tells every other node. Microservices have many of both.
+  const bool is_split = !settings_.placement.microservice.empty();
+  if (bootstrap_ && ticks_ % (is_split ? maintenance_ticks : 2) == 0) discover_cluster();
+  if (ticks_ % 4 == 0 && !(is_split && bootstrap_)) announce();
   if (has_beaten && readers.is_lease_wanted.exchange(false)) readers.reads.gather(nobody_waits);  // the question goes with the heartbeat
   if (ticks_ % maintenance_ticks == 0) {
     check_declaration();

@@ -45,6 +45,7 @@ struct shard_status {
   std::uint64_t leadership_version = 0;  ///< counts the changes of `lead`
   std::string reported_history;          ///< by the leader, to a node without a replica
   bool takes_requests = false;           ///< as of facade_host
+  bool is_down = false;                  ///< as of other_nodes
   std::uint64_t revision = 0;            ///< grows when more changes than update() always copies
 
   /// Most steps only advance the log.
@@ -172,7 +173,7 @@ class shard_machine {
   bool send(const std::string& node, host_channel channel, std::string message) {
     return ports_.peer_connections.send(node, channel, std::move(message));
   }
-  node_row own_row() const { return {replica_->id(), peers_.own_address()}; }
+  node_row own_row() const { return {replica_->id(), peers_.own_address(), settings_.microservice}; }
   /// Empty: none is known, or it is this one.
   std::string leader_name() const;
 
@@ -188,6 +189,7 @@ class shard_machine {
   void report();
   void on_report(const std::string& node, node_report r);
   void update_routes();
+  bool is_down() const;
   void update_nodes();
   bool takes_requests();
   void compare_states();

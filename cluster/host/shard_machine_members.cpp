@@ -17,18 +17,20 @@ void shard_machine::discover_cluster() {
     there_is_one = there_is_one || l.cluster_id != 0;
   }
   if (there_is_one) return bootstrap_.reset();
-  if (bootstrap_->is_bootstrap_node(now_)) {
-    const auto founders = peers_.joins_only_itself() ? 1 : bootstrap_->word(now_).knows.size();
-    const auto replicas = settings_.placement.replicas;
-    replica_.found(replicas == 0 ? founders : std::min<std::size_t>(founders, replicas));
+  const auto founders = bootstrap_->founders(now_, settings_.placement, own_row()).size();
+  if (bootstrap_->is_bootstrap_node(now_, settings_.placement, own_row())) {
+    replica_.found(peers_.joins_only_itself() ? 1 : founders);
     telemetry::log(telemetry::level::info, "no node has a cluster yet, and this one begins it", {{"node", settings_.node}});
     return bootstrap_.reset();
   }
   peers_.send_to_all_peers(bootstrap_channel, encode(bootstrap_message{settings_.node, own_row(), bootstrap_->word(now_)}));
-  if (ticks_ % 200 == 0)
-    for (const auto& address : bootstrap_->silent(now_))
-      telemetry::log(telemetry::level::info, "waiting for all nodes in cluster.join before bootstrapping the cluster",
-                     {{"missing", address}});
+  if (ticks_ % 200 != 0) return;
+  for (const auto& address : bootstrap_->silent(now_))
+    telemetry::log(telemetry::level::info, "waiting for all nodes in cluster.join before bootstrapping the cluster",
+                   {{"missing", address}});
+  if (founders == 0 && bootstrap_->word(now_).complete)
+    telemetry::log(telemetry::level::warn, "no node runs a microservice; start one with --contexts",
+                   {{"microservice", settings_.placement.microservice}});
 }
 
 void shard_machine::on_bootstrap(const bootstrap_message& m) {
@@ -40,7 +42,7 @@ void shard_machine::on_bootstrap(const bootstrap_message& m) {
     bootstrap_.reset();
   } else if (bootstrap_) {
     bootstrap_->meet(m.row.address, m.name);
-    bootstrap_->hear(m.name, m.word, now_);
+    bootstrap_->hear(m.name, m.word, now_, m.row);
   }
 }
 
@@ -158,7 +160,19 @@ void shard_machine::on_report(const std::string& node, node_report r) {
 void shard_machine::update_routes() {
   for (const auto& node : peers_.update_routes(now_)) ports_.on_loss(node);
   status_.view.relays = peers_.routes();
+  status_.is_down = is_down();
   ++status_.revision;
+}
+
+// A node that has never heard from the shard gives its nodes a moment to answer.
+bool shard_machine::is_down() const {
+  constexpr std::uint64_t answers_within_ticks = 20;
+  const auto& view = status_.view;
+  if (settings_.placement.microservice.empty() || settings_.placement.admits(own_row())) return false;
+  if (view.who.voters.empty()) return ticks_ >= answers_within_ticks;
+  const auto reached = ports_.peer_connections.reachable();
+  const auto voters = std::ranges::count_if(reached, [&](const std::string& node) { return view.is_voter(node); });
+  return 2 * voters <= std::ssize(view.who.voters) && std::ranges::count(reached, leader_name()) == 0;
 }
 
 void shard_machine::update_nodes() {
@@ -189,7 +203,7 @@ bool shard_machine::takes_requests() {
   if (view.replicas == 0) return votes;
   if (has_been_ready_) return true;
   // A rolling restart waits for this. So after a start it is not ready while a shard lacks its vote.
-  const auto placed = replica_placement{settings_.placement.shard, view.replicas}.among(view.nodes, view.drained);
+  const auto placed = view.placed();
   const auto voters = std::ranges::count_if(view.nodes, [&](const auto& n) { return view.is_voter(n.first); });
   const bool is_missed = voters < std::ssize(placed) && std::ranges::count(placed, settings_.node) > 0;
   return has_been_ready_ = own->second.address == peers_.own_address() && (votes ? ports_.readers.has_replica.load() : !is_missed);
@@ -255,6 +269,7 @@ void shard_machine::on_metadata(shard_metadata leader_metadata) {
   auto history = leader_metadata.history;
   if (!replica_.apply_metadata(std::move(leader_metadata), now_)) return;
   bootstrap_.reset();
+  if (std::exchange(status_.is_down, false)) ++status_.revision;
   if (has_other_nodes) update_nodes();
   if (std::exchange(status_.reported_history, history) == history) return;
   ++status_.revision;

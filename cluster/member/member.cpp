@@ -5,12 +5,21 @@
 
 #include "base/process/process.hpp"
 #include "cluster/member/sharded_member.hpp"
+#include "core/microservices.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::cluster {
 
 std::uint64_t share_of(std::uint64_t whole, std::uint64_t parts, std::uint64_t least) noexcept {
   return std::max(whole / parts, std::min(whole, least));
+}
+
+replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas) {
+  constexpr std::uint32_t all_admitted = 64;  // the limit of cluster.replicas. 0 would give a replica to each node
+  if (system.microservices.empty()) return {shard.shard, replicas};
+  const auto owner = microservice_of(system, shard);
+  if (!owner) return {shard.shard, all_admitted, {}, true};
+  return {shard.shard, replicas == 0 ? all_admitted : replicas, system.contexts[system.microservices[*owner].front()].stored_name};
 }
 
 started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors::node_dependencies parts,

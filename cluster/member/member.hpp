@@ -48,6 +48,9 @@ struct member_dependencies {
 /// cannot live in several shards.
 std::unique_ptr<member> make_member(const member_dependencies& p);
 
+/// Which nodes have a replica of the shard. `replicas`: as in node_settings.
+replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas);
+
 /// Divides a node-wide size into `parts`, with a lower bound.
 std::uint64_t share_of(std::uint64_t whole, std::uint64_t parts, std::uint64_t least = 4U << 20U) noexcept;
 

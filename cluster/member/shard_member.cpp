@@ -4,6 +4,7 @@
 
 #include "actors/reports/reports.hpp"
 #include "cluster/facade/forwarded.hpp"
+#include "core/microservices.hpp"
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/tables/format.hpp"
 
@@ -100,7 +101,10 @@ host_dependencies shard_member::host_dependencies_of() {
   h.listen = parts_.cluster.peer_connections.listen;
   h.join = parts_.cluster.join;
   h.remove_after = parts_.cluster.remove_after;
-  h.placement = {parts_.runtime.place.shard, parts_.cluster.replicas};
+  const auto& system = *parts_.node.system;
+  h.placement = placement_of(system, parts_.runtime.place, parts_.cluster.replicas);
+  h.microservice = parts_.cluster.microservice;
+  h.shard_name = describe_shard(system, parts_.runtime.place);
   h.is_one_of_several = parts_.cluster.shards > 1;
   h.shards_led = parts_.shards_led;
   h.seed = parts_.env->random();
@@ -113,7 +117,7 @@ host_dependencies shard_member::host_dependencies_of() {
   h.fitness = parts_.fitness;
   h.is_node_ready = [this] { return whole().facade().ready(); };
   h.version = parts_.version;
-  h.declaration = parts_.declaration;
+  h.declaration = h.placement.one_per_microservice ? 1 : parts_.declaration;  // any version can lead the coordination shard
   h.check_declaration = [this](const storage::snapshot& state) { storage::check_format(state, *parts_.node.system); };
   h.on_failure = parts_.node.on_failure;
   if (parts_.on_receipt) h.on_shard_message = [this](const std::string& node, std::string_view m) { on_shard_message(node, m); };

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
+#include "core/microservices.hpp"
 
 namespace crema::cluster {
 
@@ -19,6 +20,15 @@ std::uint64_t expected_nodes(const node_settings& c) {
   return std::max<std::uint64_t>(1 + static_cast<std::uint64_t>(std::ranges::count_if(c.join, is_another)), c.replicas);
 }
 
+// A node with other shards or microservices is refused. A microservice may gain a context.
+std::string cluster_name_of(const node_settings& c, const system_declaration& system) {
+  const auto each = shards_per_microservice(system, c.shards);
+  auto name = c.name + " with " + std::to_string(each) + (each == 1 ? " shard" : " shards");
+  for (const auto& contexts : system.microservices)
+    name.append(&contexts == &system.microservices.front() ? " in each of " : ", ").append(system.contexts[contexts.front()].stored_name);
+  return name;
+}
+
 }  // namespace
 
 sharded_member::sharded_member(const member_dependencies& p)
@@ -28,7 +38,7 @@ sharded_member::sharded_member(const member_dependencies& p)
       joining_(env_->make_loop(loop_kind::waiting, [this] { return step_joining(); })) {
   const auto& system = *p.node.system;
   const auto shards = p.cluster.shards;
-  const auto name = p.cluster.name + " with " + std::to_string(shards) + " shards";  // a node with another number is refused
+  const auto name = cluster_name_of(p.cluster, system);
   const auto peer_connections = std::make_shared<shared_transport>(transport_factory_of(p, name), shards);
   shard_map_ =
       std::make_unique<storage::shard_map>([this](shard_id s) -> const storage::store& { return shards_[s].reader(); }, shards, system);
@@ -36,7 +46,11 @@ sharded_member::sharded_member(const member_dependencies& p)
   const auto of_node = shard_member::parts::of_node(p, {});
   log_ = of_node.store.log.node_log;
   const auto of_each_node = [nodes = expected_nodes(p.cluster)](std::uint64_t all) { return (all + nodes - 1) / nodes; };
-  const auto replicas_here = p.cluster.replicas == 0 ? shards : of_each_node(std::uint64_t{shards} * p.cluster.replicas);
+  const bool is_split = !system.microservices.empty();
+  const auto shards_led = is_split ? shards_per_microservice(system, shards) : of_each_node(shards);
+  const auto replicas_here = is_split                  ? shards_led + 1
+                             : p.cluster.replicas == 0 ? shards
+                                                       : of_each_node(std::uint64_t{shards} * p.cluster.replicas);
   for (shard_id shard = 0; shard < shards; ++shard)  // before the first becomes a replica, which a standalone node cannot open
     require_replica_or_closed(replica_dependencies_of(p.directory / storage::name_of_shard(shard), p.store));
   for (shard_id shard = 0; shard < shards; ++shard) {
@@ -46,7 +60,7 @@ sharded_member::sharded_member(const member_dependencies& p)
     of_shard.started_at = now;
     of_shard.cluster.name = name;
     of_shard.directory = p.directory / storage::name_of_shard(shard);
-    of_shard.shards_led = of_each_node(shards);
+    of_shard.shards_led = shards_led;
     of_shard.runtime = share_of_shard(of_node.runtime, of_shard.shards_led);
     of_shard.runtime.place = {shard, shards};
     of_shard.store = share_of_shard(of_node.store, replicas_here, of_shard.shards_led);
@@ -55,6 +69,7 @@ sharded_member::sharded_member(const member_dependencies& p)
     of_shard.node.name = p.cluster.node;
     of_shard.node.send_to_shard = [this](const actors::message_batch& b) { shards_[b.to].bring(b); };
     of_shard.node.shard_map = shard_map_.get();
+    of_shard.node.is_shard_down = [this](shard_id other) { return host(other).is_down(); };
     if (p.make_copy) of_shard.node.copy = p.make_copy({shard, shards});
     of_shard.start_actors = [this, &system, start = p.start_actors](std::shared_ptr<storage::store> state, auto parts,
                                                                     const auto& settings) {
@@ -71,7 +86,7 @@ sharded_member::sharded_member(const member_dependencies& p)
   auto facade = levelling_.router_parts(p.store);
   facade.rows_max = p.runtime.sort_rows_max;
   facade.shard_map = shard_map_.get();
-  facade.loads_shard_map = p.cluster.replicas != 0;
+  facade.loads_shard_map = p.cluster.replicas != 0 || is_split;
   facade.has_joined = [this] { return has_joined_.load(); };
   facade_ = std::make_unique<shard_router>(std::move(facade));
 }
@@ -106,13 +121,17 @@ void sharded_member::reload_certificates() {
 }
 
 // After a start, the node is not ready before it does its part in every shard: a rolling restart relies on that. Only a shard that stays
-// without a leader is not waited for.
+// without a leader, or a microservice that is down, is not waited for.
 instant sharded_member::step_joining() {
   constexpr std::chrono::milliseconds again_after{50}, election_max{3000};
   std::vector<shard_id> serving;
+  std::size_t down = 0;
   bool is_missed = false;
   for (shard_id shard = 0; shard < shards_.size(); ++shard) {
-    if (shards_[shard].facade().ready()) serving.push_back(shard);
+    if (shards_[shard].facade().ready())
+      serving.push_back(shard);
+    else if (host(shard).is_down())
+      ++down;
     if (!host(shard).knows_leader()) continue;
     is_missed = is_missed || !host(shard).takes_requests();
     try {
@@ -125,8 +144,8 @@ instant sharded_member::step_joining() {
   }
   const auto now = env_->now();
   if (!serving.empty() && !serves_since_) serves_since_ = now;
-  has_joined_ =
-      shard_map_->has_loaded() && (serving.size() == shards_.size() || (!is_missed && now - serves_since_.value_or(now) >= election_max));
+  has_joined_ = shard_map_->has_loaded() &&
+                (serving.size() + down == shards_.size() || (!is_missed && now - serves_since_.value_or(now) >= election_max));
   return has_joined_ ? event_loop::when_woken : now + again_after;
 }
 

@@ -33,6 +33,8 @@ class other_nodes {
   /// again.
   virtual bool is_unavailable() const = 0;
   virtual void mark_unavailable() = 0;
+  /// Whether the shard is of a microservice that has too few nodes up to elect a leader. No request waits for it.
+  virtual bool is_down() const { return false; }
   /// `done` is called once, on any thread. It gets a rejection if there is no leader, or if the response was lost and the outcome is
   /// unknown.
   virtual void ask_leader(const node_request& asked, node_responses done) = 0;

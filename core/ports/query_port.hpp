@@ -21,6 +21,12 @@ inline const resource_declaration& resource_of(const system_declaration& system,
   return c.view ? system.views[c.index].resource : *system.contexts[c.index].resource;
 }
 
+/// What a query reads, and so the shards that it needs.
+struct query_scope {
+  std::optional<collection_ref> collection{};  ///< nothing: any data
+  std::optional<std::uint64_t> id{};           ///< of one row in it
+};
+
 /// Receives the row, nullopt if it does not exist, or an error. Called once, on any thread. Must not block or throw.
 using row_handler = std::function<void(result<std::optional<stored_row>>)>;
 
@@ -66,17 +72,17 @@ class query_port {
   virtual bool may_lag() const noexcept { return false; }
   /// Calls `go`, on any thread, once queries see everything that was acknowledged before this call, or with an error.
   virtual void await_linearizable(std::function<void(std::optional<rejection>)> go) { go(std::nullopt); }
-  /// Like await_linearizable(), for reads of this aggregate number only.
-  virtual void await_linearizable_of(std::uint64_t /*id*/, std::function<void(std::optional<rejection>)> go) {
+  /// Like await_linearizable(), for these reads only.
+  virtual void await_linearizable_of(const query_scope& /*reads*/, std::function<void(std::optional<rejection>)> go) {
     await_linearizable(std::move(go));
   }
-  /// Like await_linearizable(), for partial results. `go` receives the unavailable shards, or an error if all are unavailable.
-  virtual void await_available_shards(std::function<void(result<shard_mask>)> go) {
+  /// Likewise, for partial results. `go` receives the unavailable shards, or an error if there is nothing to read from.
+  virtual void await_available_shards(const query_scope& /*reads*/, std::function<void(result<shard_mask>)> go) {
     await_linearizable([go = std::move(go)](std::optional<rejection> why) { why ? go(std::move(*why)) : go(shard_mask()); });
   }
 
-  /// Whether queries block on other nodes, and so must not run on an io thread. `id` limits the check to that aggregate number.
-  virtual bool queries_wait(std::optional<std::uint64_t> /*id*/) const noexcept { return false; }
+  /// Whether these queries block on other nodes, and so must not run on an io thread.
+  virtual bool queries_wait(const query_scope& /*reads*/) const noexcept { return false; }
   /// Combines await_linearizable_of() and get() without blocking.
   virtual void fetch(collection_ref from, std::uint64_t id, row_handler done) { done(get(from, id)); }
 

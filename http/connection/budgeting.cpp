@@ -34,7 +34,7 @@ principal_ptr session::known_requester() const try {
   if (request_.session_principal) return request_.session_principal;
   const auto& sessions = engine_->settings.sessions;
   if (const auto stored = sessions && at_ != nullptr ? sessions->parse(token_of(request_)) : std::nullopt)
-    return at_->facade.history().empty() || at_->facade.queries_wait(stored->id) ? nullptr : at_->principal_of(*stored);
+    return at_->facade.history().empty() || at_->facade.queries_wait(at_->reads_of(*stored)) ? nullptr : at_->principal_of(*stored);
   const auto admitted = engine_->systems.auth.admit(request_);
   const auto* const requester = std::get_if<principal_ptr>(&admitted);
   return requester != nullptr ? *requester : nullptr;

@@ -305,12 +305,12 @@ void session::look_up_session(const stored_session& key) {
     } catch (const std::exception& e) { return answer_waiting(failed(e)); }
     apply_budget();
   };
-  if (at_->facade.queries_wait(key.id))
+  if (at_->facade.queries_wait(at_->reads_of(key)))
     return at_->facade.fetch(
         at_->settings.sessions->rows(), key.id, back_on_loop([this, key, go_on](const result<std::optional<stored_row>>& row) {
           row ? go_on([&] { return at_->settings.sessions->principal_of(*at_, key, *row); }) : answer_waiting(render(row.why(), request_));
         }));
-  at_->facade.await_linearizable_of(key.id, back_on_loop([this, key, go_on](const std::optional<rejection>& why) {
+  at_->facade.await_linearizable_of(at_->reads_of(key), back_on_loop([this, key, go_on](const std::optional<rejection>& why) {
                                       why ? answer_waiting(render(*why, request_)) : go_on([&] { return at_->principal_of(key); });
                                     }));
 }
@@ -342,15 +342,15 @@ bool session::reads_rows() const {
 void session::await_linearizable() {
   begin_waiting();
   set_deadline_ms(engine_->settings.request_time_limit_ms);
-  const bool needs_only_first_shard = !at_->facade.shards().empty() && at_->names_global_view(request_);
-  if (!needs_only_first_shard && at_->fallback_for(request_) != site::fallback::refusal)
-    return at_->facade.await_available_shards(back_on_loop([this](const result<shard_mask>& missing) {
-      if (!missing) return answer_waiting(render(missing.why(), request_));
-      request_.missing_shards = *missing;
-      route_reader();
-    }));
+  const auto reads = at_->reads_of(request_);
+  if (at_->fallback_for(request_) != site::fallback::refusal)
+    return at_->facade.await_available_shards(reads, back_on_loop([this](const result<shard_mask>& missing) {
+                                                if (!missing) return answer_waiting(render(missing.why(), request_));
+                                                request_.missing_shards = *missing;
+                                                route_reader();
+                                              }));
   const auto named = at_->item_in(request_);
-  if (named && named->is_all && is_reading(request_.verb) && at_->facade.queries_wait(named->id)) {
+  if (named && named->is_all && is_reading(request_.verb) && at_->facade.queries_wait(reads)) {
     auto take_row = back_on_loop([this](result<std::optional<stored_row>> row) {
       if (!row) return answer_waiting(render(row.why(), request_));
       request_.fetched.emplace(std::move(*row));
@@ -358,13 +358,8 @@ void session::await_linearizable() {
     });
     return at_->facade.fetch(named->of, named->id, std::move(take_row));
   }
-  auto go = back_on_loop([this](const std::optional<rejection>& why) {
-    if (why) return answer_waiting(render(*why, request_));
-    route_reader();
-  });
-  if (needs_only_first_shard) return at_->facade.shard(0).await_linearizable(std::move(go));
-  if (named) return at_->facade.await_linearizable_of(named->id, std::move(go));
-  at_->facade.await_linearizable(std::move(go));
+  at_->facade.await_linearizable_of(
+      reads, back_on_loop([this](const std::optional<rejection>& why) { why ? answer_waiting(render(*why, request_)) : route_reader(); }));
 }
 
 // Of a request whose handler may read rows.
@@ -372,7 +367,7 @@ void session::route_reader() {
   const processor_meter meter(payer_);
   if (request_.missing_shards.any()) request_.if_none_match.clear();  // a partial list confirms nothing that a cache has
   const auto named = request_.missing_shards.any() ? std::nullopt : at_->item_in(request_);  // a copy may be in any shard
-  if (!at_->facade.queries_wait(named ? std::optional(named->id) : std::nullopt)) return execute_action(find_route());
+  if (!at_->facade.queries_wait(named ? query_scope{named->of, named->id} : query_scope{})) return execute_action(find_route());
   begin_waiting();
   no_deadline();  // the request stays as it is meanwhile
   const auto work = [this] { return find_route(); };
@@ -419,7 +414,8 @@ void session::ask(ask_plan plan) {
 }
 
 void session::on_answer(const command_response& answer) {
-  if (answer.refused && plan_->command.id && at_->facade.queries_wait(plan_->command.id)) {  // to say why, its row may be read
+  if (answer.refused && plan_->command.id &&
+      at_->facade.queries_wait({collection_ref{false, plan_->command.context}, plan_->command.id})) {  // to say why, its row may be read
     no_deadline();
     const auto work = [this, answer] { return guarded([&] { return answered(*at_, request_, *plan_, answer); }); };
     return off_loop(engine_->pool_for(at_->facade), work, [this](response r) { answer_waiting(std::move(r)); });

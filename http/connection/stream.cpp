@@ -22,6 +22,10 @@ constexpr std::chrono::milliseconds stream_poll_interval{500};
 
 bool chooses(const event_query& q) { return q.context || q.id || !q.type.empty(); }
 
+query_scope reads_of(const stream_plan& plan) {
+  return plan.query.context ? query_scope{collection_ref{false, *plan.query.context}, plan.query.id} : query_scope{};
+}
+
 }  // namespace
 
 // Returns false if there is nothing to stream; the response has then been sent.
@@ -129,8 +133,8 @@ void session::stream_step() {
   if (stream_->plan.follow && (engine_->draining() || is_out())) return write_chunk(true);
   stream_->woken->store(false);
   auto query = stream_->plan.query;
-  const bool takes_time = (chooses(query) && stream_->behind) || at_->facade.queries_wait(query.context ? query.id : std::nullopt) ||
-                          (stream_->stored && at_->facade.queries_wait(stream_->stored->id));
+  const bool takes_time = (chooses(query) && stream_->behind) || at_->facade.queries_wait(reads_of(stream_->plan)) ||
+                          (stream_->stored && at_->facade.queries_wait(at_->reads_of(*stream_->stored)));
   if (chooses(query)) query.scan_limit = takes_time ? looked_at_a_turn : looked_at_once;
   if (!takes_time) return stream_page(read_update(query, stream_->plan.read_row, stream_->stored));
   no_deadline();
@@ -197,11 +201,8 @@ void session::confirm_state() {
     confirmed->store(why ? confirmation::refused : confirmation::given);
     wake_up();
   };
-  const auto& query = stream_->plan.query;
-  if (query.context && query.id && !stream_->stored)  // a session may live in another shard
-    at_->facade.await_linearizable_of(*query.id, std::move(go));
-  else
-    at_->facade.await_linearizable(std::move(go));
+  // A session may live in another shard.
+  at_->facade.await_linearizable_of(stream_->stored ? query_scope{} : reads_of(stream_->plan), std::move(go));
   stream_wait();
 }
 

@@ -298,7 +298,7 @@ action follow_view_row(const site& s, const call_ptr& c, const resource_entry& e
   stream_plan plan;
   if (auto p = read_stream_form(c->r, c->target, plan)) return render(*p, c->r);
   const auto& view = s.facade.system().views[entry.ref.index];
-  plan.query.context = view.context;
+  plan.query.context = view.source.value_or(view.context);
   if (!view.chooses_numbers()) plan.query.id = id;  // one shard is enough
   plan.read_row = [&s, c, &entry, id, sse = plan.sse]() -> std::optional<std::string> {
     const auto row = visible_row(s, *c, entry, id);

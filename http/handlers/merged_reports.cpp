@@ -15,6 +15,7 @@ constexpr std::array<std::string_view, 5> names_of_limits{"limits", "pendingSeco
 
 // Of contexts, services and supervisors, of circuits, books and builds. 0: all is well, or it is no state.
 int severity_of(const nlohmann::json& state) {
+  if (state == "unavailable") return 3;
   if (state == "stopped" || state == "OPEN" || state == "paused" || state == "broken" || state == "failed") return 2;
   return state == "starting" || state == "restarting" || state == "HALF_OPEN" || state == "pending" ? 1 : 0;
 }

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "core/microservices.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
 
@@ -118,6 +119,9 @@ std::optional<stored_session> site::stored_session_in(const request& r) const {
 }
 
 bool site::reads_data(const request& r) const {
+  // A group goes on without the microservices that are down, so the feed decides what to wait for.
+  if (!facade.system().microservices.empty() && r.path().substr(prefix.size()) == "/events")
+    if (const auto target = parse_target(r.target); target && target->parameter("group") != nullptr) return false;
   if (const auto known = table.reads_data(r.path().substr(prefix.size()))) return *known;
   const auto target = parse_target(r.target);  // perhaps it is one that is written in another way: /./orders
   return target && target->segments.size() > depth && table.reads_data("/" + target->segments[depth]).value_or(false);
@@ -136,13 +140,20 @@ site::fallback site::fallback_for(const request& r) const {
 
 version_scope site::scope_of(const resource_entry& entry, std::uint64_t id) const noexcept {
   const auto all = facade.shards();
-  return {all.empty() ? facade.history() : all[id % all.size()]->history(), entry.context->version};
+  return {all.empty() ? facade.history() : all[shards_of(facade.system(), entry.ref, static_cast<shard_id>(all.size())).of(id)]->history(),
+          entry.context->version};
 }
 
-bool site::names_global_view(const request& r) const {
+query_scope site::reads_of(const stored_session& session) const { return {settings.sessions->rows(), session.id}; }
+
+query_scope site::reads_of(const request& r) const {
+  if (const auto named = item_in(r)) return {named->of, named->id};
   const auto path = r.path().substr(prefix.size());
-  const auto* const entry = path.empty() ? nullptr : table.find(path.substr(1, path.find('/', 1) - 1));
-  return entry != nullptr && entry->ref.view && facade.system().views[entry->ref.index].is_global();
+  if (const auto* const entry = path.empty() ? nullptr : table.find(path.substr(1, path.find('/', 1) - 1))) return {entry->ref};
+  const auto target = path == "/events" ? parse_target(r.target) : std::nullopt;
+  const auto* const named = target ? target->parameter("context") : nullptr;
+  const auto* const context = named != nullptr ? facade.system().find_context(*named) : nullptr;
+  return context != nullptr ? query_scope{collection_ref{false, context->index}} : query_scope{};
 }
 
 std::optional<site::item> site::item_in(const request& r) const {

@@ -180,8 +180,9 @@ struct site {
   };
   /// Parses "/orders/17" and its subpaths. Returns nullopt if the request may need more than that item.
   std::optional<item> item_in(const request& r) const;
-  /// Whether the path is below a view without a placement, whose rows are all in the first shard.
-  bool names_global_view(const request& r) const;
+  /// The collection that the path is in, and its row if that is all which the request needs.
+  query_scope reads_of(const request& r) const;
+  query_scope reads_of(const stored_session& session) const;
 };
 
 /// One request on its way through a site. Shared: a background query outlives the call that planned it.

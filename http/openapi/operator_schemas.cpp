@@ -73,6 +73,7 @@ json health_schema() {
       {"certificates", object({{"status", one_of({"DEGRADED"})}, {"problems", list_of(text)}})},
       {"contexts", object({status, {"details", map_of(one_of({"UP", "STOPPED"}))}})},
       {"security", object({status, {"insecure", boolean_schema}})},
+      {"microservices", object({status, {"details", map_of(up)}})},
       {"cluster", schema_ref("cluster")}};
   return object({status, {"groups", list_of(text)}, {"components", object({}, components)}});
 }
@@ -123,9 +124,18 @@ void add_actor_schemas(json& all) {
 
 void add_context_schemas(json& all) {
   all["context"] = object({{"name", text},
-                           {"state", one_of({"running", "starting", "stopped"})},
-                           {{"active", "outbox", "mailbox", "restarts", "deadLetters"}, number}},
+                           {"state", one_of({"running", "starting", "stopped", "unavailable"})},
+                           {{"active", "outbox", "mailbox", "restarts", "deadLetters"}, number},
+                           {"timers", described(number, "The part of `outbox` that is not due yet.")},
+                           {"links", several("contextLink")}},
                           {{"builds", several("build")}, {"kind", one_of({"service"})}});
+  const auto rate = [](const std::string& what) { return described(decimal, what + " per second, during the last 5 seconds."); };
+  all["contextLink"] = object({{"name", described(text, "The receiving context.")}},
+                              {{"asks", described(boolean_schema, "It is asked. Its circuit breaker counts the asks.")},
+                               {"messages", rate("Messages of policies")},
+                               {"notifications", rate("Notifications")},
+                               {"calls", rate("Calls")},
+                               {"events", rate("Events for its views")}});
   all["build"] = object({{"name", text}, {"state", one_of({"clearing", "building", "removing", "failed"})}, {{"done", "total"}, number}});
   all["contextState"] = object({{"name", text}, {"state", one_of({"running", "stopped"})}});
   const members window{{"calls", "failed", "slow"}, number};
@@ -135,7 +145,7 @@ void add_context_schemas(json& all) {
               {"window", object({window})},
               {"total", object({{{"passed", "refused", "timedOut", "failed"}, number}})},
               {"limits", object({{{"maxConcurrent", "maxQueued", "callTimeoutMs", "failureRatePercent", "openMs"}, number}})}},
-             {{"opened", object({{"at", text}, window}, {{"lastError", text}})}});
+             {{"opened", object({{"at", text}, window}, {{"lastError", text}})}, {"unreachable", text}});
   all["circuitBreakers"] = object({{"circuitBreakers", map_of(schema_ref("circuitBreaker"))}});
 }
 
@@ -195,7 +205,7 @@ void add_cluster_schemas(json& all) {
   all["clusterNode"] = object({{{"node", "address"}, text}, {"role", role}, {"drained", boolean_schema}},
                               {{"connection", up},
                                {{"connectionSinceMs", "roundTripUs", "upMs", "diskFreeBytes", "behind"}, number},
-                               {{"lastError", "version"}, text},
+                               {{"lastError", "version", "microservice"}, text},
                                {"load", decimal},
                                {"stop", described(stop, "Whether a drained node can be stopped.")},
                                {{"leads", "replicas"}, list_of(number)}});
@@ -205,7 +215,8 @@ void add_cluster_schemas(json& all) {
                                         {"problems", list_of(text)},
                                         {"nodes", several("clusterNode")}};
   all["clusterShard"] = object(of_each);
-  all["cluster"] = object(of_each, {{"shards", several("clusterShard")}});
+  all["microservice"] = object({{"name", text}, {"status", up}, {{"contexts", "nodes"}, list_of(text)}, {"shards", list_of(number)}});
+  all["cluster"] = object(of_each, {{"shards", several("clusterShard")}, {"microservices", several("microservice")}});
 }
 
 void add_fault_schemas(json& all) {

@@ -164,6 +164,7 @@ struct context_declaration {
   std::uint32_t version = 1;                              ///< of `evolve` and `archived`: see context_builder::version
   std::optional<parent_declaration> parent;               ///< set: each of `placed_commands` creates a child
   std::vector<std::pair<const record_type*, std::size_t>> ignored_fields;  ///< an event and a position in it: see context_builder::ignores
+  microservice_position microservice;                                      ///< set by the deployment. An external service belongs to all
 
   bool creates_child(const record_type& command) const noexcept;
   /// Evaluates `used_when`, or the service's own condition for an external service.
@@ -315,16 +316,19 @@ struct view_declaration {
   std::uint32_t version = 1;              ///< of the projections' logic: see view_builder::version
   std::optional<std::uint16_t> source{};  ///< set: it stores no rows, and reads those of this context (view_builder::selects_from)
   std::optional<placement_declaration> placement{};
+  microservice_position microservice{};  ///< that has its rows; set by the deployment
 
   /// Whether each shard has a part of each row.
   bool adds_up() const noexcept { return placement && placement->kind == placement_kind::adds_up; }
   /// Whether the field at this position is one of its totals.
   bool adds_up(std::size_t position) const noexcept { return adds_up() && std::ranges::count(placement->fields, position) > 0; }
-  /// Whether it stores rows and has no placement. The first shard then projects the events of all shards, and has all of its rows.
+  /// Whether it stores rows and has no placement. Its first shard then projects the events of all shards, and has all of its rows.
   bool is_global() const noexcept { return !placement && !source && !projections.empty(); }
+  /// Of its microservice, with `all` shards in the system.
+  shard_id first_shard(shard_id all) const noexcept { return microservice.shards(all).first; }
   /// The number of the row that a shard appends after `last`.
   std::uint64_t next_row_number(std::uint64_t last, shard_position in) const noexcept {
-    return is_global() ? last + 1 : next_number(last, in);
+    return is_global() ? last + 1 : next_number(last, microservice.within(in));
   }
   /// Whether the projection chooses the rows' numbers, so that a number does not tell the shard.
   bool chooses_numbers() const noexcept {
@@ -360,10 +364,11 @@ struct book_declaration {
   std::string left{}, right{};  ///< the labels of the sides: "orders"
   std::uint16_t context = 0;    ///< records the left side's events; the book uses its aggregate numbers
   std::vector<book_entry> entries{};
+  bool spans_microservices = false;  ///< set by the deployment
 
   /// Whether an event may count under the number of an aggregate in another shard.
   bool may_cross_shards() const noexcept {
-    return std::ranges::any_of(entries, [](const book_entry& e) { return e.number != nullptr; });
+    return spans_microservices || std::ranges::any_of(entries, [](const book_entry& e) { return e.number != nullptr; });
   }
 };
 
@@ -382,6 +387,8 @@ class system_declaration {
   std::vector<std::pair<std::string, bool>> event_attributes;  ///< extra members of every object in the event feed
   bool is_spring_compatible = false;                           ///< see system_builder::spring_compatible
   text_formats formats;                                        ///< set by the command that serves or restores the system
+  /// Likewise: the contexts of each microservice, by index. The first one names it. Empty: the system is not split.
+  std::vector<std::vector<std::uint16_t>> microservices;
 
   std::vector<std::shared_ptr<const record_type>> removed_types;  ///< stand-ins without fields, so that the journal can be read
   detail::builder_log log;
@@ -408,7 +415,7 @@ class system_declaration {
   std::vector<const text_format*> used_formats() const;
   /// Throws std::logic_error with one line for each mistake, such as an unhandled command or a duplicate context name.
   void check() const;
-  /// Whether a policy, a schedule or an asker may send this context a durable message from another shard.
+  /// Whether a policy, a schedule, an asker or another microservice may send this context a durable message from another shard.
   bool receives_cross_shard(const context_declaration& receiver) const noexcept;
 };
 

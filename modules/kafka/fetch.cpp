@@ -20,9 +20,10 @@ constexpr std::int16_t first_version_with_zstd = 10;
 std::size_t size_at(const tree& in, const char* name) { return static_cast<std::size_t>(std::max(0, in[name].get<std::int32_t>())); }
 
 // No partition twice: so the work for a request is bounded by the partitions that there are.
-error check_partition(const named_topic& t, std::int64_t partition, seen_partitions& seen) {
-  const auto why = t.error_of(partition);
-  return why == error::none && !seen.emplace(t.is, partition).second ? error::invalid_request : why;
+error check_partition(const feed::event_feed& events, const named_topic& t, std::int64_t partition, seen_partitions& seen) {
+  if (const auto why = t.error_of(partition); why != error::none) return why;
+  if (!seen.emplace(t.is, partition).second) return error::invalid_request;
+  return events.is_down(*t.is, static_cast<std::uint32_t>(partition)) ? error::not_leader_or_follower : error::none;
 }
 
 // False: the answer is full.
@@ -74,7 +75,7 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
       const auto found = find_topic(*r_, text_at(t, "topic"));
       for (const auto& p : t["partitions"])  // a negative offset becomes one beyond the end
         wanted_.push_back({found.is, p["partition"].get<std::uint32_t>(), p["fetch_offset"].get<std::uint64_t>(),
-                           size_at(p, "partition_max_bytes"), check_partition(found, p["partition"].get<std::int64_t>(), seen)});
+                           size_at(p, "partition_max_bytes"), check_partition(events_, found, p["partition"].get<std::int64_t>(), seen)});
     }
   }
 
@@ -192,7 +193,7 @@ void list_offsets(const request_ptr& r) {
       tree partitions;
       for (const auto& p : t["partitions"]) {
         const auto& index = p["partition_index"];
-        const auto why = is_current ? check_partition(found, index.get<std::int64_t>(), seen) : error::not_leader_or_follower;
+        const auto why = is_current ? check_partition(r->at.events, found, index.get<std::int64_t>(), seen) : error::not_leader_or_follower;
         partitions.push_back(why == error::none
                                  ? offset_at(r->at.events, *found.is, index.get<std::uint32_t>(), p["timestamp"].get<std::int64_t>())
                                  : tree{{"error_code", why}});

@@ -5,6 +5,7 @@
 
 #include "base/text/text.hpp"
 #include "core/customer_principal.hpp"
+#include "core/microservices.hpp"
 
 namespace crema::storage {
 
@@ -51,7 +52,10 @@ bool is_for_dependent(const stored_message& m, const system_declaration& system)
 }  // namespace
 
 personal_data::personal_data(const system_declaration& system, const erasure& of)
-    : system_(system), secret_(of.secret), shards_(static_cast<shard_id>(of.shards.size())), dated_(of.aggregates) {
+    : system_(system),
+      secret_(of.secret),
+      shards_(shards_per_microservice(system, static_cast<shard_id>(of.shards.size()))),
+      dated_(of.aggregates) {
   for (const auto& c : system.contexts)
     for (const auto& a : dated_)
       if (a.context == c.id && a.id != 0) own_.emplace(c.index, a.id);

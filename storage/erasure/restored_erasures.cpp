@@ -60,7 +60,8 @@ bool erase_offline(std::span<store* const> shards, const system_declaration& sys
     }
   // Only a node can build such a view again.
   const auto has_rows = [&](const view_declaration& v) {
-    return v.is_global() && takes_personal_data(v) && shown_order::read(*shards.front()->read(), v).build != 0;
+    return v.is_global() && takes_personal_data(v) &&
+           shown_order::read(*shards[v.first_shard(static_cast<shard_id>(shards.size()))]->read(), v).build != 0;
   };
   if (e.phase() == erasure_phase::purging && std::ranges::any_of(system.views, has_rows)) return false;
   e.shards.assign(shards.size(), {erasure_phase::complete});

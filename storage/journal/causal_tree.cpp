@@ -52,6 +52,12 @@ struct search {
   // Found by climbing, so the way down to the aggregate's own records needs no scan.
   std::set<record_place> climbed = {};
   std::map<message_place, record_ptr> consumers = {}, timer_ends = {};
+
+  bool can_read(shard_id shard) {
+    const bool is_missing = shard < shards.size() && shards[shard] == nullptr;
+    complete = complete && !is_missing;
+    return shard < shards.size() && !is_missing;
+  }
 };
 
 // Reads one shard's journal, and delegates to another shard's reader when a message crosses shards.
@@ -156,7 +162,7 @@ class shard_reader {
   std::pair<shard_id, record_ptr> cause_of(const journal_record& r) {
     if (fires_timer(r)) return {};
     if (r.held) return {shard_, waits(r.hold_ref()) ? nullptr : find_confirmer(r)};
-    if (r.events.empty() && !r.confirmed.empty() && !r.causes.empty() && r.causes.front().shard < all_.shards.size())  // a verdict
+    if (r.events.empty() && !r.confirmed.empty() && !r.causes.empty() && all_.can_read(r.causes.front().shard))  // a verdict
       return {r.causes.front().shard, shard_reader(all_, r.causes.front().shard).load(r.causes.front().sequence)};
     if (r.causation == 0) return {};
     if (!r.dead_letters_removed.empty()) return {shard_, load(r.dead_letters_removed.front())};
@@ -166,7 +172,7 @@ class shard_reader {
     const auto above = load(consumed.sequence);
     if (!above || !above->arrived_from) return {shard_, above};
     const auto from = *above->arrived_from;
-    if (from >= all_.shards.size() || consumed.index == 0 || consumed.index > above->messages.size()) return {};
+    if (!all_.can_read(from) || consumed.index == 0 || consumed.index > above->messages.size()) return {};
     const auto sent = above->messages[consumed.index - 1].first_id;
     all_.consumers[{sent, from}] = above;
     return {from, shard_reader(all_, from).load(sent.sequence)};
@@ -204,7 +210,7 @@ class shard_reader {
     for (const auto& m : r.messages) {
       if (const auto* const v = m.payload.as<verdict>()) {
         const auto to = destination_shard(m.ref.where).value_or(shard_);
-        if (auto asked = v->discards || to >= all_.shards.size() ? std::nullopt : shard_reader(all_, to).asked_step(v->sequence()))
+        if (auto asked = v->discards || !all_.can_read(to) ? std::nullopt : shard_reader(all_, to).asked_step(v->sequence()))
           caused[m.causation].push_back(std::move(*asked));
       } else if (all_.steps < limits_.steps_max || all_.consumers.contains({m.ref.id, shard_})) {
         caused[m.causation].push_back(follow(m, r.at));
@@ -272,6 +278,10 @@ class shard_reader {
     }
     if (const auto to = destination_shard(m.ref.where); to && *to < all_.shards.size()) {
       step.state = step_state::waiting;
+      if (!all_.can_read(*to)) {
+        if (!waits(m.ref)) step.state = step_state::unknown;
+        return step;
+      }
       auto arrived = shard_reader(all_, *to).find_arrived(m, shard_);
       if (arrived) arrived->queued = sent;
       return arrived ? *std::move(arrived) : step;

@@ -99,7 +99,7 @@ struct stored_message {
   bool is_due_at_instant = false;   ///< of a timer: a change of the clock does not move `due_ms`
   std::int64_t due_ms = 0;          ///< > 0: a timer, not deliverable before this wall-clock time
   message_id first_id;              ///< its earlier id, in the source shard or as a dead letter; else 0
-  std::uint64_t first_history = 0;  ///< of a notification that was restored: the history to which `first_id` belongs; else 0
+  std::uint64_t first_history = 0;  ///< of a restored or relayed notification: the history to which `first_id` belongs; else 0
   value payload;                    ///< empty only in a hold: the step cancels the timer `timer_name`
   std::string timer_name{};         ///< of a timer with a name, also once it has fired
   /// Set for a sweep, whose `to` has no number. The position at which it resumes in the finder's index keys, after their common prefix.
@@ -109,6 +109,8 @@ struct stored_message {
 
   /// The external id of a notification. It stays the same whichever record enqueues it.
   const message_id& external_id() const noexcept { return first_id.sequence != 0 ? first_id : ref.id; }
+  /// Whether a call dispatcher takes it, wherever it is now.
+  bool is_outbound() const noexcept { return call != nullptr || payload.as<notification>() != nullptr; }
 };
 
 /// A timer with a name, and where it waits.

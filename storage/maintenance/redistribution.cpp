@@ -53,11 +53,11 @@ void point_at_own_messages(journal_record& r) {
 }
 
 lane lane_of(const stored_message& m, std::uint16_t partitions, shard_id shards) {
-  return is_notification(m.ref) ? m.ref.where : lane{m.to.context, partition_of(m.to, partitions, shards)};
+  return {m.to.context, m.is_outbound() ? call_partition : partition_of(m.to, partitions, shards)};
 }
 
 // A sweep is for the aggregates of one shard, which will be in any. So each is consumed by the record that puts it, and what is unfinished
-// at the end goes to all shards, from the page of the shard that was furthest behind.
+// at the end goes to all shards of its receiver, from the page of the shard that was furthest behind.
 class open_sweeps {
  public:
   void take_out(journal_record& r, shard_id shard) {
@@ -70,11 +70,12 @@ class open_sweeps {
     }
   }
 
-  journal_record unfinished(std::uint64_t sequence, timestamp at) const {
+  journal_record unfinished(const system_declaration& system, shard_position in, std::uint64_t sequence, timestamp at) const {
     journal_record r;
     r.sequence = sequence;
     r.at = at;
     for (auto [place, m] : open_) {
+      if (!system.contexts[m.to.context].microservice.shards(in.shards).contains(in.shard)) continue;
       const auto same =
           std::ranges::find_if(r.messages, [&, &sweep = m](const auto& other) { return origin_of(other) == origin_of(sweep); });
       m.ref.id = {sequence, static_cast<std::uint32_t>(r.messages.size() + 1)};
@@ -144,10 +145,11 @@ class joined_shards {
         const auto hold = find(destination_shard(m.ref.where).value_or(from), v->sequence()).now;
         m.payload = value::of(verdict{static_cast<std::int64_t>(hold), v->discards});
       }
+      if (m.is_outbound() && destination_shard(m.ref.where)) m.first_id = m.ref.id;  // a notification keeps its id
       m.ref.where = lane_of(m, partitions_, 1);
       now(m.ref.id.sequence);
       now(m.causation);
-      if (r.arrived_from)
+      if (r.arrived_from && !m.is_outbound())
         m.first_id = {};
       else if (m.first_history == 0)
         now(m.first_id.sequence);
@@ -242,16 +244,16 @@ class divided_shards {
   void place(const journal_record& r) {
     const auto& context = system_.contexts[r.subject.context];
     if (is_dead_creation(r) && !context.key_of)
-      remember(r.subject, context.shard_for(0, r.dead_lettered->message.payload, shards_).value_or(shard_of(r.subject.id, shards_)));
+      remember(r.subject, context.shard_for(0, r.dead_lettered->message.payload, shards_).value_or(shard_of(r.subject, r.subject.id)));
     if (r.events.empty() || context.parent || (!context.key_of && !context.placement_hash) || known_home(r.subject)) return;
-    if (!context.placement_hash) return remember(r.subject, shard_of(crema::placement_hash(r.subject.key), shards_));
+    if (!context.placement_hash) return remember(r.subject, shard_of(r.subject, crema::placement_hash(r.subject.key)));
     auto state = context.state->make();
     fold(context, state.get(), r.events);
     const auto home = context.placement_hash(value(*context.state, std::move(state)));
     if (!home)
       throw storage_error(storage_errc::unsupported,
                           "The state of '" + context.name + "' lacks its placement field, so its data cannot be divided among shards.");
-    remember(r.subject, shard_of(*home, shards_));
+    remember(r.subject, shard_of(r.subject, *home));
   }
 
   void look(const journal_record& r) {
@@ -276,7 +278,7 @@ class divided_shards {
         if (const auto of_sender = notes_[m.causation].home; of_sender != everywhere && of_sender != here.home)
           moved_[m.ref.id] = of_sender;
       if (system_.contexts[m.to.context].creates_child(m.payload.type()))
-        if (const auto of_parent = known_home(m.from)) remember(m.to, *of_parent);
+        if (const auto of_parent = known_home(m.from)) remember(m.to, beside(m.to, *of_parent));
     }
     for (const auto& timer : r.cancelled) waiting_.erase(timer.ref.id);
     for (const auto& c : r.consumed) {
@@ -365,6 +367,12 @@ class divided_shards {
   };
   using record_parts = std::map<shard_id, journal_record>;
 
+  shard_id shard_of(const address& a, std::uint64_t home) const {
+    return system_.contexts[a.context].microservice.shards(shards_).of(home);
+  }
+  // For an aggregate that follows another one: in its own microservice.
+  shard_id beside(const address& a, shard_id other) const { return system_.contexts[a.context].microservice.beside({other, shards_}); }
+
   std::uint8_t home_of(const message_id& id) const {
     const auto moved = moved_.find(id);
     return moved != moved_.end() ? moved->second : notes_[id.sequence].home;
@@ -445,19 +453,19 @@ class divided_shards {
     if (!r.dead_letters_removed.empty() && r.events.empty()) return notes_[r.dead_letters_removed.front()].home;
     if (const auto known = known_home(r.subject)) return *known;
     if (!r.confirmed.empty())
-      return (r.subject.key.empty() ? family_home(r.subject) : std::nullopt).value_or(home_of(r.confirmed.front().id));
-    const auto by_number = shard_of(r.subject.id, shards_);
+      return (r.subject.key.empty() ? family_home(r.subject) : std::nullopt).value_or(beside(r.subject, home_of(r.confirmed.front().id)));
+    const auto by_number = shard_of(r.subject, r.subject.id);
     if (r.dead_lettered) return placement_hash(r.dead_lettered->message, by_number);  // it is replayed in its own shard
     if (const auto* const m = returning_in(r); m != nullptr && !r.subject.key.empty()) return home_by_key(*m);
-    if (const auto beside = family_home(r.subject)) return *beside;
-    return r.correlation == r.subject ? by_number : known_home(r.correlation).value_or(by_number);
+    if (const auto of_family = family_home(r.subject)) return *of_family;
+    return r.correlation == r.subject ? by_number : beside(r.subject, known_home(r.correlation).value_or(by_number));
   }
 
   // Of an aggregate that has a timer or a call, and no events. Both stay in their sender's shard.
   shard_id home_by_key(const stored_message& sent) const {
     const auto& context = system_.contexts[sent.from.context];
     const auto placed = context.placement_hash ? context.placement_hash(sent.payload) : std::nullopt;
-    return shard_of(placed.value_or(crema::placement_hash(sent.from.key)), shards_);
+    return shard_of(sent.from, placed.value_or(crema::placement_hash(sent.from.key)));
   }
 
   // Of its receiver.
@@ -465,12 +473,12 @@ class divided_shards {
     if (m.due_ms > 0 || !m.timer_name.empty() || m.sweep_cursor || is_notification(m.ref) || m.payload.as<verdict>() != nullptr)
       return sender;
     if (const auto known = family_home(m.to)) return *known;
-    return system_.contexts[m.to.context].shard_for(m.to.id, m.payload, shards_).value_or(sender);
+    return system_.contexts[m.to.context].shard_for(m.to.id, m.payload, shards_).value_or(beside(m.to, sender));
   }
 
   std::optional<shard_id> known_home(const address& a) const {
     const auto& context = system_.contexts[a.context];
-    if (a.id > counted_max && !context.key_of && !context.placement_hash) return shard_of(a.id, shards_);
+    if (a.id > counted_max && !context.key_of && !context.placement_hash) return shard_of(a, a.id);
     const auto& all = shard_map_[a.context];
     return a.id < all.size() && all[a.id] != 0 ? std::optional<shard_id>(all[a.id] - 1U) : std::nullopt;
   }
@@ -480,7 +488,7 @@ class divided_shards {
     auto home = known_home(a);
     for (std::uint16_t other = 0; !home && other < static_cast<std::uint16_t>(families_.size()); ++other)
       if (families_[other] == families_[a.context]) home = known_home({other, a.id, {}});
-    return home;
+    return home ? std::optional(beside(a, *home)) : std::nullopt;
   }
 
   static bool is_dead_creation(const journal_record& r) noexcept { return r.dead_lettered && r.dead_lettered->creates; }
@@ -493,12 +501,12 @@ class divided_shards {
     if (!key || !creates || context.key_of || context.placement_hash) return;
     const std::string bytes(as_bytes(key->key));
     keys_.erase(bytes);  // it may have expired, and was used again
-    if (home != shard_of_key(*key, shards_)) keys_.emplace(bytes, home);
+    if (home != shard_of_key(*key, context.microservice.shards(shards_))) keys_.emplace(bytes, home);
   }
 
   void remember(const address& a, shard_id home) {
     if (a.id > counted_max) {
-      if (home == shard_of(a.id, shards_)) return;
+      if (home == shard_of(a, a.id)) return;
       throw storage_error(
           storage_errc::unsupported,
           "'" + system_.contexts[a.context].name + "' " + std::to_string(a.id) +
@@ -530,7 +538,7 @@ class divided_shards {
       auto own = r;
       own.causation = 0;
       std::erase_if(own.consumed, [&](const outbox_ref& c) { return home_of(c.id) != shard; });
-      if (shard != 0) own.scheduled.reset();
+      if (shard != shard_of(r.subject, 0)) own.scheduled.reset();
       bool is_needed = !own.consumed.empty() || own.scheduled;
       for (auto& m : own.messages) {
         const bool is_here = receives(m) == shard;
@@ -589,8 +597,8 @@ restored_placement redistribute(const system_declaration& system, shard_change s
     joined.finish(noting_end);
   };
   const auto write_sweeps = [&] {
-    const auto r = sweeps.unfinished(end, last_time);
-    for (shard_id shard = 0; shard < shards.then && !r.messages.empty(); ++shard) write(r, shard);
+    for (shard_id shard = 0; shard < shards.then; ++shard)
+      if (auto r = sweeps.unfinished(system, {shard, shards.then}, end, last_time); !r.messages.empty()) write(std::move(r), shard);
   };
   if (shards.then == 1) {
     read_as_one(true, [&](journal_record r) { write(std::move(r), 0); });

@@ -11,6 +11,7 @@
 
 #include "base/text/program_name.hpp"
 #include "core/json.hpp"
+#include "core/microservices.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -240,7 +241,8 @@ class conversion {
   conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards, const job_options& job)
       : from_(from), system_(system), upto_(upto), job_(job) {
     check_source(from, system);
-    change_ = {static_cast<shard_id>(from.size()), shards, has_placement_changed(*from.front()->read(), system)};
+    const auto last = from.back()->read();  // the first may be the coordination shard, which has no schema
+    change_ = {static_cast<shard_id>(from.size()), shards, has_placement_changed(*last, system) || has_split_changed(*last, system)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
     for (const auto* const s : from) histories_.emplace_back(*s);
   }
@@ -309,7 +311,7 @@ class conversion {
     }
     for (const auto& context : report_.stopped) tx->put(table::meta, stopped_key(system_.context_named(context)), "1");
     if (shard == 0) groups_->write(*tx);
-    if (shard == 0) keep_schedule_marks(*tx);
+    keep_schedule_marks(*tx, shard);
     if (!report_.paused.empty() || !system_.schedules.empty())
       record_restore(*tx, {{std::max(now.ms, report_.last_time.ms + 1)}, report_.last_time});
     tx->commit();
@@ -319,9 +321,11 @@ class conversion {
 
  private:
   // The journal has the due times that were sent. This adds when a schedule began, or last had no command.
-  void keep_schedule_marks(transaction& tx) const {
+  void keep_schedule_marks(transaction& tx, shard_id shard) const {
     for (const auto& schedule : system_.schedules) {
-      const auto before = read_schedule_mark(*from_.front()->read(), schedule.name);
+      if (!fires_in(system_, schedule, {shard, change_.then})) continue;
+      std::optional<schedule_mark> before;
+      for (std::size_t s = 0; !before && s < from_.size(); ++s) before = read_schedule_mark(*from_[s]->read(), schedule.name);
       const auto sent = read_schedule_mark(tx, schedule.name);
       if (!before || (sent && before->was_sent)) continue;
       auto at = timestamp{before->at.ms - (before->was_sent ? 1 : 0)};
@@ -402,7 +406,9 @@ void require_nothing_to_change(const data_source& from, const system_declaration
   for (const auto* const s : from) {
     const auto now = s->read();
     if (!is_backup(*now)) throw needs_replay("this is a node's data directory, not a backup");
-    if (stored_digest(*now) != declaration_digest(system)) throw needs_replay("the backup is from another version of the system");
+    if (has_split_changed(*now, system)) throw needs_replay("the split into microservices changes");
+    if (!is_coordination_shard(system, read_shard_position(*now).shard) && stored_digest(*now) != declaration_digest(system))
+      throw needs_replay("the backup is from another version of the system");
     if (being_created(*now) || !unfinished_builds(*now).empty()) throw needs_replay("a view or an index was being built");
     if (next_sequence(*now) != next_sequence(*from.front()->read())) throw needs_replay("the shards end at different offsets");
   }

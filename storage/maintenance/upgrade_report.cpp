@@ -112,7 +112,7 @@ class shard_upgrade_check {
     for (const auto& v : system_.views)
       if (!v.source && !spans_shards(v, in))
         views.push_back(check_of(v));
-      else if (!v.source && in.shard == 0)
+      else if (follows_all_shards(v, in))
         compare_global_view(v);
     book_sums stored(system_, verify_aggregates_max), counted(system_, verify_aggregates_max);
     const auto books_end = read_books(stored);

@@ -58,11 +58,8 @@ class cross_shard_check {
     for (const auto& name : differing_books()) in_->fault("The book '" + name + "' does not match the journals.");
     for (std::size_t i = 0; i < system_.books.size() && outstanding_ == 0 && !has_given_up_; ++i)
       if (system_.books[i].may_cross_shards()) report_imbalance(*in_, in_cut_, i);
-    const auto notes = in_->report.notes.size();
-    inspect_builds(*in_);
-    in_->report.notes.resize(notes);  // verify() of the first shard has them
     for (const auto& view : system_.views)
-      if (view.is_global() && in_->is_compared(view)) check_view(view);
+      if (view.is_global()) check_view(view);
   }
 
  private:
@@ -101,12 +98,19 @@ class cross_shard_check {
   }
 
   void check_view(const view_declaration& view) const {
-    const auto rows = make_view_check(*in_, view, std::numeric_limits<std::uint64_t>::max(), verify_aggregates_max / 10);
+    const auto& first = *now_[view.first_shard(static_cast<shard_id>(now_.size()))];
+    derived_totals totals;
+    verify_context in{first, system_, types_, in_->partitions, in_->report, totals};
+    const auto notes = in.report.notes.size();
+    inspect_builds(in);
+    in.report.notes.resize(notes);  // verify() of that shard has them
+    if (!in.is_compared(view)) return;
+    const auto rows = make_view_check(in, view, std::numeric_limits<std::uint64_t>::max(), verify_aggregates_max / 10);
     const auto seen = shown_order::visit(now_, view, types_, 0, [&](const record_ptr& r) {
       rows->take(r);
       return true;
     });
-    if (seen == shown_order::read(*now_.front(), view).count)
+    if (seen == shown_order::read(first, view).count)
       rows->finish();
     else
       in_->report.notes.push_back("/" + view.resource.collection +

@@ -97,7 +97,7 @@ std::optional<std::string> view_writer::finish() {
     tx->put(table::meta, state.of.key(), state.encode());
   }
   for (const auto* const view : global_views_) {
-    const auto phase = read_shard_position(*tx).shard == 0 ? build_phase::filling : build_phase::complete;
+    const auto phase = follows_all_shards(*view, read_shard_position(*tx)) ? build_phase::filling : build_phase::complete;
     const auto state = read_build_state(*tx, {view->resource.id}).value().entering(phase);
     tx->put(table::meta, state.of.key(), state.encode());
   }

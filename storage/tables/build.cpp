@@ -42,7 +42,7 @@ build::build(build_state from, const derived_catalog& catalog, const store& s, c
 bool build::finished() const noexcept {
   const bool is_view = declared_ != nullptr && declared_->view != nullptr && !state_.of.finder;
   return state_.phase == build_phase::complete ||
-         (state_.phase == build_phase::filling && is_view && place_.shard == 0 && spans_shards(*declared_->view, place_));
+         (state_.phase == build_phase::filling && is_view && follows_all_shards(*declared_->view, place_));
 }
 
 // The journal and the index grow while they are walked. A step of a fixed size might never reach their end.
@@ -116,7 +116,7 @@ build_state build::clear(commit_item& item, std::uint64_t size) const {
 
 // A lost thread would keep a snapshot on its stack for ever. So the records are read first, and the projection stays a member.
 build_state build::fill_view(commit_item& item, std::uint64_t size) try {
-  if (spans_shards(*declared_->view, place_)) return state_.entering(build_phase::complete);  // the first shard has its rows
+  if (spans_shards(*declared_->view, place_)) return state_.entering(build_phase::complete);  // its first shard has its rows
   if (!view_) view_ = std::make_unique<projection>(std::vector{declared_->view}, store_, types_);
   auto state = state_;
   journal_follower log(types_, view_->position());

@@ -6,6 +6,7 @@
 
 #include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
+#include "core/microservices.hpp"
 #include "core/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/derived_catalog.hpp"
@@ -40,6 +41,41 @@ void check_origin(const snapshot& s, const system_declaration& system) {
     throw_format_error("this data belongs to the system '" + written_by + "', not '" + system.name +
                        "'; name that system, or choose another --data directory");
   refuse_unfinished_restore(s);
+}
+
+constexpr std::string_view microservices_key = "microservices";  // FROZEN
+
+std::vector<std::string> pieces_of(std::string_view text, char separator) {
+  std::vector<std::string> all;
+  for (std::size_t begin = 0; begin < text.size(); begin += all.back().size() + 1)
+    all.emplace_back(text.substr(begin, text.find(separator, begin) - begin));
+  return all;
+}
+
+std::vector<std::string> stored_groups(const snapshot& s) { return pieces_of(s.get(table::meta, microservices_key).value_or(""), ','); }
+
+// By context: the first one of its group.
+std::map<std::string, std::string> microservices_by_context(const std::vector<std::string>& groups) {
+  std::map<std::string, std::string> all;
+  for (const auto& group : groups)
+    for (const auto& context : pieces_of(group, '+')) all.emplace(context, group.substr(0, group.find('+')));
+  return all;
+}
+
+void check_split(const snapshot& s, const system_declaration& system) {
+  if (!has_split_changed(s, system)) return;
+  const auto stored = s.get(table::meta, microservices_key);
+  throw_format_error(
+      (stored ? "this data is split into the microservices " + std::string(*stored) : "this data is not split into microservices") +
+      with_program_name("; set cluster.contexts and cluster.microservices back. A new context must join an existing "
+                        "microservice. Only 'crema restore --microservices' changes the split"));
+}
+
+// The coordination shard has no aggregates, and its replicas run different versions of the system.
+void record_declaration(transaction& tx, const system_declaration& system, shard_position in) {
+  if (!system.microservices.empty()) tx.put(table::meta, microservices_key, split_text(system));
+  if (!is_coordination_shard(system, in.shard)) record_schema(tx, system);
+  plan_builds(tx, system);
 }
 
 void put_beginnings(transaction& tx, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history,
@@ -99,8 +135,7 @@ void prepare_to_restore(store& s, const system_declaration& system, std::uint16_
   const auto tx = s.write();
   put_beginnings(*tx, system, partitions, new_history, in);
   tx->put(table::meta, making_key, making_restored);
-  record_schema(*tx, system);
-  plan_builds(*tx, system);
+  record_declaration(*tx, system, in);
   tx->commit();
 }
 
@@ -113,6 +148,27 @@ void put_shard_position(transaction& tx, shard_position in) {
   if (in.shards == 1) return;
   tx.put(table::meta, "shard", number_key(in.shard));
   tx.put(table::meta, "shards", number_key(in.shards));
+}
+
+void split_as_stored(system_declaration& system, const snapshot& s) try {
+  auto groups = stored_groups(s);
+  if (groups.empty() || s.get(table::meta, "system") != system.name) return;
+  const auto known = microservices_by_context(groups);
+  for (const auto& c : system.contexts)
+    if (!c.service && !known.contains(c.stored_name)) groups.front() += "+" + c.stored_name;
+  split_into_microservices(system, groups);
+} catch (const std::invalid_argument& e) {
+  throw_format_error(std::string("this version cannot read the stored microservices: ") + e.what());
+}
+
+bool has_split_changed(const snapshot& s, const system_declaration& system) {
+  const auto before = stored_groups(s), now = microservice_groups(system);
+  if (before.size() != now.size()) return true;
+  const auto wanted = microservices_by_context(now);
+  return std::ranges::any_of(microservices_by_context(before), [&](const auto& stored) {
+    const auto declared = wanted.find(stored.first);
+    return declared != wanted.end() ? declared->second != stored.second : stored.first == stored.second;
+  });
 }
 
 bool keeps_creation_times(const snapshot& s) { return read_shard_position(s).shards > 1 || s.get(table::meta, "wasSharded"); }
@@ -155,6 +211,7 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
   if (tx->get(table::meta, "format")) {
     check_version(*tx);
     check_origin(*tx, system);
+    check_split(*tx, system);
     const auto stored = read_number(*tx, table::meta, "partitions").value_or(0);
     if (stored != partitions)
       throw_format_error("this data was made with node.partitions = " + std::to_string(stored) +
@@ -166,14 +223,14 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
   } else {
     put_beginnings(*tx, system, partitions, new_history, in);
   }
-  record_schema(*tx, system);
-  plan_builds(*tx, system);
+  record_declaration(*tx, system, in);
   tx->commit();
 }
 
 void check_format(const snapshot& s, const system_declaration& system) {
   check_version(s);
   check_origin(s, system);
+  check_split(s, system);
   check_schema(s, system);
 }
 

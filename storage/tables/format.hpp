@@ -38,6 +38,11 @@ type_catalog catalog_of_source(const snapshot& s, const system_declaration& syst
 shard_position read_shard_position(const snapshot& s);
 void put_shard_position(transaction& tx, shard_position in);
 
+/// Splits the system as these data are, if they are. A context that is new to them joins the first microservice. Throws storage_error.
+void split_as_stored(system_declaration& system, const snapshot& s);
+/// Whether an aggregate of these data would be in another microservice of this system.
+bool has_split_changed(const snapshot& s, const system_declaration& system);
+
 /// Whether rows store their creation time. Shards allocate numbers independently, so only times can order rows across shards. Data that
 /// were always in one shard need none.
 bool keeps_creation_times(const snapshot& s);

@@ -73,7 +73,7 @@ std::uint64_t shown_order::visit(std::span<const snapshot* const> shards, const 
   std::deque<record_finder> finders;
   for (const auto* const s : shards) finders.emplace_back(*s);
   const auto prefix = order_prefix(view);
-  const auto at = shards.front()->open(table::meta);
+  const auto at = shards[view.first_shard(static_cast<shard_id>(shards.size()))]->open(table::meta);
   for (bool there = at->seek_before(prefix + number_key(from + 1)); there && at->key().starts_with(prefix); there = at->next()) {
     auto number = tail_number(at->key());
     for (wire::reader in(at->value()); !in.done(); ++number) {

@@ -1,4 +1,5 @@
-// A view without a placement, with several shards (docs/adr/0137). The first shard has its rows, and projects the merged journals of all.
+// A view without a placement, with several shards (docs/adr/0137). The first shard of its microservice has its rows, and projects the
+// merged journals of all.
 //
 // The order of independent records depends on when they arrived, and cannot be derived again. So it is stored with the rows, for those who
 // must come to the same rows: `verify`, and the copy in another database. Format: docs/formats/tables.md.

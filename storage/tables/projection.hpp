@@ -107,6 +107,10 @@ class visible_records {
 
 /// Whether this shard's part of the view follows the journals of all shards (global_view.hpp), or is empty for that reason.
 inline bool spans_shards(const view_declaration& view, shard_position in) noexcept { return in.shards > 1 && view.is_global(); }
+/// Whether it does, and has the rows.
+inline bool follows_all_shards(const view_declaration& view, shard_position in) noexcept {
+  return spans_shards(view, in) && in.shard == view.first_shard(in.shards);
+}
 
 /// The context's views that store rows, and follow only this shard's journal.
 std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context, shard_position in = {});

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/microservices.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
@@ -37,7 +38,8 @@ meta_entries marks_after_restore(const snapshot& s, const system_declaration& sy
   for (const auto& c : system.contexts)
     if (c.service && (c.is_used(settings) || has_waiting_calls(s, c, types))) all.emplace_back(paused_key(c), "1");
   for (const auto& schedule : system.schedules)
-    if (schedule.fires_after_restore && read_shard_position(s).shard == 0) all.emplace_back(due_after_restore_key(schedule), "1");
+    if (schedule.fires_after_restore && fires_in(system, schedule, read_shard_position(s)))
+      all.emplace_back(due_after_restore_key(schedule), "1");
   return all;
 }
 
@@ -68,7 +70,7 @@ void begin_serving(store& s, const system_declaration& system, const system_sett
     const auto before = s.read();
     if (before->get(table::meta, not_served_key)) marks = marks_after_restore(*before, system, settings, now);
     for (const auto& schedule : system.schedules)
-      if (schedule.has_calendar && read_shard_position(*before).shard == 0 && !read_schedule_mark(*before, schedule.name))
+      if (schedule.has_calendar && fires_in(system, schedule, read_shard_position(*before)) && !read_schedule_mark(*before, schedule.name))
         marks.emplace_back(schedule_key(schedule.name), schedule_mark{now}.encode());
   }
   if (marks.empty()) return;

@@ -57,7 +57,7 @@ void shard_map::record_highest_old(const snapshot& now) const {
 }
 
 shard_id shard_map::of(std::uint16_t context, std::uint64_t id) const {
-  const auto by_number = shard_of(id, shards_);
+  const auto by_number = ranges_[context].of(id);
   if (!is_old(context, id)) return by_number;
   if (has_loaded_) return loaded_.numbers[context][id] == 0 ? by_number : loaded_.numbers[context][id] - 1U;
   for (shard_id shard = 0; shard < shards_; ++shard)
@@ -67,7 +67,7 @@ shard_id shard_map::of(std::uint16_t context, std::uint64_t id) const {
 }
 
 shard_id shard_map::of_request(std::uint16_t context, const idempotency_key& key) const {
-  const auto by_key = shard_of_key(key, shards_);
+  const auto by_key = shard_of_key(key, ranges_[context]);
   if (allocated_before(context) == 0) return by_key;
   if (has_loaded_) {
     const auto found = loaded_.keys.find(as_bytes(key.key));

@@ -24,7 +24,7 @@
 namespace crema::storage {
 
 /// Routes a request that creates an unplaced aggregate by its idempotency key, so that a retry finds the stored response. FROZEN.
-constexpr shard_id shard_of_key(const idempotency_key& k, shard_id shards) noexcept { return k.key[0] % shards; }
+constexpr shard_id shard_of_key(const idempotency_key& k, shard_range shards) noexcept { return shards.of(k.key[0]); }
 
 /// The shard assignments that a restore has made.
 struct restored_placement {
@@ -37,7 +37,9 @@ class shard_map {
   using states = std::function<const store&(shard_id)>;
   /// `state_of`: each shard's state. It may be empty at first.
   shard_map(states state_of, shard_id shards, const system_declaration& system)
-      : state_of_(std::move(state_of)), shards_(shards), contexts_(system.catalog().contexts), allocated_before_(contexts_.size()) {}
+      : state_of_(std::move(state_of)), shards_(shards), contexts_(system.catalog().contexts), allocated_before_(contexts_.size()) {
+    for (const auto& c : system.contexts) ranges_.push_back(c.microservice.shards(shards));
+  }
 
   const store& state_of(shard_id shard) const { return state_of_(shard); }
   shard_id of(std::uint16_t context, std::uint64_t id) const;
@@ -69,6 +71,7 @@ class shard_map {
   const shard_id shards_;
   const std::vector<stored_id> contexts_;                             // by index
   mutable std::vector<std::atomic<std::uint64_t>> allocated_before_;  // by context: the highest number that is old, + 1; 0: not known yet
+  std::vector<shard_range> ranges_;                                   // by context
   restored_placement loaded_;
   std::atomic<bool> has_loaded_{false};
 };

@@ -35,7 +35,7 @@ shard_id book_peers(const system_declaration& system, shard_position in) noexcep
 /// The shard that counts an amount which `recorder` has recorded: that of the aggregate under whose number it counts.
 inline shard_id counting_shard(const shard_map& shards, const book_declaration& book, const book_entry& entry, std::uint64_t number,
                                shard_id recorder) {
-  return entry.number ? shards.of(book.context, number) : recorder;
+  return entry.number || book.spans_microservices ? shards.of(book.context, number) : recorder;
 }
 
 }  // namespace crema::storage

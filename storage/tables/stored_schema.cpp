@@ -33,7 +33,9 @@ bool is_deliverable(const system_declaration& system, lane where, const value& p
 void check_waiting_messages(const snapshot& s, const system_declaration& system) {
   const auto types = system.catalog();
   std::map<std::string, std::uint64_t> stuck;
+  const bool is_redistributed = has_split_changed(s, system);  // so the lanes to other shards do not stay
   const auto look = [&](lane where, const value& payload, bool is_sweep = false) {
+    if (is_redistributed) where.partition = 0;
     if (!is_deliverable(system, where, payload, is_sweep))
       ++stuck["'" + std::string(payload.type().name) + "' for '" + system.contexts[where.context].name + "'"];
   };

@@ -6,11 +6,13 @@
 #include <string>
 #include <tuple>
 
+#include "base/text/text.hpp"
 #include "core/book_sums.hpp"
 #include "core/codec.hpp"
 #include "core/json.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 #include "testkit/service_requests.hpp"
 
@@ -276,27 +278,24 @@ void check_folds(const final_state& end, violations& found) {
   }
 }
 
-// "hotel-975835de1c9756ce-19-1" → "19-1": sequence and index, behind system and history.
-static std::string place_in_journal(const std::string& id) {
-  const auto index = id.rfind('-');
-  const auto sequence = index == std::string::npos || index == 0 ? std::string::npos : id.rfind('-', index - 1);
-  return sequence == std::string::npos ? id : id.substr(sequence + 1);
-}
-
 void check_delivered_notifications(const final_state& end, violations& found) {
   if (end.is_restored) return;
   std::map<std::string, std::string> due, delivered;
   for (const auto& r : end.journal)
-    for (const auto& m : r.messages)
-      if (const auto* n = m.call ? nullptr : m.payload.as<notification>()) due[name_of(m.ref)] = n->to + ": " + n->text;
+    for (const auto& m : r.messages) {
+      const auto* const n = m.call || storage::destination_shard(m.ref.where) ? nullptr : m.payload.as<notification>();
+      if (n == nullptr) continue;
+      const auto history = m.first_history != 0 ? to_hex(storage::number_key(m.first_history)) : storage::history_of(end.store);
+      const auto id = end.system.name + "-" + history + "-" + name_of({{}, m.external_id()});
+      found.expect(due.emplace(id, n->to + ": " + n->text).second, "two notifications have the id ", id);
+    }
   for (const auto& l : end.letters) {
-    const auto place = place_in_journal(l.id);
-    delivered[place] = l.to + ": " + l.text;
-    const auto at = due.find(place);
+    delivered[l.id] = l.to + ": " + l.text;
+    const auto at = due.find(l.id);
     if (at == due.end())
       found.add("notification ", l.id, " to ", l.to, " was delivered, but is not in the journal");
     else
-      found.expect(at->second == delivered[place], "notification ", l.id, " was delivered as ", delivered[place]);
+      found.expect(at->second == delivered[l.id], "notification ", l.id, " was delivered as ", delivered[l.id]);
   }
   for (const auto& [id, text] : due) found.expect(delivered.contains(id), "notification ", id, " (", text, ") was not delivered");
 }

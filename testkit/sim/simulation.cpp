@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "config/text_formats.hpp"
+#include "core/microservices.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/answer_checks.hpp"
@@ -151,7 +152,7 @@ class seeded_run {
 
  private:
   void live(fault_driver& fault_driver) {
-    const auto stretch = plan_.stretch * (plan_.nodes > 1 ? plan_.shards : 1);  // each shard's replicas take steps
+    const auto stretch = plan_.stretch * (plan_.nodes > 1 || plan_.splits ? shards_ : 1);  // each shard takes steps
     for (std::uint64_t step = 0; step < steps * stretch; ++step) {
       if (step % stretch == 0 && fault_driver.fire_fault(step / stretch) == fault_kind::restore) {
         simulated_clients_.forget_responses();
@@ -192,6 +193,7 @@ class seeded_run {
     p.declare = [this] {
       auto system = workload_.declare();
       if (plan_.ignores_placements) remove_placements(system);
+      if (plan_.splits) split_at_random(system, plan_.seed);
       if (plan_.broken) break_rules(system, *plan_.broken);
       if (plan_.broken == canary::call_before_commit) external_world_.send_when_recorded(system);
       return system;
@@ -205,8 +207,9 @@ class seeded_run {
     p.webhooks = testing::webhook_dependencies_of(furniture_.node.system, external_world_.secrets());
     if (workload_.uses_tokens) p.server.tokens = required_tokens();
     if (external_world_.has_services()) p.clock_error_max = clock_error_max;
-    if (plan_.nodes > 1) return make_cluster(p, plan_.nodes, plan_.shards, schedule_, out_.found);
-    return make_one_node(p, plan_.on_files, plan_.shards, schedule_, out_.found);
+    if (plan_.splits) shards_ = total_shards(p.declare(), plan_.shards);
+    if (plan_.nodes > 1) return make_cluster(p, plan_.nodes, shards_, schedule_, out_.found);
+    return make_one_node(p, plan_.on_files, shards_, schedule_, out_.found);
   }
 
   /// If everything is idle, time advances by `pause`.
@@ -291,7 +294,8 @@ class seeded_run {
     check_exchanges(simulated_clients_.exchanges(), out_.found);
     if (!check_views_complete(by_shard, out_.found)) return;
     if (shards.size() > 1 && out_.found.none()) {
-      auto& api = *site_->facades().front();
+      std::optional<transport> of_leaders;  // a node would wait for the other microservices
+      auto& api = plan_.splits ? of_leaders.emplace(site_->facade(), shards.front()->clock(), plan_.seed) : *site_->facades().front();
       api.confirms_reads = false;  // all replicas are up to date
       check_same_as_one_shard(by_shard, api, out_.found);
     }
@@ -324,6 +328,7 @@ class seeded_run {
 
   const workload& workload_;
   const run_plan& plan_;
+  shard_id shards_ = plan_.shards;  // of all microservices
   run_result out_;
   const furniture furniture_;
   const system_declaration system_;
@@ -370,6 +375,21 @@ fault_list with_restore(fault_list faults, std::uint64_t seed) {
 place place_of_seed(std::uint64_t seed, std::size_t nodes) {
   constexpr std::uint64_t on_files_one_in = 7;
   return nodes > 1 ? place::on_cluster : seed % on_files_one_in == 0 ? place::on_files : place::in_memory;
+}
+
+// Half of the seeds give each context a microservice of its own.
+void split_at_random(system_declaration& system, std::uint64_t seed) {
+  rng random(seed);
+  std::vector<std::string> groups;
+  const bool may_share = random.one_in(2);
+  for (const auto& c : system.contexts) {
+    if (c.service) continue;
+    if (may_share && groups.size() >= 2 && !random.one_in(3))
+      groups[random.below(groups.size())] += "+" + c.name;
+    else
+      groups.push_back(c.name);
+  }
+  split_into_microservices(system, groups);
 }
 
 run_result run(const workload& s, const run_plan& plan) { return seeded_run(s, plan).go(); }

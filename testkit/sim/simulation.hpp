@@ -31,6 +31,9 @@ struct run_plan {
   shard_id shards = 1;
   std::uint64_t stretch = 1;        ///< multiplies the run's length, with the same faults; for workloads that need many requests
   bool ignores_placements = false;  ///< so that chains, views and books cross shards
+  /// Splits the system into random microservices, each with `shards`. In a cluster, one of them may have three nodes; the others have one,
+  /// and there is a gateway.
+  bool splits = false;
 };
 
 struct run_result {
@@ -52,6 +55,8 @@ fault_list with_service_faults(fault_list faults, std::uint64_t seed);
 fault_list with_restore(fault_list faults, std::uint64_t seed);
 /// Where a seed runs by default.
 place place_of_seed(std::uint64_t seed, std::size_t nodes);
+/// The microservices of a run that `splits`.
+void split_at_random(system_declaration& system, std::uint64_t seed);
 run_result run(const workload& s, const run_plan& plan);
 
 }  // namespace crema::sim

@@ -19,11 +19,12 @@ using namespace http;
 namespace {
 
 void answer(exchange& x, const std::function<response()>& make, bool granted) {
+  auto made = x.cut ? std::nullopt : std::optional(make());  // the connection may break meanwhile
   ++x.answers;
   if (x.cut)
     x.granted_after_cut = x.granted_after_cut || granted;
   else
-    validate(x.answer.emplace(make()), x.request, x.kept);
+    validate(x.answer.emplace(std::move(*made)), x.request, x.kept);
 }
 
 bool parse(std::string_view bytes, request& into, const server_settings& limits) {
@@ -46,7 +47,10 @@ transport::transport(system_facade& facade, const actors::clock& time, std::uint
   systems_.handle_other_nodes([](const std::function<void()>& work) { work(); });
 }
 
-transport::~transport() {
+transport::~transport() { close(); }
+
+void transport::close() {
+  if (std::exchange(is_closed_, true)) return;
   systems_.handle_other_nodes({});
   for (const auto& x : open_) x->cut = true;
 }
@@ -79,20 +83,26 @@ exchange_ptr transport::send(std::string_view bytes) {
   if (!confirms_reads || !facade_.may_lag() || !is_reading(r.verb) || !systems_.find(r.target)->reads_data(r))
     route(x);
   else
-    facade_.await_linearizable([this, weak = std::weak_ptr(x)](const std::optional<rejection>& why) {
-      const auto waiting = weak.lock();
-      if (!waiting || waiting->cut) return;
-      waiting->lacked_majority = why.has_value();
-      if (why)
-        answer(
-            *waiting, [&] { return render(*why, waiting->request); }, false);
-      else
-        route(waiting);
-    });
+    facade_.await_linearizable_of(systems_.find(r.target)->reads_of(r),
+                                  [this, weak = std::weak_ptr(x)](const std::optional<rejection>& why) {
+                                    const auto waiting = weak.lock();
+                                    if (!waiting || waiting->cut) return;
+                                    waiting->lacked_majority = why.has_value();
+                                    if (why)
+                                      answer(
+                                          *waiting, [&] { return render(*why, waiting->request); }, false);
+                                    else
+                                      route(waiting);
+                                  });
   return x;
 }
 
-void transport::route(const exchange_ptr& x) try {
+void transport::route(const exchange_ptr& x) {
+  if (!facade_.queries_wait({})) return route_now(x);
+  run_blocking([this, x] { is_closed_ ? void() : route_now(x); });
+}
+
+void transport::route_now(const exchange_ptr& x) try {
   execute_action(x, http::route(*systems_.find(x->request.target), x->request));
 } catch (const query_rejected& e) {
   answer(
@@ -127,9 +137,16 @@ void transport::ask(const exchange_ptr& x, ask_plan plan) {
   auto command = plan.command;
   x->plan.emplace(std::move(plan));
   const auto* at = systems_.find(x->request.target);
-  facade_.ask(std::move(command), [x, at](const command_response& a) {
-    answer(
-        *x, [&] { return answered(*at, x->request, *x->plan, a); }, !a.refused);
+  facade_.ask(std::move(command), [this, x, at](const command_response& a) {
+    const auto respond = [x, at, a] {
+      const auto make = [&] {
+        try {
+          return answered(*at, x->request, *x->plan, a);
+        } catch (const query_rejected& e) { return render(e.why(), x->request); }
+      };
+      answer(*x, make, !a.refused);
+    };
+    !x->cut&& a.refused&& facade_.queries_wait({}) ? run_blocking(respond) : respond();  // to say why, its row may be read
   });
 }
 

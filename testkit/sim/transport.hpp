@@ -40,9 +40,14 @@ class transport {
   exchange_ptr send(std::string_view bytes);
 
   bool confirms_reads = true;  ///< false: for a canary
+  /// Runs work that waits for other nodes. It must end before this is destroyed.
+  std::function<void(std::function<void()>)> run_blocking = [](const std::function<void()>& work) { work(); };
+  /// Breaks all connections.
+  void close();
 
  private:
   void route(const exchange_ptr& x);
+  void route_now(const exchange_ptr& x);
   void execute_action(const exchange_ptr& x, http::action todo);
   void ask(const exchange_ptr& x, http::ask_plan plan);
   static void operate(const exchange_ptr& x, const http::operation_plan& plan);
@@ -55,6 +60,7 @@ class transport {
   http::router systems_;
   std::uint64_t id_state_;  // of the generator for trace ids
   std::vector<exchange_ptr> open_;
+  bool is_closed_ = false;
 };
 
 }  // namespace crema::sim

@@ -102,7 +102,7 @@ TEST_CASE("across shards: given a silent shard, then its asks are refused at onc
 
   const auto second = w.place_order({from_site(1)}), other = w.place_order({from_site(2, 5)});
   w.run_until_idle();
-  CHECK_THAT(second->answer->refused->detail, Contains("shard 1, which does not answer"));
+  CHECK_THAT(second->answer->refused->detail, Contains("Shard 1 does not answer"));
   CHECK(other->ok());
   CHECK(w.reported().largest == 5);
   const auto health = w[0].node().health();

@@ -37,4 +37,12 @@ TEST_CASE("placement: a node that is drained has a replica only where the others
   CHECK(replica_placement{1, 3}.among(nodes_up_to(1), {"n1"}) == names{"n1"});
 }
 
+TEST_CASE("placement: a microservice's shard is on its own nodes, and the coordination shard on one node of each") {
+  const node_rows nodes{{"a1", {1, "", "a"}}, {"a2", {2, "", "a"}}, {"b", {3, "", "b"}}, {"gateway", {4, ""}}};
+  CHECK(replica_placement{1, 3, "a"}.among(nodes, {}) == names{"a2", "a1"});
+  CHECK(replica_placement{2, 3, "b"}.among(nodes, {"b"}) == names{"b"});
+  CHECK(replica_placement{0, 64, "", true}.among(nodes, {}) == names{"a1", "b", "gateway"});
+  CHECK(replica_placement{0, 64, "", true}.among(nodes, {"a1"}) == names{"a2", "b", "gateway"});
+}
+
 }  // namespace crema::cluster::replica_placement_test

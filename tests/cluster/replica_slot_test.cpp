@@ -17,7 +17,11 @@ using action = std::function<void(replica_slot&)>;
 struct node : testing::scratch_disk {
   /// One process, from its start to its end.
   void run(const action& act) {
+    struct : storage::commit_order {  // without one, the store would close as a standalone node's does
+      void commit(std::string_view) override { FAIL("no actors run"); }
+    } of_cluster;
     replica_dependencies parts;
+    parts.order = &of_cluster;
     parts.directory = root;
     parts.storage = storage::log_options_of(testing::small_store());
     parts.storage.log.segment_bytes = 16'384;

@@ -129,7 +129,7 @@ TEST_CASE("shard router: a shard without a majority is named or left out, and is
   whole.await_linearizable([&](const std::optional<rejection>& why) { refusal = why.value().detail; });
   CHECK(refusal == "Shard " + std::to_string(shard) + " is unavailable. No majority.");
   page_request wanted{0, 8, {}};
-  whole.await_available_shards([&](const result<shard_mask>& missing) { wanted.without_shards = *missing; });
+  whole.await_available_shards({}, [&](const result<shard_mask>& missing) { wanted.without_shards = *missing; });
   CHECK(ids(*whole.list({}, wanted)) == (shard == 0 ? numbers{1, 2, 4, 5, 7, 8} : numbers{1, 3, 4, 6, 7, 9}));
   CHECK(down.awaited == 1);
 }
@@ -233,7 +233,7 @@ TEST_CASE("shard router: while it does not know where old numbers live, it reads
   shard_router whole{{{&t.shards[0], &t.shards[1], &t.shards[2]}, rows_max, 1, &shard_map}};
   t.shards[1].is_remote = true;
   std::optional<rejection> refused;
-  whole.await_linearizable_of(3, [&](const std::optional<rejection>& why) { refused = why; });
+  whole.await_linearizable_of({collection_ref{}, 3}, [&](const std::optional<rejection>& why) { refused = why; });
   CHECK(refused.has_value());
   CHECK_FALSE(whole.ready());
 }

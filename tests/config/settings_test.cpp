@@ -21,6 +21,8 @@ const std::vector<flag> company{{"notify.webhookUrl", "https://receiver.example"
                                 {"security.keysFile", "keys.json", "--set"},
                                 {"cluster.node", "n1", "--set"},
                                 {"cluster.shards", "3", "--set"},
+                                {"cluster.join", "127.0.0.1:7001", "--set"},
+                                {"cluster.contexts", "tab", "--set"},
                                 {"payment.slow.maxMs", "2", "--set"},
                                 {"tab.slow.maxMs", "2", "--set"},
                                 {"pages.slow.maxMs", "2", "--set"}};

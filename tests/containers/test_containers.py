@@ -119,6 +119,42 @@ def test_a_backup_can_be_taken_out_of_a_container(containers):
         containers.attempt("podman", "rm", "-f", "-t", "0", "crema-test_crema_1")
 
 
+def test_orders_go_on_while_the_container_of_a_microservice_is_dead(containers):
+    base = f"http://127.0.0.1:{containers.port}"
+    names = [name for name, service in SERVICES.items() if service["profiles"] == ["services"]]
+
+    def place():
+        return requests.post(f"{base}/orders", json=order_body("01012345678"), timeout=10)
+
+    def drinks():
+        answer = requests.get(f"{base}/drinks", timeout=10)
+        return answer.json()["page"]["totalElements"] if answer.ok else answer.text
+
+    def crema(*arguments):
+        return containers.run("podman", "exec", "crema-test_gateway_1", "crema", *arguments)
+
+    containers.up(*names)
+    try:
+        wait_until(lambda: all(map(containers.is_well, names)), 90, "all containers", pause_s=0.5)
+        placed = {one["name"]: one["nodes"] for one in json.loads(crema("cluster", "status", "--json"))["microservices"]}
+        assert placed == {name: [name] for name in ("order", "payment", "sale", "drink", "customercenter")}
+
+        crema("fault", "add", "payment", "--kind", "crash", "--count", "1")
+        assert place().status_code == 201
+        wait_until(lambda: "an injected fault fired" in containers.attempt("podman", "logs", "crema-test_payment_1").stderr, 20, "the crash", pause_s=0.5)
+
+        containers.run("podman", "kill", "crema-test_drink_1")
+        assert place().status_code == 201
+        wait_until(lambda: "The microservice 'drink' is unavailable" in str(drinks()), 30, "the refusal names the microservice")
+        containers.run("podman", "start", "crema-test_drink_1")
+        wait_until(lambda: drinks() == 2, 60, "both drinks")
+    finally:
+        for name in (*names, "certificates"):
+            print(containers.attempt("podman", "logs", "--tail", "20", f"crema-test_{name}_1").stderr)
+        for name in (*names, "certificates"):
+            containers.attempt("podman", "rm", "-f", "-t", "0", f"crema-test_{name}_1")
+
+
 def test_three_nodes_behind_one_address_survive_the_loss_of_one(containers):
     base = f"http://127.0.0.1:{containers.port}"
 

@@ -73,6 +73,7 @@ def test_a_patch_under_a_key_is_answered_as_the_first_time(node, phone):
     assert node.get(f"/drinks/{drink}").json()["status"] == "Made"
 
 
+@pytest.mark.one_microservice
 def test_one_key_on_two_paths_is_422(node, phone):
     drink = drink_of(node, place(node, phone))
     assert set_status(node, f"/drinks/{drink}", "Receipted", headers=key(phone)).status_code == 200

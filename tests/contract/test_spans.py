@@ -33,6 +33,7 @@ def one(spans, kind, name):
     return found[0]
 
 
+@pytest.mark.one_microservice
 def test_an_order_from_the_callers_span_down_to_the_notification(node, phone):
     place(node, phone, headers={"traceparent": f"00-{TRACE}-{CALLER}-01"})
     nothing_under_way(node)

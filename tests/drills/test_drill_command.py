@@ -34,12 +34,12 @@ def leftovers(directory):
 
 
 @contextlib.contextmanager
-def under_load(directory, *arguments):
-    """Yields the drill's process once it has reported an accepted request."""
+def under_load(directory, *arguments, until=r" [1-9]\d* accepted,"):
+    """Yields the drill's process once it has printed a matching line: by default, one that reports an accepted request."""
     with subprocess.Popen(["env", "--default-signal", f"TMPDIR={directory}", BINARY, "drill", *arguments], text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True) as drill:
         try:
-            assert any(re.search(r" [1-9]\d* accepted,", line) for line in drill.stdout)
+            assert any(re.search(until, line) for line in drill.stdout)
             yield drill
         finally:
             drill.kill()
@@ -50,7 +50,7 @@ def under_load(directory, *arguments):
 
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("name, measurements", [pytest.param(name, count, id=name) for name, count in
-                                                {"breaker": None, "scale": 2, "rolling": 1, "down": 3, "zombie": 1, "supervisor": 8}.items()])
+                                                {"breaker": None, "scale": 4, "rolling": 1, "down": 3, "zombie": 1, "supervisor": 8}.items()])
 def test_passes(tmp_path, name, measurements, system):
     ignored = {"CREMA_PAYMENT__PROVIDER": "invalid", "http_proxy": "http://127.0.0.1:1", "no_proxy": ""}
     done = run("drill", name, system, "--seconds", SECONDS, env={**os.environ, **ignored, "TMPDIR": str(tmp_path)}, timeout=300)
@@ -68,8 +68,10 @@ def test_passes(tmp_path, name, measurements, system):
     if name == "breaker":
         assert len(re.findall(r"^Accepted from .* % of the capacity of", done.stdout, re.MULTILINE)) == len(overload["customers"])
         assert f"pause for up to {overload['pauseMsMax']} ms" in done.stdout and overload.get("originalLoad", "") in done.stdout
+    partner = DEFINITIONS[system].get("followUp", DEFINITIONS[system])["partner"]
+    if name == "scale":
+        assert re.findall(r"Adding the node \S+ to the microservice (\S+)", done.stdout) == [partner] * 2
     if name == "supervisor":
-        partner = DEFINITIONS[system].get("followUp", DEFINITIONS[system])["partner"]
         restart, escalation = "restarts it after", "has exceeded"
         assert re.findall(f"(\\S+) ended: (\\S+) ({restart}|{escalation})", done.stdout.replace(f"{partner}/", "")) == [
             ("partition-0", "bulkhead", restart), ("bulkhead", "supervisor", restart), ("supervisor", "root", restart),
@@ -113,13 +115,34 @@ def test_lost_orders_fail_the_drill(tmp_path):
         assert drill.wait(60) == 1
 
 
-def inject(directory, **fault):
-    """Into the only node of the drill."""
+def arguments_of(pid):
+    return pathlib.Path(f"/proc/{pid}/cmdline").read_text()
+
+
+def management_api(directory):
+    """The URL and the token of the drill's gateway, or of its only node."""
     workspace = next(directory.iterdir())
-    token = json.loads((workspace / "settings.json").read_text())["http"]["managementToken"]
-    arguments = pathlib.Path(f"/proc/{int((workspace / 'n1/lock').read_text())}/cmdline").read_text()
-    address = re.search("--listen=([^\0]+)", arguments)[1]
-    requests.post(f"http://{address}/actuator/faults", json=fault, headers={"Authorization": f"Bearer {token}"}, timeout=30).raise_for_status()
+    lock = next(path for name in ("gateway", "n1") for path in sorted(workspace.glob(f"{name}/**/lock")))
+    address = re.search("--listen=([^\0]+)", arguments_of(int(lock.read_text())))[1]
+    return f"http://{address}", json.loads((workspace / "settings.json").read_text())["http"]["managementToken"]
+
+
+def inject(directory, **fault):
+    url, token = management_api(directory)
+    requests.post(f"{url}/actuator/faults", json=fault, headers={"Authorization": f"Bearer {token}"}, timeout=30).raise_for_status()
+
+
+def test_a_killed_microservice_has_no_process_and_the_command_line_names_it(tmp_path):
+    with under_load(tmp_path, "down", "--seconds", "600", until="ok  The gateway reports sale as down"):
+        running = re.findall("--contexts=([^\0]+)", "".join(map(arguments_of, processes_of(tmp_path))))
+        assert sorted(running) == ["customercenter", "drink", "none", "order", "payment"]
+        url, token = management_api(tmp_path)
+        status = run("cluster", "status", "--url", url, "--token", token).stdout
+        assert re.findall(r"^(\w+) +(UP|DOWN) +\1 +(\d) +\1$", status, re.MULTILINE) == [
+            ("customercenter", "UP", "1"), ("drink", "UP", "2"), ("order", "UP", "3"), ("payment", "UP", "4"), ("sale", "DOWN", "5")], status
+        assert re.search("^node +microservice +role", status, re.MULTILINE) and re.search("^drink +drink +leads", status, re.MULTILINE)
+        health = run("health", "--url", url, "--token", token).stdout
+        assert health.startswith("DOWN\n  microservices DOWN: sale\n  microservices UP: customercenter, drink, order, payment\n"), health
 
 
 def first_failure(drill):

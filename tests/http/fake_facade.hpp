@@ -179,7 +179,7 @@ class facade : public shard_facade {
     if (has_majority) go(std::nullopt);
   }
 
-  bool queries_wait(std::optional<std::uint64_t>) const noexcept override { return is_remote; }
+  bool queries_wait(const query_scope&) const noexcept override { return is_remote; }
 
   bool lags = false, is_remote = false;
   std::atomic<bool> has_majority{true};

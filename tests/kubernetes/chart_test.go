@@ -8,6 +8,8 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"reflect"
+	"sort"
 	"strings"
 	"testing"
 	"time"
@@ -45,7 +47,8 @@ func valuesOf(t *testing.T, example string) map[string]interface{} {
 
 // objects are those of one rendered chart, by their kind.
 type objects struct {
-	set       *apps.StatefulSet
+	set       *apps.StatefulSet // the last one
+	sets      map[string]*apps.StatefulSet
 	pods      map[string]core.PodTemplateSpec // the nodes' and the jobs'
 	services  map[string]*core.Service
 	settings  map[string]*core.ConfigMap
@@ -66,7 +69,7 @@ func decode(t *testing.T, texts map[string]string) objects {
 		}
 	}
 	decoder := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
-	all := objects{pods: map[string]core.PodTemplateSpec{}, services: map[string]*core.Service{}, settings: map[string]*core.ConfigMap{}}
+	all := objects{sets: map[string]*apps.StatefulSet{}, pods: map[string]core.PodTemplateSpec{}, services: map[string]*core.Service{}, settings: map[string]*core.ConfigMap{}}
 	for name, text := range texts {
 		if strings.HasSuffix(name, "NOTES.txt") {
 			continue
@@ -87,7 +90,7 @@ func decode(t *testing.T, texts map[string]string) objects {
 			}
 			switch o := object.(type) {
 			case *apps.StatefulSet:
-				all.set = o
+				all.set, all.sets[o.Name] = o, o
 				all.pods[o.Name] = o.Spec.Template
 			case *core.Pod:
 				all.pods[o.Name] = core.PodTemplateSpec{ObjectMeta: o.ObjectMeta, Spec: o.Spec}
@@ -127,7 +130,7 @@ func forEachExample(t *testing.T, look func(t *testing.T, o objects)) {
 }
 
 func TestLint(t *testing.T) {
-	all := map[string]map[string]interface{}{"no values": {}}
+	all := map[string]map[string]interface{}{"no values": {}, "microservices": valuesOf(t, "microservices")}
 	for _, example := range examples {
 		all[example] = valuesOf(t, example)
 	}
@@ -335,6 +338,62 @@ func TestAnUpgradeKeepsOnlyTheAutoscalersNumberOfPods(t *testing.T) {
 	}
 }
 
+// microservicesWith renders that example with further values.
+func microservicesWith(t *testing.T, text string) objects {
+	t.Helper()
+	values, err := chartutil.ReadValues([]byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	texts, err := render("shop", chartutil.CoalesceTables(values, valuesOf(t, "microservices")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return decode(t, texts)
+}
+
+// Requests go to the gateways. All other objects cover every node.
+func TestSelectorsOfMicroservices(t *testing.T) {
+	o := microservicesWith(t, "{serviceMonitor: {enabled: true}, spread: required}")
+	all := "shop-customercenter shop-drink shop-gateway shop-order shop-payment shop-sale"
+	want := func(what string, selector map[string]string, expected string) {
+		var found []string
+		for name, pod := range o.pods {
+			if labels.SelectorFromSet(selector).Matches(labels.Set(pod.Labels)) {
+				found = append(found, name)
+			}
+		}
+		sort.Strings(found)
+		if strings.Join(found, " ") != expected {
+			t.Errorf("%s selects %v instead of %s", what, found, expected)
+		}
+	}
+	for name, set := range o.sets {
+		want(name, set.Spec.Selector.MatchLabels, name)
+		apart := set.Spec.Template.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
+		want("the anti-affinity of "+name, apart[0].LabelSelector.MatchLabels, name)
+		want("the Service of "+name, o.services[set.Spec.ServiceName].Spec.Selector, all)
+	}
+	want("the API", o.services["shop"].Spec.Selector, "shop-gateway")
+	want("the PodDisruptionBudget", o.budgets[0].Spec.Selector.MatchLabels, all)
+	want("the NetworkPolicy", o.policies[0].Spec.PodSelector.MatchLabels, all)
+	for name, s := range o.services {
+		if labels.SelectorFromSet(o.monitors[0].Spec.Selector.MatchLabels).Matches(labels.Set(s.Labels)) != (name == "shop-nodes") {
+			t.Errorf("the ServiceMonitor and the Service %s: %v", name, s.Labels)
+		}
+	}
+}
+
+func TestOneMicroserviceIsScaledOrDeployedAlone(t *testing.T) {
+	before := microservicesWith(t, "{}")
+	after := microservicesWith(t, "microservices: {payment: {extraNodes: 1}, drink: {imageTag: next}}")
+	before.sets["shop-drink"].Spec.Template.Spec.Containers[0].Image = "crema:next"
+	*before.sets["shop-payment"].Spec.Replicas = 4
+	if !reflect.DeepEqual(before, after) {
+		t.Errorf("expected %v, but found %v", before.sets, after.sets)
+	}
+}
+
 func TestRefusals(t *testing.T) {
 	for _, refused := range []struct{ example, values, sentence string }{
 		{"node", "settings: {security.insecure: false}", "it cannot tell who they are"},
@@ -351,6 +410,12 @@ func TestRefusals(t *testing.T) {
 		{"everything", "extraNodes: 1", "The autoscaler owns the number of nodes"},
 		{"everything", "shards: 4", "an added node would lead nothing"},
 		{"cluster", "settings: {cluster.shards: 3}", "use the value shards"},
+		{"cluster", "settings: {cluster.contexts: drink}", "use the value microservices"},
+		{"microservices", "cluster: {secret: ''}", "Several nodes know each other by certificates"},
+		{"microservices", "shards: 13", "each of 5 microservices can have 12 at most"},
+		{"microservices", "microservices: {drink: {extraNodes: 1}}", "extraNodes must be less than nodes"},
+		{"microservices", "microservices: {drink: {nodes: 2}}", "nodes must be one of the following"},
+		{"microservices", "autoscaling: {enabled: true}", "does not scale microservices"},
 		{"cluster", "extraNodes: 3", "extraNodes must be less than nodes"},
 	} {
 		values, err := chartutil.ReadValues([]byte(refused.values))

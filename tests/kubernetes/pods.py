@@ -1,4 +1,4 @@
-"""Runs the pods of a rendered StatefulSet as local processes, with the environment, settings and files that a kubelet would provide.
+"""Runs the pods of rendered StatefulSets as local processes, with the environment, settings and files that a kubelet would provide.
 
 Pod names are mapped to loopback, and mounts under /etc/crema to a separate directory for each pod.
 """
@@ -19,11 +19,16 @@ class Release:
     def __init__(self, directory, manifest, secrets):
         self.directory, self.secrets = pathlib.Path(directory), secrets
         self.objects = {(o["kind"], o["metadata"]["name"]): o for o in yaml.safe_load_all(manifest)}
-        self.set = next(o for (kind, _), o in self.objects.items() if kind == "StatefulSet")
+        self.sets = {name: o for (kind, name), o in self.objects.items() if kind == "StatefulSet"}
         self.links = {}
 
     def pod(self, number):
-        return Pod(self, f"{self.set['metadata']['name']}-{number}")
+        """Of the only StatefulSet."""
+        [name] = self.sets
+        return Pod(self, f"{name}-{number}")
+
+    def pod_names(self):
+        return [f"{name}-{number}" for name, o in self.sets.items() for number in range(o["spec"]["replicas"])]
 
     def link_of(self, name):
         return self.links.setdefault(name, f"127.0.0.1:{free_port()}")
@@ -42,13 +47,13 @@ class Pod(Node):
     def __init__(self, release, name):
         super().__init__(release.directory / name)
         self.release, self.name = release, name
-        self.spec = release.set["spec"]["template"]["spec"]
+        self.spec = release.sets[name.rpartition("-")[0]]["spec"]["template"]["spec"]
         self.container = self.spec["containers"][0]
         self.mount()
 
     def localized(self, text):
         """Replaces pod names and container paths with their local equivalents."""
-        text = re.sub(r"([a-z]+-\d+)\.[a-z]+-nodes:7000", lambda found: self.release.link_of(found[1]), text)
+        text = re.sub(r"([a-z-]+-\d+)\.[a-z]+-nodes:7000", lambda found: self.release.link_of(found[1]), text)
         return text.replace("0.0.0.0:7000", self.release.link_of(self.name)).replace("/etc/crema", f"{self.directory}/etc")
 
     def mount(self):

@@ -13,7 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
 from cluster import answered, shards_led  # noqa: E402
 from crema import REPOSITORY, free_port, order_body, run, total, wait_until  # noqa: E402
-from pods import Release  # noqa: E402
+from pods import Pod, Release  # noqa: E402
 from siege import Siege  # noqa: E402
 
 MODULE = REPOSITORY / "tests" / "kubernetes"
@@ -125,6 +125,32 @@ def test_one_node_becomes_three(tmp_path):
         assert [total(pod, "orders") for pod in running] == [1, 1, 1]
     finally:
         for pod in running:
+            pod.kill9()
+
+
+@pytest.mark.parametrize("grouped", [False, True], ids=["each", "grouped"])
+def test_microservices_serve_one_system(tmp_path, grouped):
+    text = (EXAMPLES / "microservices.yaml").read_text()
+    expected = {name: [f"crema-{name}-0"] for name in ("order", "sale", "drink", "customercenter")}
+    expected["payment"] = [f"crema-payment-{number}" for number in range(3)]
+    if grouped:
+        text = text.replace("  sale: {}\n", "").replace("order: {}", "order: {with: [sale]}")
+        del expected["sale"]
+    (tmp_path / "values.yaml").write_text(text)
+    release = Release(tmp_path, rendered(tmp_path / "values.yaml"), {})
+    release.secrets["crema-peers"] = certificates(tmp_path / "peers", *release.pod_names())
+    running = {}
+    try:
+        for name in release.pod_names():
+            running[name] = Pod(release, name).launch()
+        for pod in running.values():
+            wait_until(pod.is_ready_or_dead, 60, "readiness")
+        gateway = running["crema-gateway-0"]
+        assert {one["name"]: sorted(one["nodes"]) for one in gateway.get("/actuator/cluster").json()["microservices"]} == expected
+        assert answered(lambda: gateway.post("/orders", json=order_body())).status_code == 201
+        wait_until(lambda: total(gateway, "drinks") == 1, 30, "the drink")
+    finally:
+        for pod in running.values():
             pod.kill9()
 
 

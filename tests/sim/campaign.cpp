@@ -11,6 +11,7 @@
 #include "testkit/sim/shrink.hpp"
 #include "tests/sim/isolation.hpp"
 #include "tests/sim/liveness.hpp"
+#include "tests/sim/outage.hpp"
 #include "tests/sim/shards.hpp"
 
 namespace crema::sim {
@@ -58,7 +59,7 @@ void tell_failure(std::ostream& out, const workload& s, const run_plan& plan, co
 }
 
 place place_of_one_node(const campaign& c, std::uint64_t seed) {
-  const bool on_files = c.broken ? is_of_files(*c.broken) : c.on_files || place_of_seed(seed, 1) == place::on_files;
+  const bool on_files = c.broken ? is_of_files(*c.broken) : c.on_files || (place_of_seed(seed, 1) == place::on_files && !c.microservices);
   return on_files ? place::on_files : place::in_memory;
 }
 
@@ -87,7 +88,7 @@ void tell_journal(std::ostream& out, const final_state& end) {
 // Eleven has no factor in common with the number of systems, so each gets its share.
 bool passes_isolation(const campaign& c, const workload& s, std::uint64_t seed, std::ostream& out) {
   constexpr std::uint64_t one_in = 11;
-  if (seed % one_in != 0 || c.nodes > 1 || c.payments || c.unplaced || c.faults || c.broken) return true;
+  if (seed % one_in != 0 || c.nodes > 1 || c.payments || c.unplaced || c.microservices || c.faults || c.broken) return true;
   const auto found = run_isolation(s, seed);
   if (found.none()) return true;
   out << "seed " << seed << " of " << s.system << " fails:\n";
@@ -162,6 +163,21 @@ std::optional<std::uint64_t> run_liveness_campaign(const campaign& c, std::ostre
   return std::nullopt;
 }
 
+std::optional<std::uint64_t> run_outage_campaign(const campaign& c, std::ostream& out) {
+  const stretch time(c);
+  auto seed = c.first;
+  for (; time.has(seed); ++seed) {
+    const auto s = workload_of(c, seed);
+    const auto found = run_outage(s, seed);
+    if (found.none()) continue;
+    for (const auto& text : found.all()) out << "  " << text << '\n';
+    out << "again:  crema-sim --microservices --nodes 3 --system " << s.system << " --replay " << seed << std::endl;
+    return seed;
+  }
+  out << seed - c.first << " runs: all is well (" << std::fixed << std::setprecision(1) << time.seconds() << " s)\n";
+  return std::nullopt;
+}
+
 }  // namespace
 
 workload workload_of(const campaign& c, std::uint64_t seed) {
@@ -177,10 +193,11 @@ run_plan plan_of(const campaign& c, std::uint64_t seed) {
   const auto where = nodes > 1 ? place::on_cluster : place_of_one_node(c, seed);
   auto drawn = faults_of(seed, where);
   if (c.payments) drawn = with_service_faults(with_skips_to_timers(std::move(drawn), seed), seed);
-  if (c.payments && where == place::in_memory && c.shards <= 1) drawn = with_restore(std::move(drawn), seed);
+  if (c.payments && where == place::in_memory && c.shards <= 1 && !c.microservices) drawn = with_restore(std::move(drawn), seed);
   run_plan plan{seed, c.faults.value_or(drawn), c.broken, where == place::on_files, nodes};
   plan.shards = std::max<shard_id>(1, c.shards);
   plan.ignores_placements = c.unplaced;
+  plan.splits = c.microservices;
   if (c.payments && nodes == 1 && seed % 2 == 0) plan.stretch = 3;  // so that more orders are refunded while the dashboard and the bank act
   return plan;
 }
@@ -190,6 +207,7 @@ std::string replay_command(const workload& s, const run_plan& plan) {
   if (!s.services.empty()) command += " --payments";
   if (plan.shards > 1) command += " --shards " + std::to_string(plan.shards);
   if (plan.ignores_placements) command += " --unplaced";
+  if (plan.splits) command += " --microservices";
   if (plan.on_files) command += " --on-files";
   if (plan.nodes > 1) command += " --nodes " + std::to_string(plan.nodes);
   command += " --faults " + to_text(plan.faults);
@@ -199,6 +217,7 @@ std::string replay_command(const workload& s, const run_plan& plan) {
 
 std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out) {
   if (c.liveness) return run_liveness_campaign(c, out);
+  if (c.microservices && c.nodes > 1) return run_outage_campaign(c, out);
   if (c.runs_system_of_shards()) return run_shards_campaign(c, out);
   const stretch time(c);
   tally all;

@@ -22,13 +22,14 @@ struct campaign {
   std::size_t nodes = 1;         ///< cluster size for all runs
   bool payments = false;         ///< runs the café, with a payment provider and service faults
   bool unplaced = false;         ///< ignores the systems' placements
-  shard_id shards = 0;           ///< > 0: of those two; without them, of the system in shards.hpp
+  bool microservices = false;    ///< splits the systems at random
+  shard_id shards = 0;           ///< > 0: of those three; without them, of the system in shards.hpp
   std::string broken_in_shards;  ///< one of shards_canaries; empty: none
   bool liveness = false;         ///< the runs of liveness.hpp instead
   bool verbose = false;          ///< a line for each run
   bool journal = false;          ///< a line for each record of each run
 
-  bool runs_system_of_shards() const noexcept { return shards > 0 && !payments && !unplaced; }
+  bool runs_system_of_shards() const noexcept { return shards > 0 && !payments && !unplaced && !microservices; }
 };
 
 /// The workload for a seed. Throws std::invalid_argument for an unknown system.

@@ -174,6 +174,11 @@ TEST_CASE("checks: messages of one sender that are consumed out of order are det
 
 TEST_CASE("checks: a notification that was not delivered, differs, or is in no record is found") {
   made_up m;
+  {
+    const auto tx = m.store->write();
+    tx->put(storage::table::meta, "history", "00c0ffee");
+    tx->commit();
+  }
   auto& sent = m.sends(m.order_record(1), {in_payment, 1, {}});
   sent.payload = value::of(notification{"010", "Your Order is Ordered"});
   CHECK(says(m.look(check_delivered_notifications), "was not delivered"));

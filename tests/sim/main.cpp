@@ -26,6 +26,8 @@ Examples:
   crema-sim --shards 3 --seeds 500                asks and messages between shards, and restores into other numbers of them
   crema-sim --nodes 5 --shards 3 --seeds 50       the same on replicas that move, and reads under leases
   crema-sim --nodes 3 --shards 3 --unplaced       the five systems, with chains that cross nodes
+  crema-sim --microservices                       the five systems, split at random; also with --shards and --payments
+  crema-sim --microservices --nodes 3             each microservice on nodes of its own, and killed in turn
   crema-sim --liveness --seeds 84 --verbose       what still works while nodes are down, deaf, slow or cut off
   crema-sim --payments                            orders that are paid at providers that lie; also with --nodes and --shards
   crema-sim --system hotel --replay 17            one seed, with the faults that it draws, twice
@@ -102,6 +104,8 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(2, 16));
   app.add_flag("--unplaced", c.unplaced, "Ignore the systems' placements, so that their chains, views and books cross shards")
       ->needs("--shards");
+  app.add_flag("--microservices", c.microservices, "Split the systems at random. With --nodes, each microservice is killed in turn")
+      ->excludes("--on-files", "--canary");
   app.add_flag("--liveness", c.liveness, "Clusters under one lasting trouble each: what has a majority must go on")
       ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards");
   app.add_flag("--verbose", c.verbose, "A line for each run");

@@ -9,6 +9,7 @@ import pytest
 
 from cluster import BalancedCluster
 from crema import Node, make_random
+from microservices import Gateway
 from sandbox import Sandbox
 
 # A new node fills two log segments with zeros. At the default size, that is a large part of a short test.
@@ -79,11 +80,16 @@ def small_disk(tmp_path):
 
 @pytest.fixture(scope="module")
 def node(tmp_path_factory, request):
-    """One node with default settings for all tests of a file. With --cluster, three nodes behind a load balancer."""
+    """One node with default settings for all tests of a file. With --cluster, three nodes behind a load balancer. With
+    --microservices, their gateway."""
     kind = request.config.getoption("--cluster", None)
     shards = request.config.getoption("--shards", 1)
     more = {"shards": shards, "replicas": request.config.getoption("--replicas")} if kind else {"settings": {"cluster.shards": shards} if shards > 1 else {}}
-    shared = (BalancedCluster if kind else Node)(tmp_path_factory.mktemp("node"), system=system_of(request), **more)
+    if request.config.getoption("--microservices", False):
+        make, more = Gateway, {"shards": shards}
+    else:
+        make = BalancedCluster if kind else Node
+    shared = make(tmp_path_factory.mktemp("node"), system=system_of(request), **more)
     shared.start()
     if kind == "restarting":
         shared.restart_one_after_the_other()

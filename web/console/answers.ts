@@ -39,6 +39,7 @@ export type StuckStep = Schemas["stuckStep"];
 
 export type ClusterState = Schemas["cluster"];
 export type ClusterNode = Schemas["clusterNode"];
+export type Microservice = Schemas["microservice"];
 
 export type Setting = Schemas["setting"];
 export type FigureHistory = Schemas["history"];

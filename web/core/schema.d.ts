@@ -279,6 +279,7 @@ export type components = {
                 /** Format: int64 */
                 timedOut: number;
             };
+            unreachable?: string;
             window: {
                 /** Format: int64 */
                 calls: number;
@@ -301,6 +302,7 @@ export type components = {
             /** Format: int64 */
             committed: number;
             leader: string;
+            microservices?: components["schemas"]["microservice"][];
             node: string;
             nodes: components["schemas"]["clusterNode"][];
             problems: string[];
@@ -325,6 +327,7 @@ export type components = {
             leads?: number[];
             /** Format: double */
             load?: number;
+            microservice?: string;
             node: string;
             replicas?: number[];
             /** @enum {string} */
@@ -379,6 +382,7 @@ export type components = {
             deadLetters: number;
             /** @enum {string} */
             kind?: "service";
+            links: components["schemas"]["contextLink"][];
             /** Format: int64 */
             mailbox: number;
             name: string;
@@ -387,7 +391,38 @@ export type components = {
             /** Format: int64 */
             restarts: number;
             /** @enum {string} */
-            state: "running" | "starting" | "stopped";
+            state: "running" | "starting" | "stopped" | "unavailable";
+            /**
+             * Format: int64
+             * @description The part of `outbox` that is not due yet.
+             */
+            timers: number;
+        };
+        contextLink: {
+            /** @description It is asked. Its circuit breaker counts the asks. */
+            asks?: boolean;
+            /**
+             * Format: double
+             * @description Calls per second, during the last 5 seconds.
+             */
+            calls?: number;
+            /**
+             * Format: double
+             * @description Events for its views per second, during the last 5 seconds.
+             */
+            events?: number;
+            /**
+             * Format: double
+             * @description Messages of policies per second, during the last 5 seconds.
+             */
+            messages?: number;
+            /** @description The receiving context. */
+            name: string;
+            /**
+             * Format: double
+             * @description Notifications per second, during the last 5 seconds.
+             */
+            notifications?: number;
         };
         contextState: {
             name: string;
@@ -624,6 +659,13 @@ export type components = {
                     /** @enum {string} */
                     status: "UP" | "DOWN";
                 };
+                microservices?: {
+                    details: {
+                        [key: string]: "UP" | "DOWN";
+                    };
+                    /** @enum {string} */
+                    status: "UP" | "DOWN";
+                };
                 notifications?: {
                     /** Format: int64 */
                     failingReceivers: number;
@@ -809,6 +851,14 @@ export type components = {
             note?: string;
             /** Format: double */
             startMs: number;
+        };
+        microservice: {
+            contexts: string[];
+            name: string;
+            nodes: string[];
+            shards: number[];
+            /** @enum {string} */
+            status: "UP" | "DOWN";
         };
         outbox: {
             messages: components["schemas"]["waitingMessage"][];

@@ -71,6 +71,10 @@ export const say = texts({
     "This page is incomplete: some of the data are unavailable. It keeps trying.",
     "일부 데이터를 사용할 수 없어 이 페이지는 불완전합니다. 계속 다시 시도합니다.",
   ],
+  microservicesDown: [
+    "This page is incomplete. Microservices that are down: {names}.",
+    "이 페이지는 불완전합니다. 다운된 마이크로서비스: {names}",
+  ],
   signOut: ["Sign out", "로그아웃"],
   language: ["한국어", "English"],
   themeAuto: ["Colours: automatic", "색상: 브라우저 설정"],

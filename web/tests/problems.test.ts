@@ -12,6 +12,8 @@ const context = (name: string, more: Partial<ContextState> = {}): ContextState =
   mailbox: 0,
   restarts: 0,
   deadLetters: 0,
+  timers: 0,
+  links: [],
   ...more,
 });
 /** Has only the fields that these tests need. */

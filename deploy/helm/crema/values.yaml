@@ -1,4 +1,4 @@
-# docs/operate/kubernetes.md explains these values. examples/ has values for one node, a cluster, and all features.
+# docs/operate/kubernetes.md explains these values. examples/ has values for one node, a cluster, microservices, and all features.
 
 # cafeteria, rewards, hotel, breakfast or preorder
 system: cafeteria
@@ -17,6 +17,13 @@ extraNodes: 0
 
 # The number of shards in a cluster: 24 serve 3 to 12 nodes. Only a restore changes the number later. A standalone node ignores this value.
 shards: 24
+
+# One StatefulSet for each microservice, by its name. List every context, as a name or in `with`. `nodes` and `extraNodes` above then
+# count the gateways, and `shards` applies to each microservice.
+#   order: {with: [sale]}                    further contexts of this microservice
+#   payment: {nodes: 3, extraNodes: 1}       as above; default: 1 and 0
+#   drink: {imageTag: 0.1.1}                 default: image.tag
+microservices: {}
 
 # Settings by their names, as `crema config explain` prints them:
 #   payment.bulkhead.callTimeoutMs: 610

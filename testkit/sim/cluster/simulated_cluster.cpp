@@ -91,6 +91,7 @@ cluster::member_dependencies simulated_cluster::parts_of(machine& m) {
   p.cluster.node = m.name;
   p.cluster.shards = plan_.shards;
   p.cluster.replicas = plan_.replicas;
+  if (!plan_.microservices.empty()) p.cluster.microservice = plan_.microservices.at(m.index);
   p.cluster.peer_connections.listen = address_of_node(m.index);
   p.cluster.peer_connections.expiries = std::make_shared<tls::certificate_expiries>(*m.metrics);
   for (std::size_t other = 0; other < plan_.nodes; ++other) p.cluster.join.push_back(address_of_node(other));
@@ -120,6 +121,7 @@ void simulated_cluster::start(machine& m) {
     m.member = cluster::make_member(parts_of(m));
     m.member->start();
     m.http = std::make_unique<transport>(m.member->facade(), m.clock(), random_.below(never), plan_.webhooks, plan_.server);
+    if (!plan_.microservices.empty()) m.http->run_blocking = [&m](std::function<void()> work) { m.life->start_task(std::move(work)); };
   } catch (const std::runtime_error& e) { m.failure = e.what(); }
   m.has_started = m.failure.empty();
   reap_process();
@@ -149,8 +151,9 @@ void simulated_cluster::end(machine& m) {
   if (!m.is_up()) return;
   log_process("a node stops", m, now_);
   network_.detach(m.index);
-  m.http.reset();
+  if (m.http) m.http->close();
   m.life->kill();
+  m.http.reset();
   m.member.reset();
   m.life.reset();
   m.stopping = {};
@@ -260,7 +263,7 @@ std::string simulated_cluster::why_not_converged(shard_id shard) {
   if (leading == nullptr) return "nobody leads";
   const auto view = leading->member->host(shard).view();
   if (view.nodes.size() != machines_.size()) return "its leader does not know all nodes";
-  const auto placed = cluster::replica_placement{shard, plan_.replicas}.among(view.nodes, view.drained);
+  const auto placed = cluster::placement_of(*plan_.system, {shard, plan_.shards}, plan_.replicas).among(view.nodes, view.drained);
   if (plan_.shards > 1 && plan_.balances_leaders && placed.front() != view.node) return view.node + " leads instead of " + placed.front();
   for (auto& m : machines_) {
     auto& host = m.member->host(shard);

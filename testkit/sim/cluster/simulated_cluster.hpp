@@ -62,6 +62,7 @@ class simulated_cluster {
     http::webhook_dependencies webhooks = {};
     http::server_settings server = {};
     std::function<void(machine&, cluster::member_dependencies&)> before_start = {};
+    std::vector<std::string> microservices = {};  ///< by node, as in node_row; empty: the system is not split
   };
   static constexpr auto never = ~std::uint64_t{0};
 

@@ -14,6 +14,16 @@ namespace {
 
 using std::chrono::milliseconds;
 
+// One node for each, a gateway, and sometimes two more for one of them.
+std::vector<std::string> microservices_of_nodes(const system_declaration& system, testing::rng random) {
+  std::vector<std::string> all;
+  for (const auto& contexts : system.microservices) all.push_back(system.contexts[contexts.front()].stored_name);
+  if (all.empty()) return all;
+  if (random.one_in(2)) all.insert(all.end(), 2, std::string(all[random.below(all.size())]));
+  all.emplace_back();
+  return all;
+}
+
 // A tick of the cluster is one millisecond for the actors, so that a run has room for many elections.
 class site_of_cluster final : public site {
  public:
@@ -23,26 +33,29 @@ class site_of_cluster final : public site {
         schedule_(schedule),
         random_(plan_.transport_seed),
         found_(found),
-        cluster_({.system = std::make_shared<const system_declaration>(plan_.declare()),
+        system_(std::make_shared<const system_declaration>(plan_.declare())),
+        microservices_(microservices_of_nodes(*system_, testing::rng(plan_.disk_seed))),
+        cluster_({.system = system_,
                   .actors = plan_.actors,
                   .seed = plan_.disk_seed,
-                  .nodes = nodes,
+                  .nodes = microservices_.empty() ? nodes : microservices_.size(),
                   .shards = shards,
                   .balances_leaders = false,
                   .actors_moment = milliseconds(1),
                   .webhooks = plan_.webhooks,
                   .server = plan_.server,
-                  .before_start = std::bind_front(&site_of_cluster::before_start, this)},
+                  .before_start = std::bind_front(&site_of_cluster::before_start, this),
+                  .microservices = microservices_},
                  found) {
     for (auto& m : machines_) m.drifts_one_in = random_.one_in(2) ? 0 : 5 + random_.below(50);
   }
 
-  // No more than a majority comes back at first, and has to find a leader.
+  // No more than a majority comes back at first, and has to find a leader. Microservices need all of their nodes.
   void restart() override {
     constexpr std::int64_t limit_ms = 20'000;
     for (auto& m : machines_) cluster_.kill(m);
     const auto first_away = random_.below(machines_.size());
-    for (std::size_t i = 0; i < (machines_.size() - 1) / 2; ++i)
+    for (std::size_t i = 0; microservices_.empty() && i < (machines_.size() - 1) / 2; ++i)
       machines_[(first_away + i) % machines_.size()].starts_at = simulated_cluster::never;
     for (const auto end_ms = now_ms_ + limit_ms; acting().empty() && now_ms_ < end_ms;) take_step(milliseconds(1));
     found_.expect(!acting().empty(), "all nodes were off, a majority of them is back, and nobody leads");
@@ -107,6 +120,14 @@ class site_of_cluster final : public site {
       default: return false;
     }
   }
+  void kill_microservice(shard_id index) override {
+    cluster_.calm();  // a lost query is repeated by the actors' clock, which is too slow here
+    for (auto& m : machines_) {
+      if (microservices_.at(m.index) != system_->contexts[system_->microservices.at(index).front()].stored_name) continue;
+      cluster_.kill(m);
+      m.starts_at = simulated_cluster::never;
+    }
+  }
   void heal() override {
     cluster_.peer_connections().repair();
     cluster_.disk().forget_faults();
@@ -114,6 +135,7 @@ class site_of_cluster final : public site {
       m.commits->clear();
       if (plan_.clock_error_max) m.clock().reset_wall_clock();
       m.has_started = true;
+      if (m.starts_at == simulated_cluster::never) m.starts_at = 0;
     }
   }
 
@@ -162,6 +184,8 @@ class site_of_cluster final : public site {
   testing::rng& schedule_;
   testing::rng random_;
   violations& found_;
+  const std::shared_ptr<const system_declaration> system_;
+  const std::vector<std::string> microservices_;  // by node
   simulated_cluster cluster_;
   std::deque<simulated_cluster::machine>& machines_ = cluster_.machines();
   std::optional<cluster::shard_router> of_leaders_;

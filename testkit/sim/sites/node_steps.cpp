@@ -44,7 +44,7 @@ static std::string why_followers_lag(const std::vector<testing::virtual_node*>& 
   if (shards.size() == 1) return {};
   for (const auto& view : shards.front()->system().views) {
     if (!view.is_global()) continue;
-    const auto status = shards.front()->shared().global_views[view.index].get();
+    const auto status = shards[view.first_shard(static_cast<shard_id>(shards.size()))]->shared().global_views[view.index].get();
     for (std::size_t shard = 0; shard < shards.size(); ++shard)
       if (status.positions.empty() || status.behind > 0 || status.positions[shard] < shards[shard]->shared().journal.durable())
         return "the view '" + view.name + "' is behind shard " + std::to_string(shard);

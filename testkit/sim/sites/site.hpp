@@ -45,6 +45,8 @@ class site {
 
   /// Applies a process, clock, disk or network fault. Returns false if it has no target now.
   virtual bool fire_fault(const fault& f) = 0;
+  /// Kills all nodes of a microservice, and keeps them off until heal(). Only in a cluster.
+  virtual void kill_microservice(shard_id /*index*/) {}
   /// Heals the faults that persist.
   virtual void heal() = 0;
 

@@ -76,7 +76,7 @@ function Role({ role }: { role: ClusterNode["role"] | undefined }) {
 }
 
 /** Which node has a replica of which shard, and which one leads it. */
-function Shards({ cluster: { nodes, shards } }: { cluster: ClusterState }) {
+function Shards({ cluster: { nodes, shards, microservices = [] } }: { cluster: ClusterState }) {
   if (!shards) return null;
   return (
     <Wide label={say("shards")}>
@@ -85,7 +85,9 @@ function Shards({ cluster: { nodes, shards } }: { cluster: ClusterState }) {
         <tbody>
           {[...shards.entries()].map(([number, shard]) => (
             <tr key={number}>
-              <th scope="row">{number}</th>
+              <th scope="row">
+                {number} {microservices.find(one => one.shards.includes(number))?.name}
+              </th>
               {nodes.map(({ node }) => (
                 <td key={node}>
                   <Role role={shard.nodes.find(member => member.node === node)?.role} />
@@ -214,14 +216,17 @@ function Alone() {
 }
 
 function Leading({ cluster }: { cluster: ClusterState }) {
-  const { problems, leader, node, nodes, term, shards } = cluster;
+  const { problems, leader, node, nodes, term, shards, microservices = [] } = cluster;
+  const names = microservices
+    .filter(({ status }) => status === "DOWN")
+    .map(({ name }) => name)
+    .join(", ");
+  const isCutOff = leader === "" || names !== "";
+  const trouble = names ? say("down", { names }) : say("cutOff", { node });
   const count = number(nodes.length);
   const led = shards ? say("ledTogether", { count, shards: number(shards.length) }) : say("led", { leader, count });
   return (
-    <Verdict
-      tone={leader === "" ? "bad" : problems.length > 0 ? "busy" : "good"}
-      text={leader === "" ? say("cutOff", { node }) : led}
-    >
+    <Verdict tone={isCutOff ? "bad" : problems.length > 0 ? "busy" : "good"} text={isCutOff ? trouble : led}>
       {problems.length > 0 && (
         <ul lang="en">
           {problems.map(text => (

@@ -14,6 +14,7 @@ export const say = texts({
   led: ["{leader} leads {count} nodes.", "{leader} 노드가 노드 {count}개를 이끌고 있습니다."],
   ledTogether: ["{count} nodes lead {shards} shards.", "노드 {count}개가 샤드 {shards}개를 이끌고 있습니다."],
   cutOff: ["{node} cannot reach a leader.", "{node} 노드가 리더에 연결되지 않습니다."],
+  down: ["Microservices that are down: {names}.", "다운된 마이크로서비스: {names}"],
   place: ["Term {term}, entry {entry}", "임기 {term}, 항목 {entry}"],
   picture: ["Connections of {node}", "{node} 노드가 연결된 노드"],
   leader: ["leader", "리더"],

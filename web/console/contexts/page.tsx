@@ -61,6 +61,12 @@ function Calls({ of }: { of: Bulkhead }) {
 /** The circuit's state, the slots in use, recent results, and why the circuit opened. */
 function BulkheadState({ name, of }: { name: string; of: Bulkhead }) {
   const { state, total, limits, opened } = of;
+  if (of.unreachable)
+    return (
+      <p>
+        <CircuitBadge state={state} /> {say("unreachable")}
+      </p>
+    );
   const wasAsked = of.inFlight + of.queued + total.passed + total.refused > 0;
   return (
     <section class="bulkhead" aria-label={say("bulkhead", { name })}>
@@ -77,7 +83,7 @@ function BulkheadState({ name, of }: { name: string; of: Bulkhead }) {
 }
 
 const LOOK_MS = 1000;
-const tones = { running: "good", starting: "busy", stopped: "bad" } as const;
+const tones = { running: "good", starting: "busy", stopped: "bad", unavailable: "bad" } as const;
 
 function Counts({ context }: { context: ContextState }) {
   const { active, outbox, mailbox, restarts, deadLetters } = context;
@@ -115,11 +121,12 @@ function Context({ context, bulkheads, again }: ContextProps) {
       <div class="row">
         <h2>{name}</h2>
         <Badge tone={tones[state]}>{say(state)}</Badge>
-        {state === "stopped" ? (
+        {state === "stopped" && (
           <Act kind="main" onAct={turn("start")} done={say("isStarted", { name })}>
             {say("start")}
           </Act>
-        ) : (
+        )}
+        {(state === "running" || state === "starting") && (
           <Sure
             kind="plain"
             question={say("stopIt", { name })}

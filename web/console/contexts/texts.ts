@@ -8,6 +8,7 @@ export const say = texts({
   running: ["running", "실행 중"],
   starting: ["starting", "시작 중"],
   stopped: ["stopped", "중지됨"],
+  unavailable: ["unavailable", "사용 불가"],
   start: ["Start", "시작"],
   stop: ["Stop", "중지"],
   stopIt: ["Stop {name}", "{name} 중지"],
@@ -28,6 +29,10 @@ export const say = texts({
   OPEN_means: [
     "Calls are refused at once. After {time} a few are tried.",
     "호출을 바로 거부합니다. {time} 뒤에 몇 번 시도합니다.",
+  ],
+  unreachable: [
+    "Its microservice does not answer, so calls are refused at once.",
+    "마이크로서비스가 응답하지 않아 호출을 바로 거부합니다.",
   ],
   openedFailed: [
     "{failed} of {calls} calls had failed, so it opened.",

@@ -1,25 +1,26 @@
-// The overview: current problems, current activity, and charts of the last minutes.
+// The overview: current problems, the map of the system, and this node's figures with charts of the last minutes.
 
 import type { Signal } from "@preact/signals";
-import { useMemo } from "preact/hooks";
+import { useMemo, useRef } from "preact/hooks";
 import { duration, number } from "../../core/format";
 import { type Loaded, useLoaded } from "../../core/live";
-import { asProblem, read } from "../../core/node";
+import { partialAnswersOf, read } from "../../core/node";
 import { href, place, setQuery } from "../../core/router";
 import { Chart, type Line } from "../../parts/chart";
 import { Failure, Loading, Shown } from "../../parts/shown";
 import { Facts } from "../../parts/values";
-import type { Bulkheads, Calls, ContextState, CountedBooks, Health } from "../answers";
+import type { Bulkheads, Calls, ContextState, CountedBooks } from "../answers";
+import { microservicesIn, useHealth } from "../health";
 import { say as title } from "../texts";
 import { Verdict } from "../verdict";
+import { type AskCounts, askRates, groupsOf } from "./graph";
 import { type Figure, type History, lastMinutes, useHistory } from "./history";
+import { perSecond, SystemMap } from "./map";
 import { problemsOf, type Wrong } from "./problems";
 import { say } from "./texts";
 import "./overview.css";
 
 type Of = Signal<Loaded<History>>;
-
-const perSecond = (value: number) => number(value, value < 10 ? 1 : 0);
 
 const formats: Readonly<Record<Figure, (value: number) => string>> = {
   requests: perSecond,
@@ -36,7 +37,7 @@ const formats: Readonly<Record<Figure, (value: number) => string>> = {
   cpuPercent: value => `${number(value)} %`,
 };
 
-const now = ["requests", "events", "p50Ms", "p99Ms", "commitMs", "queue", "active", "memoryMB", "cpuPercent"] as const;
+const now = ["requests", "events", "p50Ms", "p99Ms", "commitMs", "active", "memoryMB", "cpuPercent"] as const;
 
 function Figures({ of }: { of: Of }) {
   const latest = (figure: Figure) => {
@@ -132,20 +133,31 @@ function Wrongs({ all }: { all: readonly Wrong[] }) {
   );
 }
 
-// A node that is DOWN returns 503 with a valid report.
-const readHealth = (path: string, end: AbortSignal) =>
-  read<Health>(path, end).catch(why => {
-    const health = asProblem(why).answer as Health | undefined;
-    if (typeof health?.status !== "string") throw why;
-    return health;
-  });
+async function readAskCounts(path: string, end: AbortSignal): Promise<AskCounts> {
+  const partialBefore = partialAnswersOf(end);
+  const bulkheads = await read<Bulkheads>(path, end);
+  return { ...bulkheads, atMs: performance.now(), isPartial: partialAnswersOf(end) > partialBefore };
+}
+
+const ASKS_PERIOD_MS = 7000;
+
+function useAskRates(now: AskCounts | undefined) {
+  const recent = useRef<readonly AskCounts[]>([]);
+  return useMemo(() => {
+    if (!now) return {};
+    const earlier = recent.current.filter(({ atMs }) => now.atMs - atMs < ASKS_PERIOD_MS);
+    recent.current = [...earlier, now];
+    return askRates(earlier[0], now);
+  }, [now]);
+}
 
 function State() {
-  const [health] = useLoaded("/actuator/health", { read: readHealth, everyMs: LOOK_MS });
+  const health = useHealth(LOOK_MS);
   const [contexts] = useLoaded<readonly ContextState[]>("/actuator/contexts", { everyMs: LOOK_MS });
-  const [bulkheads] = useLoaded<Bulkheads>("/actuator/circuitbreakers", { everyMs: LOOK_MS });
+  const [bulkheads] = useLoaded("/actuator/circuitbreakers", { read: readAskCounts, everyMs: LOOK_MS });
   const [books] = useLoaded<CountedBooks>("/actuator/books", { everyMs: LOOK_MS });
   const [calls] = useLoaded<Calls>("/actuator/calls", { everyMs: LOOK_MS });
+  const asks = useAskRates(bulkheads.value.data);
   const parts = [contexts, bulkheads, books, calls];
   const { data, problem, loading } = health.value;
   if (loading || parts.some(part => part.value.loading)) return <Loading />;
@@ -157,12 +169,19 @@ function State() {
     services: calls.value.data?.services,
   });
   const unseen = parts.map(part => part.value.problem).find(why => why && !why.isTransient);
+  const groups = groupsOf({
+    contexts: contexts.value.data ?? [],
+    microservices: microservicesIn(data),
+    bulkheads: bulkheads.value.data,
+    asks,
+  });
   return (
     <>
       {wrong.length > 0 && <Wrongs all={wrong} />}
       {wrong.length === 0 && !problem && !unseen && <Verdict tone="good" text={say("well")} />}
       {problem && <Verdict tone="busy" text={say("away")} />}
       {unseen && <Failure problem={unseen} />}
+      {groups.length > 0 && <SystemMap groups={groups} />}
     </>
   );
 }
@@ -173,6 +192,7 @@ export default function Overview() {
     <>
       <h1>{title("overview")}</h1>
       <State />
+      <h2>{say("thisNode")}</h2>
       <Figures of={history} />
       <LastMinutes of={history} />
     </>

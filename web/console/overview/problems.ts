@@ -56,7 +56,7 @@ function ofComponents(components: Components): Wrong[] {
   const meanings = meaningOf(components);
   const found = Object.entries(components)
     .filter(([name]) => name !== "builds") // each context names its own
-    .filter(([name, { status }]) => status === "DOWN" && name !== "cluster")
+    .filter(([name, { status }]) => status === "DOWN" && name !== "cluster" && name !== "microservices") // the cluster's problems name them
     .map(([name]) => meanings[name] ?? bad(say("down", { name }), "settings"));
   const damaged = storage?.damagedValues ?? 0;
   if (damaged > 0) found.push(bad(say("damaged", { count: number(damaged) }), "settings"));
@@ -95,10 +95,10 @@ function ofContexts(contexts: readonly ContextState[]): Wrong[] {
 }
 
 function ofBulkheads({ circuitBreakers }: Bulkheads): Wrong[] {
-  return Object.entries(circuitBreakers).flatMap(([name, { state }]) => {
+  return Object.entries(circuitBreakers).flatMap(([name, { state, unreachable }]) => {
     if (state === "CLOSED") return [];
     return state === "OPEN"
-      ? bad(say("circuitOpen", { name }), "contexts")
+      ? bad(say(unreachable ? "circuitUnreachable" : "circuitOpen", { name }), "contexts")
       : busy(say("circuitTries", { name }), "contexts");
   });
 }

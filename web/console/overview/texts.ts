@@ -29,6 +29,32 @@ export const say = texts({
   processor: ["CPU", "프로세서"],
   last: ["The last", "최근"],
   minutes: ["{count} min", "{count}분"],
+  thisNode: ["This node", "이 노드"],
+
+  map: ["Map", "시스템 맵"],
+  split: ["Contexts by microservice", "마이크로서비스별 컨텍스트"],
+  notSplit: ["The contexts are deployed together", "모든 컨텍스트가 함께 배포되어 있습니다"],
+  microservice: ["microservice", "마이크로서비스"],
+  external: ["external service", "외부 서비스"],
+  unavailable: ["unavailable", "사용 불가"],
+  stopped: ["stopped", "중지됨"],
+  starting: ["starting", "시작 중"],
+  OPEN: ["circuit open", "서킷 열림"],
+  HALF_OPEN: ["circuit half open", "서킷 반열림"],
+  backlog: ["{count} waiting", "대기 {count}"],
+  deadLetterCount: ["dead letters: {count}", "데드 레터 {count}건"],
+  rate: ["{count}/s", "{count}/초"],
+  ofAllAskers: ["{rate} in all", "합계 {rate}"],
+  asksLine: ["asks", "동기 요청"],
+  messagesLine: ["messages", "메시지"],
+  notificationsLine: ["notifications", "알림"],
+  callsLine: ["calls", "외부 호출"],
+  eventsLine: ["events for views", "뷰에 반영할 이벤트"],
+  asksTo: ["asks to {to}", "{to}에 동기 요청"],
+  messagesTo: ["messages to {to}", "{to}에 메시지"],
+  notificationsTo: ["notifications to {to}", "{to}에 알림"],
+  callsTo: ["calls to {to}", "{to} 호출"],
+  eventsTo: ["events to {to}", "{to}의 뷰에 이벤트"],
 
   diskFull: [
     "The disk is full: changes are refused. Free some space on the node's disk.",
@@ -105,6 +131,10 @@ export const say = texts({
   circuitOpen: [
     "The circuit of {name} is open: too many calls failed, so calls are temporarily rejected.",
     "{name}의 서킷이 열렸습니다. 실패가 너무 많아 잠시 호출하지 않습니다.",
+  ],
+  circuitUnreachable: [
+    "The circuit of {name} is open: its microservice does not answer, so asks are refused at once.",
+    "{name}의 서킷이 열렸습니다. 마이크로서비스가 응답하지 않아 호출을 바로 거부합니다.",
   ],
   circuitTries: [
     "The circuit of {name} is half open: a few calls show whether it works again.",

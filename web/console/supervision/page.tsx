@@ -9,6 +9,7 @@ import { Empty, Shown } from "../../parts/shown";
 import { Badge, Time, type Tone } from "../../parts/values";
 import { type ActiveActor, type Actors, actorsIn, type FailingUndo, type Supervised } from "../answers";
 import { CircuitBadge } from "../circuit";
+import { downIn, useHealth } from "../health";
 import { say as title } from "../texts";
 import { contextOf } from "../trace/steps";
 import { ActorBadge, ActorsLink, ActorTable, Mailbox, StoredState, Troubles, toneOfActor, wordsOf } from "./actors";
@@ -221,10 +222,24 @@ function useChanges(tree: Supervised | undefined): readonly Change[] {
   return changes;
 }
 
+/** A context whose microservice is down. The report has only its idle actors in other shards. */
+function Unavailable({ name }: { name: string }) {
+  return (
+    <li class="branch">
+      <div class="row">
+        <span class="dot bad" aria-hidden="true" />
+        <strong>{name}</strong>
+        <Badge tone="bad">{say("unavailable")}</Badge>
+      </div>
+    </li>
+  );
+}
+
 function Everything() {
   const [tree, again] = useLoaded<Supervised>("/actuator/supervisors", { everyMs: LOOK_MS });
   const [report, readActors] = useLoaded<Actors>("/actuator/actors", { everyMs: LOOK_MS });
   const changes = useChanges(tree.value.data);
+  const down = downIn(useHealth(LOOK_MS).value.data).flatMap(({ contexts }) => contexts);
   const actors = report.value.data;
   return (
     <>
@@ -242,9 +257,13 @@ function Everything() {
                     <Intensity of={root} />
                   </div>
                   <ul>
-                    {root.children?.map(child => (
-                      <Branch key={child.name} one={child} context={child.name} actors={actors} />
-                    ))}
+                    {root.children?.map(child =>
+                      down.includes(child.name) ? (
+                        <Unavailable key={child.name} name={child.name} />
+                      ) : (
+                        <Branch key={child.name} one={child} context={child.name} actors={actors} />
+                      ),
+                    )}
                   </ul>
                 </li>
               </ul>

@@ -7,6 +7,7 @@ export const say = texts({
   ],
   running: ["running", "실행 중"],
   restarting: ["waiting to restart", "재시작 대기"],
+  unavailable: ["unavailable", "사용 불가"],
   stopped: ["stopped", "중지됨"],
   startsIn: ["starts in {time}", "{time} 후 시작"],
   active: ["{count} active", "활성 {count}"],

@@ -12,6 +12,28 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/component: node
 {{- end }}
 
+{{/* The StatefulSets, as a JSON array: one, or the gateways and one for each microservice. `part` is empty without microservices. */}}
+{{- define "crema.workloads" -}}
+{{- $first := dict "name" .Release.Name "part" "" "nodes" .Values.nodes "extraNodes" .Values.extraNodes }}
+{{- if .Values.microservices }}
+{{- $first = merge (dict "name" (printf "%s-gateway" .Release.Name) "part" "gateway" "contexts" (list "none")) $first }}
+{{- end }}
+{{- $all := list $first }}
+{{- range $name, $own := .Values.microservices }}
+{{- $all = append $all (dict "name" (printf "%s-%s" $.Release.Name (lower $name)) "part" $name "contexts" (prepend ($own.with | default list) $name)
+      "nodes" ($own.nodes | default 1) "extraNodes" ($own.extraNodes | default 0) "imageTag" $own.imageTag) }}
+{{- end }}
+{{- toJson $all }}
+{{- end }}
+
+{{/* The pods of one StatefulSet. Takes the chart's context with `part`. */}}
+{{- define "crema.part" -}}
+{{ include "crema.nodes" . }}
+{{- with .part }}
+crema/microservice: {{ . }}
+{{- end }}
+{{- end }}
+
 {{- define "crema.jobs" -}}
 app.kubernetes.io/name: crema
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -19,7 +41,7 @@ app.kubernetes.io/component: job
 {{- end }}
 
 {{- define "crema.image" -}}
-image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+image: {{ .Values.image.repository }}:{{ .imageTag | default .Values.image.tag | default .Chart.AppVersion }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext:
   allowPrivilegeEscalation: false
@@ -44,11 +66,11 @@ securityContext:
 {{- end }}
 
 {{/* With an autoscaler, an upgrade keeps the current replica count. Another count would be a conflict, and leaving the field out
-can reset it to 1. */}}
+can reset it to 1. Takes the chart's context with a workload. */}}
 {{- define "crema.replicas" -}}
 {{- $running := dict }}
-{{- if .Values.autoscaling.enabled }}{{ $running = lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}{{ end }}
-{{- dig "spec" "replicas" (add .Values.nodes .Values.extraNodes) $running }}
+{{- if .Values.autoscaling.enabled }}{{ $running = lookup "apps/v1" "StatefulSet" .Release.Namespace .name }}{{ end }}
+{{- dig "spec" "replicas" (add .nodes .extraNodes) $running }}
 {{- end }}
 
 {{- define "crema.scheme" -}}
@@ -86,6 +108,9 @@ volumes:
 {{- if or (hasKey $s $name) (hasKey $f $name) }}{{ fail (printf "%s is set by the chart; leave it out of settings and secretFiles." $name) }}{{ end }}
 {{- end }}
 {{- if hasKey $s "cluster.shards" }}{{ fail "cluster.shards is set by the chart; use the value shards instead." }}{{ end }}
+{{- if or (hasKey $s "cluster.contexts") (hasKey $s "cluster.microservices") }}
+{{- fail "cluster.contexts and cluster.microservices are set by the chart; use the value microservices instead." }}
+{{- end }}
 {{- range $name, $_ := $f }}
 {{- if hasKey $s $name }}{{ fail (printf "%s is in settings and in secretFiles; it can have one value only." $name) }}{{ end }}
 {{- end }}
@@ -103,11 +128,19 @@ volumes:
 {{- if hasKey $f "http.clientAuthorityFile" }}
 {{- fail "With http.clientAuthorityFile, nobody gets in without a certificate, and the kubelet's probes have none. Let the Ingress ask for client certificates." }}
 {{- end }}
-{{- if and (gt (int .Values.nodes) 1) (not .Values.cluster.secret) }}
+{{- if and (or (gt (int .Values.nodes) 1) .Values.microservices) (not .Values.cluster.secret) }}
 {{- fail "Several nodes know each other by certificates: make them with 'crema certs', put them into a Secret, and name it in cluster.secret (docs/operate/kubernetes.md)." }}
 {{- end }}
-{{- if ge (int .Values.extraNodes) (int .Values.nodes) }}
+{{- range include "crema.workloads" . | fromJsonArray }}
+{{- if ge (int .extraNodes) (int .nodes) }}
 {{- fail "extraNodes must be less than nodes: all extra nodes may go at the same time, and the others have to be a majority without them." }}
+{{- end }}
+{{- end }}
+{{- with .Values.microservices }}
+{{- if gt (mul (len .) $.Values.shards) 63 }}
+{{- fail (printf "shards is %d, but each of %d microservices can have %d at most." (int $.Values.shards) (len .) (div 63 (len .))) }}
+{{- end }}
+{{- if $.Values.autoscaling.enabled }}{{ fail "The autoscaler does not scale microservices: set autoscaling.enabled to false, and use their extraNodes." }}{{ end }}
 {{- end }}
 {{- if .Values.autoscaling.enabled }}
 {{- if .Values.extraNodes }}{{ fail "The autoscaler owns the number of nodes: set extraNodes to 0, or autoscaling.enabled to false." }}{{ end }}

@@ -17,11 +17,16 @@
 {{- $_ := set $settings "cluster.listen" "0.0.0.0:7000" }}
 {{- $_ := set $settings "cluster.shards" (int .Values.shards) }}
 {{- $_ := set $settings "cluster.authorityFile" "/etc/crema/peers/authority.pem" }}
-{{- if gt (int .Values.nodes) 1 }}
 {{- $join := list }}
-{{- range $number := until (int .Values.nodes) }}
-{{- $join = append $join (printf "%s-%d.%s-nodes:7000" $.Release.Name $number $.Release.Name) }}
+{{- $groups := list }}
+{{- range $workload := include "crema.workloads" . | fromJsonArray }}
+{{- range $number := until (int .nodes) }}
+{{- $join = append $join (printf "%s-%d.%s-nodes:7000" $workload.name $number $.Release.Name) }}
 {{- end }}
+{{- if rest (.contexts | default list) }}{{ $groups = append $groups (join "+" .contexts) }}{{ end }}
+{{- end }}
+{{- with $groups }}{{ $_ := set $settings "cluster.microservices" . }}{{ end }}
+{{- if gt (len $join) 1 }}
 {{- $_ := set $settings "cluster.join" $join }}
 {{- if not (hasKey $settings "cluster.removeAfterMs") }}
 {{- /* Applies only to additional nodes. A pod that moves to another machine may take a while. */}}

@@ -1,4 +1,4 @@
-{{- if gt (int .Values.nodes) 1 }}
+{{- if or (gt (int .Values.nodes) 1) .Values.microservices }}
 # Machines are drained one at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -13,7 +13,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: crema
       app.kubernetes.io/instance: {{ .Release.Name }}
-      app.kubernetes.io/component: api
+      app.kubernetes.io/component: {{ if .Values.microservices }}nodes{{ else }}api{{ end }}
   endpoints:
     - port: http
       path: /actuator/prometheus

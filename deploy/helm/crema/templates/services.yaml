@@ -1,4 +1,5 @@
-# The HTTP API, served by any ready node.
+{{- $first := include "crema.workloads" . | fromJsonArray | first -}}
+# The HTTP API, served by any ready {{ $first.part | default "node" }}.
 apiVersion: v1
 kind: Service
 metadata:
@@ -7,7 +8,7 @@ metadata:
     {{- include "crema.labels" . | nindent 4 }}
     app.kubernetes.io/component: api
 spec:
-  selector: {{- include "crema.nodes" . | nindent 4 }}
+  selector: {{- include "crema.part" (merge (pick . "Release") $first) | nindent 4 }}
   ports:
     - {name: http, port: 8080, targetPort: http}
     {{- if .Values.kafka.enabled }}
@@ -20,6 +21,9 @@ kind: Service
 metadata:
   name: {{ .Release.Name }}-nodes
   labels: {{- include "crema.labels" . | nindent 4 }}
+    {{- if .Values.microservices }}
+    app.kubernetes.io/component: nodes
+    {{- end }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -1,10 +1,16 @@
 {{- $s := .Values.settings }}
 {{- $drain_ms := add (index $s "http.drainDelayMs" | default 5000) (index $s "http.drainTimeoutMs" | default 30000) }}
 {{- $probe := dict "port" "http" "scheme" (include "crema.scheme" . | upper) }}
+{{- $checksum := include (print .Template.BasePath "/configmap.yaml") . | sha256sum }}
+{{- range $index, $workload := include "crema.workloads" . | fromJsonArray }}
+{{- with merge (pick $ "Values" "Release" "Chart") $workload }}
+{{- if $index }}
+---
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ .name }}
   labels: {{- include "crema.labels" . | nindent 4 }}
 spec:
   replicas: {{ include "crema.replicas" . }}
@@ -12,12 +18,12 @@ spec:
   # A cluster bootstraps only once all nodes run, so an ordered start would never finish.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {{- include "crema.nodes" . | nindent 6 }}
+    matchLabels: {{- include "crema.part" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "crema.nodes" . | nindent 8 }}
+      labels: {{- include "crema.part" . | nindent 8 }}
       annotations:
-        checksum/settings: {{ include (print $.Template.BasePath "/configmap.yaml") . | sha256sum }}
+        checksum/settings: {{ $checksum }}
     spec:
       {{- include "crema.pod" . | nindent 6 }}
       # On SIGTERM, a node reports not ready, finishes its requests and transfers its leadership.
@@ -28,14 +34,14 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: {{- include "crema.nodes" . | nindent 18 }}
+                matchLabels: {{- include "crema.part" . | nindent 18 }}
           {{- else }}
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {{- include "crema.nodes" . | nindent 20 }}
+                  matchLabels: {{- include "crema.part" . | nindent 20 }}
           {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
@@ -54,6 +60,9 @@ spec:
             - {name: CREMA_CLUSTER__ADVERTISE, value: "$(CREMA_CLUSTER__NODE).{{ .Release.Name }}-nodes:7000"}
             - {name: CREMA_CLUSTER__CERTIFICATE_FILE, value: /etc/crema/peers/$(CREMA_CLUSTER__NODE).pem}
             - {name: CREMA_CLUSTER__KEY_FILE, value: /etc/crema/peers/$(CREMA_CLUSTER__NODE)-key.pem}
+            {{- end }}
+            {{- with .contexts }}
+            - {name: CREMA_CLUSTER__CONTEXTS, value: {{ join "," . | quote }}}
             {{- end }}
             {{- if .Values.kafka.enabled }}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -122,3 +131,5 @@ spec:
         {{- end }}
         resources: {requests: {storage: {{ $volume.size }}}}
     {{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,166 @@
+"""The cafeteria as five processes and a gateway: what the loss of each one costs, and a restore into microservices and back."""
+
+import threading
+
+import pytest
+import requests
+
+from cluster import back_up, place_with_key
+from crema import order_body, place, run, set_status, total, wait_until
+from erasure import forget
+from microservices import Microservices
+
+
+@pytest.fixture
+def make_system(tmp_path):
+    made = []
+
+    def make(name="split", **options):
+        made.append(Microservices(tmp_path / name, **options))
+        return made[-1]
+
+    yield make
+    for system in made:
+        system.end()
+
+
+def kill(system, name):
+    system.nodes[name].kill9()
+    wait_until(lambda: all(system.down(node) == {name} for node in system.running()), what=f"all nodes miss {name}")
+
+
+def revive(system, name):
+    system.nodes[name].start()
+    system.wait_until_whole()
+
+
+def is_settled(node):
+    """Each order has its payment, its drink and its page, and the books balance."""
+    orders = total(node, "orders")
+    return (all(total(node, collection) == orders for collection in ("drinks", "mypages"))
+            and node.get("/actuator/books").json()["status"] == "balanced")
+
+
+def test_the_loss_of_a_process_costs_only_what_needs_it(make_system):
+    system = make_system().start()
+    door = system.gateway
+    assert place(door) == 1
+
+    kill(system, "drink")
+    assert place(door) == 2
+    wait_until(lambda: door.get("/mypages/2").status_code == 200, what="my page")
+    for refused in (door.get("/drinks"), door.get("/drinks/1"), set_status(door, "/drinks/1", "Receipted")):
+        assert refused.status_code == 503 and "microservice 'drink'" in refused.json()["detail"]
+    assert door.get("/orders/2/trace").json()["complete"] is False
+    revive(system, "drink")
+
+    kill(system, "customercenter")  # it leads the coordination shard, too
+    assert place(door) == 3
+    wait_until(lambda: door.get("/drinks/3").status_code == 200, what="the drink")
+    wait_until(lambda: '"id":3' in door.get("/events?group=billing&context=order").text, 30, "a batch for a consumer group")
+    revive(system, "customercenter")
+
+    for partner in ("payment", "sale"):
+        kill(system, partner)
+        refused = door.post("/orders", json=order_body())
+        assert refused.status_code == 503 and f"microservice '{partner}'" in refused.json()["detail"]
+        assert door.get("/actuator/circuitbreakers").json()["circuitBreakers"][partner]["state"] == "OPEN"
+        assert door.get("/orders/1").status_code == 200
+        revive(system, partner)
+        place(door)
+
+    door.kill9()
+    place(system.nodes["sale"])
+    wait_until(lambda: is_settled(system.nodes["drink"]), 30, "the books")
+    assert total(system.nodes["drink"], "payments") == 6
+
+
+def test_each_payment_is_confirmed_or_undone_when_order_dies_in_its_chains(make_system):
+    system = make_system().start()
+    accepted, over = [], threading.Event()
+
+    def order():
+        while not over.is_set():
+            answer = requests.post(system.gateway.base + "/orders", json=order_body(), timeout=30)
+            if answer.status_code == 201:
+                accepted.append(answer.headers["Location"])
+
+    clients = [threading.Thread(target=order) for _ in range(8)]
+    for client in clients:
+        client.start()
+    try:
+        wait_until(lambda: len(accepted) > 50 and system.gateway.get("/drinks/1").status_code == 200, 30, "orders")
+        system.nodes["order"].kill9()
+    finally:
+        over.set()
+    assert set_status(system.gateway, "/drinks/1", "Receipted").status_code == 200
+    revive(system, "order")
+    for client in clients:
+        client.join()
+    wait_until(lambda: is_settled(system.gateway), 30, "the books")
+    assert all(system.gateway.get(order).status_code == 200 for order in accepted)
+
+
+def test_a_microservice_with_replicas_is_restarted_and_no_request_fails(make_system):
+    system = make_system(groups=[["order", "payment", "sale"]], scaled={"order": 3}).start()
+    for name in ("order", "order-2", "order-3"):
+        system.nodes[name].stop()
+        place_with_key(system.gateway)
+        revive(system, name)
+        place_with_key(system.gateway)
+    wait_until(lambda: is_settled(system.gateway), 30, "the books")
+
+
+def test_a_restore_turns_one_process_into_microservices_and_back(make_system, make_node, tmp_path):
+    whole = make_node()
+    numbers = [place(whole) for _ in range(5)]
+    back_up(whole, tmp_path / "of-whole")
+    restored = run("restore", tmp_path / "of-whole", "--data", tmp_path / "restored", "--microservices", "each")
+    assert restored.returncode == 0, restored.stderr
+
+    system = make_system()
+    for name, node in system.nodes.items():
+        if name != "gateway":
+            (tmp_path / "restored" / name).rename(node.data)
+    door = system.start().gateway
+    assert set_status(door, f"/orders/{numbers[0]}", "OrderCanceled").status_code == 200
+    wait_until(lambda: door.get(f"/mypages/{numbers[0]}").json().get("status") == "OrderCanceled", 30, "my page")
+    assert place(door) == 6
+    wait_until(lambda: is_settled(door), 30, "the books")
+    back_up(door, tmp_path / "of-split")
+    verified = run("verify", "--data", tmp_path / "of-split")
+    assert verified.returncode == 0, verified.stdout + verified.stderr
+
+    again = make_node(started=False)
+    restored = run("restore", tmp_path / "of-split", "--data", again.data, "--microservices", "none")
+    assert restored.returncode == 0, restored.stderr
+    assert run("verify", "--data", again.data).returncode == 0
+    again.start()
+    assert total(again, "orders") == 6 and is_settled(again)
+    copied = run("restore", tmp_path / "of-split", "--data", tmp_path / "copy")
+    assert copied.returncode == 0 and (tmp_path / "copy" / "drink" / "shard-2" / "data.mdb").exists(), copied.stderr
+
+
+def test_a_person_is_erased_in_all_microservices(make_system, phone):
+    system = make_system().start()
+    door = system.gateway
+    number = place(door, phone)
+    wait_until(lambda: is_settled(door), 30, "the books")
+    forget(door, f"phoneNumber={phone}")
+    for collection in ("orders", "payments", "drinks", "mypages"):
+        assert phone not in wait_until(lambda: (a := door.get(f"/{collection}/{number}")).status_code == 200 and a.text, 30, collection)
+
+
+@pytest.mark.parametrize("settings, says", [
+    (["--contexts", "tea"], "there is no context 'tea'"),
+    (["--contexts", "order,payment"], "set cluster.microservices=order+payment on all nodes"),
+    (["--contexts", "kakaotalk"], "is an external service"),
+    (["--contexts", "order", "--set", "cluster.microservices=order+sale,payment+sale"], "'sale' is named twice"),
+    (["--contexts", "none", "--set", "cluster.microservices=order+payment+sale+drink+customercenter"], "all contexts would be in one"),
+    (["--contexts", "order", "--set", "cluster.shards=13"], "can have 12 at most"),
+    (["--set", "cluster.microservices=order+sale"], "cluster.contexts is not"),
+])
+def test_a_wrong_split_is_refused_with_its_fix(tmp_path, settings, says):
+    told = run("serve", "--data", tmp_path / "data", "--node", "n", "--join", "127.0.0.1:1", *settings)
+    assert told.returncode != 0 and says in told.stderr, told.stderr
+    assert not (tmp_path / "data").exists()

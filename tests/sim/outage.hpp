@@ -1,0 +1,17 @@
+// One microservice is dead, and must cost only the requests that need it. Each run has a cluster that is split at random, default settings
+// and no other fault.
+//
+// A command needs its context and those that it may ask, as the declaration says. A read needs the microservice that has the rows.
+#pragma once
+
+#include <cstdint>
+
+#include "testkit/sim/violations.hpp"
+#include "testkit/sim/workload.hpp"
+
+namespace crema::sim {
+
+/// Kills each microservice in turn, in the middle of requests. After each return, the books must balance.
+violations run_outage(const workload& s, std::uint64_t seed);
+
+}  // namespace crema::sim

@@ -1,0 +1,79 @@
+"""A system under test that is split into microservices, each with nodes of its own, and a gateway."""
+
+import json
+import re
+
+from cluster import Cluster
+from crema import Node, run, wait_until
+
+
+def contexts_of(system, **options):
+    """Those that can be a microservice. The program names them when it is asked for another one."""
+    told = run("serve", system, "--node", "n", "--join", "127.0.0.1:1", "--contexts", "no-such-context", **options)
+    return re.search(r" has ([\w, -]+)", told.stderr)[1].split(", ")
+
+
+class Microservices(Cluster):
+    """A node for each context, named after it. `groups`: lists of contexts that share one. `scaled`: the number of nodes, by microservice;
+    further ones are called payment-2, payment-3."""
+
+    def __init__(self, directory, system="cafeteria", settings=None, groups=(), scaled=None, binary=None):
+        options = {"binary": binary or Node(directory, system=system).binary}
+        grouped = [context for group in groups for context in group]
+        runs = {"gateway": ["none"]}
+        for group in [*groups, *([context] for context in contexts_of(system, **options) if context not in grouped)]:
+            runs[group[0]] = group
+            runs.update({f"{group[0]}-{n}": group for n in range(2, (scaled or {}).get(group[0], 1) + 1)})
+        split = {"cluster.microservices": ",".join(map("+".join, groups))} if groups else {}
+        super().__init__(directory, system, {**split, **(settings or {})}, names=list(runs))
+        for name, contexts in runs.items():
+            self.nodes[name].settings["cluster.contexts"] = ",".join(contexts)
+            self.nodes[name].binary = options["binary"]
+        self.gateway = self.nodes["gateway"]
+
+    def start(self):
+        for node in self.nodes.values():
+            node.launch()
+        try:
+            self.wait_until_whole()
+        except AssertionError as late:
+            said = "\n".join(f"{name}: {node.tail(10)}" for name, node in self.nodes.items())
+            status = json.dumps(self.status(self.gateway))
+            self.end()
+            raise AssertionError(f"{late}\n{status}\n{said}") from None
+        return self
+
+    def wait_until_whole(self):
+        """Until each node is ready and knows every leader, and each microservice has a vote in the coordination shard."""
+        def is_whole(node):
+            status = node.is_ready_or_dead() and self.status(node)
+            if not status or status["status"] != "UP":
+                return False
+            voters = [[m for m in shard["nodes"] if m["role"] in ("leader", "follower")] for shard in status["shards"]]
+            return len(voters[0]) == len(status["microservices"]) + 1 and all(
+                len(voters[shard]) == len(m["nodes"]) for m in status["microservices"] for shard in m["shards"])
+        wait_until(lambda: all(map(is_whole, self.nodes.values())), 60, "all microservices")
+
+    def down(self, via=None):
+        """The microservices that a node reports as down."""
+        return {m["name"] for m in self.status(via or self.gateway)["microservices"] if m["status"] != "UP"}
+
+
+class Gateway(Node):
+    """Microservices with the interface of one node."""
+
+    def __init__(self, directory, system, shards=1):
+        super().__init__(directory, system=system)
+        self.all = Microservices(directory, system, {"cluster.shards": shards})
+        self.port, self.base, self.output = self.all.gateway.port, self.all.gateway.base, self.all.gateway.output
+
+    def launch(self):
+        self.process = self.all.start().gateway.process
+        return self
+
+    def tail(self, lines=40):
+        return "\n".join(node.tail(lines) for node in self.all.nodes.values())
+
+    def stop(self):
+        self.all.end()
+        self.process = None
