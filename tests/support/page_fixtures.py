@@ -51,7 +51,10 @@ def visit(browser, request):
     pictures = REPOSITORY / "build" / "screenshots"
     pictures.mkdir(parents=True, exist_ok=True)
     for i, page in enumerate(page for context in contexts for page in context.pages):
-        page.screenshot(path=pictures / f"{request.node.name.replace('/', '-')}-{i}.png")
+        try:
+            page.screenshot(path=pictures / f"{request.node.name.replace('/', '-')}-{i}.png")
+        except Exception as error:  # a page that is navigating has none, and it only serves a diagnosis
+            print("no screenshot:", error)
         page.close()  # closing a context with open pages has hung, with Chromium 156
     for context in contexts:
         context.close()
