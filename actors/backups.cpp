@@ -24,6 +24,13 @@ rejection refusal_of(const storage::storage_error& e) {
 
 }  // namespace
 
+std::optional<rejection> attempt_backup(const std::function<void()>& step) try {
+  step();
+  return std::nullopt;
+} catch (const storage::storage_error& e) { return refusal_of(e); } catch (const query_rejected& e) {
+  return e.why();
+} catch (const std::exception& e) { return rejection::invalid("directory", e.what()); }
+
 backups::backups(const storage::store& of)
     : backups(of, {[](auto task) { return std::async(std::launch::async, std::move(task)); }, [](const auto& task) { task.wait(); }}) {}
 
@@ -32,12 +39,7 @@ void backups::start(const backup_request& wanted, std::function<void(std::option
   std::erase_if(under_way_, [](const auto& b) { return b.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
   under_way_.push_back(threads_.spawn([this, wanted, done = std::move(done)]() mutable {
     const auto tell = std::exchange(done, nullptr);  // the task outlives this call, and must not keep the callback's captures alive
-    try {
-      of_.copy_to(wanted.directory, stop_.get_token());
-      tell(std::nullopt);
-    } catch (const storage::storage_error& e) { tell(refusal_of(e)); } catch (const query_rejected& e) {
-      tell(e.why());
-    } catch (const std::exception& e) { tell(rejection::invalid("directory", e.what())); }
+    tell(attempt_backup([&] { of_.copy_to(wanted.directory, stop_.get_token()); }));
   }));
 }
 

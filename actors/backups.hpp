@@ -12,7 +12,10 @@
 
 namespace crema::actors {
 
-/// The online backups in progress, each on its own thread.
+/// Runs a step of a backup, and says why it has failed.
+std::optional<rejection> attempt_backup(const std::function<void()>& step);
+
+/// The copies of a store that are being made for backups, each on its own thread.
 class backups {
  public:
   /// Replaced in the simulation.

@@ -32,7 +32,9 @@
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
+#include "core/health.hpp"
 #include "core/json.hpp"
+#include "core/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
@@ -216,12 +218,12 @@ void node::start() {
   }
   if (!given_.manual_scheduler) journal_->start(*given_.threads);
   if (given_.copy)
-    copier_ =
-        std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics, given_.shard_map);
+    copier_ = std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics, shared_->time,
+                                            given_.shard_map);
   shared_->unpurged_copy = std::bind_front(&node::unpurged_copy, this);
   root_ = spawn_root_supervisor(*actors_, *shared_, give_up);
   caf::logger::set_current_actor_system(nullptr);  // another thread may stop the node
-  metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_));
+  metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_, [this] { return duties(); }));
   started_ = true;
   telemetry::log(telemetry::level::info, "the node recovered",
                  {{"system", given_.system->name},
@@ -271,6 +273,19 @@ bool node::ready() const noexcept {
 
 bool node::live() const noexcept { return started_ && !journal_->failed() && !faults_.zombie(given_.time->steady_ms()); }
 
+namespace {
+
+bool has_personal_text(const value& command, const std::set<std::string, std::less<>>& among) {
+  bool has = false;
+  for_each_value(command, [&](const field_place& at, const scalar& s) {
+    const auto* const text = std::get_if<std::string_view>(&s);
+    has = has || (at.field.personal && text != nullptr && among.contains(*text));
+  });
+  return has;
+}
+
+}  // namespace
+
 void node::ask(command_request r, response_handler on_answer) {
   if (r.is_external_fact) return store_fact(std::move(r), std::move(on_answer));
   if (settings_.place.shards > 1 && system().contexts[r.context].is_reference_data)
@@ -288,6 +303,8 @@ void node::ask(command_request r, response_handler on_answer) {
     if (auto before = stored_response(key)) return on_answer(std::move(*before));
   }
   if (auto why = overload()) return on_answer({std::move(*why), {}, false});
+  if (const auto names = shared_->directory.names_being_erased.get(); names && has_personal_text(r.command, *names))
+    return on_answer({rejection::overloaded("The data of a person in this request are being erased; try again."), {}, false});
   const bool creates = !r.id;
   auto d = std::make_shared<delivery>(
       shared_->dispatcher, delivery::request{creates, r.expected_version, std::move(r.read_only), r.idempotency, std::move(r.owners)});
@@ -341,6 +358,19 @@ bool node::has_aggregate(const storage::address& a) const {
   return context.resource && (is_in(context.resource->id) || (context.archived && is_in(storage::archive_of(context.id))));
 }
 
+// Returns false unless the webhook's service names another receiver.
+bool node::redirect(storage::stored_message& m) const {
+  const auto* const sender = system().find_context(m.principal.id());
+  auto command = sender != nullptr && sender->service && sender->service->redirect ? sender->service->redirect(m.payload) : value();
+  const auto* const receiver = command ? system().receiver_of(command.type()) : nullptr;
+  if (receiver == nullptr || !receiver->key_of) return false;
+  m.to = {receiver->index, 0, receiver->key_of(command)};
+  const auto shard = settings_.place.shards == 1 ? settings_.place.shard : shared_->locations.shard_of(m.to, command);
+  m.ref.where = shard == settings_.place.shard ? shared_->locations.lane_of(m.to) : storage::lane_to_shard(receiver->index, shard);
+  m.payload = std::move(command);
+  return true;
+}
+
 // Stores the message or its dead letter in a record that belongs to no aggregate.
 void node::store_fact(command_request request, response_handler on_answer) {
   const auto pending = std::make_shared<pending_operation>([tell = std::move(on_answer)](std::optional<rejection> why) {
@@ -367,6 +397,7 @@ void node::store_fact(command_request request, response_handler on_answer) {
     return pending->answer(rejection::failed("The receiver cannot be read."));
   }
   m.correlation = r->correlation = has_receiver ? m.to : r->subject;
+  has_receiver = has_receiver || redirect(m);
   if (has_receiver)
     r->messages.push_back(std::move(m));
   else
@@ -471,7 +502,14 @@ json node::health() const {
   add_builds_health(all, readable_builds(*given_.store));
   add_states_health(all, *shared_);
   add_shards_health(all, *shared_);
+  add_duties(all, duties(), shared_->time.wall());
   if (copier_) all["viewCopy"] = copier_->health();
+  return all;
+}
+
+std::vector<telemetry::duty> node::duties() const {
+  auto all = duties_report(*shared_);
+  if (copier_) all.push_back(copier_->duty());
   return all;
 }
 
@@ -567,19 +605,21 @@ void node::resume_calls(std::optional<std::uint16_t> service, done_handler done)
   journal_->append(std::move(request));
 }
 
-void node::forget(const std::vector<std::string>& subjects, erasure_handler done) {
+void node::forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) {
   auto asked = storage::parse_subjects(system(), subjects);
   if (!asked) return done(asked.why());
   const auto running = answers_.enter();
   if (!running) return done(rejection::stopped("The node is stopping."));
   if (const auto why = overload()) return done(*why);
   asked->id = settings_.random_token().substr(0, 16);
+  asked->is_dry_run = is_dry_run;
   asked->secret = settings_.random_token();
   asked->requested_at = given_.time->wall();
   asked->shards.resize(settings_.place.shards);
-  const auto pending = std::make_shared<pending_operation>([done, report = erasure_report(*asked)](const std::optional<rejection>& why) {
-    done(why ? result<json>(*why) : result<json>(report));
-  });
+  const auto pending =
+      std::make_shared<pending_operation>([done, report = erasure_report(system(), *asked)](const std::optional<rejection>& why) {
+        done(why ? result<json>(*why) : result<json>(report));
+      });
   send_to(shared_->directory.housekeeper.get(), erasure_update{std::move(*asked), [pending] { pending->answer({}); }});
 }
 

@@ -23,6 +23,7 @@
 #include "actors/settings.hpp"
 #include "actors/stored_queries.hpp"
 #include "base/process/lifetime_guard.hpp"
+#include "base/telemetry/duty.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
 #include "core/ports/notification_sink.hpp"
@@ -122,7 +123,7 @@ class node final : public shard_facade {
   void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) override;
   void resolve_call(entry_id id, std::optional<http_response> response, done_handler done) override;
   void resume_calls(std::optional<std::uint16_t> service, done_handler done) override;
-  void forget(const std::vector<std::string>& subjects, erasure_handler done) override;
+  void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
   std::size_t remove_faults(std::optional<std::uint64_t> id) override;
   void backup(const backup_request& wanted, done_handler done) override { backups_.start(wanted, std::move(done)); }
@@ -140,6 +141,8 @@ class node final : public shard_facade {
   std::optional<command_response> stored_response(const idempotency_key& key) const;
   std::optional<rejection> overload() const;
   bool has_aggregate(const storage::address& a) const;
+  std::vector<telemetry::duty> duties() const;
+  bool redirect(storage::stored_message& m) const;
   void store_fact(command_request request, response_handler on_answer);
   response_handler after_copying(response_handler on_answer, milliseconds time_limit);
   void submit(std::shared_ptr<delivery> d, milliseconds time_limit, response_handler on_answer);

@@ -11,6 +11,7 @@
 #include "actors/supervision/services.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/journal/record.hpp"
+#include "storage/kv/logged/purger.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
@@ -36,6 +37,8 @@ bool stored_feed::scan(std::uint64_t from, const std::function<bool(const record
     return visit(storage::decode_head(raw.sequence, raw.body, types_));
   });
 }
+
+std::uint64_t stored_feed::revision() const { return storage::requested_purge(*store_.read()); }
 
 value stored_feed::decode(std::string_view& encoded) const { return storage::decode_next_event(encoded, types_); }
 

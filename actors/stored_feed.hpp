@@ -23,9 +23,10 @@ class stored_feed final : public feed_source {
   };
   /// The store outlives it. `lead` is called on any thread.
   stored_feed(const system_declaration& system, const storage::store& store, std::function<leader()> lead)
-      : types_(system.catalog()), store_(store), lead_(std::move(lead)) {}
+      : types_(system.catalog(newer_data::skip_fields)), store_(store), lead_(std::move(lead)) {}
 
   bool scan(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const override;
+  std::uint64_t revision() const override;
   value decode(std::string_view& encoded) const override;
   notes read_notes(std::string_view prefix) const override;
   std::uint64_t term() const override;

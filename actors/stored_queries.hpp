@@ -19,7 +19,7 @@ class stored_queries {
  public:
   stored_queries(const system_declaration& system, const storage::store& store, const runtime_settings& settings)
       : system_(system),
-        types_(system.catalog()),
+        types_(system.catalog(newer_data::skip_fields_and_types)),
         derived_(system),
         store_(store),
         sort_rows_max_(settings.sort_rows_max),

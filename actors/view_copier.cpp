@@ -8,6 +8,8 @@
 #include "base/process/watched_thread.hpp"
 #include "base/telemetry/log.hpp"
 #include "core/codec.hpp"
+#include "core/health.hpp"
+#include "core/ports/query_port.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "storage/tables/build_state.hpp"
@@ -22,18 +24,14 @@ using std::chrono::milliseconds;
 constexpr std::size_t records_per_commit = 5000;
 constexpr milliseconds copy_every{100};  // the changes of one interval share a transaction
 constexpr milliseconds first_pause{500}, longest_pause{30'000};
+constexpr milliseconds age_max{60'000};
+constexpr char duty_name[] = "viewCopy";
 
 }  // namespace
 
 view_copier::view_copier(const system_declaration& system, const storage::store& from, std::string_view history, view_copy& to,
-                         telemetry::metrics& metrics, const storage::shard_map* shards)
-    : types_(system.catalog()),
-      from_(from),
-      history_(history),
-      to_(to),
-      shards_(shards),
-      metrics_(metrics),
-      failures_(metrics.make_counter("crema_view_copy_failures_total", "Failures to copy the views: of the database, or of a projection")) {
+                         telemetry::metrics& metrics, const clock& time, const storage::shard_map* shards)
+    : types_(system.catalog()), from_(from), history_(history), to_(to), shards_(shards), metrics_(metrics), time_(time) {
   const auto in = storage::read_shard_position(*from.read());
   for (const auto& v : system.views)
     if (!storage::spans_shards(v, in))
@@ -64,10 +62,12 @@ void view_copier::stop() {
 std::uint64_t view_copier::behind() const { return storage::journal_follower::lag(position_, storage::next_sequence(*from_.read())); }
 
 nlohmann::json view_copier::health() const {
-  nlohmann::json j{{"status", incomplete_views_ > 0 ? "DOWN" : "UP"}, {"connected", connected_.load()}};
+  nlohmann::json j{{"status", duty_status(duty())}, {"connected", connected_.load()}};
   if (position_ != 0) j["behind"] = behind();
   return j;
 }
+
+telemetry::duty view_copier::duty() const { return progress_.report(duty_name, time_.steady_ms(), age_max); }
 
 void view_copier::run(const std::stop_token& stop) {
   for (auto pause = first_pause; !stop.stop_requested(); pause = std::min(pause * 2, longest_pause)) {
@@ -76,12 +76,13 @@ void view_copier::run(const std::stop_token& stop) {
     } catch (const storage::view_failure& e) {
       for (auto& v : views_) v.has_failed = v.has_failed || v.declared == e.view;
       for (auto& v : global_views_) v.has_failed = v.has_failed || v.declared == e.view;
-      failures_.add();
+      view_error_ = e.what();
+      progress_.give_up(duty_name, view_error_);
       telemetry::log(telemetry::level::error, "the copy of a view is incomplete; correct the projection and restart",
                      {{"error", e.what()}});
     } catch (const std::exception& e) {
       if (stop.stop_requested()) break;
-      failures_.add();
+      progress_.fail(duty_name, e.what());
       if (failure_ != e.what()) telemetry::log(telemetry::level::warn, "cannot copy the views; retrying", {{"error", e.what()}});
       failure_ = e.what();
     }
@@ -97,7 +98,9 @@ void view_copier::follow(const std::stop_token& stop) {
   resume(to_.open(purge == 0 ? history_ : history_ + "/" + std::to_string(purge), stop));
   connected_ = true;
   while (!stop.stop_requested() && storage::requested_purge(*from_.read()) == purge) {
+    const auto began_ms = time_.steady_ms();
     if (copy_some(stop)) continue;
+    view_error_.empty() ? progress_.succeed(duty_name, began_ms) : progress_.give_up(duty_name, view_error_);
     purged_ = purge;
     failure_.clear();
     std::unique_lock lock(mutex_);
@@ -207,15 +210,12 @@ void view_copier::commit(timestamp up_to, bool caught_up) {
     wire::put_bytes(done.checkpoint, v.records.checkpoint(types_));
     if (v.records.position() < next_event_) done.incomplete.push_back(v.declared->resource.collection);
   }
-  auto failed = done.incomplete.size();
   for (const auto& v : global_views_) {
     wire::put_varint(done.checkpoint, v.order.build);
     wire::put_varint(done.checkpoint, v.order.count);
     if (v.has_failed || !v.is_complete) done.incomplete.push_back(v.declared->resource.collection);
-    failed += v.has_failed ? 1 : 0;
   }
   to_.commit(done);
-  incomplete_views_ = failed;
   position_ = std::max<std::uint64_t>(next_event_, 1);
   caught_up_ = caught_up;
 }

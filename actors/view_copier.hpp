@@ -12,6 +12,8 @@
 #include <thread>
 #include <vector>
 
+#include "actors/runtime/clock.hpp"
+#include "base/telemetry/duty.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "core/ports/view_copy.hpp"
 #include "storage/store.hpp"
@@ -24,12 +26,13 @@ class view_copier {
  public:
   /// All arguments except `history` must outlive the copier. `shards`: null where there is one.
   view_copier(const system_declaration& system, const storage::store& from, std::string_view history, view_copy& to,
-              telemetry::metrics& metrics, const storage::shard_map* shards = nullptr);
+              telemetry::metrics& metrics, const clock& time, const storage::shard_map* shards = nullptr);
   ~view_copier() { stop(); }
   void stop();
 
-  /// The database's status, and its lag in events. Its error messages are in the log. Thread-safe, and valid after stop().
+  /// The database's status, and its lag in events. Thread-safe and valid after stop(), like duty().
   nlohmann::json health() const;
+  telemetry::duty duty() const;
   /// A purge (storage/kv/logged/purger.hpp) begins a new copy. This is the last one whose copy has replaced the older ones. Thread-safe.
   std::uint64_t purged() const noexcept { return purged_; }
 
@@ -71,16 +74,17 @@ class view_copier {
   place last_;
   bool caught_up_ = false;  ///< as last reported to the copy
   std::string failure_;     ///< the last one that was logged; empty: it works
+  std::string view_error_;  ///< of a view that stays incomplete
 
   std::atomic<std::uint64_t> position_{0};  ///< 0: not known yet
-  std::atomic<std::size_t> incomplete_views_{0};
   std::atomic<std::uint64_t> purged_{0};
   std::atomic<bool> connected_{false};
   std::mutex mutex_;
   std::condition_variable_any stopping_;
 
   telemetry::metrics& metrics_;
-  telemetry::counter failures_;
+  const clock& time_;
+  telemetry::duty_progress progress_{time_.steady_ms()};
   int refresh_ = 0;
   std::jthread thread_;
 };

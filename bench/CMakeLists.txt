@@ -9,6 +9,7 @@ endfunction()
 crema_bench(bare_server Boost::headers)
 crema_bench(many_customers Boost::headers)
 crema_bench(commit_cost storage)
+crema_bench(backup_day storage)
 crema_bench(bulk_load behaviors actors)
 
 # A crema binary for perf, which cannot unwind binaries linked by mold: their code has different offsets in the file and in memory. The flag
@@ -21,7 +22,7 @@ crema_add_program(warehouse SOURCES warehouse.cpp)
 set_target_properties(warehouse PROPERTIES EXCLUDE_FROM_ALL ON RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 target_link_libraries(warehouse PRIVATE crema_flags)
 
-add_custom_target(bench DEPENDS warehouse bare_server many_customers commit_cost bulk_load crema_profiled)
+add_custom_target(bench DEPENDS warehouse bare_server many_customers commit_cost backup_day bulk_load crema_profiled)
 
 # Micro-benchmarks: `ninja bench`, then build/release/bench/micro. Requires Google Benchmark.
 find_package(benchmark QUIET)

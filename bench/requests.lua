@@ -1,6 +1,7 @@
 -- Request generators and the report for wrk. Arguments: a seed, then
 --   post                an order with a random phone number
 --   again PHONES        an order from one of PHONES returning customers, chosen at random
+--   users FILE          an order with a random line of FILE, which has a phone number and a token
 --   get HIGHEST         GET /orders/{id} with a random id from 1 to HIGHEST
 --   path PATH           GET PATH
 --   book                a stay in a hotel's room with a random even number, for a random guest and host
@@ -56,7 +57,12 @@ local function count_answer(status, _, answer)
   if is_over() then stop_if_all_answered() end
 end
 
+local users = {}
+
 local ask = {
+  users = function()
+    return users[math.random(#users)]
+  end,
   post = function()
     return wrk.format("POST", "/orders", headers, string.format(body, math.random(0, 99999999)))
   end,
@@ -109,6 +115,12 @@ function init(arguments)
   if arguments[2] == "paid" then
     local last_order_at = now_s() + tonumber(arguments[4])
     headers["Prefer"], response, is_over = "wait=10", count_answer, function() return now_s() >= last_order_at end
+  elseif arguments[2] == "users" then
+    for line in io.lines(path) do
+      local phone, token = line:match("(%d+) (.*)")
+      headers["Authorization"] = "Bearer " .. token
+      users[#users + 1] = wrk.format("POST", "/orders", headers, string.format(body, tonumber(phone)))
+    end
   elseif arguments[2] == "subscribers" then
     delay = function() return 10 end
   elseif arguments[2] == "orders" then

@@ -22,7 +22,12 @@ std::vector<crema_raft_entry> view(const std::vector<entry>& entries) {
 }
 
 std::string copy(const crema_raft_bytes& b) { return {reinterpret_cast<const char*>(b.data), b.size}; }
-std::vector<replica_id> copy(const crema_raft_ids& ids) { return {ids.data, ids.data + ids.size}; }
+// Raft lists them in an order of its own on each node. They become part of commits, which all nodes must have byte for byte.
+std::vector<replica_id> copy(const crema_raft_ids& ids) {
+  std::vector<replica_id> sorted(ids.data, ids.data + ids.size);
+  std::ranges::sort(sorted);
+  return sorted;
+}
 members copy(const crema_raft_members& m) {
   return {copy(m.voters), copy(m.learners), copy(m.voters_outgoing), copy(m.learners_next), m.auto_leave != 0};
 }

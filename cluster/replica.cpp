@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "base/process/assertion.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/logged/logged_store.hpp"
@@ -121,6 +122,22 @@ void make_replica(const replica_dependencies& parts, const members& who, std::st
   tx->commit();
 }
 
+void make_successor(const replica_dependencies& parts) {
+  constexpr std::uint64_t terms_skipped = 1'000'000, entries_skipped = 1'000'000'000;
+  const auto state = parts.open_state(parts.directory);
+  const auto tx = state->write();
+  const auto stored = tx->get(table::applied, row_key);
+  if (!stored) throw storage_error(storage_errc::unsupported, "This backup is not of a cluster; restore all of its shards.");
+  const auto before = decode<replica_row>(*stored);
+  const auto index = storage::read_state_position(*tx).value().index + entries_skipped, term = before.term + terms_skipped;
+  const auto log = with_node_log(parts).storage.node_log;
+  log->discard(storage::log_directory_of(parts.directory));
+  storage::put_state_position(*tx, storage::state_position::in(log->add_stream(index, {encode(ballot{term, 0, index}), {}}), index));
+  tx->put(table::applied, row_key, encode(replica_row{term, {{parts.consensus.id}}, before.cluster}));
+  tx->put(table::applied, identity_key, encode(replica_identity{parts.consensus.id}));
+  tx->commit();
+}
+
 void make_only_member(replica_dependencies parts, const std::function<void(storage::transaction&)>& first) {
   struct : storage::commit_order {
     replica* of = nullptr;
@@ -173,12 +190,18 @@ replica::~replica() {
 }
 
 void replica::tick() {
-  constexpr std::uint64_t verified_for_election_timeouts = 4;
-  if (verification_ && verification_->over && ++verification_->age_ticks > verified_for_election_timeouts * parts_.consensus.election_ticks)
-    verification_.reset();
   ticks_since_commit_ = consensus_->status().as == role::leader ? ticks_since_commit_ + 1 : 0;
   consensus_->tick();
-  if (retention_) age_retention();
+  if (is_damaged())
+    retain_after(applied_);
+  else if (retention_)
+    age_retention();
+}
+
+// Beyond the size of a copy, a new copy is cheaper.
+void replica::retain_after(std::uint64_t index) {
+  segments_->retain_after(place_.stream, index, fs::file_size(parts_.directory / storage::data_file_name) * segments_->streams().size());
+  if (!retention_) retention_.emplace();
 }
 
 // A receiver gets as long to install a snapshot as it took to copy and send it.
@@ -281,42 +304,70 @@ void replica::apply(const entry& e) {
     mine.mapped().done(mine.mapped().term == e.term ? proposal_result::committed : proposal_result::refused);
 }
 
+// Returns the id of its cluster.
+std::uint64_t replica::adopt_copy(const fs::path& copy, const storage::state_position& place) const {
+  const auto incoming = parts_.storage.open_copy(copy);
+  storage::accept_copy(*incoming, copy);
+  const auto tx = incoming->write();
+  const auto copied_at = storage::read_state_position(*tx);
+  const auto row = tx->get(table::applied, row_key);
+  if (!copied_at || !row || copied_at->index != place.index)
+    throw storage_error(storage_errc::corrupt, "The state in " + copy.string() + " is not the one that was offered.");
+  const auto cluster = decode<replica_row>(*row).cluster;
+  storage::put_state_position(*tx, place);
+  tx->put(table::applied, identity_key, encode(identity_));
+  tx->commit();
+  return cluster;
+}
+
 // The new state has a new stream. So after a crash at any point, one of the two states is complete, with its entries.
-void replica::install(const snapshot_offer& offer) {
-  process::loop_pool::before_blocking();
-  const auto installed = storage::state_position::in(log_.add_stream(offer.of.index, {encode(last_ballot_), {}}), offer.of.index);
-  std::uint64_t cluster = 0;
-  {
-    const auto incoming = parts_.storage.open_copy(received_);
-    storage::accept_copy(*incoming, received_);
-    {
-      const auto now = incoming->read();
-      const auto place = storage::read_state_position(*now);
-      const auto row = now->get(table::applied, row_key);
-      if (!place || !row || place->index != offer.of.index)
-        throw storage_error(storage_errc::corrupt, "The state in " + received_.string() + " is not the one that was offered.");
-      cluster = decode<replica_row>(*row).cluster;
-    }
-    const auto tx = incoming->write();
-    storage::put_state_position(*tx, installed);
-    tx->put(table::applied, identity_key, encode(identity_));
-    tx->commit();
-  }
-  end_retention();
-  copy_.reset();
-  verification_.reset();
-  offered_.reset();
-  store_.reset();
+void replica::replace_state(const fs::path& copy, const storage::state_position& place) {
   if (const auto mark = parts_.directory / storage::purged_file_name; fs::exists(mark)) {  // the sender may not have purged its pages yet
     storage::remove_file(mark);
     storage::sync_path(parts_.directory);
   }
-  storage::rename_durably(received_ / storage::data_file_name, parts_.directory / storage::data_file_name);
+  storage::rename_durably(copy / storage::data_file_name, parts_.directory / storage::data_file_name);
   *parts_.is_damaged = false;
-  log_.end_stream(std::exchange(place_, installed).stream);
+  log_.end_stream(std::exchange(place_, place).stream);
+}
+
+void replica::close_state() {
+  end_retention();
+  copy_.reset();
+  offered_.reset();
+  store_.reset();
+}
+
+void replica::install(const snapshot_offer& offer) {
+  process::loop_pool::before_blocking();
+  const auto installed = storage::state_position::in(log_.add_stream(offer.of.index, {encode(last_ballot_), {}}), offer.of.index);
+  const auto cluster = adopt_copy(received_, installed);
+  close_state();
+  replace_state(received_, installed);
   row_ = {offer.of.term, offer.of.who, cluster};
   applied_ = last_ = offer.of.index;
   store_ = storage::make_replica_store(parts_.open_state(parts_.directory), place_, parts_.storage, *parts_.order);
+}
+
+bool replica::repair(const fs::path& copy, std::uint64_t index, const std::function<void()>& before_replacing) {
+  assert_that(index <= applied_, "a repair needs no entry that this replica lacks");
+  process::loop_pool::before_blocking();
+  if (!is_copy_of(copy, index)) return false;
+  log_.sync();
+  auto ballot = last_ballot_;
+  ballot.committed = std::max(ballot.committed, applied_);  // so that it is applied again at once
+  storage::stream_contents later{encode(ballot), {}};
+  (void)segments_->read(place_.stream, index + 1, [&](const log_entry& e) {
+    if (e.index != index + later.entries.size() + 1 || e.index > last_ || e.term != consensus_->term_of(e.index)) return;  // replaced later
+    later.entries.push_back({{e.stream, e.term, e.index, {}, e.kind}, std::string(e.payload)});
+  });
+  if (index + later.entries.size() != last_) return false;
+  const auto repaired = storage::state_position::in(log_.add_stream(index, later), index);
+  adopt_copy(copy, repaired);
+  close_state();
+  before_replacing();
+  replace_state(copy, repaired);
+  return true;
 }
 
 void replica::fetch(std::uint64_t from) {
@@ -354,10 +405,7 @@ void replica::copy_state(std::uint64_t least) {
   if (!fs::exists(offered_state() / storage::data_file_name)) offered_.reset();  // a purge deletes it
   // Reuse the last copy, even if partly transferred, as long as its membership is current and the log has all later entries.
   const bool is_suitable = offered_ && offered_->index >= least && offered_->who == row_.who && log_continues_from(offered_->index + 1);
-  // Otherwise, under load, the log would be trimmed past the copy before it arrives. Beyond the copy's size, a new copy is cheaper.
-  const auto copy_bytes = fs::file_size(parts_.directory / storage::data_file_name);
-  segments_->retain_after(place_.stream, is_suitable ? offered_->index : applied_, copy_bytes * segments_->streams().size());
-  if (!retention_) retention_.emplace();
+  retain_after(is_suitable ? offered_->index : applied_);  // otherwise, under load, the log would be trimmed before the copy arrives
   if (is_suitable) return consensus_->supply({*offered_, {}});
   offered_.reset();
   copy_ = std::make_unique<state_copy>();
@@ -380,17 +428,11 @@ void replica::copy_state(std::uint64_t least) {
   });
 }
 
-bool replica::verify() {
-  if (!verification_) {
-    verification_ = std::make_unique<verification>();
-    verification_->thread = in_background([this, &v = *verification_](const std::stop_token& stop) {
-      try {
-        v.has_passed = storage::find_damage(*store_, stop).empty();
-      } catch (const std::runtime_error&) {}  // the store reports damage itself; after any other error, it is tried again
-      v.over = true;
-    });
-  }
-  return verification_->has_passed && !is_damaged();
+std::optional<std::uint64_t> replica::verified_copy(std::uint64_t least) {
+  const auto is_ready = [&] { return offered_ && offered_->index >= least && fs::exists(offered_state() / storage::data_file_name); };
+  if (!is_damaged() && !is_ready()) copy_state(least);
+  offer_copy();
+  return !is_damaged() && is_ready() ? std::optional(offered_->index) : std::nullopt;
 }
 
 std::jthread replica::in_background(const std::function<void(const std::stop_token&)>& task) const {

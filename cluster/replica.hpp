@@ -100,6 +100,10 @@ void require_replica_or_closed(const replica_dependencies& parts);
 /// Throws storage_error.
 void make_replica(const replica_dependencies& parts, const members& who, std::string_view first_changes = {});
 
+/// Turns a cleanly closed copy of a replica's state into the only member of the same cluster. Its term and index are far ahead, so nodes
+/// that knew the lost leader accept it. Throws storage_error.
+void make_successor(const replica_dependencies& parts);
+
 /// Recovers from the permanent loss of a majority: makes this replica, with its whole log, the only member of a new cluster. Changes
 /// acknowledged without it are lost, and the other replicas cannot rejoin. `first` writes the new cluster's first commit. Throws
 /// storage_error.
@@ -150,8 +154,14 @@ class replica {
   /// A damaged replica sends no snapshots, unless its shard cannot commit without one.
   bool is_damaged() const noexcept { return *parts_.is_damaged; }
   void mark_damaged() const noexcept { *parts_.is_damaged = true; }
-  /// Whether a scrub of the whole state has just found no damage. If none is recent or running, it starts one: ask again later.
-  bool verify();
+  /// The index of a verified copy of the state in offered_state(), which is `least` or higher. If there is none, it begins to make one: ask
+  /// again later.
+  std::optional<std::uint64_t> verified_copy(std::uint64_t least);
+  std::filesystem::path offered_state() const { return parts_.directory / "offered"; }
+  /// Replaces a damaged state by another replica's copy as of `index`, which this one has applied. It keeps its id, its vote and its log.
+  /// `before_replacing` is called when the old state is closed. Afterwards, destroy the replica and reopen it. Returns false, and changes
+  /// nothing, if the copy or the entries after it are not there. Throws storage_error.
+  bool repair(const std::filesystem::path& copy, std::uint64_t index, const std::function<void()>& before_replacing);
   /// On a replica that is not the leader, advance() invalidates the reference.
   storage::store& state() noexcept { return *store_; }
   const storage::store& state() const noexcept { return *store_; }
@@ -173,30 +183,27 @@ class replica {
     std::jthread thread;
   };
 
-  struct verification {
-    std::atomic<bool> has_passed{false}, over{false};
-    std::uint64_t age_ticks = 0;  // since it was over
-    std::jthread thread;
-  };
-
   std::jthread in_background(const std::function<void(const std::stop_token&)>& task) const;
   void begin(work w);
   void send(message m);
   void apply(const entry& e);
   void install(const snapshot_offer& offer);
+  std::uint64_t adopt_copy(const std::filesystem::path& copy, const storage::state_position& place) const;
+  void close_state();
+  void replace_state(const std::filesystem::path& copy, const storage::state_position& place);
   void fetch(std::uint64_t from);
   void copy_state(std::uint64_t least);
   bool withholds_snapshots() const;
   bool offer_copy();
   bool log_continues_from(std::uint64_t index) const;
-  // Of log entries, for the receivers of snapshots.
+  // Of log entries, for the receivers of snapshots, or for this replica's repair.
+  void retain_after(std::uint64_t index);
   struct retention {
     std::set<replica_id> receivers;  // of transfers in progress
     std::uint64_t busy_ticks, quiet_ticks;
   };
   void age_retention();
   void end_retention();
-  std::filesystem::path offered_state() const { return parts_.directory / "offered"; }
   bool is_copy_of(const std::filesystem::path& state, std::uint64_t index) const;
   void end_proposals();
 
@@ -216,7 +223,6 @@ class replica {
   std::filesystem::path received_;               // the copy that came with the last message that offered one
   std::optional<retention> retention_;
   std::unique_ptr<state_copy> copy_;
-  std::unique_ptr<verification> verification_;
   std::optional<snapshot_metadata> offered_;  // what is in offered_state()
   std::optional<consensus> consensus_;        // from the end of the constructor on
 };

@@ -62,10 +62,17 @@ void bind_backup(const binder& bind, offsite::backup_settings& s) {
   bind(s.buffer_bytes, "backup.bufferBytes", integer(64 * kib, 16 * gib, "bytes"),
        "Maximum memory for commits that are not in the backup yet. It is divided among the shards, down to 16 MiB each. An overflow causes "
        "a new base backup.");
-  bind(s.endpoint, "backup.s3.endpoint", text(), "URL of the S3-compatible service. If empty, Amazon S3 in backup.s3.region is used.");
-  bind(s.region, "backup.s3.region", text("letters, digits and dashes", is_plain_name), "Region of the bucket.");
+  bind(s.auto_restore, "backup.autoRestore", boolean(),
+       "Whether an empty node, or a cluster of empty nodes, restores the backup when it starts. If false, it begins a new history.");
+  bind(s.key_file, "backup.keyFile", text(),
+       "File with a key of 64 hexadecimal digits, which encrypts the backup. Keys on further lines only decrypt. If empty, nothing is "
+       "encrypted.");
+  bind(s.endpoint, "backup.s3.endpoint", text(), "URL of the S3-compatible service. If empty, AWS_ENDPOINT_URL_S3 or Amazon S3 is used.");
+  bind(s.region, "backup.s3.region", text("letters, digits and dashes", is_plain_name),
+       "Region of the bucket. If empty, AWS_REGION or us-east-1 is used.");
   bind(s.credentials_file, "backup.s3.credentialsFile", text(),
-       "File with one line, ACCESS_KEY_ID:SECRET_ACCESS_KEY. It is read for each request.");
+       "File with one line, ACCESS_KEY_ID:SECRET_ACCESS_KEY. It is read for each request. If empty, the AWS_ variables or the machine's "
+       "role are used.");
   bind(s.ca_file, "backup.s3.caFile", text(), "PEM file with additional CA certificates for backup.s3.endpoint.");
 }
 
@@ -174,22 +181,11 @@ void bind_faults(const binder& bind, node_settings& s) {
 
 void bind_budgets(const binder& bind, http::budget_settings& s) {
   bind(s.enabled, "http.budget.enabled", boolean(),
-       "Limits what clients without a staff role can use. Each budget applies once to all strangers, and once to all signed-in users. One "
-       "address or user gets at most half of it.");
-  bind(s.connections, "http.budget.connections", integer(2, 1000000),
-       "Budget of open connections, capped at a quarter of http.connectionsMax. Above it, the client with the most loses its least "
-       "recently used one.");
-  bind(s.buffer_bytes, "http.budget.bufferBytes", integer(64 * kib, 64 * gib, "bytes"),
-       "Budget of memory for requests and unsent responses. Above it, the client with the most loses its largest connection.");
-  bind(s.page_size_max, "http.budget.pageSizeMax", integer(1, 100000),
-       "Maximum number of rows per page of a collection for clients with a budget. Larger requested sizes are reduced to this value.");
-  bind(s.handshakes_per_s, "http.budget.handshakesPerSecond", integer(1, 1000000),
-       "Budget of TLS handshakes, with bursts of ten seconds' worth. Further handshakes wait.");
-  bind(
-      s.processor_ms_per_s, "http.budget.processorMsPerSecond", integer(1, 1000000, "ms"),
-      "Budget of processor time (1000 is one core), with bursts of ten seconds' worth. Further requests are delayed, then rejected (429).");
+       "Shares the node fairly among clients without a staff role. When something is scarce, the client that uses most is refused first.");
+  bind(s.memory_bytes, "http.budget.memoryBytes", integer(256 * kib, 64 * gib, "bytes"),
+       "Memory for the connections, requests and unsent responses of such clients. Above it, the one with the most loses a connection.");
   bind(s.writes_per_minute, "http.budget.writesPerMinute", integer(2, 100000000),
-       "Budget of commands and sign-ins, which cause journal records, notifications and calls. Further ones are rejected (429).");
+       "Ceiling of the commands and sign-ins of all strangers. Above it, those who have more than a fair share are rejected (429).");
 }
 
 void bind_http(const binder& bind, http::server_settings& s) {
@@ -254,8 +250,8 @@ void bind_http(const binder& bind, http::server_settings& s) {
        "Proxies whose X-Forwarded-* and Forwarded headers are trusted. If empty, these headers are not trusted.");
   bind_budgets(bind, s.budget);
   bind(s.event_streams_max, "http.eventStreamsMax", integer(0, 100000),
-       "Maximum number of open event streams (SSE, or NDJSON with follow). Those of clients with a budget count against "
-       "http.budget.connections instead.");
+       "Maximum number of open event streams (SSE, or NDJSON with follow). Those of clients without a staff role count against "
+       "http.budget.memoryBytes instead.");
   bind(s.event_heartbeat_ms, "http.sseHeartbeatMs", integer(100, 10 * minute_ms, "ms"),
        "Interval between heartbeats on an idle event stream. A heartbeat is a comment in SSE and an empty line in NDJSON.");
   bind(s.tokens.keys_file, "security.keysFile", authenticating(text()),
@@ -277,6 +273,7 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.machines_file, "security.machinesFile", authenticating(text()),
        with_program_name(
            "File that lists the clients with an API key or a client certificate. It is written by 'crema key' and reloaded on SIGHUP."));
+  bind(s.staff_roles, "security.staffRoles", list(), "Roles that are staff, in addition to those that the system declares as such.");
   bind(s.permissions_file, "security.permissionsFile", text(),
        "JSON file with role permissions that replace those declared by the system. It has the format of the collections in "
        "/actuator/permissions.");

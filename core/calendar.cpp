@@ -4,9 +4,10 @@
 
 #include <algorithm>
 #include <cctype>
-#include <cstdlib>
 #include <filesystem>
 #include <stdexcept>
+
+#include "core/time_zone_rules.hpp"
 
 namespace crema {
 
@@ -23,6 +24,7 @@ cctz::time_zone load_zone(const std::string& name) {
   cctz::time_zone zone;
   if (!is_time_zone_name(name) || !cctz::load_time_zone(name, &zone))
     throw std::invalid_argument("unknown time zone '" + name + "'; use a name of the IANA database, such as Europe/Berlin");
+  note_time_zone_in_use(name);
   return zone;
 }
 
@@ -63,11 +65,12 @@ timestamp to_local(timestamp instant, const std::string& zone) {
 bool is_time_zone(std::string_view name) {
   if (name == "UTC") return true;
   if (!is_time_zone_name(name)) return false;
-  const char* const named = std::getenv("TZDIR");  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
-  const std::filesystem::path database = named != nullptr && *named != '\0' ? named : "/usr/share/zoneinfo";
   std::error_code missing;
   cctz::time_zone zone;
-  return std::filesystem::is_regular_file(database / name, missing) && cctz::load_time_zone(std::string(name), &zone);
+  if (!std::filesystem::is_regular_file(time_zone_database() / name, missing) || !cctz::load_time_zone(std::string(name), &zone))
+    return false;
+  note_time_zone_in_use(name);
+  return true;
 }
 
 }  // namespace crema

@@ -137,18 +137,18 @@ scalar fit(const field_spec& f, const payload& p) {
   throw decode_error("field '" + std::string(f.name) + "' has another type on disk");
 }
 
-void decode_nested(const field_spec& f, void* object, std::string_view bytes);
+void decode_nested(const field_spec& f, void* object, std::string_view bytes, newer_data newer);
 
-void decode_field(const field_spec& f, void* object, const payload& p) {
+void decode_field(const field_spec& f, void* object, const payload& p, newer_data newer = newer_data::refuse) {
   if (p.kind == wire_bytes && f.has_parts())
-    decode_nested(f, object, p.bytes);
+    decode_nested(f, object, p.bytes, newer);
   else
     f.set(object, fit(f, p));
 }
 
-// An undeclared field is an error: skipping it would silently lose data.
+// A field with a newer type is never skipped: its default would pass for its value.
 [[gnu::noinline]] void decode_former_field(std::string_view record, const field_list& fields, std::span<const std::string_view> removed,
-                                           void* object, stored_id id, const payload& p) {
+                                           void* object, stored_id id, const payload& p, newer_data newer) {
   for (const auto& f : fields)
     for (const auto& former : f.former_types) {
       if (former.field.id != id) continue;
@@ -158,13 +158,15 @@ void decode_field(const field_spec& f, void* object, const payload& p) {
         return f.set(object, former.convert(old.get()).first);
       } catch (const std::exception& e) { throw decode_error("the upcaster of field '" + std::string(f.name) + "' failed: " + e.what()); }
     }
-  if (std::ranges::none_of(removed, [id](std::string_view key) { return stored_id_of(key) == id; }))
+  if (std::ranges::any_of(removed, [id](std::string_view key) { return stored_id_of(key) == id; })) return;
+  const auto is_retyped = [id](const field_spec& f) { return stored_id_of(f.stored_key(f.former_types.size() + 1)) == id; };
+  if (newer == newer_data::refuse || std::ranges::any_of(fields, is_retyped))
     throw decode_error("'" + std::string(record) + "' has a field that this version does not declare");
 }
 
 // Fields usually arrive in declaration order, so each search starts after the previous match.
 void decode_record(std::string_view record, const field_list& fields, std::span<const std::string_view> removed, void* object,
-                   std::string_view bytes) {
+                   std::string_view bytes, newer_data newer) {
   auto next = fields.begin();
   for (wire::reader in(bytes); !in.done();) {
     const auto head = read_fixed16(in);
@@ -173,9 +175,9 @@ void decode_record(std::string_view record, const field_list& fields, std::span<
     while (next != fields.end() && next->id != id) ++next;
     if (next == fields.end()) next = std::ranges::find(fields, id, &field_spec::id);
     if (next != fields.end())
-      decode_field(*next++, object, p);
+      decode_field(*next++, object, p, newer);
     else
-      decode_former_field(record, fields, removed, object, id, p);
+      decode_former_field(record, fields, removed, object, id, p, newer);
   }
 }
 
@@ -189,18 +191,24 @@ void decode_record(std::string_view record, const field_list& fields, std::span<
 }
 
 // The declaration bounds the depth, and the bytes bound the number of items. max_items is not checked: it may have been lowered since.
-void decode_nested(const field_spec& f, void* object, std::string_view bytes) {
+void decode_nested(const field_spec& f, void* object, std::string_view bytes, newer_data newer) {
   void* const value = f.reset(object);
   if (f.kind == field_kind::list) {
     for (wire::reader in(bytes); !in.done();) {
       const auto p = read_payload(in, in.byte());
-      decode_field(f.parts.front(), f.append(value), p);
+      decode_field(f.parts.front(), f.append(value), p, newer);
     }
     return;
   }
   for (const auto& part : f.parts) part.set(value, part.stored_default);
-  decode_record(f.name, f.parts, f.removed_parts, value, bytes);
+  decode_record(f.name, f.parts, f.removed_parts, value, bytes, newer);
 }
+
+struct skipped_type {
+  static constexpr std::string_view type_name = "crema.skipped";
+  std::string name;
+  static field_list fields() { return {field<&skipped_type::name>("name")}; }
+};
 
 }  // namespace
 
@@ -321,13 +329,13 @@ std::uint16_t index_of_context(const type_catalog& types, std::uint64_t id) {
   throw decode_error("this version declares no context with the id " + std::to_string(id));
 }
 
-value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes) {
+value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes, newer_data newer) {
   if (type.is_removed) return value::defaults_of(type);
   if (version > type.version)
     throw decode_error("'" + std::string(type.name) + "' was written by a newer crema (version " + std::to_string(version) + ", known is " +
                        std::to_string(type.version) + ")");
   auto object = type.make();
-  decode_record(type.name, type.fields, type.removed_keys, object.get(), bytes);
+  decode_record(type.name, type.fields, type.removed_keys, object.get(), bytes, newer);
   if (version < type.version && type.upcast != nullptr) type.upcast(version, object.get());
   return {type, std::move(object)};
 }
@@ -357,14 +365,19 @@ void encode_value(const value& v, std::string& out) {
   out.append(whole.view());
 }
 
-value decode_value(wire::reader& in, const type_catalog& types) {
+value decode_value(wire::reader& in, const type_catalog& types, newer_data newer) {
   const auto name = in.bytes();
   const auto version = in.varint();
   if (version > 0xFFFF) throw decode_error("a version is out of range");
   const auto fields = in.bytes();
   const auto known = types.by_stored_name.find(name);
-  if (known == types.by_stored_name.end()) throw decode_error("unknown type '" + std::string(name) + "'");
-  return decode_fields(*known->second, static_cast<std::uint16_t>(version), fields);
+  if (known != types.by_stored_name.end()) return decode_fields(*known->second, static_cast<std::uint16_t>(version), fields, newer);
+  if (newer == newer_data::skip_fields_and_types) return value::of(skipped_type{std::string(name)});
+  throw decode_error("unknown type '" + std::string(name) + "'");
+}
+
+void require_declared(const value& v) {
+  if (const auto* const skipped = v.as<skipped_type>()) throw decode_error("unknown type '" + skipped->name + "'");
 }
 
 std::string ordered_key(const scalar& s) {

@@ -23,7 +23,7 @@ void encode_fields(const record_type& type, const void* object, std::string& out
 void require_encodable(const value& v);
 
 /// Reads `bytes`, written by version `version` of the type, into a new object. Throws decode_error.
-value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes);
+value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes, newer_data newer = newer_data::refuse);
 /// Likewise for the fields `wanted`, into an existing object. For scans: the other fields are neither checked nor changed.
 void decode_some_fields(const record_type& type, std::uint16_t version, std::string_view bytes, std::span<const field_spec* const> wanted,
                         void* object);
@@ -40,7 +40,10 @@ void encode_value(const value& v, wire::writer& out);
 void encode_value(const value& v, std::string& out);
 
 /// Reads what encode_value wrote. Throws decode_error, also for a type that `types` does not know.
-value decode_value(wire::reader& in, const type_catalog& types);
+value decode_value(wire::reader& in, const type_catalog& types, newer_data newer);
+inline value decode_value(wire::reader& in, const type_catalog& types) { return decode_value(in, types, types.newer); }
+/// Throws decode_error for the placeholder of a skipped type.
+void require_declared(const value& v);
 
 /// A key whose byte order is the value's order: for indexes. Empty for null.
 std::string ordered_key(const scalar& s);

@@ -9,6 +9,7 @@
 
 #include <crema/text.hpp>
 #include "core/codec.hpp"
+#include "core/forgotten.hpp"
 #include "core/nested.hpp"
 #include "core/verdict.hpp"
 
@@ -157,7 +158,10 @@ const verb_declaration* context_declaration::impossible_action(const record_type
 }
 
 const command_handler* context_declaration::handler_of(const record_type& command) const noexcept {
-  return find_by<&command_handler::type>(commands, &command);
+  static const command_handler built_in{&type_of<announce_erasure>(), [](const void*, const void*, const given&) -> result<outcome> {
+                                          return record_event(person_forgotten{});
+                                        }};
+  return &command == built_in.type && state != nullptr ? &built_in : find_by<&command_handler::type>(commands, &command);
 }
 
 bool context_declaration::creates_child(const record_type& command) const noexcept {
@@ -180,7 +184,8 @@ std::optional<shard_id> context_declaration::shard_for(std::uint64_t id, const v
 }
 
 const event_handler* context_declaration::evolver_of(const record_type& event) const noexcept {
-  return find_by<&event_handler::type>(events, &event);
+  static const event_handler built_in{&type_of<person_forgotten>(), [](void*, const void*) {}};
+  return &event == built_in.type && state != nullptr ? &built_in : find_by<&event_handler::type>(events, &event);
 }
 
 const projection_declaration* view_declaration::projection_of(const record_type& event) const noexcept {
@@ -242,9 +247,11 @@ std::vector<const record_type*> system_declaration::all_types() const {
   return types;
 }
 
-type_catalog system_declaration::catalog() const {
+type_catalog system_declaration::catalog(newer_data newer) const {
   type_catalog types;
-  types.by_stored_name.emplace(verdict::type_name, &type_of<verdict>());
+  types.newer = newer;
+  for (const auto* t : {&type_of<verdict>(), &type_of<person_forgotten>(), &type_of<announce_erasure>()})
+    types.by_stored_name.emplace(t->stored_name, t);
   for (const auto* t : all_types()) types.by_stored_name.emplace(t->stored_name, t);
   for (const auto& t : removed_types) types.by_stored_name.emplace(t->stored_name, t.get());
   for (const auto& c : contexts) types.contexts.push_back(c.id);

@@ -520,7 +520,14 @@ class declaration_check {
       if (on_the_left.empty() || !has_right) report("the book '" + b.name + "' needs events on its left and on its right side");
       on_the_left.erase(nullptr);
       if (on_the_left.size() > 1) report("the left side of the book '" + b.name + "' mixes the numbers of several contexts");
+      const auto compares = [&](const schedule_declaration& s) { return s.name == b.compared_by && s.progress; };
+      if (!b.compared_by.empty() && std::ranges::none_of(system_.schedules, compares))
+        report("the book '" + b.name + "' is compared_by '" + b.compared_by + "', which is no schedule with progress_from");
     }
+    for (const auto& s : system_.schedules)
+      if (const auto* const to = system_.receiver_of(*s.command);
+          s.progress && to && (!to->resource || to->resource->row != s.progress_state))
+        report("the schedule '" + s.name + "' takes its progress_from another state than that of '" + to->name + "'");
   }
 
   const system_declaration& system_;

@@ -60,14 +60,14 @@ void put_reply(wire::writer& out, const value& answer, const type_catalog& types
 value read_reply(wire::reader& in, const type_catalog& types) {
   const auto kind = static_cast<reply_kind>(in.byte());
   if (kind == reply_kind::none) return {};
-  if (kind == reply_kind::declared) return decode_value(in, types);
+  if (kind == reply_kind::declared) return decode_value(in, types, newer_data::skip_fields);
   const auto cpp_name = in.bytes();
   const auto stored_name = wire::reader(in.rest()).bytes();
   type_catalog only;
   for (const auto& r : reply_types())
     if (r.type().stored_name == stored_name && (only.by_stored_name.empty() || r.cpp_name == cpp_name))
       only.by_stored_name[r.type().stored_name] = &r.type();
-  return decode_value(in, only);
+  return decode_value(in, only, newer_data::skip_fields);
 }
 
 }  // namespace crema

@@ -132,6 +132,7 @@ void shard_index::store() {
 
 bool shard_index::count() {
   if (stored_ == 0) load();
+  if (const auto now = source_.revision(); std::exchange(revision_, now) != now) begin_tail();
   if (tail_.empty() || tail_.size() > stride_ / 2 || tail_bytes_.size() > tail_bytes_max / 2) begin_tail();
   auto left = strides_at_once * stride_;
   const bool is_whole = source_.scan(head_.sequence, [&](const record_head& r) {
@@ -162,7 +163,7 @@ void shard_index::begin_tail() {
 
 // May leave out records without events, and those that are not counted.
 void shard_index::scan_events(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const {
-  if (from < tail_from_) return void(source_.scan(from, visit));
+  if (from < tail_from_ || source_.revision() != revision_) return void(source_.scan(from, visit));
   auto r = std::partition_point(tail_.begin(), tail_.end(), [from](const record_head& h) { return h.sequence < from; });
   while (r != tail_.end() && visit(*r)) ++r;
 }

@@ -92,6 +92,8 @@ class shard_index {
   bool count();
   /// The first sequence that is not counted.
   std::uint64_t counted() const noexcept { return head_.sequence; }
+  /// See feed_source::revision().
+  std::uint64_t revision() const { return source_.revision(); }
   /// The offset that the next event will get.
   std::uint64_t end_of(const selection& s) const noexcept { return head_.offset_of(s); }
 
@@ -135,7 +137,7 @@ class shard_index {
   // The records with events from tail_from_ to head_, as they were counted: readers that keep up need no block unpacked again.
   std::vector<record_head> tail_;
   std::vector<char> tail_bytes_;  // of their events; never grows while tail_ points into it
-  std::uint64_t tail_from_ = 1;
+  std::uint64_t tail_from_ = 1, revision_ = 0;
 };
 
 }  // namespace crema::feed

@@ -37,11 +37,19 @@ void check(const server_settings& s) {
     throw std::invalid_argument("http.pageSizeDefault must be from 1 to http.pageSizeMax");
 }
 
-// The two pools together leave half of the connections to staff.
-budget_settings budget_of(const server_settings& s) {
-  auto capped = s.budget;
-  capped.connections = std::min(capped.connections, s.connections_max / 4);
-  return capped;
+fair_shares::limits share_limits_of(const server_settings& s) {
+  return {.connections = std::max<std::size_t>(s.connections_max / 2, 1),
+          .memory_bytes = s.budget.memory_bytes,
+          .writes_per_minute = static_cast<double>(s.budget.writes_per_minute),
+          .heavy_cores = std::max(0.2, 0.1 * process::available_cores())};
+}
+
+std::unique_ptr<identity::audit_log> open_audit_log(const std::filesystem::path& file, fair_shares& shares) {
+  const auto has_room = [&shares](const identity::audit_entry& e) {
+    const bool is_known = !e.requester.empty() && e.requester != anonymous_role;
+    return !shares.spend(is_known ? user_named(e.requester) : client_at(e.from), budget::audit_lines, steady_ms());
+  };
+  return file.empty() ? nullptr : std::make_unique<identity::audit_log>(file, has_room);
 }
 
 std::vector<mounted> reporting(const budget_report& budgets, std::vector<mounted> systems) {
@@ -121,9 +129,11 @@ engine::engine(server_settings s, const std::vector<mounted>& served, telemetry:
       systems(settings, reporting(budgets, served), std::move(to_issuer)),
       trusted(settings.trusted_proxies),
       cross_origin(settings),
-      strangers(budget_of(settings)),
-      users(budget_of(settings)),
-      audit(settings.audit_file.empty() ? nullptr : std::make_unique<identity::audit_log>(settings.audit_file)),
+      shares(share_limits_of(settings),
+             [this] {
+               if (!loops_.empty()) tick_shares(std::make_shared<timer>(loops_.front().get_executor()));
+             }),
+      audit(open_audit_log(settings.audit_file, shares)),
       recorder(settings, systems, trusted, audit.get(), m),
       seed_(process::random_number()),
       tls_(make_tls(settings)) {
@@ -184,6 +194,14 @@ void engine::start(std::optional<int> inherited_socket) {
   net::post(acceptor_->get_executor(), [self = shared_from_this()] { self->accept(); });
   systems.handle_other_nodes([this](std::function<void()> work) { slow->post(std::move(work)); });
   for (auto& l : loops_) l.start();
+}
+
+// Ends by itself once no work waits. The handler does not own the engine, which owns its loop.
+void engine::tick_shares(const std::shared_ptr<timer>& next) {
+  next->expires_after(fair_shares::tick_interval);
+  next->async_wait([this, next](const boost::system::error_code&) {
+    if (shares.tick(steady_ms())) tick_shares(next);
+  });
 }
 
 // Connections are spread over the loops in turn.

@@ -6,10 +6,13 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
+#include <crema/result.hpp>
 #include "http/identity/settings.hpp"
 #include "http/page_file.hpp"
 
@@ -26,12 +29,8 @@ class session_store;
 /// What all clients without a staff role may use together.
 struct budget_settings {
   bool enabled = true;
-  std::size_t connections = 600;
-  std::size_t buffer_bytes = std::size_t{24} << 20U;
-  std::uint32_t handshakes_per_s = 60;
-  std::uint32_t processor_ms_per_s = 200;
-  std::uint32_t writes_per_minute = 240;
-  std::uint32_t page_size_max = 100;  ///< a page is in memory before its size is known
+  std::size_t memory_bytes = std::size_t{56} << 20U;
+  std::uint32_t writes_per_minute = 600;  ///< of strangers
 };
 
 struct server_settings {
@@ -49,6 +48,7 @@ struct server_settings {
   identity::sign_in_settings sign_in;
   std::filesystem::path machines_file;     ///< clients with an API key or certificate; empty: none
   std::string permissions_file;            ///< replaces the declared grants; empty: they apply
+  std::vector<std::string> staff_roles;    ///< in addition to the declared ones
   std::filesystem::path audit_file;        ///< empty: no audit log
   bool insecure = false;                   ///< deliberately allows everything without authentication
   std::vector<std::string> allowed_hosts;  ///< names besides localhost that a node without authentication answers to
@@ -99,7 +99,11 @@ struct server_settings {
   bool faults_enabled = false;                          ///< whether /isHealthy and /makeZombie exist
   std::string explained;                                ///< all settings with values and origins, as JSON without any secret
   std::shared_ptr<tls::certificate_expiries> expiries;  ///< of the process; may be null
-  std::function<std::string(const std::string& prefix)> backup_health;  ///< of a system, as JSON; may be empty
+  /// Adds to the health components of a system what only the process knows. May be empty.
+  std::function<void(const std::string& prefix, nlohmann::json& components)> add_health;
+  /// Empty: the data are not on a disk.
+  std::function<void(const std::string& prefix, const std::string& directory, std::function<void(std::optional<rejection>)> done)>
+      take_backup;
 
   // From the program's modules.
   std::string module_names;  ///< separated by spaces; the web UI shows the pages of these only

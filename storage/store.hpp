@@ -82,6 +82,8 @@ class cursor {
   virtual bool seek_before(std::string_view key) { return (void)seek(key), prev(); }
   virtual std::string_view key() const = 0;
   virtual std::string_view value() const = 0;
+  /// Says that the caller reads forward only, and no key ≥ `end`. The cursor may end there, and so skips no erased keys behind it.
+  virtual void stop_at(std::string_view /*end*/) {}
 };
 
 /// If a store limits the data that it retains for readers, an old snapshot and its cursors throw storage_error (expired).

@@ -5,12 +5,15 @@
 
 #include <crema/testing/given_when_then.hpp>
 #include "config/text_formats.hpp"
+#include "storage/backup/directory_store.hpp"
+#include "storage/backup/download.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/restore_marks.hpp"
 #include "testkit/checked_settings.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "testkit/local_shards.hpp"
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/checks.hpp"
@@ -50,14 +53,21 @@ system_declaration with_formats(system_declaration system) {
 
 // Returns the time of its last record, if it has one.
 std::optional<timestamp> load_backup(const std::string& directory, const system_declaration& system, const store_list& into) try {
-  const storage::shard_set shards(directory);
-  storage::node_store_options options;
-  options.state.read_only = true;
-  options.filter_bytes = 0;
+  const storage::node_store_options options;
+  const tests::temporary_directory work;
+  auto files = std::filesystem::path(directory);
+  if (storage::has_backup(files)) {
+    storage::directory_store objects(std::exchange(files, work.path / "data"), 0);
+    const auto history = storage::find_backup(objects);
+    if (!history) throw std::runtime_error("it has no base backup");
+    storage::download_backup(objects, *history, files, {options, {}, work.path / "objects"});
+  }
+  const storage::shard_set shards(files);
   std::vector<std::unique_ptr<storage::store>> from;
   while (from.size() < shards.directories().size()) from.push_back(shards.open_source(from.size(), options));
-  const auto report =
-      storage::restore(storage::data_source(from), storage::data_target(into), system, 1, {}, [](const std::string&, std::uint64_t) {});
+  storage::data_source source(from);
+  source.cut = storage::choose_cut(source, system);
+  const auto report = storage::restore(source, storage::data_target(into), system, 1, {}, [](const std::string&, std::uint64_t) {});
   for (const auto& shard : into) {
     const auto tx = shard->write();
     storage::erase_restore_mark(*tx);

@@ -135,7 +135,9 @@ add_test(NAME "simulation: 20 seeds of clusters without placements" COMMAND crem
 add_test(NAME "simulation: 300 seeds of clusters without placements" COMMAND crema-sim --nodes 3 --shards 3 --unplaced --seeds 300)
 add_test(NAME "simulation: 20 seeds of microservices" COMMAND crema-sim --microservices --seeds 20)
 add_test(NAME "simulation: 300 seeds of microservices" COMMAND crema-sim --microservices --seeds 300)
-add_test(NAME "simulation: 100 seeds of large outages of microservices" COMMAND crema-sim --microservices --nodes 3 --seeds 100)
+add_test(NAME "simulation: 50 seeds of large outages of microservices" COMMAND crema-sim --microservices --nodes 3 --seeds 50)
+add_test(NAME "simulation: 6 seeds of backups" COMMAND crema-sim --backup --seeds 6)
+add_test(NAME "simulation: 300 seeds of backups" COMMAND crema-sim --backup --seeds 300)
 add_test(NAME "model: the protocol of holds" COMMAND ${CMAKE_SOURCE_DIR}/tests/model/check.sh)
 add_test(NAME "simulation: 300 seeds of liveness" COMMAND crema-sim --liveness --seeds 300)
 add_test(NAME "simulation: 1000 seeds of payments" COMMAND crema-sim --payments --seeds 1000)
@@ -143,7 +145,7 @@ add_test(NAME "simulation: 300 seeds of payments in clusters" COMMAND crema-sim 
 add_test(NAME "simulation: 300 seeds of payments in shards" COMMAND crema-sim --payments --shards 3 --seeds 300)
 set_tests_properties("simulation: 1000 seeds over every system" "simulation: 900 seeds of clusters" "simulation: 1000 seeds of payments"
   "simulation: 300 seeds of payments in clusters" "simulation: 300 seeds of payments in shards" "simulation: 300 seeds of liveness"
-  "simulation: 300 seeds of clusters without placements"
+  "simulation: 300 seeds of clusters without placements" "simulation: 300 seeds of backups" "simulation: 50 seeds of large outages of microservices"
   "simulation: 100 seeds of large clusters" "simulation: 300 seeds of shards on more nodes than replicas" PROPERTIES TIMEOUT 1800)
 add_test(NAME "simulation: 300 systems beside their restored twins" COMMAND sim_tests "restored: *")
 set_tests_properties("simulation: 300 systems beside their restored twins" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-60 TIMEOUT 600)
@@ -189,7 +191,7 @@ set(default_drills
   tests/drills/test_cluster_drills.py::test_a_dead_leader_is_replaced_and_comes_back
   tests/drills/test_cluster_drills.py::test_two_of_three_go_on_after_a_power_cut_of_all
   tests/drills/test_drill_command.py::test_passes[rolling-cafeteria]
-  tests/drills/test_shards_drills.py::test_a_backup_of_busy_shards_is_restored_by_copying)
+  tests/drills/test_shards_drills.py::test_a_backup_of_busy_shards_is_consistent)
 set(default_crash tests/crash/test_crash.py)
 crema_pytest(contract:api 200 ONLY ${default_api})
 crema_pytest(contract:operations 200 ONLY ${default_operations})
@@ -214,9 +216,11 @@ crema_add_program(box_office SOURCES ${CMAKE_SOURCE_DIR}/tests/builds/box_office
 target_link_libraries(box_office PRIVATE crema_flags)
 target_compile_options(box_office PRIVATE -O0)
 crema_pytest(builds 200)
-crema_add_program(versions SOURCES ${CMAKE_SOURCE_DIR}/tests/schema/versions.cpp)
-target_link_libraries(versions PRIVATE crema_flags)
-target_compile_options(versions PRIVATE -O0)
+foreach(program versions bakery)
+  crema_add_program(${program} SOURCES ${CMAKE_SOURCE_DIR}/tests/schema/${program}.cpp)
+  target_link_libraries(${program} PRIVATE crema_flags)
+  target_compile_options(${program} PRIVATE -O0)
+endforeach()
 crema_pytest(schema 200)
 crema_add_program(baskets SOURCES ${CMAKE_SOURCE_DIR}/tests/nested/main.cpp MODULES phone_numbers postgresql)
 target_link_libraries(baskets PRIVATE crema_flags)

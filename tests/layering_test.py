@@ -46,7 +46,7 @@ SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
 SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "app/backup/settings.hpp", "storage/node_store.hpp",
             "base/telemetry/log.hpp", "base/telemetry/trace.hpp", "feed/settings.hpp")
 STORES = ("storage/kv/lmdb/", "storage/kv/memory/", "storage/kv/faulty/faulty_store")
-CORE = ("core", "base/text", "base/telemetry/trace_context.hpp")
+CORE = ("core", "base/text", "base/telemetry/duty.hpp", "base/telemetry/trace_context.hpp")
 
 
 class Rule:
@@ -104,7 +104,7 @@ RULES = {
     "http": Rule([*CORE, "base", "feed", "http"], ["Boost", "nlohmann/json", "xxHash"],
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
     "app/drill": Rule(["app/drill", "app/outbound", "base/process"], ["nlohmann/json"], beside=True),
-    "app/backup": Rule([*CORE, "actors/runtime/clock.hpp", "app/backup", "app/outbound", "base", "storage"], ["Boost", "libcurl", "nlohmann/json", "OpenSSL"]),
+    "app/backup": Rule([*CORE, "actors/backups.hpp", "actors/runtime/clock.hpp", "app/backup", "app/outbound", "base", "storage"], ["Boost", "libcurl", "nlohmann/json", "OpenSSL"]),
     "app/new": Rule(["app/new"], posix=False, beside=True),
     "app/serve": Rule([*CORE, "app/cli", "app/commands", "app/module", "app/outbound", "base", "config", "feed", "http", "storage"], ["nlohmann/json"]),
     # The commands that app/serve runs. They assemble the components, and use no library directly.

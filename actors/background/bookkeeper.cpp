@@ -2,6 +2,7 @@
 
 #include <utility>
 #include "actors/background/cover_position.hpp"
+#include "actors/background/duty_names.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -12,6 +13,7 @@ namespace {
 constexpr milliseconds count_every{200};
 constexpr milliseconds write_down_every{5000};  // a restart recounts the events since the last checkpoint
 constexpr milliseconds read_again_after{1000};
+constexpr auto books_reader = "The bookkeeper";
 
 struct read_journal_on {};
 struct something_waits {};
@@ -54,6 +56,7 @@ class bookkeeper : public base_actor {
     write_down_later();
     if (!will_exchange_) exchange();
   } catch (const std::exception& e) {
+    shared_.duties.fail(duty_names::books, e.what());
     telemetry::log(telemetry::level::warn, "cannot update the books; retrying", {{"error", e.what()}});
     send_after(this, read_again_after, read_journal_on{});
   }
@@ -81,14 +84,15 @@ class bookkeeper : public base_actor {
   void receive(const message_batch& b) try {
     const auto piece = journal_piece::decode(b.messages);
     if (const auto next = shared_.books.receive(b.from, piece)) send(b.from, *next);
+    if (piece.reports_loss()) {
+      write_down();
+      if (!is_reading_) read_journal();
+    }
     if (piece.records.empty()) return;
+    shared_.unreadable.clear(books_reader, b.from);
     write_down_later();
     exchange_later();
-  } catch (const decode_error& e) {
-    if (std::exchange(last_error_, e.what()) != e.what())
-      telemetry::log(telemetry::level::error, "the books cannot read another shard's events",
-                     {{"shard", std::to_string(b.from)}, {"why", e.what()}});
-  }
+  } catch (const decode_error& e) { shared_.unreadable.report(books_reader, b.from, e.what()); }
 
   void write_down_later() {
     if (shared_.books.changes() == written_changes_ || std::exchange(will_write_, true)) return;
@@ -109,7 +113,6 @@ class bookkeeper : public base_actor {
   int listener_ = 0;
   std::uint64_t written_changes_;
   bool is_reading_ = true, will_write_ = false, will_exchange_ = false;
-  std::string last_error_;
 };
 
 }  // namespace

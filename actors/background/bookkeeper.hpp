@@ -9,6 +9,8 @@
 #include "actors/runtime/counted_books.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/unreadable_input.hpp"
+#include "base/telemetry/duty.hpp"
 
 namespace crema::actors {
 
@@ -19,6 +21,8 @@ struct bookkeeper_dependencies {
   record_clock& records;
   counted_books& books;
   const std::function<void(const message_batch&)>& send_to_shard;
+  unreadable_input& unreadable;
+  telemetry::duty_progress& duties;
 };
 
 /// `parent` monitors it.

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/background/duty_names.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/time_left.hpp"
 #include "storage/tables/build.hpp"
@@ -80,6 +81,7 @@ class builder : public base_actor {
       j.error.clear();
       return item;
     } catch (const std::exception& e) {
+      shared_.duties.fail(duty_names::view(j.build->state().name), e.what());
       j.not_before_ms = now_ms + retry_failed_step_after.count();
       if (std::exchange(j.error, e.what()) == j.error) return std::nullopt;
       telemetry::log(telemetry::level::error,

@@ -7,6 +7,7 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/settings.hpp"
+#include "base/telemetry/duty.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {
@@ -21,6 +22,7 @@ struct builder_dependencies {
   const clock& time;
   const storage::store& store;
   actors::journal& journal;
+  telemetry::duty_progress& duties;
 };
 
 /// `parent` monitors it.

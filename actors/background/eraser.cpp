@@ -7,6 +7,7 @@
 #include "actors/calls/call_dispatcher.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
+#include "core/forgotten.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/global_view.hpp"
@@ -22,6 +23,11 @@ constexpr milliseconds suspension_time_limit{250};  // for the actors to confirm
 constexpr milliseconds erasure_retry_min{20}, erasure_retry_max{5000};
 constexpr milliseconds report_obstacle_from{500};             // a pause; most obstacles have gone before
 constexpr std::size_t replicated_redaction_max = 32U << 20U;  // bytes; half of what a peer connection buffers
+
+// A scan needs so many passes only if new records keep teaching it. Requests are refused until a retry pauses for the first time, and then
+// admitted for the second.
+constexpr int quiet_passes_max = 6;
+constexpr milliseconds refuse_requests_until{1000}, admit_requests_for{60'000};
 
 std::string waits_for_build(const storage::snapshot& now) {
   const auto builds = storage::unfinished_builds(now);
@@ -62,6 +68,7 @@ std::optional<milliseconds> eraser::step() {
 // A predecessor may have ended during a suspension.
 void eraser::load() {
   if (shared_.directory.suspension.get()) resume();
+  publish_refused_names();
   for (const auto& [id, state] : storage::read_erasures(*shared_.store.read()))
     if (state.phase() != erasure_phase::complete) jobs_[id].state = state;
   is_loaded_ = true;
@@ -95,27 +102,56 @@ void eraser::work_on(job& j) try {
   const auto phase = j.state.shards[shard_].phase;
   if (phase > j.state.phase() || phase == erasure_phase::complete) return retry_later(j, {});
   if (!shared_.store.has_capacity()) return retry_later(j, "The disk or the data file is full.");
-  if (phase == erasure_phase::searching) return search(j);
+  if (phase <= erasure_phase::searching) return search(j);
+  if (j.state.aggregates.empty() || (j.state.is_dry_run && phase == erasure_phase::purging)) return finish_phase(j);
   phase == erasure_phase::purging ? purge(j) : prepare_redaction(j);
 } catch (const std::exception& e) { retry_later(j, std::string("A step has failed, and is retried: ") + e.what()); }
 
 void eraser::search(job& j) {
+  if (j.state.phase() == erasure_phase::searching && j.state.related.empty()) return finish_phase(j);
   if (!j.search) j.search.emplace(shared_.system, j.state);
   if (!j.search->advance(*shared_.store.read(), shared_.types)) return;
-  j.state.aggregates.merge(j.search->found());
+  j.search->add_to(j.state);
   finish_phase(j);
 }
 
 // A first plan finds most obstacles without suspending anything.
 void eraser::prepare_redaction(job& j) {
-  if (j.state.aggregates.empty()) return finish_phase(j);
   if (!j.data) j.data.emplace(shared_.system, j.state);
   const auto now = shared_.store.read();
   if (const auto build = waits_for_build(*now); !build.empty()) return retry_later(j, build);
-  if (!j.data->advance(*now, shared_.types)) return;
+  const bool is_scanned = j.data->advance(*now, shared_.types);
+  if (j.state.is_dry_run && (is_scanned || j.data->passes() > quiet_passes_max)) {
+    for (const auto& [context, id] : j.data->only_theirs()) j.state.aggregates.insert({shared_.system.contexts[context].id, id, 0});
+    return finish_phase(j);
+  }
+  if (j.data->passes() > quiet_passes_max) refuse_new_requests(j);
+  if (!is_scanned) return;
+  if (!storage::timers_to_cancel(*now, shared_.system, *j.data).empty()) return suspend(j);
   const auto plan = storage::plan_redaction(*now, shared_.system, *j.data);
-  if (const auto obstacle = clear_obstacles(plan)) return retry_later(j, *obstacle);
+  if (const auto obstacle = clear_obstacles(plan)) {
+    if (!obstacle->empty()) refuse_new_requests(j);
+    return retry_later(j, *obstacle);
+  }
   plan.changes.changes.empty() ? finish_phase(j) : suspend(j);
+}
+
+void eraser::refuse_new_requests(job& j) {
+  if (!j.refused_names.empty() || shared_.time.steady_ms() < j.may_refuse_at_ms) return;
+  j.refused_names = j.data->names();
+  if (!j.refused_names.empty()) j.pause = {};
+  publish_refused_names();
+}
+
+void eraser::admit_new_requests(job& j) {
+  j.refused_names.clear();
+  publish_refused_names();
+}
+
+void eraser::publish_refused_names() {
+  auto all = std::make_shared<storage::personal_data::text_set>();
+  for (const auto& [id, j] : jobs_) all->insert(j.refused_names.begin(), j.refused_names.end());
+  shared_.directory.names_being_erased.set(all->empty() ? nullptr : std::move(all));
 }
 
 void eraser::continue_redaction(job& j) {
@@ -136,12 +172,46 @@ void eraser::continue_redaction(job& j) {
 void eraser::redact(job& j) {
   const auto now = shared_.store.read();
   if (const auto build = waits_for_build(*now); !build.empty()) return retry_later(j, build);
-  if (!j.data->catch_up(*now, shared_.types)) return retry_later(j, "New records with the person's data keep arriving.");
+  if (!j.data->catch_up(*now, shared_.types)) {
+    refuse_new_requests(j);
+    return retry_later(j, "New records with the person's data keep arriving.");
+  }
+  if (cancel_timers(storage::timers_to_cancel(*now, shared_.system, *j.data))) return;
   auto plan = storage::plan_redaction(*now, shared_.system, *j.data);
   if (const auto obstacle = clear_obstacles(plan)) return retry_later(j, *obstacle);
   j.state.aggregates.insert(j.data->own_aggregates().begin(), j.data->own_aggregates().end());
   redaction_step_ = redaction_step::committing;
+  tell_consumers(plan);
   finish_phase(j, {.derived = std::move(plan.changes)});
+}
+
+// Returns whether there are any. The next step sees the result.
+bool eraser::cancel_timers(const std::vector<storage::stored_message>& timers) {
+  for (const auto& timer : timers) {
+    const auto r = shared_.records.new_record(timer.to);
+    r->partition = timer.ref.where.partition;
+    r->correlation = timer.to;
+    auto& cancellation = r->messages.emplace_back();
+    cancellation.to = timer.to;
+    cancellation.timer_name = timer.timer_name;
+    shared_.dispatcher.timer_names().append({.record = r});
+  }
+  if (!timers.empty()) append({});
+  return !timers.empty();
+}
+
+// Before the redaction, so that a crash can only repeat an announcement.
+void eraser::tell_consumers(const storage::redaction& plan) {
+  for (const auto& [number, aggregate] : plan.forgotten) {
+    const auto r = shared_.records.new_record(aggregate);
+    auto& m = r->messages.emplace_back();
+    m.to = m.from = m.correlation = r->correlation = aggregate;
+    m.ref.where = shared_.locations.lane_of(aggregate);
+    m.principal = r->principal = principal(principal_kind::node_operator);
+    m.payload = value::of(announce_erasure{});
+    r->partition = m.ref.where.partition;
+    if (auto written = shared_.journal.append({.record = r})) announcements_.push_back(std::move(written));
+  }
 }
 
 // Returns why the plan cannot be committed, and starts what changes that. Actors have copies of pending messages, so these must end first.
@@ -168,7 +238,7 @@ bool eraser::has_rebuilt_global_views(job& j, const storage::snapshot& now) {
   for (const auto& view : shared_.system.views) {
     if (!storage::follows_all_shards(view, shared_.settings.place) || !storage::takes_personal_data(view)) continue;
     const auto key = storage::rebuild_request_key(view.resource.id.id);
-    if (!j.has_requested_rebuilds && !j.state.aggregates.empty()) {
+    if (!j.has_requested_rebuilds) {
       request.derived.meta.emplace_back(key, "1");
     } else if (now.get(storage::table::meta, key)) {
       retry_later(j, "/" + view.resource.collection + " is to be built again.");
@@ -215,6 +285,7 @@ void eraser::resume() {
   shared_.references.note_change();
   send_to(shared_.directory.builder.get(), build_added{});
   announce(suspension_ = nullptr);
+  for (const auto& r : std::exchange(announcements_, {})) shared_.dispatcher.dispatch_all(*r);
 }
 
 void eraser::announce(const suspension_ptr& now) {
@@ -228,6 +299,7 @@ void eraser::finish_phase(job& j, append_request with) {
   telemetry::log(telemetry::level::info, "an erasure has finished a phase",
                  {{"id", j.state.id}, {"shard", std::to_string(shard_)}, {"phase", std::string(name_of(j.state.shards[shard_].phase))}});
   j.state.finish_phase(shard_);
+  if (j.state.shards[shard_].phase >= erasure_phase::purging) admit_new_requests(j);
   j.search.reset();
   j.data.reset();
   j.pause = {};
@@ -238,6 +310,10 @@ void eraser::retry_later(job& j, const std::string& obstacle) {
   if (redacting_ != nullptr) resume();
   j.pause = std::clamp(j.pause * 5 / 4, erasure_retry_min, erasure_retry_max);
   j.due_ms = shared_.time.steady_ms() + j.pause.count();
+  if (!j.refused_names.empty() && j.pause >= refuse_requests_until) {
+    j.may_refuse_at_ms = j.due_ms + admit_requests_for.count();
+    admit_new_requests(j);
+  }
   auto& own = j.state.shards[shard_];
   if (j.pause < report_obstacle_from || own.obstacle == obstacle) return;
   own = {own.phase, own.revision + 1, obstacle};

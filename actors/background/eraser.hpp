@@ -13,7 +13,9 @@
 
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/journal.hpp"
+#include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_batch.hpp"
+#include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/reference_data.hpp"
 #include "storage/erasure/person_search.hpp"
@@ -42,6 +44,8 @@ struct eraser_dependencies {
   actors::directory& directory;
   const std::function<void(const message_batch&)>& send_to_shard;
   const purge_check& unpurged_copy;
+  message_dispatcher& dispatcher;
+  const locator& locations;
 };
 
 class eraser {
@@ -62,6 +66,8 @@ class eraser {
     std::uint64_t purge = 0;  // the number of its request; 0: not requested yet
     bool has_requested_rebuilds = false;
     std::int64_t due_ms = 0, send_at_ms = 0;
+    storage::personal_data::text_set refused_names{};  // see directory::names_being_erased
+    std::int64_t may_refuse_at_ms = 0;
     milliseconds pause{0};  // before the last retry
   };
   enum class redaction_step : std::uint8_t { suspending, draining, committing };
@@ -75,6 +81,11 @@ class eraser {
   void continue_redaction(job& j);
   void redact(job& j);
   std::optional<std::string> clear_obstacles(const storage::redaction& plan);
+  bool cancel_timers(const std::vector<storage::stored_message>& timers);
+  void tell_consumers(const storage::redaction& plan);
+  void refuse_new_requests(job& j);
+  void admit_new_requests(job& j);
+  void publish_refused_names();
   bool has_rebuilt_global_views(job& j, const storage::snapshot& now);
   void purge(job& j);
 
@@ -99,6 +110,7 @@ class eraser {
   suspension_ptr suspension_;
   redaction_step redaction_step_ = redaction_step::suspending;
   std::int64_t suspended_at_ms_ = 0;
+  std::vector<storage::record_ptr> announcements_;  // their messages are dispatched after it
 };
 
 }  // namespace crema::actors

@@ -7,6 +7,7 @@
 
 #include "actors/background/builder.hpp"
 #include "actors/background/cover_position.hpp"
+#include "actors/background/duty_names.hpp"
 #include "actors/runtime/journal_message.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/tables/build.hpp"
@@ -19,6 +20,7 @@ namespace {
 constexpr std::size_t merged_records_per_write = 2000;
 constexpr std::size_t buffered_records_min = 1000;  // of one shard: below this, more are fetched
 constexpr milliseconds ask_sources_every{500};      // a shard that has not answered by the next time is silent
+constexpr milliseconds write_interval_min{20};      // in a microservice, where each round wakes the processes of all sources
 constexpr milliseconds look_whether_cleared_every{20}, retry_failed_view_after{5000};
 
 struct ask_sources {};
@@ -76,17 +78,27 @@ class global_projector : public base_actor {
     try {
       const auto piece = journal_piece::decode(b.messages);
       if (piece.position != merge.fetched(b.from)) return;
+      if (piece.reports_loss()) return start_over(b.from);
       from.is_overdue = false;
       from.end = piece.end;
       if (merge.buffered(b.from) >= 4 * buffered_records_min) return;  // it has only shown that it is there
-      auto records = piece.decode_records(b.from, shared_.types);
+      auto records = piece.decode_records(b.from, shared_.types_to_follow);
       for (auto& r : records) r = storage::reduced_for(view_, *r);
       merge.add(b.from, records, piece.next, piece.is_last() ? std::optional(piece.round) : std::nullopt);
       from = {request_state::none, false, piece.end, from.first_end.value_or(piece.end)};
     } catch (const decode_error& e) {
       from.is_overdue = true;
-      return report(e);
+      return shared_.unreadable.report(reader_, b.from, e.what());
     }
+    shared_.unreadable.clear(reader_, b.from);
+    work();
+  }
+
+  void start_over(shard_id lost) {
+    telemetry::log(telemetry::level::warn, "a view is built again, because a shard has lost events that it shows",
+                   {{"name", view_.resource.collection}, {"shard", std::to_string(lost)}});
+    must_start_over_ = true;
+    rows_.reset();
     work();
   }
 
@@ -110,6 +122,7 @@ class global_projector : public base_actor {
 
   void work() try {
     if (is_busy_ || is_stalled()) return;
+    if (const auto early_ms = writes_at_ms_ - shared_.time.steady_ms(); early_ms > 0) return pause(milliseconds(early_ms));
     const auto state = state_to_work_in();
     if (!state) return;
     if (!rows_) {
@@ -142,7 +155,9 @@ class global_projector : public base_actor {
     const auto now = shared_.store.read();
     auto state = storage::read_build_state(*now, {view_.resource.id}).value();
     const bool is_clearing = state.phase == storage::build_phase::clearing;
-    if (!is_clearing && !now->get(storage::table::meta, storage::rebuild_request_key(view_.resource.id.id))) return state;
+    if (!std::exchange(must_start_over_, false) && !is_clearing &&
+        !now->get(storage::table::meta, storage::rebuild_request_key(view_.resource.id.id)))
+      return state;
     rows_.reset();
     if (is_clearing) {
       pause(look_whether_cleared_every);
@@ -166,6 +181,8 @@ class global_projector : public base_actor {
     }
     auto changes = rows_->take(is_filled);
     if (!changes) return false;
+    const bool catches_up = is_filling || state.total - state.done > buffered_records_min;
+    writes_at_ms_ = catches_up || view_.microservice.count == 1 ? 0 : shared_.time.steady_ms() + write_interval_min.count();
     append_request request{.derived = std::move(*changes), .deferrable = true};
     for (shard_id from = 0; from < sources_.size(); ++from) cover_position(request, merge.position(from), shared_.journal, shared_.records);
     if (is_filled) telemetry::log(telemetry::level::info, "a view or finder was built", {{"name", state.name}});
@@ -202,27 +219,43 @@ class global_projector : public base_actor {
   }
 
   void report(const std::exception& e) {
+    shared_.duties.fail(duty_names::view(view_.resource.collection), e.what());
     if (std::exchange(last_error_, e.what()) != e.what())
       telemetry::log(telemetry::level::error, "a view could not be updated", {{"name", view_.resource.collection}, {"error", e.what()}});
   }
 
-  void publish_status() const {
+  void publish_status() {
     const auto& merge = rows_->sources();
     global_view_status status{{}, merge.deferred(), {}, true};
     for (shard_id from = 0; from < sources_.size(); ++from) {
       status.behind += storage::journal_follower::lag(status.positions.emplace_back(merge.position(from)), sources_[from].end);
       if (merge.is_silent(from)) status.silent.push_back(from);
     }
+    if (status.silent.empty()) note_progress(status.positions);
     shared_.status.set(std::move(status));
   }
 
+  // Under load the view is never at the end of all journals. It has succeeded up to a moment once it has passed their ends of that moment.
+  void note_progress(const std::vector<std::uint64_t>& positions) {
+    if (!goal_.empty() && !std::ranges::equal(positions, goal_, std::greater_equal())) return;
+    if (!goal_.empty()) shared_.duties.succeed(duty_names::view(view_.resource.collection), goal_ms_);
+    goal_.clear();
+    for (const auto& from : sources_) goal_.push_back(from.end);
+    goal_ms_ = shared_.time.steady_ms();
+  }
+
   const global_projector_dependencies shared_;
+  std::vector<std::uint64_t> goal_;  // by shard
+  std::int64_t goal_ms_ = 0;
   const view_declaration& view_;
   const fence guard_;
+  const std::string reader_ = "The view /" + view_.resource.collection;
   std::unique_ptr<storage::global_view> rows_;
   std::vector<source> sources_;
-  bool is_busy_ = true;           // a commit or a pause is under way
-  std::uint64_t stalled_by_ = 0;  // an injected fault
+  bool is_busy_ = true;            // a commit or a pause is under way
+  std::uint64_t stalled_by_ = 0;   // an injected fault
+  std::int64_t writes_at_ms_ = 0;  // not earlier
+  bool must_start_over_ = false;
   std::string last_error_;
 };
 

@@ -14,6 +14,8 @@
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/synchronized.hpp"
+#include "actors/runtime/unreadable_input.hpp"
+#include "base/telemetry/duty.hpp"
 
 namespace crema::actors {
 
@@ -41,6 +43,9 @@ struct global_projector_dependencies {
   actors::directory& directory;
   const std::function<void(const message_batch&)>& send_to_shard;
   synchronized<global_view_status>& status;
+  const type_catalog& types_to_follow;
+  unreadable_input& unreadable;
+  telemetry::duty_progress& duties;
 };
 
 /// `parent` monitors it.

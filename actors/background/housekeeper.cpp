@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/background/duty_names.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
 #include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
@@ -21,7 +22,6 @@ constexpr std::size_t keys_per_look = 1000;
 // table stays close to its live size.
 constexpr std::size_t in_a_hurry = 4;
 constexpr std::uint64_t scrubbed_at_once = 128U << 10U;  // bytes; a fraction of a millisecond, excluding disk time
-constexpr milliseconds between_scrubs{3600 * 1000};      // so that a small store is not read again and again
 constexpr std::uint64_t damage_lines_max = 100;          // log lines per scrub round
 struct look_after {};
 struct scrub_on {};
@@ -161,11 +161,16 @@ class housekeeper : public base_actor {
     auto& seen = shared_.scrub;
     seen.bytes += piece.bytes;
     seen.damaged = std::max(seen.damaged.load(), damaged_);
+    if (!piece.damaged.empty()) damage_ = piece.damaged.front();
+    if (piece.ended && damaged_ == 0) damage_.clear();
+    damage_.empty() ? shared_.duties.succeed(duty_names::scrub, shared_.time.steady_ms())
+                    : shared_.duties.give_up(duty_names::scrub, damage_);
     if (!piece.ended) return milliseconds(1000 * piece.bytes / shared_.settings.scrub_bytes_per_s);
     seen.damaged = std::exchange(damaged_, 0);
     ++seen.rounds;
     return between_scrubs;
   } catch (const storage::storage_error& e) {
+    shared_.duties.fail(duty_names::scrub, e.what());
     telemetry::log(telemetry::level::warn, "cannot scrub the store; retrying in an hour", {{"error", e.what()}});
     return between_scrubs;
   }
@@ -189,6 +194,7 @@ class housekeeper : public base_actor {
   storage::shortage current_shortage_ = storage::shortage::none;
   storage::scrub_position scrubbed_to_;
   std::uint64_t damaged_ = 0;  // found by the present round of the scrub
+  std::string damage_;         // an example, until a round finds none
 };
 
 }  // namespace

@@ -11,9 +11,12 @@
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/record_ages.hpp"
 #include "actors/settings.hpp"
+#include "base/telemetry/duty.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {
+
+inline constexpr milliseconds between_scrubs{3600 * 1000};  ///< so that a small store is not read again and again
 
 /// Scrub results since the node started.
 struct scrub_status {
@@ -26,11 +29,13 @@ struct housekeeper_dependencies {
   const system_declaration& system;
   const type_catalog& types;
   const runtime_settings& settings;
+  const clock& time;
   storage::store& store;
   actors::journal& journal;
   record_ages& ages;
   scrub_status& scrub;
   eraser_dependencies for_eraser;
+  telemetry::duty_progress& duties;
 };
 
 /// `parent` monitors it.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/background/builder.hpp"
+#include "actors/background/duty_names.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/build.hpp"
@@ -119,6 +120,8 @@ class projector : public base_actor {
       (reading_ = log_.is_behind()) ? apply_from_journal() : apply_live();
       behind_ = log_.is_behind() || log_.offered() > 0;
       shared_.status.views_position = views_->position() == no_views ? 0 : log_.position();
+      if (!behind_ && !std::exchange(has_caught_up_, true))
+        shared_.duties.succeed(duty_names::projector(context_.name), shared_.time.steady_ms());
       write();
       if (behind_ && !writing_) send_to(this, resume_reading{});
     } catch (const storage::projection::finder_unfinished& e) {
@@ -126,6 +129,7 @@ class projector : public base_actor {
       views_.reset();  // the others go on from their checkpoints
       send_to(this, resume_reading{});
     } catch (const storage::view_failure& e) { hand_to_builder(e); } catch (const std::exception& e) {
+      shared_.duties.fail(duty_names::projector(context_.name), e.what());
       // The supervisor starts a new one from the last checkpoint.
       telemetry::log(telemetry::level::warn, "the views could not be updated", {{"context", context_.name}, {"error", e.what()}});
       quit(caf::sec::runtime_error);
@@ -136,6 +140,7 @@ class projector : public base_actor {
   void hand_to_builder(const storage::view_failure& failure) {
     telemetry::log(telemetry::level::error, "a view is incomplete, and cannot be read until it has applied an event",
                    {{"name", failure.view->resource.collection}, {"error", failure.what()}});
+    shared_.duties.fail(duty_names::view(failure.view->resource.collection), failure.what());
     views_.reset();
     writing_ = true;
     const auto state = storage::state_after(failure, *shared_.store.read());
@@ -215,6 +220,7 @@ class projector : public base_actor {
   }
 
   const projector_dependencies shared_;
+  bool has_caught_up_ = false;  // since its start, which clears the error of its predecessor
   const context_declaration& context_;
   const fence guard_;
   std::unique_ptr<storage::projection> views_;

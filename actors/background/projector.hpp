@@ -12,6 +12,7 @@
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/span_recorder.hpp"
+#include "base/telemetry/duty.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {
@@ -27,6 +28,7 @@ struct projector_dependencies {
   span_recorder& spans;
   actors::directory& directory;
   context_status& status;
+  telemetry::duty_progress& duties;
 };
 
 /// `parent` monitors it.

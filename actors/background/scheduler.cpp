@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <crema/calendar.hpp>
+#include "actors/background/duty_names.hpp"
 #include "base/calendar/cron_calendar.hpp"
 #include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
@@ -101,6 +102,7 @@ class schedule_service : public base_actor {
       s.looked_at = now;
       if (const auto next = s.times.calendar->next_after(now.ms)) wait_ms = std::min(wait_ms, *next - now.ms);
     }
+    shared_.duties.succeed(duty_names::scheduler, shared_.time.steady_ms());
     if (!all_.empty() || !after_restore_.empty()) send_after(this, milliseconds(wait_ms), look_at_clock{});
   }
 
@@ -131,13 +133,16 @@ class schedule_service : public base_actor {
     due.local = to_local(due.at, times.zone);
     due.settings = &shared_.settings.system;
     const auto& declared = *times.declared;
-    return process::run_step({declared.command->name, declared.name, 0, static_cast<std::uint64_t>(due.at.ms)},
-                             [&, &receiver = *shared_.system.receiver_of(*declared.command)] {
-                               auto command = declared.make(due);
-                               if (command) address_key(receiver, command);
-                               return command;
-                             });
+    auto made = process::run_step({declared.command->name, declared.name, 0, static_cast<std::uint64_t>(due.at.ms)},
+                                  [&, &receiver = *shared_.system.receiver_of(*declared.command)] {
+                                    auto command = declared.make(due);
+                                    if (command) address_key(receiver, command);
+                                    return command;
+                                  });
+    shared_.duties.succeed(duty_names::schedule(declared.name), shared_.time.steady_ms());
+    return made;
   } catch (const std::exception& e) {
+    shared_.duties.give_up(duty_names::schedule(times.declared->name), e.what());
     telemetry::log(telemetry::level::error, "a schedule could not create its command, and skips this due time",
                    {{"schedule", times.declared->name}, {"due", to_iso_text(due.at)}, {"error", e.what()}});
     return {};
@@ -190,6 +195,13 @@ class schedule_service : public base_actor {
 
 caf::actor spawn_scheduler(base_actor& parent, const scheduler_dependencies& shared) {
   return parent.spawn<schedule_service, caf::monitored>(shared);
+}
+
+std::optional<timestamp> next_due_time(const schedule_declaration& schedule, const system_declaration& system,
+                                       const runtime_settings& settings, timestamp after) {
+  const timetable times(schedule, system, settings);
+  const auto next = times.calendar ? times.calendar->next_after(after.ms) : std::nullopt;
+  return next ? std::optional(timestamp{*next}) : std::nullopt;
 }
 
 nlohmann::json schedules_report(const system_declaration& system, const runtime_settings& settings, const storage::snapshot& stored,

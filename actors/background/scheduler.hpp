@@ -3,6 +3,7 @@
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <vector>
 
 #include <crema/declaration.hpp>
@@ -14,6 +15,7 @@
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/settings.hpp"
+#include "base/telemetry/duty.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {
@@ -29,10 +31,15 @@ struct scheduler_dependencies {
   std::vector<context_status>& contexts;
   const locator& locations;
   message_dispatcher& dispatcher;
+  telemetry::duty_progress& duties;
 };
 
 /// `parent` monitors it.
 caf::actor spawn_scheduler(base_actor& parent, const scheduler_dependencies& shared);
+
+/// Nullopt: the schedule has no calendar, or no further due time. Any thread.
+std::optional<timestamp> next_due_time(const schedule_declaration& schedule, const system_declaration& system,
+                                       const runtime_settings& settings, timestamp after);
 
 /// Expression, time zone, last and next due time of each schedule that fires in this shard, and whose context is used. Any thread.
 nlohmann::json schedules_report(const system_declaration& system, const runtime_settings& settings, const storage::snapshot& stored,

@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "actors/background/duty_names.hpp"
 #include "actors/calls/pause.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "base/telemetry/log.hpp"
@@ -74,7 +75,7 @@ class sweeper : public base_actor {
   void take_oldest() {
     const auto now = shared_.store.read();
     const auto prefix = storage::lane_prefix(guard_.where, shared_.types);
-    const auto at = now->open(storage::table::outbox);
+    const auto at = storage::open_lane(*now, prefix);
     if (!at->seek(prefix) || !at->key().starts_with(prefix)) return;
     const auto sweep = decode_waiting(at->value(), shared_.types);
     append_request request{.record = shared_.records.new_record({context_.index, 0, {}})};
@@ -111,10 +112,13 @@ class sweeper : public base_actor {
   bool add_page(const storage::snapshot& now, const storage::stored_message& sweep, storage::journal_record& r) const {
     const auto* const declared = declaration_of(sweep);
     if (declared == nullptr) {
+      shared_.duties.give_up(duty_names::sweeps(context_.name), "The sweep '" + std::string(sweep.payload.type().name) +
+                                                                    "' has ended early, as its finder or its arguments have changed.");
       telemetry::log(telemetry::level::error, "a sweep ends early, as its finder or its arguments have changed",
                      {{"context", context_.name}, {"command", std::string(sweep.payload.type().name)}});
       return true;
     }
+    shared_.duties.succeed(duty_names::sweeps(context_.name), shared_.time.steady_ms());
     const auto& resource = *context_.resource;
     const auto finder = std::ranges::find(resource.finders, declared->finder, &finder_declaration::name);
     const auto which = static_cast<std::size_t>(finder - resource.finders.begin());

@@ -15,6 +15,7 @@
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/settings.hpp"
+#include "base/telemetry/duty.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {
@@ -23,6 +24,7 @@ struct sweeper_dependencies {
   const system_declaration& system;
   const type_catalog& types;
   const runtime_settings& settings;
+  const clock& time;
   storage::store& store;
   actors::journal& journal;
   record_clock& records;
@@ -30,6 +32,7 @@ struct sweeper_dependencies {
   const locator& locations;
   message_dispatcher& dispatcher;
   actors::directory& directory;
+  telemetry::duty_progress& duties;
 };
 
 /// `parent` monitors it.

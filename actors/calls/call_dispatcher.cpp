@@ -14,6 +14,7 @@
 #include "actors/calls/rate_limiter.hpp"
 #include "actors/messaging/circuit_breaker.hpp"
 #include "actors/runtime/inbox.hpp"
+#include "base/process/backoff.hpp"
 #include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
@@ -578,7 +579,7 @@ class call_dispatcher : public base_actor {
   }
 
   milliseconds pause_after_failure(const std::string& receiver, std::optional<milliseconds> requested_delay) {
-    const auto pause = backoff(calls_.count_failure(receiver), settings_.retry_min, settings_.retry_max, shared_.random.next());
+    const auto pause = process::backoff(calls_.count_failure(receiver), settings_.retry_min, settings_.retry_max, shared_.random.next());
     return std::max(pause, requested_delay.value_or(pause));
   }
 

@@ -8,6 +8,7 @@
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
 #include "core/addressing.hpp"
+#include "core/forgotten.hpp"
 #include "core/nested.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/queries.hpp"
@@ -323,7 +324,8 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
       record_handled(*d, is_operational_error(why->kind), name_of(why->kind));
       return refuse(d, std::move(*why));
     }
-    if (d->is<delivery::undo>() && !d->payload) {  // there is only its hold to consume
+    // There is only a hold to consume, or a crash has kept the erasure from giving the aggregate this key.
+    if ((d->is<delivery::undo>() && !d->payload) || (state_.version == 0 && d->payload.as<announce_erasure>() != nullptr)) {
       answer_unchanged(d, {});
       return;
     }

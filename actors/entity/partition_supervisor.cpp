@@ -18,6 +18,7 @@
 #include "actors/entity/mailbox.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
 #include "actors/runtime/inbox.hpp"
+#include "base/process/backoff.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
 #include "storage/tables/layout.hpp"
@@ -649,7 +650,7 @@ class partition_supervisor : public base_actor {
     const auto& s = shared_.settings;
     shared_.undos.failed(d->ref(), error);
     const auto tries_later = 1 + (d->attempts > s.poison_attempts ? d->attempts - s.poison_attempts : 0);
-    const auto wait = backoff(tries_later, s.undo_retry_min, s.undo_retry_max, shared_.random.next());
+    const auto wait = process::backoff(tries_later, s.undo_retry_min, s.undo_retry_max, shared_.random.next());
     shared_.undos.waits_until(d->ref(), shared_.time.steady_ms() + wait.count());
     telemetry::log(telemetry::level::error, with_program_name("an undo failed and will be retried; see: crema supervisors"),
                    {{"aggregate", context_.name + "/" + std::to_string(d->to.id)},
@@ -663,7 +664,8 @@ class partition_supervisor : public base_actor {
   void restart_later(std::uint64_t id, bool is_given_up) {
     ++shared_.contexts[context_.index].restarts;
     const auto& s = shared_.settings;
-    restart_after(id, backoff(std::max(1U, entities_.mark_failed(id, is_given_up)), s.backoff_min, s.backoff_max, shared_.random.next()));
+    restart_after(
+        id, process::backoff(std::max(1U, entities_.mark_failed(id, is_given_up)), s.backoff_min, s.backoff_max, shared_.random.next()));
   }
 
   // Restarts after a barrier: the aggregate reloads its durable state, and its last record may not be durable yet.

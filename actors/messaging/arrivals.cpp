@@ -4,9 +4,10 @@
 #include <map>
 #include <utility>
 
-#include "base/telemetry/log.hpp"
+#include <crema/text.hpp>
 #include "core/codec.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/lost_records.hpp"
 
 namespace crema::actors {
 
@@ -22,15 +23,9 @@ class arrivals : public base_actor {
 
   caf::behavior make_behavior() override {
     shared_.journal.after_durable(this, predecessor_is_on_disk{});
-    return handle([this](predecessor_is_on_disk) { is_ready_ = true; },
+    return handle([this](predecessor_is_on_disk) { begin(); },
                   [this](const incoming_batch& a) {
-                    if (!is_ready_ || !shared_.dispatcher.has_capacity(index_of(a.what))) return;
-                    try {
-                      take(a);
-                    } catch (const decode_error& e) {
-                      telemetry::log(telemetry::level::error, "cannot read messages from another shard; they stay in its outbox",
-                                     {{"shard", std::to_string(a.what.from)}, {"why", e.what()}});
-                    }
+                    if (is_ready_ && shared_.dispatcher.has_capacity(index_of(a.what))) take(a);
                   });
   }
 
@@ -39,28 +34,55 @@ class arrivals : public base_actor {
  private:
   std::uint16_t index_of(const message_batch& b) const { return index_of_context(shared_.types, to_number(b.context)); }
 
+  void begin() {
+    for (auto& [key, lost] : storage::read_lost_arrivals(*shared_.store.read())) {
+      if (!take({{lost.from, shared_.locations.settings.place.shard, lost.context, {}, std::move(lost.messages)},
+                 [](const batch_receipt&) {}}))
+        return;
+      append_request done;
+      done.derived.meta.emplace_back(key, "");
+      shared_.journal.append(std::move(done));
+    }
+    is_ready_ = true;
+  }
+
   storage::message_id& last_from(shard_id from, stored_id context) {
     const auto [at, fresh] = last_.try_emplace({from, context});
     if (fresh) at->second = storage::read_arrivals(*shared_.store.read(), from, context);
     return at->second;
   }
 
-  void take(const incoming_batch& a) {
+  // Returns false at a message that this version cannot read. That one and all later ones stay in the sender's outbox.
+  bool decode(const message_batch& b, std::vector<storage::stored_message>& into) const {
+    const auto reader = "The context " + in_quotes(shared_.locations.system.contexts[index_of(b)].name);
+    try {
+      for (wire::reader in(b.messages); !in.done();) into.push_back(storage::decode_message(in, shared_.types));
+    } catch (const decode_error& e) {
+      shared_.unreadable.report(reader, b.from, e.what());
+      return false;
+    }
+    shared_.unreadable.clear(reader, b.from);
+    return true;
+  }
+
+  // Returns whether all is recorded.
+  bool take(const incoming_batch& a) {
     const auto& b = a.what;
     std::vector<storage::stored_message> all, fresh;
-    for (wire::reader in(b.messages); !in.done();) all.push_back(storage::decode_message(in, shared_.types));
+    const bool is_readable = decode(b, all);
     const auto before = shared_.journal.next_sequence();
     bool has_only_verdicts = true;
     for (auto& m : all) {
       if (const auto* const v = m.payload.as<verdict>()) {
         if (!record(b, std::exchange(fresh, {})) || !shared_.dispatcher.carry_out(*v, {b.from, m.ref.id.sequence}, shared_.records.now()))
-          return quit();
+          return quit(), false;
         continue;
       }
       has_only_verdicts = false;
       if (m.ref.id > last_from(b.from, b.context)) fresh.push_back(std::move(m));
     }
-    if (!record(b, std::move(fresh))) return quit();
+    if (!record(b, std::move(fresh))) return quit(), false;
+    if (!is_readable) return false;
     const auto confirm = [done = a.done, receipt = batch_receipt{b.from, b.to, b.context, b.last}, &log = shared_.journal]() mutable {
       receipt.next_sequence = log.durable();
       done(receipt);
@@ -68,6 +90,7 @@ class arrivals : public base_actor {
     // A replaced leader lacks the later holds. So a receipt needs a commit behind its batch, or else proof of leadership.
     const bool has_recorded = shared_.journal.next_sequence() > before;
     shared_.journal.append({.on_durable = {confirm}, .deferrable = has_only_verdicts && has_recorded});
+    return true;
   }
 
   // Returns false if the journal refuses.

@@ -10,6 +10,7 @@
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/unreadable_input.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {
@@ -27,6 +28,7 @@ struct arrivals_dependencies {
   record_clock& records;
   const locator& locations;
   message_dispatcher& dispatcher;
+  unreadable_input& unreadable;
 };
 
 /// `parent` monitors it.

@@ -194,7 +194,7 @@ class ask_client : public base_actor {
       reply = decode_reply(item.body, shared_.types, step.messages);
     } catch (const decode_error& e) {
       if (item.number != 0) on_inquiry(from, item);
-      return fail(ask, e);
+      return ask.answer({.refused = rejection::stopped("The '" + partner_of(ask) + "' runs another version: " + e.what() + ".")});
     }
     if (item.number != 0) {
       step.verdict = storage::verdict_on(step.undo.step, ask->to.context, false);

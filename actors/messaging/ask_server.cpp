@@ -8,6 +8,7 @@
 #include "actors/messaging/ask_message.hpp"
 #include "base/process/step_label.hpp"
 #include "base/telemetry/log.hpp"
+#include "storage/tables/lost_records.hpp"
 
 namespace crema::actors {
 
@@ -60,13 +61,16 @@ class ask_server : public base_actor {
     for (const auto& item : m.items) {
       if (item.is == kind::ask) take_ask(b.from, item, at_once);
       if (item.is == kind::probe) at_once[b.from].items.push_back(item);
-      if (const auto held = item.is == kind::undo ? holds_.take(item.number, b.from, item.ask) : std::nullopt)
+      if (const auto held = item.is == kind::undo && !awaits_lost_verdicts() ? holds_.take(item.number, b.from, item.ask) : std::nullopt)
         shared_.dispatcher.undo(held->where, *held->step);
     }
     send(at_once);
   } catch (const decode_error& e) {
     telemetry::log(telemetry::level::error, "cannot read asks from another shard", {{"shard", std::to_string(b.from)}, {"why", e.what()}});
   }
+
+  // An asker forgets a verdict once it is delivered, and then answers an inquiry by an undo.
+  bool awaits_lost_verdicts() { return awaits_lost_verdicts_ = awaits_lost_verdicts_ && storage::has_lost_arrivals(*shared_.store.read()); }
 
   // An ask at or below the mark has been taken before, or was overtaken. Its asker tries again under a new id, if it still waits.
   void take_ask(shard_id from, const ask_message::item& item, items_by_shard& at_once) {
@@ -164,7 +168,7 @@ class ask_server : public base_actor {
   std::set<std::pair<shard_id, storage::ask_id>> in_progress_;  // likewise, and until their replies have left
   std::list<waiting_reply> replies_;
   std::uint64_t next_barrier_ = 0;
-  bool will_inquire_ = false;
+  bool will_inquire_ = false, awaits_lost_verdicts_ = true;
 };
 
 }  // namespace

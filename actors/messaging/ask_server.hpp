@@ -21,6 +21,7 @@ struct ask_server_dependencies {
   message_dispatcher& dispatcher;
   actors::directory& directory;
   const std::function<void(const message_batch&)>& send_to_shard;
+  const storage::store& store;
 };
 
 /// `parent` monitors it.

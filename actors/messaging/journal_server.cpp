@@ -7,6 +7,7 @@
 
 #include "actors/runtime/journal_message.hpp"
 #include "base/telemetry/log.hpp"
+#include "storage/tables/lost_records.hpp"
 
 namespace crema::actors {
 
@@ -44,13 +45,19 @@ class journal_server : public base_actor {
 
   void serve(shard_id to, const journal_request& request) {
     waiting_.erase({to, request.reader});
+    if (storage::has_read_lost_records(*shared_.store.read(), request.position))
+      return send_piece(to, {request.reader, request.position, request.round});
     if (request.waits) *is_awaited_ = true;  // before the snapshot, so that no commit is missed
     const auto piece = request.reader == journal_reader_id::books ? shared_.books.serve(to, request) : read(request);
     if (!piece) return;
     if (request.waits && piece->records.empty())
       waiting_.emplace(std::pair(to, request.reader), request);
     else
-      shared_.send_to_shard({shared_.settings.place.shard, to, journal_piece::context, {}, piece->encode()});
+      send_piece(to, *piece);
+  }
+
+  void send_piece(shard_id to, const journal_piece& piece) const {
+    shared_.send_to_shard({shared_.settings.place.shard, to, journal_piece::context, {}, piece.encode()});
   }
 
   std::optional<journal_piece> read(const journal_request& request) const {

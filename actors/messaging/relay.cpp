@@ -77,7 +77,7 @@ class relay : public base_actor {
     auto& messages = next.what.messages;
     const auto prefix = storage::lane_prefix(guard_.where, shared_.types);
     const auto now = shared_.store.read();
-    const auto at = now->open(storage::table::outbox);
+    const auto at = storage::open_lane(*now, prefix);
     for (bool there = at->seek(storage::outbox_key({guard_.where, {taken_.sequence, taken_.index + 1}}, shared_.types));
          there && at->key().starts_with(prefix) && next.refs.size() < batch_messages_max && messages.size() < batch_bytes_max;
          there = at->next()) {

@@ -1,29 +1,63 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "actors/background/duty_names.hpp"
 #include "actors/reports/reports.hpp"
 #include "core/json.hpp"
 #include "storage/erasure/erasure.hpp"
 
 namespace crema::actors {
 
-nlohmann::json erasure_report(const storage::erasure& e) {
-  std::set<std::pair<stored_id, std::uint64_t>> aggregates;  // each shard has dated them
-  for (const auto& a : e.aggregates) aggregates.emplace(a.context, a.id);
+namespace {
+
+std::set<std::string> obstacles_of(const storage::erasure& e) {
   std::set<std::string> obstacles;
   for (const auto& s : e.shards)
     if (!s.obstacle.empty()) obstacles.insert(s.obstacle);
-  return {{"id", e.id},
-          {"requestedAt", to_iso_text(e.requested_at)},
-          {"state", name_of(e.phase())},
-          {"aggregates", aggregates.size()},
-          {"waitsFor", obstacles}};
+  return obstacles;
+}
+
+}  // namespace
+
+telemetry::duty erasures_duty(const storage::snapshot& stored, timestamp now) {
+  using namespace std::chrono_literals;
+  constexpr std::chrono::milliseconds blocked_time_max = 1min, time_max = 1h;
+  auto most_urgent = telemetry::duty_with_age(duty_names::erasures, 0ms, time_max);
+  for (const auto& [id, e] : storage::read_erasures(stored)) {
+    if (e.is_dry_run || e.phase() == storage::erasure_phase::complete) continue;
+    const auto obstacles = obstacles_of(e);
+    auto d = telemetry::duty_with_age(duty_names::erasures, std::chrono::milliseconds(now.ms - e.requested_at.ms),
+                                      obstacles.empty() ? time_max : blocked_time_max);
+    for (const auto& obstacle : obstacles)
+      d.last_error.append(d.last_error.empty() ? "The erasure " + id + " waits. " : " ").append(obstacle);
+    if (d.time_left < most_urgent.time_left) most_urgent = std::move(d);
+  }
+  return most_urgent;
+}
+
+nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e) {
+  std::set<std::pair<stored_id, std::uint64_t>> aggregates;  // each shard has dated them
+  for (const auto& a : e.aggregates) aggregates.emplace(a.context, a.id);
+  nlohmann::json report{{"id", e.id},
+                        {"requestedAt", to_iso_text(e.requested_at)},
+                        {"state", e.is_dry_run && e.phase() == storage::erasure_phase::complete
+                                      ? "previewed"
+                                      : name_of(e.is_dry_run ? storage::erasure_phase::searching : e.phase())},
+                        {"aggregates", aggregates.size()},
+                        {"waitsFor", obstacles_of(e)}};
+  if (!e.is_dry_run) return report;
+  auto& paths = report["wouldErase"] = nlohmann::json::array();
+  for (const auto& c : system.contexts)
+    for (const auto& [context, id] : aggregates)
+      if (context == c.id && c.resource && e.aggregates.contains({context, id, 0}))
+        paths.push_back("/" + c.resource->collection + "/" + std::to_string(id));
+  return report;
 }
 
 nlohmann::json erasures_report(const system_declaration& system, const storage::snapshot& now) {
   auto fields = nlohmann::json::array(), erasures = nlohmann::json::array();
   for (const auto& field : storage::personal_fields_of(system)) fields.push_back(field.first);
-  for (const auto& stored : storage::read_erasures(now)) erasures.push_back(erasure_report(stored.second));
+  for (const auto& stored : storage::read_erasures(now)) erasures.push_back(erasure_report(system, stored.second));
   std::sort(erasures.begin(), erasures.end(), [](const auto& a, const auto& b) { return b.at("requestedAt") < a.at("requestedAt"); });
   return {{"fields", fields}, {"erasures", erasures}};
 }

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <map>
 #include <nlohmann/json.hpp>
-#include <numeric>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -13,12 +12,12 @@
 #include "actors/runtime/guarded_clock.hpp"
 #include "actors/supervision/services.hpp"
 #include "base/text/text.hpp"
+#include "core/health.hpp"
 #include "core/json.hpp"
 #include "core/microservices.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/layout.hpp"
-#include "storage/tables/projection.hpp"
 
 namespace crema::actors {
 
@@ -131,6 +130,13 @@ json json_of(const book_declaration& book, const counted_books::book& counted, c
          {"differences", std::move(differences)}};
   if (s.groups > 0) j["groups"] = s.groups;
   return j;
+}
+
+void add_comparison(json& book, const telemetry::duty& comparison, timestamp now) {
+  if (comparison.age) book["comparedUntil"] = to_iso_text({now.ms - comparison.age->count()});
+  if (!comparison.is_overdue()) return;
+  book["overdue"] = describe_overdue(comparison, now);
+  if (book.at("status") == "balanced") book["status"] = "pending";
 }
 
 // Whether the book belongs to an unused context and has counted no event.
@@ -301,18 +307,8 @@ void add_shards_health(json& components, const services& shared) {
   for (shard_id to = 0; to < in.shards; ++to)
     if ((shared.open_circuits >> to & 1U) != 0) components["asks"]["openCircuits"].push_back(to);
   if (components.contains("asks")) components["asks"]["status"] = "UP";
-  for (const auto& view : shared.system.views) {
-    if (!storage::follows_all_shards(view, in)) continue;
-    auto status = shared.global_views[view.index].get();
-    if (!status.is_following) {
-      status.silent.resize(in.shards);
-      std::iota(status.silent.begin(), status.silent.end(), shard_id{0});
-      std::erase(status.silent, in.shard);
-    }
-    components["views"]["status"] = "UP";
-    components["views"]["details"][view.resource.collection] = {{"behind", status.lag(in.shard, shared.journal.durable())},
-                                                                {"silentShards", status.silent}};
-  }
+  if (const auto problems = shared.unreadable.problems(); !problems.empty())
+    components["versions"] = {{"status", "DEGRADED"}, {"problems", problems}};
 }
 
 json health_report(const services& shared, const guarded_clock& time, bool recovered) {
@@ -431,13 +427,16 @@ json books_report(services& shared) {
   constexpr std::size_t differences_listed_max = 20;
   const auto seen = shared.books.look(shared.time.wall(), shared.settings.books_pending, differences_listed_max);
   json books = json::array();
+  const auto comparisons = scheduled_work_report(shared);
   bool balanced = true, broken = false;
   for (std::size_t i = 0; i < seen.books.size(); ++i) {
     const auto& book = shared.system.books[i];
     const auto& counted = seen.books[i];
     if (is_idle(shared, book, counted.sums)) continue;
     books.push_back(json_of(book, counted, shared.system.contexts[book.context].name));
-    balanced = balanced && counted.sums.balanced() && counted.is_up_to_date;
+    if (const auto by = std::ranges::find(comparisons, book.compared_by, &telemetry::duty::name); by != comparisons.end())
+      add_comparison(books.back(), *by, shared.time.wall());
+    balanced = balanced && books.back().at("status") == "balanced";
     broken = broken || counted.sums.broken + counted.sums.groups_broken > 0;
   }
   const auto committed = shared.journal.durable();

@@ -11,11 +11,10 @@
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/guarded_clock.hpp"
 #include "actors/supervision/services.hpp"
-#include "storage/tables/projection.hpp"
 
 namespace crema::actors {
 
-std::function<void()> metrics_sampler(services& shared, const guarded_clock& time) {
+std::function<void()> metrics_sampler(services& shared, const guarded_clock& time, std::function<std::vector<telemetry::duty>()> duties) {
   std::vector<std::function<void()>> samplers;
   const auto gauge = [&](const char* name, const char* help, std::function<double()> read, const telemetry::labels& of = {}) {
     samplers.emplace_back([metric = shared.metrics.make_scoped_gauge(name, help, of), read] { metric->set(read()); });
@@ -61,27 +60,16 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     gauge("crema_bulkhead_queued", "Asks queued in the bulkhead", value_of(c.bulkhead.queued), of);
   }
   const auto in = shared.settings.place;
-  const auto lag = [&](const std::string& follower, std::function<double()> read) {
-    gauge("crema_follower_lag", "Offsets of the journal that a follower has not applied yet", std::move(read), {{"follower", follower}});
-  };
-  const auto behind = [&shared](std::uint64_t position) {
-    return position == 0 ? 0 : storage::journal_follower::lag(position, shared.journal.durable());
-  };
-  if (!shared.system.books.empty()) lag("books", [&shared, behind] { return behind(shared.books.look({}, {}).position); });
   for (const auto& context : shared.system.contexts) {
     const auto& c = shared.contexts[context.index];
-    if (!storage::views_of(shared.system, context.index, in).empty())
-      lag(context.name + "/projector", [&c, behind] { return behind(c.views_position); });
     std::set<const context_declaration*> partners;
     for (const auto* const command : context.asks)
       if (const auto* const partner = shared.system.receiver_of(*command); in.shards > 1 && partners.insert(partner).second)
         counter("crema_cross_shard_asks_total", "Asks to a partner in another shard", value_of(c.asks_to_other_shards[partner->index]),
                 {{"asker", context.name}, {"partner", partner->name}});
   }
-  for (const auto& view : shared.system.views)
-    if (storage::follows_all_shards(view, in))
-      lag(shared.system.contexts[view.context].name + "/projector-" + view.name,
-          [&shared, &view, in] { return shared.global_views[view.index].get().lag(in.shard, shared.journal.durable()); });
+  samplers.emplace_back(
+      [duties = std::move(duties), monitor = std::make_shared<telemetry::duty_monitor>(shared.metrics)] { monitor->update(duties()); });
   gauge("crema_active_aggregates", "Aggregates in memory", value_of(shared.active));
   gauge("crema_journal_queue", "Steps waiting for the journal", [&shared] { return shared.journal.depth(); });
   gauge("crema_undos_failing", "Undos that failed repeatedly and are being retried", [&shared] { return shared.undos.stuck(); });
@@ -110,11 +98,9 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
       progress.emplace_back(b.of, shared.metrics.make_scoped_gauge("crema_build_progress_ratio",
                                                                    "Build progress of a view or finder, from 0 to 1", {{"name", b.name}}));
   const auto unfinished = shared.metrics.make_scoped_gauge("crema_builds_unfinished", "Views and finders that are being built or removed");
-  const auto failed = shared.metrics.make_scoped_gauge("crema_builds_failed", "Views and finders that are incomplete because of an error");
-  samplers.emplace_back([&shared, progress, unfinished, failed] {
+  samplers.emplace_back([&shared, progress, unfinished] {
     const auto builds = readable_builds(shared.store);
     unfinished->set(static_cast<double>(builds.size()));
-    failed->set(static_cast<double>(std::ranges::count(builds, true, &storage::build_state::failed)));
     for (const auto& [of, ratio] : progress) {
       const auto b = std::ranges::find(builds, of, &storage::build_state::of);
       ratio->set(b == builds.end() ? 1 : b->total == 0 ? 0 : static_cast<double>(b->done) / static_cast<double>(b->total));

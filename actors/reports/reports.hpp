@@ -14,6 +14,7 @@
 #include <crema/declaration.hpp>
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/guarded_clock.hpp"
+#include "base/telemetry/duty.hpp"
 #include "base/telemetry/trace.hpp"
 #include "core/backlog.hpp"
 #include "core/ports/service_transport.hpp"
@@ -48,14 +49,16 @@ void add_services_health(nlohmann::json& components, const system_declaration& s
                          const service_transport& transport, const storage::store* replica);
 
 nlohmann::json health_report(const services& shared, const guarded_clock& time, bool recovered);
+std::vector<telemetry::duty> duties_report(services& shared);
+/// Those of them that schedule_builder::progress_from declares.
+std::vector<telemetry::duty> scheduled_work_report(const services& shared);
 /// The unfinished builds. Empty if their states are unreadable; the scrub and view reads report that error.
 std::vector<storage::build_state> readable_builds(const storage::store& of);
 /// Adds the component "builds", if there are any. It is UP: everything else is served meanwhile.
 void add_builds_health(nlohmann::json& components, const std::vector<storage::build_state>& builds);
 /// Adds `states` if the scrub has found states that their events no longer produce.
 void add_states_health(nlohmann::json& components, const services& shared);
-/// With several shards, adds `asks` and `views`: the shards that do not answer this one, and how far views without a placement are behind.
-/// They are UP, because another shard is the cause.
+/// With several shards, adds `asks`: the shards that do not answer this one. It is UP, because another shard is the cause.
 void add_shards_health(nlohmann::json& components, const services& shared);
 nlohmann::json circuit_breakers_report(const services& shared);
 nlohmann::json supervisors_report(const services& shared);
@@ -64,7 +67,7 @@ void survey_actors(services& shared, const void* owner, const actor_filter& filt
 nlohmann::json contexts_report(const services& shared);
 nlohmann::json books_report(services& shared);
 /// Returns the function to call before each scrape. It sets the metrics that are cheaper to sample than to maintain.
-std::function<void()> metrics_sampler(services& shared, const guarded_clock& time);
+std::function<void()> metrics_sampler(services& shared, const guarded_clock& time, std::function<std::vector<telemetry::duty>()> duties);
 
 nlohmann::json holds_report(services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context);
 nlohmann::json outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
@@ -82,7 +85,9 @@ std::optional<storage::causal_forest> read_causes(const services& shared, const 
 /// Adds the marks, and the refused requests, from the spans. Returns null if there is no step at all.
 nlohmann::json causal_tree_report(const services& shared, const storage::causal_forest& forest, std::uint16_t context, std::uint64_t id);
 
-nlohmann::json erasure_report(const storage::erasure& e);
+nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e);
+/// It has succeeded up to the request of the most urgent erasure that is not complete.
+telemetry::duty erasures_duty(const storage::snapshot& stored, timestamp now);
 /// The newest comes first.
 nlohmann::json erasures_report(const system_declaration& system, const storage::snapshot& now);
 

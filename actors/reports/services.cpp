@@ -57,8 +57,8 @@ std::string missing_setting(const services& shared, const context_declaration& s
 std::optional<milliseconds> oldest_call_age(const services& shared, const context_declaration& service) try {
   if (shared.contexts[service.index].outbox <= 0) return std::nullopt;
   const auto now = shared.store.read();
-  const auto at = now->open(storage::table::outbox);
   const auto lane = storage::lane_prefix({service.index, storage::call_partition}, shared.types);
+  const auto at = storage::open_lane(*now, lane);
   if (!at->seek(lane) || !at->key().starts_with(lane)) return std::nullopt;
   const auto call = decode_waiting(at->value(), shared.types).call;
   return call ? std::optional(milliseconds(std::max<std::int64_t>(0, shared.time.wall().ms - call->recorded_at.ms))) : std::nullopt;

@@ -5,6 +5,7 @@
 
 #include "base/process/step.hpp"
 #include "base/telemetry/log.hpp"
+#include "storage/tables/lost_records.hpp"
 
 namespace crema::actors {
 
@@ -45,6 +46,9 @@ void counted_books::resume() {
   const std::lock_guard lock(mutex_);
   catch_up();
   log_.seek(log_.position());
+  // Any other shard may have counted what this one has lost. It learns of that when it asks.
+  for (const auto resumed_at = storage::end_of_lost_records(*store_.read()); auto& p : peers_)
+    if (&p != &peers_[shard_]) p.owed_before = std::max(p.owed_before, resumed_at);
 }
 
 bool counted_books::read_journal(timestamp now) {
@@ -79,6 +83,15 @@ void counted_books::catch_up() {
     if (const auto next = log_.next_offered())
       for (const auto& r : next->records) count_own(*r);
   }
+}
+
+// Requires mutex_.
+void counted_books::start_over() {
+  sums_.decode(book_sums(locations_.system, locations_.settings.books_open_max).encode());
+  log_.seek(1);
+  began_ = {};
+  peers_.assign(peers_.size(), {});
+  peers_[shard_].has_more = false;
 }
 
 template <class Count>
@@ -145,6 +158,7 @@ std::optional<journal_request> counted_books::receive(shard_id from, const journ
   auto& p = peers_[from];
   if (piece.position == 0) return request_for(p);  // which also confirms what is counted
   if (piece.position != p.position) return std::nullopt;
+  if (piece.reports_loss()) return start_over(), std::nullopt;
   const book_sums::entry_filter is_here = [&](const book_declaration& of, const book_entry& entry, std::uint64_t number) {
     return home_of(of, entry, number, from) == shard_;
   };

@@ -77,6 +77,7 @@ class counted_books {
     void note_owed(std::uint64_t sequence);
   };
 
+  void start_over();
   void count_own(const storage::journal_record& r);
   template <class Count>
   static void count_events(const storage::journal_record& r, const Count& count);

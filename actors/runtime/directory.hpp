@@ -35,6 +35,8 @@ class directory {
   handle_slot admission, timers, housekeeper, bookkeeper, builder, fault_injector;
   handle_slot arrivals, reference_copier, ask_client, ask_server, journal_server;  ///< only with several shards
   synchronized<suspension_ptr> suspension;
+  /// Requests with one of these personal texts are refused, because they would keep an erasure from ending. Null: there are none.
+  synchronized<std::shared_ptr<const std::set<std::string, std::less<>>>> names_being_erased;
 
   /// The actors that handle suspension_changed.
   std::vector<caf::actor> suspendable() const {

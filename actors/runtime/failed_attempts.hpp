@@ -1,11 +1,13 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <map>
 #include <mutex>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "storage/journal/record.hpp"
 
@@ -38,6 +40,11 @@ class failed_attempts {
     const std::lock_guard lock(mutex_);
     const auto at = entries_.find(ref);
     return at == entries_.end() ? std::nullopt : std::optional(at->second);
+  }
+  /// Of at most `most` messages, in the order of their lanes.
+  std::vector<std::pair<storage::outbox_ref, entry>> first(std::size_t most) const {
+    const std::lock_guard lock(mutex_);
+    return {entries_.begin(), std::next(entries_.begin(), static_cast<std::ptrdiff_t>(std::min(most, entries_.size())))};
   }
 
  private:

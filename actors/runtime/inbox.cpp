@@ -14,7 +14,7 @@ storage::stored_message decode_waiting(std::string_view stored, const type_catal
 std::vector<inbox::left_step> inbox::left_steps(const storage::snapshot& s, const type_catalog& types) const {
   std::vector<left_step> found;
   const auto prefix = storage::lane_prefix(where_, types);
-  const auto at = s.open(storage::table::outbox);
+  const auto at = storage::open_lane(s, prefix);
   for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next()) {
     const auto ref = storage::parse_outbox_key(at->key(), types);
     if (ref.id.sequence >= first_sequence_) break;  // a hold of this run is resolved by its ticket
@@ -28,7 +28,7 @@ std::vector<inbox::left_step> inbox::left_steps(const storage::snapshot& s, cons
 std::vector<storage::stored_message> inbox::read(const storage::snapshot& s, const type_catalog& types, std::size_t limit) {
   std::vector<storage::stored_message> found;
   const auto prefix = storage::lane_prefix(where_, types);
-  const auto at = s.open(storage::table::outbox);
+  const auto at = storage::open_lane(s, prefix);
   bool there = at->seek(read_up_to_.empty() ? prefix : read_up_to_ + '\0');
   for (; there && found.size() < limit && at->key().starts_with(prefix); there = at->next()) {
     const auto ref = storage::parse_outbox_key(at->key(), types);

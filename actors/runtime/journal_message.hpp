@@ -39,6 +39,9 @@ struct journal_piece {
   std::uint64_t end = 0;   ///< of the source's journal
   std::string records{};
 
+  /// The reader has read records that the source has lost, and must begin again.
+  bool reports_loss() const noexcept { return position != 0 && next == 0; }
+
   bool is_last() const noexcept { return next >= end; }
   void add(std::uint64_t sequence, std::uint16_t partition, std::string_view body);
   /// Throws decode_error.

@@ -6,6 +6,7 @@
 
 #include "actors/runtime/clock.hpp"
 #include "actors/settings.hpp"
+#include "base/process/backoff.hpp"
 
 namespace crema::actors {
 
@@ -23,7 +24,7 @@ class restart_policy {
     while (!failures_.empty() && now_ms - failures_.front() >= period_ms_) failures_.pop_front();
     failures_.push_back(now_ms);
     if (failures_.size() > intensity_) return std::nullopt;
-    return backoff(static_cast<std::uint32_t>(failures_.size()), backoff_min_, backoff_max_, random);
+    return process::backoff(static_cast<std::uint32_t>(failures_.size()), backoff_min_, backoff_max_, random);
   }
 
   /// The times of the failures in the period, as of the last count.

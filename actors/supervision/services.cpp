@@ -39,7 +39,7 @@ services::services(const system_declaration& declared, const runtime_settings& s
       records(t, s.clock_jump_min, last_record_time(*st.read(), types)),
       locations{declared, s, shard_map},
       contexts(declared.contexts.size()),
-      books(locations, types, st),
+      books(locations, types_to_follow, st),
       global_views(declared.views.size()),
       directory(declared.contexts.size(), s.partitions, s.place.shards, declared.views.size()) {
   const auto now = st.read();

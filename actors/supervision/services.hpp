@@ -32,8 +32,10 @@
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/reference_data.hpp"
 #include "actors/runtime/span_recorder.hpp"
+#include "actors/runtime/unreadable_input.hpp"
 #include "actors/settings.hpp"
 #include "actors/supervision/supervision_registry.hpp"
+#include "base/telemetry/duty.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "core/ports/notification_sink.hpp"
 #include "core/ports/service_transport.hpp"
@@ -47,6 +49,7 @@ struct services {
 
   const system_declaration& system;
   const type_catalog types;
+  const type_catalog types_to_follow = system.catalog(newer_data::skip_fields_and_types);  ///< for the journals of other shards
   const runtime_settings& settings;
   const clock& time;
   storage::store& store;
@@ -75,9 +78,11 @@ struct services {
   pending_undos undos;
   failed_attempts failed;
   scrub_status scrub;
+  telemetry::duty_progress duties{time.steady_ms()};
   counted_books books;
   std::vector<synchronized<global_view_status>> global_views;  ///< by view
   std::atomic<std::uint64_t> open_circuits{0};                 ///< a bit for each shard to which asks are refused
+  unreadable_input unreadable{system, settings.place.shards};
   std::atomic<bool> closing{false};
   // Counters that every order writes have their own cache lines.
   alignas(64) std::atomic<std::int64_t> active{0};

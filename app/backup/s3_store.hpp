@@ -3,6 +3,7 @@
 
 #include <stop_token>
 
+#include "app/backup/aws_credentials.hpp"
 #include "app/backup/settings.hpp"
 #include "app/outbound/client.hpp"
 #include "storage/backup/object_store.hpp"
@@ -22,15 +23,15 @@ class s3_store final : public storage::object_store {
   void remove(const std::string& key) override { send("DELETE", "/" + prefix_ + key, {}); }
 
  private:
-  std::string credentials() const;
   std::string send(const std::string& method, const std::string& target, std::string body);
-  outbound::answer exchange(const outbound::request& request);
+  outbound::answer exchange(outbound::request request);
 
-  const backup_settings settings_;
+  const std::string region_;
   const std::stop_token stop_;
   const std::shared_ptr<const outbound::trust> trusted_;
   std::string bucket_url_, prefix_;
   outbound::client client_;
+  aws_credential_chain credentials_;
 };
 
 }  // namespace crema::offsite

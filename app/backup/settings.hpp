@@ -11,7 +11,9 @@ struct backup_settings {
   std::string url;  ///< a directory, or s3://BUCKET/PREFIX; empty: there is no continuous backup
   std::chrono::hours base_interval{24}, retention{48};
   std::uint64_t buffer_bytes = 128U << 20U;
-  std::string endpoint, region = "us-east-1", credentials_file, ca_file;
+  bool auto_restore = true;
+  std::string key_file;
+  std::string endpoint, region, credentials_file, ca_file;  ///< empty: as the AWS_ variables say
 };
 
 }  // namespace crema::offsite

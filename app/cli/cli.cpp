@@ -128,6 +128,7 @@ struct arguments {
   std::uint32_t shards = 0;
   std::string contexts;
   std::vector<std::string> microservices;
+  std::string only;
   std::optional<std::uint32_t> shard;
   std::string action = "list";
   backlog_options backlog;
@@ -363,7 +364,7 @@ class command_line {
                          [this] { return show_health(node(), args_.live); });
     c.add_flag("--live", args_.live, "Check liveness only; a node that fails this check needs a restart");
     c.footer(
-        "Exit code 0: healthy. 1: unhealthy, or no response. An unhealthy node may still serve, so a probe should use --live or "
+        "Exit code 0: UP. 1: DEGRADED, DOWN, or no response. An unhealthy node may still serve, so a probe should use --live or "
         "/actuator/health/readiness.\nExamples:\n  crema health\n  crema health --live --url "
         "http://127.0.0.1:8081");
   }
@@ -691,6 +692,10 @@ class command_line {
         ->type_name("SPLIT")
         ->delimiter(',')
         ->allow_extra_args(false);
+    r.add_option("--only", args_.only,
+                 "Restore only this shard or microservice, whose replicas are all lost, for a cluster that still runs")
+        ->type_name("SHARD|NAME")
+        ->excludes("--to", "--shards", "--microservices", "--replay");
     take_system(r, "--system");
     take_settings(r);
     r.footer(
@@ -706,7 +711,8 @@ class command_line {
         "  crema restore /var/backups/crema-1 --to 4711 --dry-run\n"
         "  crema restore /mnt/archive/crema-1 --data ./data-new --erasures ./data/erasures\n"
         "  crema restore ./data --data ./data-3 --shards 3            split one node's data into three shards\n"
-        "  crema restore ./data --data ./split --microservices each   one directory for each context");
+        "  crema restore ./data --data ./split --microservices each   one directory for each context\n"
+        "  crema restore s3://bucket/live --data ./n3 --only 2         one lost shard, while the others run");
   }
 
   void add_check_upgrade() {
@@ -728,15 +734,17 @@ class command_line {
     auto& c = add_remote(app_, "forget", "Erase a person's data on a running node or cluster", [this] {
       if (args_.list) return node().list("/actuator/erasures", "erasures", {"id", "requestedAt", "state"}, "There are no erasures.");
       if (args_.subjects.empty()) throw usage_error("name the person, as in email=kim@example.com or order/1, or give --list");
-      return forget(node(), args_.subjects, args_.timeout, err_);
+      return forget(node(), args_.subjects, args_.dry_run, args_.timeout, err_);
     });
     auto* const subjects = c.add_option("SUBJECT", args_.subjects, "FIELD=TEXT of a personal field, or an aggregate such as order/1");
-    c.add_flag("--list", args_.list, "List the erasures and their progress")->excludes(subjects);
+    auto* const list = c.add_flag("--list", args_.list, "List the erasures and their progress")->excludes(subjects);
+    c.add_flag("--dry-run", args_.dry_run, "Print the person's data as JSON, and erase nothing")->excludes(list);
     c.add_option("--timeout", args_.timeout, "How long to wait: 30s, 10m, 2h")->capture_default_str();
     c.footer(
         "This cannot be undone. Amounts and books stay. Take a full backup afterwards: older ones still have the data.\n"
         "Exit code 0: the erasure is complete on all nodes. 1: no data matches, or the timeout expired.\n"
         "Examples:\n"
+        "  crema forget email=kim@example.com --dry-run >kim.json\n"
         "  crema forget email=kim@example.com order/17\n"
         "  crema forget --list");
   }
@@ -832,6 +840,7 @@ class command_line {
     const bool names_system = app_.get_subcommand("restore")->count("--system") > 0;
     restore_options o{names_system ? args_.system : "", settings(), args_.directory, {}, {}, args_.dry_run, args_.erasures, args_.shards};
     o.replay = args_.replay;
+    o.only = args_.only;
     o.microservices = args_.microservices;
     if (args_.restore_to.empty()) return o;
     const auto* end = args_.restore_to.data() + args_.restore_to.size();

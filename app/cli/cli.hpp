@@ -45,6 +45,7 @@ struct restore_options {
   std::uint32_t shards = 0;                     ///< the new shard count, of each microservice if there are any; 0: unchanged
   std::vector<std::string> microservices = {};  ///< the new groups, or "each", or "none"; empty: unchanged
   bool replay = false;                          ///< also where the backup could be copied
+  std::string only = {};                        ///< a shard's number or a microservice's name; empty: all
 };
 
 struct token_options {

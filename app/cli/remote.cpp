@@ -5,9 +5,11 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <ostream>
+#include <sstream>
 #include <thread>
 #include <utility>
 
+#include "app/cli/cli.hpp"
 #include "app/cli/terminal.hpp"
 #include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
@@ -135,6 +137,27 @@ std::string reasons_of(const json& state, const char* key = "reasons") {
   for (const auto& reason : array_at(state, key))
     if (reason.is_string()) lines += "\n  " + one_line(reason.get<std::string>(), long_text);
   return lines;
+}
+
+// An operator may not read data, and gets only their paths.
+int print_copy(const remote& node, const json& paths, std::ostream& progress) {
+  auto copy = json::array();
+  bool may_read = true;
+  for (const auto& path : paths) {
+    auto& resource = copy.emplace_back(json{{"resource", path}});
+    if (!may_read) continue;
+    const auto answer = node.send(node.request("GET", path.get<std::string>() + "/events"));
+    may_read = answer.status != 401 && answer.status != 403 && answer.status != 404;
+    if (!may_read) continue;
+    if (answer.status >= 300) node.fail(answer);
+    std::istringstream lines(answer.body);
+    for (std::string line; std::getline(lines, line);)
+      if (!line.empty()) resource["events"].push_back(json_or_discarded(line));
+  }
+  node.out << copy.dump(2) << '\n';
+  progress << "Nothing was erased. Resources that would lose the person's data: " << paths.size()
+           << (may_read ? ".\n" : ". With a manager's token, their events are printed too.\n");
+  return ok;
 }
 
 // Unchanged while there is no leader.
@@ -327,13 +350,16 @@ int drain_node(const remote& node, const std::string& name, const std::string& t
   }
 }
 
-int forget(const remote& node, const std::vector<std::string>& subjects, const std::string& timeout, std::ostream& progress) {
+int forget(const remote& node, const std::vector<std::string>& subjects, bool is_dry_run, const std::string& timeout,
+           std::ostream& progress) {
   constexpr std::chrono::milliseconds poll_every{100};
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(duration_ms("--timeout", timeout));
-  const auto begun = node.send(node.request("POST", "/actuator/erasures", dump_json({{"subjects", subjects}})));
+  const auto begun = node.send(
+      node.request("POST", is_dry_run ? "/actuator/erasures?dryRun=true" : "/actuator/erasures", dump_json({{"subjects", subjects}})));
   if (begun.status >= 300) node.fail(begun);
   auto erasure = json_or_discarded(begun.body);
-  for (std::string reported; text_at(erasure, "state") != "complete"; erasure = refreshed_erasure(node, erasure)) {
+  for (std::string reported; text_at(erasure, "state") != (is_dry_run ? "previewed" : "complete");
+       erasure = refreshed_erasure(node, erasure)) {
     const auto state = "Erasure " + text_at(erasure, "id") + " is " + text_at(erasure, "state") + "." + reasons_of(erasure, "waitsFor");
     if (std::chrono::steady_clock::now() >= deadline)
       throw command_failed(state + "\n--timeout " + timeout +
@@ -343,6 +369,7 @@ int forget(const remote& node, const std::vector<std::string>& subjects, const s
   }
   const auto& aggregates = member_at(erasure, "aggregates");
   if (aggregates == 0) throw command_failed("No data matches, so nobody was forgotten. Check the spelling.");
+  if (is_dry_run) return print_copy(node, array_at(erasure, "wouldErase"), progress);
   return node.print(erasure, [&](const json&) {
     node.out << "Forgotten. Aggregates that matched, without their children: " << dump_json(aggregates)
              << ". Older backups still have the data.\n";

@@ -109,8 +109,9 @@ int add_fault(const remote& node, const fault_options& o, std::optional<std::uin
 /// Waits until the node can be stopped, and reports to `progress` what it waits for. `timeout`: "10m". Throws command_failed.
 int drain_node(const remote& node, const std::string& name, const std::string& timeout, std::ostream& progress);
 
-/// Has a person erased, and waits as drain_node() does until that is complete.
-int forget(const remote& node, const std::vector<std::string>& subjects, const std::string& timeout, std::ostream& progress);
+/// Has a person erased, and waits as drain_node() does until that is complete. A dry run prints the events that would be redacted.
+int forget(const remote& node, const std::vector<std::string>& subjects, bool is_dry_run, const std::string& timeout,
+           std::ostream& progress);
 
 /// Selects dead letters, calls or waiting messages.
 struct backlog_options {

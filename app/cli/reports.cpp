@@ -320,6 +320,12 @@ void print_books(std::ostream& out, const json& document) {
         {{"book", text_at(b, "name")}, {"status", text_at(b, "status")}, {"left", side_of(b, "left")}, {"right", side_of(b, "right")}});
   print_table(out, rows, {"book", "status", "left", "right"}, "This system has no books.");
   for (const auto& b : books) print_differences(out, b);
+  std::set<std::string> comparisons;  // books may share one
+  for (const auto& b : books)
+    if (b.contains("overdue") || b.contains("comparedUntil"))
+      comparisons.insert(b.contains("overdue") ? text_at(b, "overdue", long_text)
+                                               : "Compared with outside records up to " + text_at(b, "comparedUntil") + ".");
+  for (const auto& line : comparisons) out << '\n' << line << '\n';
   if (const auto behind = number_at(document, "behind"); behind > 0)
     out << "\nNot counted yet: " << counted(behind, "event", "events") << '\n';
   if (const auto words = advice_on_books(books); !words.empty()) out << '\n' << words << '\n';
@@ -468,7 +474,7 @@ int show_health(const remote& node, bool live) {
       for (const auto& build : array_at(c, "unfinished")) node.out << "  " << one_line(name) << ": " << words_of_build(build) << '\n';
     }
   });
-  return a.status == 200 ? 0 : 1;
+  return state == "UP" ? 0 : 1;
 }
 
 int show_supervisors(const remote& node, bool all) {
@@ -517,7 +523,8 @@ int show_calls(const remote& node, const backlog_options& o) {
 int show_books(const remote& node) {
   const auto books = node.fetch("/actuator/books");
   node.print(books, [&](const json& document) { print_books(node.out, document); });
-  return text_at(books, "status") == "broken" ? 1 : 0;
+  const bool is_overdue = std::ranges::any_of(array_at(books, "books"), [](const json& b) { return b.contains("overdue"); });
+  return is_overdue || text_at(books, "status") == "broken" ? 1 : 0;
 }
 
 int show_cluster(const remote& node) {

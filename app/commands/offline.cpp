@@ -1,6 +1,7 @@
 #include "app/commands/offline.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -22,11 +23,13 @@
 #include "http/identity/development_tokens.hpp"
 #include "http/identity/machines.hpp"
 #include "storage/backup/download.hpp"
+#include "storage/backup/retrying_store.hpp"
 #include "storage/backup/scratch_directory.hpp"
 #include "storage/erasure/restored_erasures.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/maintenance/log_loss.hpp"
+#include "storage/maintenance/lost_shard.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/page_damage.hpp"
 #include "storage/maintenance/shard_set.hpp"
@@ -184,16 +187,18 @@ std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::p
   return all;
 }
 
-// Those that a node has added to the backup, and the one that the operator names, if any.
-std::string read_erasure_lists(const storage::shard_set& backup, const std::filesystem::path& named) {
+// Those of the shards, the one that a node has added to the backup's directory, and the one that the operator names, if any.
+std::string read_erasure_lists(const storage::shard_set& backup, const std::filesystem::path& source, const std::filesystem::path& named) {
   std::string lists;
   const auto add = [&](const std::filesystem::path& file) {
     std::ifstream in(file);
     if (!in) storage::throw_format_error("the list of erasures " + file.string() + " cannot be read; check its permissions");
     lists.append(std::istreambuf_iterator<char>(in), {});
   };
-  for (const auto& shard : backup.directories())
-    if (const auto file = shard / storage::erasure_list_file_name; std::filesystem::exists(file)) add(file);
+  auto directories = backup.directories();
+  if (!source.empty()) directories.push_back(source);
+  for (const auto& directory : directories)
+    if (const auto file = directory / storage::erasure_list_file_name; std::filesystem::exists(file)) add(file);
   if (!named.empty()) add(named);
   return lists;
 }
@@ -270,8 +275,6 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
   const auto store = storage::open_node_store(directory, store_options);
   check_place(all, shard, *store);
   const auto system = system_of_data(systems, options.system, *store);
-  // Once it is changed, a node cannot tell that it was a backup. One of several shards is never served.
-  if (options.rebuild_views && !all.has_shard_directories() && storage::is_backup(*store->read())) begin_history_in(*store, system);
   return say(options.rebuild_views ? storage::rebuild_and_verify(*store, system, on_all_cores())
                                    : storage::verify(*store, system, on_all_cores()));
 }
@@ -297,15 +300,85 @@ int verify_across_shards(const system_catalog& systems, const cli::verify_option
 }
 
 timestamp report_end(const storage::downloaded_backup& download, const storage::data_source& source, const system_declaration& system) {
-  const auto until = storage::restorable_until(source, system, download.until);
+  const auto until = storage::restorable_until(source, system, download.until());
   std::cout << "the backup has the changes up to " << to_iso_text(until)
             << (download.has_later_commits ? "; later ones were sent, but cannot be restored" : "") << std::endl;
   return until;
 }
 
-int restore_directory(const system_catalog& systems, const cli::restore_options& options,
-                      const std::optional<storage::downloaded_backup>& download) {
-  const std::filesystem::path directory = options.settings.get_text("data.directory");
+struct restore_run {
+  std::filesystem::path directory;
+  storage::job_options job = on_all_cores();
+  std::optional<storage::downloaded_backup> download = {};
+  std::filesystem::path source = {};  // unless it is a bucket
+  bool is_automatic = false;          // the node takes the shards from the directory
+};
+
+shard_range shards_named(const std::string& name, const system_declaration& system, shard_id shards) {
+  std::string known = "0 to " + std::to_string(shards - 1);
+  for (shard_id s = 0; s < shards; ++s)
+    if (name == std::to_string(s)) return {s, 1};
+  for (const auto& contexts : system.microservices) {
+    const auto& first = system.contexts[contexts.front()];
+    if (name == first.name) return first.microservice.shards(shards);
+    known += ", " + first.name;
+  }
+  throw config::config_error("--only " + name + ": the backup has no such shard or microservice; choose among " + known);
+}
+
+// A node that was started after the loss has an empty replica there, which may go.
+void require_no_replica(const std::filesystem::path& shard, const config::values& v) {
+  if (!std::filesystem::exists(shard / storage::data_file_name)) return;
+  if (storage::open_state_store(shard, to_read(v))->read()->get(storage::table::meta, "format"))
+    storage::throw_format_error(shard.string() + " has data; --only is for a shard whose replicas are all lost");
+}
+
+int restore_only(const cli::restore_options& options, const restore_run& run, const storage::shard_set& backup,
+                 const storage::data_source& source, const system_declaration& system) {
+  const auto count = static_cast<shard_id>(source.size());
+  if (!run.download || run.download->is_single || count == 1)
+    throw config::config_error("--only needs the continuous backup of a cluster with several shards");
+  if (source.cut.ends.empty()) storage::throw_format_error("a journal in the backup is damaged; restore all shards, with --to");
+  const auto lost = shards_named(options.only, system, count);
+  std::optional<storage::directory_lock> lock;
+  if (!options.dry_run) lock.emplace(run.directory);
+  for (auto s = lost.first; lock && s < lost.end(); ++s) require_no_replica(run.directory / storage::name_of_shard(s), options.settings);
+  for (auto s = lost.first; lock && s < lost.end(); ++s) {
+    const auto copy = options.backup.parent_path() / storage::name_of_shard(s), target = run.directory / storage::name_of_shard(s);
+    std::filesystem::remove_all(copy);
+    storage::make_private_directories(copy);
+    std::filesystem::copy_file(backup.directories()[s] / storage::data_file_name, copy / storage::data_file_name);
+    storage::sync_path(copy / storage::data_file_name);
+    {
+      const auto data = storage::open_node_store(copy, store_options_of(options.settings));
+      data->accept();
+      storage::resume_lost_shard(source, s, *data, system, actors::system_clock().wall());
+    }
+    auto parts = cluster::replica_dependencies_of(copy, store_options_of(options.settings));
+    parts.consensus.id = parts.storage.new_log_id = process::random_number() | 1U;
+    cluster::make_successor(parts);
+    std::filesystem::remove_all(target);
+    storage::rename_durably(copy, target);
+  }
+  for (shard_id s = 0; lock && s < count; ++s) storage::make_private_directories(run.directory / storage::name_of_shard(s));
+  std::cout << (lock ? "restored " : "would restore ") << describe_shard(system, {lost.first, count})
+            << (lost.count > 1 ? ", and its other shards" : "") << "\nnot kept: its changes after "
+            << to_iso_text(
+                   *std::min_element(&run.download->until_by_shard[lost.first], &run.download->until_by_shard[lost.first] + lost.count))
+            << ", if any. A consumer group that has read them skips as many new events of it, and a copy in PostgreSQL keeps their rows\n";
+  for (const auto& found : source.cut.inconsistencies) std::cout << "inconsistent: " << found.text << '\n';
+  const auto erasures =
+      storage::erasures_to_restore(source, read_erasure_lists(backup, run.source, options.erasures), count, process::random_token());
+  for (const auto& [id, erasure] : erasures)
+    if (erasure.phase() != storage::erasure_phase::complete)
+      std::cout << "not kept: the erasure " << id << " may be incomplete; request it again\n";
+  if (lock) std::cout << "Start the node with its usual settings. The lost replicas must never run again.\n";
+  return cli::ok;
+}
+
+int restore_directory(const system_catalog& systems, const cli::restore_options& options, const restore_run& run) {
+  const auto& directory = run.directory;
+  const auto& download = run.download;
   const storage::restore_target target{options.to_sequence, options.to_time};
   std::vector<std::unique_ptr<storage::store>> from, to;
   const storage::shard_set all(options.backup);
@@ -325,35 +398,46 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   if (then > shard_mask().size())
     throw config::config_error("--shards: the microservices would have " + std::to_string(then) +
                                " shards together, and 64 is the limit; choose fewer");
-  const storage::data_source source(from);
+  storage::data_source source(from);
+  source.cut =
+      storage::choose_cut(source, as_stored, options.only.empty() ? storage::cut_choice::by_its_cost : storage::cut_choice::keeps_all);
+  if (!options.only.empty()) return restore_only(options, run, all, source, system);
   const auto complete_until = download ? report_end(*download, source, system) : timestamp{};
   const auto upto = storage::resolve_target(source, system, target, actors::system_clock().wall(), complete_until);
-  const auto erasures = storage::erasures_to_restore(source, read_erasure_lists(all, options.erasures), then, process::random_token());
+  const auto erasures =
+      storage::erasures_to_restore(source, read_erasure_lists(all, run.source, options.erasures), then, process::random_token());
   const auto targets = options.dry_run ? std::vector<std::filesystem::path>() : shard_directories_in(directory, system, then);
   const auto now = actors::system_clock().wall();
+  // Each microservice restores by itself, and all must note the same time. That of the last record then serves.
+  const auto restored_at = run.is_automatic && !system.microservices.empty() ? timestamp{} : now;
   const auto report = [&] {
     if (!options.replay && !upto.sequence && then == before) try {
         if (!is_safe_to_copy) throw storage::needs_replay("a data file is damaged, or was not closed");
         return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings, then), system,
-                                        process::random_number(), on_all_cores(), now);
+                                        process::random_number(), run.job, restored_at);
       } catch (const storage::needs_replay& why) { std::cerr << "The journal is replayed, because " << why.what() << ".\n"; }
-    if (options.dry_run) return storage::plan_restore(source, system, upto, on_all_cores(), then);
+    if (options.dry_run) return storage::plan_restore(source, system, upto, run.job, then);
     for (const auto& shard : targets) to.push_back(storage::open_node_store(shard, to_replay(options.settings, then)));
-    return storage::restore(source, storage::data_target(to), system, process::random_number(), upto, on_all_cores(), now);
+    return storage::restore(source, storage::data_target(to), system, process::random_number(), upto, run.job, restored_at);
   }();
   to.clear();
   for (const auto& shard : targets) require_restored(shard, options.settings);
-  std::cout << (options.dry_run ? "would restore " : "restored into " + directory.string() + ": ") << storage::to_text(report);
+  std::cout << (options.dry_run    ? "would restore "
+                : run.is_automatic ? "restored: "
+                                   : "restored into " + directory.string() + ": ")
+            << storage::to_text(report);
   const auto repeated = std::ranges::count_if(erasures, [](const auto& e) { return e.second.phase() != storage::erasure_phase::complete; });
   if (repeated > 0) std::cout << "erasures to repeat: " << repeated << std::endl;
   if (!erasures.empty() && !targets.empty()) repeat_erasures(targets, options.settings, system, erasures, now);
-  if (!download)
-    for (const auto& shard : targets) storage::register_backup(shard, all.directories().front());
+  if (run.is_automatic) return std::cout << std::flush, cli::ok;
+  if (!download || download->is_single)
+    for (const auto& shard : targets)
+      if (!run.source.empty()) storage::register_backup(shard, run.source);
   if (!targets.empty() && !system.microservices.empty())
     hand_to_microservices(targets, system, options.settings);
   else if (targets.size() > 1)
     std::cout << with_program_name("To serve it: crema serve --data ") << directory.string() << " --set cluster.shards=" << then
-              << "\nTo start a cluster from it, add: --node n1 --cluster-listen HOST:PORT\n";
+              << "\nTo start a cluster from it, give it to one node, and start the others empty.\n";
   return cli::ok;
 }
 
@@ -362,8 +446,7 @@ int check_directory(const system_catalog& systems, const cli::restore_options& o
   const storage::shard_set all(options.backup);
   for (const auto& shard : all_shards_in(options.backup)) {
     if (const auto pages = storage::inspect_pages(shard); pages && !pages->sound())
-      throw storage::storage_error(storage::storage_errc::corrupt,
-                                   with_program_name("this backup is damaged; see: crema verify --data ") + options.backup.string());
+      throw storage::storage_error(storage::storage_errc::corrupt, with_program_name("these data are damaged; see: crema verify"));
     from.push_back(all.open_source(from.size(), to_read(options.settings)));
   }
   auto system = system_of_backup(systems, options.system, *from.front()->read());
@@ -374,37 +457,50 @@ int check_directory(const system_catalog& systems, const cli::restore_options& o
   return report.passed() ? cli::ok : cli::failed;
 }
 
-// Downloads a continuous backup before it calls `use`.
-int with_local_backup(const system_catalog& systems, const cli::restore_options& options, decltype(&restore_directory) use) {
-  auto from = config::settings_of(options.settings).backup;
-  from.url = options.backup.string();
-  if (from.url.find("://") == std::string::npos && !storage::is_continuous_backup(options.backup)) return use(systems, options, {});
-  const auto parent =
-      options.dry_run ? std::filesystem::temp_directory_path() : std::filesystem::path(options.settings.get_text("data.directory"));
-  if (!options.dry_run)
-    for (const auto& shard : {parent, parent / storage::name_of_shard(0)}) require_no_data(shard);
-  const storage::scratch_directory download(parent / (".crema-download" + (options.dry_run ? "-" + process::random_token() : "")));
-  const auto found = storage::download_backup(*offsite::open_object_store(from, 0, {}), download.path, store_options_of(options.settings),
-                                              options.to_time);
-  auto downloaded = options;
-  downloaded.backup = download.path;
-  return use(systems, downloaded, found);
+// Outlasts a store that fails for about five minutes.
+storage::retry_policy patiently(const std::stop_token& stop) {
+  constexpr std::uint32_t attempts_max = 32;
+  constexpr std::int64_t tell_every_ms = 10'000;
+  const auto pause = [stop, tells_at_ms = std::make_shared<std::atomic<std::int64_t>>(0)](auto time, const std::string& error) {
+    const auto now_ms = actors::system_clock().steady_ms();
+    if (auto due_ms = tells_at_ms->load(); now_ms >= due_ms && tells_at_ms->compare_exchange_strong(due_ms, now_ms + tell_every_ms))
+      std::cerr << program_name() + ": " + error + " Trying again for a few minutes.\n";
+    offsite::pause(time, stop);
+  };
+  return {attempts_max, process::random_number, pause};
 }
 
-}  // namespace
+storage::download_options download_options_of(const cli::restore_options& options, const std::filesystem::path& work,
+                                              const restore_run& run) {
+  return {store_options_of(options.settings), options.to_time, work / "objects", run.job, offsite::parallel_requests};
+}
 
-int verify(const system_catalog& systems, const cli::verify_options& options) {
-  const std::filesystem::path directory = options.settings.get_text("data.directory");
-  if (storage::is_continuous_backup(directory))
-    storage::throw_format_error(with_program_name("this is a continuous backup; check it with: crema restore --dry-run ") +
-                                directory.string());
-  if (options.repair && options.yes && storage::lacks_manifest(directory)) {
-    for (std::size_t s = 0; s < storage::shards_in(directory); ++s) storage::require_readable(directory / storage::name_of_shard(s), {});
-    storage::write_manifest(directory, store_options_of(options.settings));
-    auto only_reading = options;
-    only_reading.repair = false;  // a backup has no log
-    return verify(systems, only_reading);
-  }
+// Downloads a backup before it calls `use`. If that fails, what has been fetched stays for the next attempt.
+int with_local_backup(const cli::restore_options& options, const std::function<int(const cli::restore_options&, const restore_run&)>& use) {
+  restore_run run{options.settings.get_text("data.directory")};
+  auto from = config::settings_of(options.settings).backup;
+  from.url = options.backup.string();
+  if (from.url.find("://") == std::string::npos) run.source = options.backup;
+  if (!run.source.empty() && !storage::has_backup(run.source)) return use(options, run);
+  if (!options.dry_run && options.only.empty())
+    for (const auto& shard : {run.directory, run.directory / storage::name_of_shard(0)}) require_no_data(shard);
+  const auto place = offsite::open_object_store(from, 0, {});
+  storage::retrying_store objects(*place, patiently({}));
+  const auto history = storage::find_backup(objects);
+  if (!history) storage::throw_format_error("there is no backup at this place, or it has no base backup yet; give the node's backup.url");
+  std::optional<storage::scratch_directory> temporary;
+  if (options.dry_run) temporary.emplace(std::filesystem::temp_directory_path() / ("crema-restore-" + process::random_token()));
+  const auto work = temporary ? temporary->path : run.directory / ".restore";
+  auto downloaded = options;
+  downloaded.backup = work / "backup";
+  const storage::scratch_directory assembled(downloaded.backup);
+  run.download = storage::download_backup(objects, *history, assembled.path, download_options_of(options, work, run));
+  const auto result = use(downloaded, run);
+  std::filesystem::remove_all(work);
+  return result;
+}
+
+int verify_directory(const system_catalog& systems, const cli::verify_options& options, const std::filesystem::path& directory) {
   int result = cli::ok;
   const storage::shard_set all(directory);
   for (std::size_t s = 0; s < all.directories().size(); ++s) {
@@ -417,12 +513,46 @@ int verify(const system_catalog& systems, const cli::verify_options& options) {
   return result == cli::ok && has_all_shards ? verify_across_shards(systems, options, all) : result;
 }
 
+}  // namespace
+
+int verify(const system_catalog& systems, const cli::verify_options& options) {
+  const std::filesystem::path directory = options.settings.get_text("data.directory");
+  if ((options.repair || options.rebuild_views) && storage::has_backup(directory))
+    storage::throw_format_error(with_program_name("a backup is never changed; 'crema restore --replay' derives its rows again"));
+  const cli::restore_options source{options.system, options.settings, directory, {}, {}, true, {}};
+  return with_local_backup(source, [&](const auto& local, const auto&) { return verify_directory(systems, options, local.backup); });
+}
+
 int restore(const system_catalog& systems, const cli::restore_options& options) {
-  return with_local_backup(systems, options, restore_directory);
+  return with_local_backup(options, std::bind_front(restore_directory, std::cref(systems)));
+}
+
+bool restore_own_backup(const system_catalog& systems, const config::values& settings, const std::string& system, const std::string& folder,
+                        const std::filesystem::path& work, const std::filesystem::path& to, const std::stop_token& stop) {
+  const auto node = config::settings_of(settings);
+  const auto place = offsite::open_object_store(node.backup, 0, stop);
+  storage::retrying_store objects(*place, patiently(stop));
+  const auto history = storage::find_backup(objects, folder);
+  if (!history) return false;
+  std::cout << "There are no data yet, so '" << system << "' is restored from " << node.backup.url << std::endl;
+  auto groups = settings.get_list("cluster.microservices");
+  groups.emplace_back(node.cluster.contexts.empty() ? "none" : "each");
+  const storage::scratch_directory assembled(work / "backup");
+  cli::restore_options options{system, settings, assembled.path, {}, {}, false, {}, node.cluster.shards, std::move(groups)};
+  const auto progress = [&stop](const std::string& what, std::uint64_t per_mille) {
+    if (stop.stop_requested()) throw storage::storage_error(storage::storage_errc::stopped, "it was stopped; the next start resumes");
+    storage::progress_to_stderr(what, per_mille);
+  };
+  restore_run run{to, {progress, process::available_cores()}, {}, {}, true};
+  run.download = storage::download_backup(objects, *history, assembled.path, download_options_of(options, work, run));
+  restore_directory(systems, options, run);
+  if (const auto later = storage::find_backup(objects, folder); later && later->last_written_ms() != history->last_written_ms())
+    storage::throw_format_error("another node still writes to this backup; stop it, or choose another backup.url");
+  return true;
 }
 
 int check_upgrade(const system_catalog& systems, const cli::restore_options& options) {
-  return with_local_backup(systems, options, [](const auto& all, const auto& local, const auto&) { return check_directory(all, local); });
+  return with_local_backup(options, [&](const auto& local, const auto&) { return check_directory(systems, local); });
 }
 
 int recover(const system_catalog& systems, const config::values& settings, bool yes) {

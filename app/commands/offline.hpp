@@ -2,6 +2,8 @@
 // `cluster recover`. Each returns the exit code; throws storage::storage_error, std::runtime_error.
 #pragma once
 
+#include <stop_token>
+
 #include "app/cli/cli.hpp"
 #include "app/commands/system_catalog.hpp"
 
@@ -9,6 +11,10 @@ namespace crema::commands {
 
 int verify(const system_catalog& systems, const cli::verify_options& options);
 int restore(const system_catalog& systems, const cli::restore_options& options);
+/// Restores `backup.url` with the shards and microservices that the settings give, into the new directory `to`. Returns false if that place
+/// has no backup. `folder`: empty, or "hotel/". `work` keeps what an interrupted call has downloaded.
+bool restore_own_backup(const system_catalog& systems, const config::values& settings, const std::string& system, const std::string& folder,
+                        const std::filesystem::path& work, const std::filesystem::path& to, const std::stop_token& stop);
 /// `options` are those of a dry run.
 int check_upgrade(const system_catalog& systems, const cli::restore_options& options);
 int recover(const system_catalog& systems, const config::values& settings, bool yes);

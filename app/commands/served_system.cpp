@@ -23,10 +23,10 @@
 #include "config/text_formats.hpp"
 #include "core/microservices.hpp"
 #include "core/permissions.hpp"
+#include "storage/backup/download.hpp"
 #include "storage/erasure/redaction.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/stored_schema.hpp"
 
@@ -134,10 +134,9 @@ void require_shard_count(const std::filesystem::path& directory, const config::n
 
 std::filesystem::path directory_of(const config::node_settings& s, const std::string& system_prefix) {
   auto directory = std::filesystem::path(s.data_directory) / system_prefix;
-  // Its shards were copied one after the other. Each would drop the next messages of one that was copied before it, as duplicates.
-  if (std::filesystem::exists(directory / storage::manifest_file_name))
+  if (storage::has_backup(directory, 1))
     throw config::config_error(directory.string() +
-                               with_program_name(" is a backup of several shards; create a data directory from it with 'crema restore ") +
+                               with_program_name(" is a backup; create a data directory from it with 'crema restore ") +
                                directory.string() + " --data NEW'");
   require_shard_count(directory, s);
   if (s.cluster.shards > 1) require_all_shards(directory, s.cluster);
@@ -159,6 +158,15 @@ std::vector<std::shared_ptr<storage::commit_buffer>> commit_buffers_of(const con
   return all;
 }
 
+std::string folder_in_backup(const std::string& system_prefix) { return system_prefix.empty() ? "" : system_prefix + "/"; }
+
+bool is_bootstrapped(served_system& s) {
+  auto* const member = dynamic_cast<cluster::member*>(s.runs.get());
+  for (shard_id shard = 0; member != nullptr && shard < s.settings.cluster.shards; ++shard)
+    if (!member->host(shard).has_cluster()) return false;
+  return true;
+}
+
 std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const std::string& system_prefix, const actors::clock& time) {
   s.metrics.make_gauge("crema_backup_enabled", "1 if backup.url is set").set(s.recent_commits.empty() ? 0 : 1);
   if (s.recent_commits.empty()) return nullptr;
@@ -170,11 +178,10 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
                       [host] { return host == nullptr || host->leads(); }});
     ++shard;
   }
-  const auto history = [&s] { return std::string(s.runs->facade().history()); };
-  const auto common_sequence = [&s, count = shards.size()] { return s.runs->facade().next_offset() / count; };
-  return std::make_unique<offsite::continuous_backup>(
-      offsite::continuous_backup::parts{s.settings.backup, s.settings.store, system_prefix.empty() ? "" : system_prefix + "/", history,
-                                        common_sequence, std::move(shards), time, s.metrics});
+  // A node that has yet to bootstrap a shard must not take the new history for one to restore.
+  const auto history = [&s] { return is_bootstrapped(s) ? std::string(s.runs->facade().history()) : std::string(); };
+  return std::make_unique<offsite::continuous_backup>(offsite::continuous_backup::parts{
+      s.settings.backup, s.settings.store, folder_in_backup(system_prefix), history, std::move(shards), time, s.metrics});
 }
 
 // From the file system, so that followers report it, too.
@@ -298,6 +305,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
   p.version = CREMA_VERSION;
   p.make_copy = s.adapters.make_copy;
   p.recent_commits = s.recent_commits;
+  if (s.restore) p.first_state = std::bind_front(&automatic_restore::first_state, s.restore.get());
   if (p.runtime.faults_enabled) p.wrap_store = with_disk_faults;
   if (is_standalone) return std::make_unique<cluster::standalone_node>(p);
   p.declaration = storage::declaration_digest(s.system);
@@ -334,13 +342,24 @@ served_system::served_system(const config::values& v, system_declaration declare
       metrics(shared.metrics, system_prefix.empty() ? telemetry::labels{} : telemetry::labels{{"system", system_prefix}}),
       traces(trace_settings_of(settings)),
       recent_metrics(system_prefix) {
+  if (!settings.backup.url.empty() && settings.backup.auto_restore && !must_exist) {
+    restore = std::make_unique<automatic_restore>(automatic_restore::parts{shared.systems, v, system.name, folder_in_backup(system_prefix),
+                                                                           std::filesystem::path(settings.data_directory) / system_prefix});
+    if (settings.cluster.node.empty()) std::exchange(restore, nullptr)->fill_empty_directory(shared.signals);
+  }
   runs = deploy(*this, system_prefix, must_exist, shared);
   backup = backup_of(*this, system_prefix, shared.time);
+  single_backups.emplace(offsite::single_backups::parts{settings.backup, settings.store, shard_directories_of(settings, system_prefix),
+                                                        runs->facade(), shared.time});
   measure_space(metrics, shard_directories_of(settings, system_prefix), settings.store.state);
 }
 
+served_system::~served_system() {
+  if (restore) restore->stop();
+}
+
 served_systems::served_systems(std::vector<system_declaration> systems, bool with_prefixes, const config::values& v,
-                               const shared_dependencies& shared, const process::signals& signals) {
+                               const shared_dependencies& shared) {
   if (with_prefixes && !v.get_text("cluster.node").empty())
     throw config::config_error("cluster.node is set, and a cluster serves one system: name it instead of --all");
   const std::filesystem::path root = v.get_text("data.directory");
@@ -350,7 +369,8 @@ served_systems::served_systems(std::vector<system_declaration> systems, bool wit
     storage::require_one_system(root);
   for (auto& system : systems) {
     const auto name = system.name;
-    check_before_serving(all.emplace_back(v, std::move(system), directory ? name : "", directory && directory->has(name), shared), signals);
+    check_before_serving(all.emplace_back(v, std::move(system), directory ? name : "", directory && directory->has(name), shared),
+                         shared.signals);
   }
 }
 
@@ -358,6 +378,7 @@ void served_systems::start() {
   std::vector<std::string> names;
   for (auto& s : all) {
     s.runs->start();
+    if (s.restore) s.restore->watch([&s] { return is_bootstrapped(s); });
     if (s.backup) s.backup->start();
     names.push_back(s.system.name);
   }

@@ -14,6 +14,8 @@
 #include <crema/declaration.hpp>
 #include "actors/runtime/clock.hpp"
 #include "app/backup/continuous_backup.hpp"
+#include "app/backup/single_backups.hpp"
+#include "app/commands/automatic_restore.hpp"
 #include "app/module/module_list.hpp"
 #include "app/outbound/service_client.hpp"
 #include "base/process/process.hpp"
@@ -33,12 +35,15 @@ struct shared_dependencies {
   module_list& modules;  ///< with their settings filled
   client_source client;
   std::shared_ptr<tls::certificate_expiries> expiries;
+  const system_catalog& systems;
+  const process::signals& signals;
 };
 
 struct served_system {
   /// Opens the store; with `must_exist`, only one that is there. Throws storage::storage_error.
   served_system(const config::values& v, system_declaration declared, const std::string& system_prefix, bool must_exist,
                 const shared_dependencies& shared);
+  ~served_system();
 
   const system_declaration system;
   const std::string prefix;
@@ -49,15 +54,16 @@ struct served_system {
   telemetry::metrics metrics;
   telemetry::trace_ring traces;
   telemetry::time_series recent_metrics;
+  std::unique_ptr<automatic_restore> restore;          ///< may be absent
   std::unique_ptr<deployment> runs;                    ///< it uses the members above, and ends before them
   std::unique_ptr<offsite::continuous_backup> backup;  ///< of `runs`; may be absent
+  std::optional<offsite::single_backups> single_backups;
 };
 
 struct served_systems {
-  /// `with_prefixes`: as for --all. Locks their directories and verifies suspect data, which may take long; a signal aborts it. Throws
-  /// storage::storage_error.
-  served_systems(std::vector<system_declaration> systems, bool with_prefixes, const config::values& v, const shared_dependencies& shared,
-                 const process::signals& signals);
+  /// `with_prefixes`: as for --all. Locks their directories, restores into empty ones and verifies suspect data, which may take long; a
+  /// signal aborts it. Throws storage::storage_error.
+  served_systems(std::vector<system_declaration> systems, bool with_prefixes, const config::values& v, const shared_dependencies& shared);
 
   void start();
   bool ready() const {

@@ -81,6 +81,10 @@ void deployment::configure_peer(node& n) {
 void deployment::start_all() {
   if (nodes_.size() > 1)
     for (auto& n : nodes_) configure_peer(n);
+  launch_all();
+}
+
+void deployment::launch_all() {
   for (auto& n : nodes_) n.pid = workspace_.spawn(n.arguments, n.name + ".log");
   for (const auto& n : nodes_) await_ready(n);
 }
@@ -193,17 +197,30 @@ void deployment::kill(const std::string& name) {
 
 void deployment::start(const std::string& name) { start_again(node_named(name)); }
 
-void deployment::lose_disk() {
-  const auto& name = nodes_.front().name;
-  kill(name);
-  std::filesystem::remove_all(workspace_.directory() / name);
+void deployment::replace(std::size_t index) {
+  auto& n = nodes_.at(index);
+  ::kill(n.pid, SIGTERM);
+  await_exit(std::exchange(n.pid, 0), n.name);
+  std::filesystem::remove_all(workspace_.directory() / n.name);
+  start_again(n);
 }
 
-void deployment::restore() {
-  auto& n = nodes_.front();
-  if (await_exit(workspace_.spawn({"restore", backup_directory, "--data=" + n.name}, "restore.log"), "restore") != 0)
-    fail("restore", "failed");
-  start_again(n);
+void deployment::lose_disks() {
+  std::deque<pid_t> killed;
+  for (auto& n : nodes_) ::kill(killed.emplace_back(std::exchange(n.pid, 0)), SIGKILL);
+  for (auto& n : nodes_) {
+    await_exit(killed.front(), n.name);
+    killed.pop_front();
+    n.is_ready = false;
+    std::filesystem::remove_all(workspace_.directory() / n.name);
+  }
+}
+
+std::vector<json> deployment::health_of_each(const std::string& component) const {
+  std::vector<json> all;
+  for (const auto& n : nodes_)
+    all.push_back(send_to(n, "GET", "/actuator/health", nullptr).body.value("components", json::object()).value(component, json::object()));
+  return all;
 }
 
 std::vector<json> deployment::log_of(std::size_t index) const {

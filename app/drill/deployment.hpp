@@ -49,10 +49,16 @@ class deployment {
   void start(const std::string& name);
   /// Starts another node of the context's microservice, and waits until it is ready.
   void add_node(const std::string& name, const std::string& context);
-  /// Kills the only node, and deletes its data directory.
-  void lose_disk();
-  /// Restores that directory from the continuous backup, and starts the node.
-  void restore();
+  /// Stops a node, deletes its data directory, starts it again, and waits until it is ready.
+  void replace(std::size_t index);
+  /// Kills all nodes, and deletes their data directories.
+  void lose_disks();
+  /// Starts all nodes again with the same arguments, and waits until they are ready.
+  void launch_all();
+  /// Whether each node leads a shard.
+  bool has_balanced_leaders() const;
+  /// The health component of each node.
+  std::vector<json> health_of_each(const std::string& component) const;
   /// The complete lines that a node has logged, oldest first.
   std::vector<json> log_of(std::size_t index) const;
   /// Of all running nodes together, since they started.
@@ -71,7 +77,6 @@ class deployment {
   void configure_peer(node& n);
   void start_all();
   node& node_named(const std::string& name);
-  bool has_balanced_leaders() const;
   void probe();
   void start_again(node& n);
   void await_ready(const node& n);

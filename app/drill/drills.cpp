@@ -498,32 +498,42 @@ void supervisor(const definition& system, milliseconds time, report& out) {
   out.add_note("Each row covers the time around one fault. A request that a crash interrupts may fail, and is then undone.");
 }
 
-// The check is against the node's own claim, so that a slow machine does not fail it.
+// The check is against the nodes' own claim, so that a slow machine does not fail it.
 void disk_loss(const definition& system, milliseconds time, report& out) {
-  deployment node(system.system, 1, {{"backup", {{"url", deployment::backup_directory}}}});
-  workload load(node, system, workload::kind::orders);
+  constexpr std::size_t nodes = 3;
+  deployment cluster(system.system, nodes, {{"backup", {{"url", deployment::backup_directory}}}});
+  workload load(cluster, system, workload::kind::orders);
   steady_clock::time_point restorable_until, lost_at;
   const auto has_backup_of = [&](steady_clock::time_point moment) {
     const auto asked_at = steady_clock::now();
-    const auto backup = node.request("GET", "/actuator/health").at("components").at("backup");
-    if (!backup.contains("ageMs")) return false;
-    restorable_until = asked_at - milliseconds(backup.at("ageMs").get<std::int64_t>() + 1);
-    return backup.at("status") == "UP" && restorable_until > moment;
+    std::int64_t age_ms = 0;
+    for (const auto& backup : cluster.health_of_each("backup")) {
+      if (backup.value("status", "") != "UP") return false;
+      age_ms = std::max(age_ms, backup.at("ageMs").get<std::int64_t>());
+    }
+    if (!cluster.has_balanced_leaders()) return false;  // a shard without a leader is in no node's report
+    restorable_until = asked_at - milliseconds(age_ms + 1);
+    return restorable_until > moment;
   };
   const auto counted = load.run(steady_customers, steady_pause_max, [&] {
-    const bool accepts = keep_accepting(node, load, milliseconds(0));
-    out.check(accepts && run_phase(node, time, std::bind_front(has_backup_of, steady_clock::now())), "Orders are accepted and backed up");
-    node.wait_until(restorable_until + milliseconds(850));  // near the worst moment: shortly before the next upload
-    print_line("Killing the node, and deleting its data directory");
+    const bool accepts = keep_accepting(cluster, load, milliseconds(0));
+    print_line("Replacing n2 by an empty node");
+    cluster.replace(1);
+    print_line("Restarting one node after the other");
+    for (std::size_t i = 0; i < nodes; ++i) cluster.restart(i, SIGTERM);
+    out.check(accepts && run_phase(cluster, time, std::bind_front(has_backup_of, steady_clock::now())),
+              "Orders are accepted and backed up");
+    cluster.wait_until(restorable_until + milliseconds(850));  // near the worst moment: shortly before the next upload
+    print_line("Killing all nodes, and deleting their data directories");
     lost_at = steady_clock::now();
-    node.lose_disk();
+    cluster.lose_disks();
   });
-  out.add_row("until the disk is lost", counted);
-  print_line("Restoring from the continuous backup");
-  node.restore();
+  out.add_row("until the disks are lost", counted);
+  print_line("Starting them with the same arguments");
+  cluster.launch_all();
   const auto missing = load.write_off_missing();
   const auto first_missing = missing.empty() ? lost_at : std::min(lost_at, missing.front());
-  out.check(first_missing >= restorable_until, "No order is missing that the node had reported as backed up");
+  out.check(first_missing >= restorable_until, "No order is missing that the nodes had reported as backed up");
   load.verify(out);
   out.add_note("Missing: " + std::to_string(missing.size()) + " of " + std::to_string(counted.accepted) +
                " accepted orders, from the last " + decimal(elapsed(lost_at - first_missing).count(), 2) + " s.");
@@ -561,7 +571,7 @@ constexpr const char* help_footer = R"(Drills:
   down        Kill the process of a microservice that is called synchronously, then of one that works asynchronously.
   zombie      Make the liveness probe fail, then kill and restart the node.
   supervisor  Crash actors under load, and watch their supervisors. Then let a rule loop, block, and crash the process.
-  disk-loss   Kill the node under load, delete its data, restore its continuous backup, and count the missing orders.
+  disk-loss   Replace and restart the nodes of a cluster under load. Then delete all their data, start them, and count the missing orders.
 
 The example systems reimplement projects that were built with Spring and Kafka: the originals.
 A drill starts its own nodes and customers, and prints its results next to the original's.

@@ -11,6 +11,7 @@
 
 #include <crema/declaration.hpp>
 #include "app/module/module_command.hpp"
+#include "base/telemetry/duty.hpp"
 
 namespace crema {
 
@@ -73,6 +74,8 @@ class module_task {
   virtual std::size_t descriptors_max() const { return 0; }
   /// The HTTP server has begun to listen. Browsers on this machine reach the first system at `url`.
   virtual void on_listening(const std::string& /*url*/) {}
+  /// Its background work, for health and the alert. Called on any thread until on_stopped(), and must not block.
+  virtual std::vector<telemetry::duty> duties() const { return {}; }
   /// The shutdown begins: accept no more work. Also called if the server has never listened.
   virtual void on_draining() {}
   /// The systems have stopped.

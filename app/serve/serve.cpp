@@ -5,6 +5,7 @@
 #include <crema/serve.hpp>
 
 #include <dlfcn.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -35,7 +36,9 @@
 #include "base/tls/certificate_expiries.hpp"
 #include "config/registry.hpp"
 #include "config/settings.hpp"
+#include "core/health.hpp"
 #include "core/json.hpp"
+#include "core/time_zone_rules.hpp"
 #include "feed/event_feed.hpp"
 #include "http/handlers/router.hpp"
 #include "http/server.hpp"
@@ -91,6 +94,24 @@ task_list tasks_of(const module_list& modules, const process_parts& parts) {
   for (const auto& m : modules)
     if (auto task = m->make_task(parts)) tasks.push_back(std::move(task));
   return tasks;
+}
+
+telemetry::duty time_zone_duty() {
+  const auto rules = last_time_zone_rules();
+  telemetry::duty d{"timeZoneRules", std::chrono::milliseconds(0)};
+  if (rules.outdated.empty()) return d;
+  d.last_error = "The system's tzdata " + rules.installed_version + " has changed " + rules.outdated.front() +
+                 ". Restart the node, which still uses tzdata " + rules.version + " for it.";
+  d.age.reset();
+  d.make_overdue();
+  return d;
+}
+
+// Those that belong to no system.
+std::vector<telemetry::duty> process_duties(const task_list& tasks) {
+  std::vector all{time_zone_duty()};
+  for (const auto& task : tasks) std::ranges::move(task->duties(), std::back_inserter(all));
+  return all;
 }
 
 // Beside connections: the store, logs, sockets to receivers and collectors, and what the libraries have open for themselves.
@@ -155,16 +176,22 @@ void sample_metrics(served_systems& systems, const commands::shared_dependencies
 }
 
 // Takes a first point at once. The thread ends with what is returned, which the systems outlive.
-std::jthread start_metrics_sampler(served_systems& systems, const commands::shared_dependencies& shared) {
+std::jthread start_metrics_sampler(served_systems& systems, const commands::shared_dependencies& shared, const task_list& tasks) {
+  telemetry::duty_monitor monitor(shared.metrics);
+  monitor.update(process_duties(tasks));
   sample_metrics(systems, shared);
-  return std::jthread([&systems, &shared](const std::stop_token& stop) {
+  return std::jthread([&systems, &shared, &tasks, monitor](const std::stop_token& stop) mutable {
     process::name_thread("metrics");
     std::mutex mutex;
     std::condition_variable_any ended;
     std::unique_lock lock(mutex);
     auto next = steady_clock::now();
-    while (!ended.wait_until(lock, stop, next += telemetry::time_series::step, [&] { return stop.stop_requested(); }))
+    while (!ended.wait_until(lock, stop, next += telemetry::time_series::step, [&] { return stop.stop_requested(); })) {
+      check_time_zone_rules();
+      monitor.update(process_duties(tasks));
       sample_metrics(systems, shared);
+      telemetry::expire_access_log();
+    }
   });
 }
 
@@ -271,6 +298,8 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
                         const process::signals& signals) {
   const auto descriptors = process::raise_descriptor_limit();
   auto settings = config::settings_of(options.settings);
+  // Huge pages double the memory of an idle process. A microservice is too busy with its peers to gain from them.
+  if (!settings.cluster.contexts.empty()) ::prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
   const std::filesystem::path directory = settings.data_directory;
   const actors::system_clock time;
   telemetry::metrics metrics;
@@ -281,11 +310,15 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   settings.http.module_names = modules.names();
   for (const auto& m : modules) m->extend_api(settings.http, declared);
   std::shared_ptr<outbound::client> client;
-  const commands::shared_dependencies shared{time, metrics, modules,
+  const commands::shared_dependencies shared{time,
+                                             metrics,
+                                             modules,
                                              [&client] { return client ? client : client = std::make_shared<outbound::client>(); },
-                                             settings.http.expiries};
+                                             settings.http.expiries,
+                                             catalog,
+                                             signals};
 
-  served_systems systems(std::move(declared), options.system.empty(), options.settings, shared, signals);
+  served_systems systems(std::move(declared), options.system.empty(), options.settings, shared);
   settings.log.directory = directory / "logs";
   telemetry::start_logging(settings.log);  // only now: another process's directory has its own log files
   watch_steps(settings);
@@ -301,10 +334,15 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   std::vector<feed::system_source> feed_sources;
   for (auto& s : systems.all) feed_sources.push_back({&s.runs->facade(), s.runs->feeds()});
   feed::event_feed topics(settings.feed, feed_sources, metrics, [&time] { return time.steady_ms(); });
-  if (systems.all.front().backup)
-    settings.http.backup_health = [&systems](const std::string& prefix) {
-      return std::ranges::find(systems.all, prefix, &commands::served_system::prefix)->backup->health();
-    };
+  const task_list* running_tasks = nullptr;  // set before the server starts
+  settings.http.add_health = [&](const std::string& prefix, nlohmann::json& components) {
+    add_duties(components, process_duties(*running_tasks), time.wall());
+    if (const auto& backup = std::ranges::find(systems.all, prefix, &commands::served_system::prefix)->backup)
+      backup->add_health(components);
+  };
+  settings.http.take_backup = [&systems](const std::string& prefix, const std::string& into, auto done) {
+    std::ranges::find(systems.all, prefix, &commands::served_system::prefix)->single_backups->start(into, std::move(done));
+  };
   std::vector<http::mounted> mounts;
   for (auto& s : systems.all)
     mounts.push_back({s.prefix, &s.runs->facade(), &s.traces, &s.recent_metrics, &topics, webhook_dependencies_of(s)});
@@ -314,9 +352,11 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   process_parts parts{settings, {}, server, topics, metrics, shared.client};
   for (auto& s : systems.all) parts.systems.push_back({&s.runs->facade(), &s.traces, &s.settings.runtime.system});
   const auto tasks = tasks_of(modules, parts);
+  running_tasks = &tasks;
   warn_of_few_descriptors(settings, connections_to_services(systems), tasks, descriptors);
+  telemetry::log(level::info, "using the system's time zone rules", {{"version", check_time_zone_rules().version}});
   systems.start();
-  auto sampler = start_metrics_sampler(systems, shared);
+  auto sampler = start_metrics_sampler(systems, shared, tasks);
 
   if (const auto socket = process::inherited_socket(); !socket || await_readiness(systems, signals)) {
     server.start(socket);  // health is answered at once; readiness is DOWN until recovery is complete
@@ -335,7 +375,10 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   }
 
   telemetry::log(level::info, "stopping: no new connections, requests in flight finish");
-  for (auto& s : systems.all) s.runs->cancel_backups();
+  for (auto& s : systems.all) {
+    s.single_backups->cancel();
+    s.runs->cancel_backups();
+  }
   for (const auto& task : tasks) task->on_draining();
   topics.end_waits();
   drain(server);

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <climits>
 #include <cstdio>
+#include <ctime>
 #include <fstream>
 #include <memory>
 #include <mutex>
@@ -309,6 +310,27 @@ void log_access(const access_line& line) {
   const viewed_field fields[] = {{"remote", line.remote}, {"method", line.method}, {"target", line.target},   {"status", status},
                                  {"bytes", bytes},        {"micros", micros},      {"traceId", line.trace_id}};
   write(*on, on->access, level::info, line_of(on->access_json, "request", fields));
+}
+
+void expire_access_log() {
+  namespace fs = std::filesystem;
+  const auto* on = active.load(std::memory_order_acquire);
+  if (on == nullptr || !on->file) return;
+  std::error_code ignored;  // the next call tries again
+  constexpr std::string_view before_date = R"({"time":")";
+  const auto now = std::time(nullptr);
+  std::tm utc{};
+  std::array<char, sizeof "2021-02-25"> today{};
+  std::strftime(today.data(), today.size(), "%F", gmtime_r(&now, &utc));
+  std::string first;
+  if (std::getline(std::ifstream(on->directory / "access.log"), first) && first.starts_with(before_date))
+    if (const auto date = first.substr(before_date.size(), today.size() - 1); date != today.data()) {
+      fs::rename(on->directory / "access.log", on->directory / ("access." + date + ".log"), ignored);
+      if (!ignored) reopen_log_files();
+    }
+  for (const auto& file : std::vector(fs::directory_iterator(on->directory, ignored), {}))
+    if (const auto name = file.path().filename().string(); name.starts_with("access.") && name.ends_with(".log") && name != "access.log")
+      if (file.last_write_time(ignored) < fs::file_time_type::clock::now() - std::chrono::weeks(1)) fs::remove(file, ignored);
 }
 
 void log_notification(std::string_view id, std::string_view to, std::string_view text, std::function<void(bool on_disk)> done) {

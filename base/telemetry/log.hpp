@@ -51,6 +51,8 @@ struct access_line {
   std::string_view trace_id;
 };
 void log_access(const access_line& line);
+/// Closes an access log that began before today (UTC), and deletes those that were last written a week ago. Blocks.
+void expire_access_log();
 /// Notifications sent by the `log` adapter: "To. 01033132570" and the text, with their id. `done` is called once, from any thread: true
 /// when the line is in crema.log on disk (without a directory: on the console), false if the write failed, the queue was full, or logging
 /// is not running.

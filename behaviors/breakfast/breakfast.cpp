@@ -14,6 +14,7 @@ namespace crema::breakfast {
 
 system_declaration breakfast() {
   system_builder s("breakfast");
+  s.staff_roles({"rider"});
   s.spring_compatible();
   s.setting({"autoShip", true, "Whether deliveries start automatically."});
   s.add_event_attribute("me", true);

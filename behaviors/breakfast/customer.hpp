@@ -18,7 +18,8 @@ struct contact {
   std::optional<std::int64_t> age{};
 
   static field_list fields() {
-    return {field<&contact::phone>("phone").length(0, 32).is_personal(), field<&contact::address>("address").length(0, 255).is_personal(),
+    return {field<&contact::phone>("phone").length(0, 32).is_personal().identifies_person(),
+            field<&contact::address>("address").length(0, 255).is_personal(),
             field<&contact::age>("age").at_least(0).at_most(age_max).is_personal()};
   }
 };
@@ -26,7 +27,7 @@ struct contact {
 /// The customer's number as a field, by which orders and tokens refer to the customer.
 struct own_number {
   std::optional<std::int64_t> own_number{};
-  static field_list fields() { return {field<&own_number::own_number>("customerid").hide()}; }
+  static field_list fields() { return {field<&own_number::own_number>("customerid").hide().identifies_person()}; }
 };
 
 using customer_facts = facts<name, contact>;

@@ -40,6 +40,7 @@ struct customer_id {
                 .mandatory()
                 .at_least(1)
                 .alias("customerId")
+                .identifies_person()
                 .described_as("The customer's number in /customers.")
                 .with_example("1")};
   }

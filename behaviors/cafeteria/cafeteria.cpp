@@ -27,6 +27,7 @@ auto say(const char* new_status, const char* text) {
 
 system_declaration cafeteria() {
   system_builder s("cafeteria");
+  s.staff_roles({"barista"});
   s.spring_compatible();
 
   s.context<order>("order", "order", "orders")

@@ -27,6 +27,7 @@ struct phone_number {
                 .length(1, 32)
                 .with_format(phone_numbers::format)
                 .is_personal()
+                .identifies_person()
                 .described_as("The customer's phone number, also used for notifications. Any common format is accepted.")
                 .with_example("\"01012345678\"")};
   }

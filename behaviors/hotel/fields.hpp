@@ -44,7 +44,9 @@ struct host_id {
 
 struct guest_id {
   std::optional<std::int64_t> guest_id{};
-  static field_list fields() { return {field<&guest_id::guest_id>("guestId").at_least(1).described_as("The guest.").with_example("3")}; }
+  static field_list fields() {
+    return {field<&guest_id::guest_id>("guestId").at_least(1).identifies_person().described_as("The guest.").with_example("3")};
+  }
 };
 
 struct start_date {

@@ -28,6 +28,7 @@ struct user_id {
   std::int64_t user_id = 0;
   static field_list fields() {
     return {field<&user_id::user_id>("userId")
+                .identifies_person()
                 .mandatory()
                 .at_least(1)
                 .described_as("The customer who made the reservation.")

@@ -14,6 +14,7 @@ struct customer_id {
   std::int64_t customer_id = 0;
   static field_list fields() {
     return {field<&customer_id::customer_id>("customerId")
+                .identifies_person()
                 .mandatory()
                 .at_least(1)
                 .described_as("The customer who achieved the mission.")

@@ -105,8 +105,8 @@ void cluster_facade::resume_calls(std::optional<std::uint16_t> service, std::fun
   done(ask_remote_shard());
 }
 
-void cluster_facade::forget(const std::vector<std::string>& subjects, erasure_handler done) {
-  if (const auto here = forwarder_->leader().here) return here->forget(subjects, std::move(done));
+void cluster_facade::forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) {
+  if (const auto here = forwarder_->leader().here) return here->forget(subjects, is_dry_run, std::move(done));
   done(ask_remote_shard());
 }
 

@@ -138,7 +138,7 @@ class cluster_facade final : public shard_facade {
   }
   void resolve_call(entry_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) override;
   void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) override;
-  void forget(const std::vector<std::string>& subjects, erasure_handler done) override;
+  void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
   std::size_t remove_faults(std::optional<std::uint64_t> id) override { return leader_here()->remove_faults(id); }
   void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override {

@@ -74,7 +74,7 @@ command_response read_answer(wire::reader& in, std::uint8_t flags, const type_ca
   if ((flags & is_refused) != 0) a.refused = read_rejection(in);
   if ((flags & has_row) != 0) {
     decoder{in}(a.resource.id, a.resource.version);
-    a.resource.row = decode_value(in, types);
+    a.resource.row = decode_value(in, types, newer_data::skip_fields);
   }
   if ((flags & has_pending_shards) != 0) decoder{in}(a.pending_shards);
   return a;
@@ -119,7 +119,7 @@ stored_row read_stored_row(wire::reader& in, const record_type& type) {
   decoder{in}(r.id, r.version);
   r.created.ms = wire::unzigzag(in.varint());
   const auto written_by = static_cast<std::uint16_t>(in.varint());
-  r.row = decode_fields(type, written_by, in.bytes());
+  r.row = decode_fields(type, written_by, in.bytes(), newer_data::skip_fields);
   return r;
 }
 

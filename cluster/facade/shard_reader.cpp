@@ -521,7 +521,7 @@ class remote_snapshot final : public storage::snapshot {
 };
 
 std::optional<stored_row> row_in(std::string_view answer, const record_type& type, std::uint64_t id) {
-  return answer.empty() ? std::nullopt : std::optional(storage::decode_row(type, id, answer.substr(1)));
+  return answer.empty() ? std::nullopt : std::optional(storage::decode_row(type, id, answer.substr(1), newer_data::skip_fields));
 }
 
 // `read` makes a T of an answer, or throws decode_error.

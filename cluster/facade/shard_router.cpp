@@ -17,6 +17,7 @@
 #include "cluster/facade/command_forwarder.hpp"
 #include "cluster/facade/merged_page.hpp"
 #include "cluster/host/cluster_status.hpp"
+#include "core/health.hpp"
 #include "core/row_order.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/maintenance/shard_set.hpp"
@@ -413,8 +414,12 @@ nlohmann::json shard_router::health() const {
   nlohmann::json all;
   for (std::size_t shard = 0; shard < count(); ++shard) {
     const auto of_shard = shards_[shard]->health();
-    for (const auto& [name, component] : of_shard.items())
-      if (name != "cluster") all[name + " of shard " + std::to_string(shard)] = component;
+    for (const auto& [name, component] : of_shard.items()) {
+      if (name == "duties")
+        merge_duties(all, component);
+      else if (name != "cluster")
+        all[name + " of shard " + std::to_string(shard)] = component;
+    }
   }
   auto status = cluster_status();
   if (status.is_null()) return all;
@@ -451,27 +456,13 @@ nlohmann::json shard_router::cluster_status() const {
   return all;
 }
 
-// A failed backup leaves nothing.
 void shard_router::backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
-  const std::filesystem::path directory(wanted.directory);
-  if (std::filesystem::exists(directory / storage::data_file_name))
-    return done(rejection::invalid("directory", directory.string() + " has a backup of data in one shard; choose a new directory."));
-  const auto copy_shards = [this, wanted, directory, done = std::move(done)](std::optional<rejection> why) {
+  const auto copy_shards = [this, wanted, done = std::move(done)](std::optional<rejection> why) {
     if (why) return done(std::move(why));
-    const auto made = std::make_shared<std::vector<std::atomic<bool>>>(count());
-    const auto all = std::make_shared<gathering>(count(), [=, this](std::optional<rejection> failed) {
-      if (!failed) failed = parts_.complete_backup(wanted.directory);
-      for (std::size_t s = 0; failed && s < made->size(); ++s)
-        if ((*made)[s]) std::filesystem::remove_all(directory / storage::name_of_shard(s));
-      done(std::move(failed));
-    });
-    for (std::size_t s = 0; s < count(); ++s) {
-      const auto take = [all, made, s](std::optional<rejection> failed) {
-        (*made)[s] = !failed;
-        all->add(std::move(failed));
-      };
-      shards_[s]->backup({(directory / storage::name_of_shard(s)).string()}, take);
-    }
+    const auto all = std::make_shared<gathering>(count(), done);
+    for (std::size_t s = 0; s < count(); ++s)
+      shards_[s]->backup({std::filesystem::path(wanted.directory) / storage::name_of_shard(s)},
+                         [all](std::optional<rejection> failed) { all->add(std::move(failed)); });
   };
   await_linearizable(
       [this, copy_shards](std::optional<rejection> why) { why ? copy_shards(std::move(why)) : parts_.await_cut(copy_shards); });

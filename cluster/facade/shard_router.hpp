@@ -33,8 +33,6 @@ class shard_router final : public system_facade {
     /// Calls back once the local shard states contain a consistent cut, with all that they have now.
     std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {};
     bool loads_shard_map = false;  ///< reject requests until `shard_map` is loaded; else only while a shard is remote
-    /// Writes the manifest of a backup whose shards are all copied, or says why it cannot.
-    std::function<std::optional<rejection>(const std::string& directory)> complete_backup = {};
     std::function<bool()> has_joined = [] { return true; };  ///< from then on, it is ready while any shard is
   };
   explicit shard_router(parts p) : parts_(std::move(p)), random_(parts_.seed) {}

@@ -1,6 +1,7 @@
 #include "cluster/fitness/defect_detector.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <cstdlib>
 #include <utility>
 
@@ -33,6 +34,12 @@ std::string rounded(std::chrono::milliseconds d) {
   return std::to_string(std::chrono::round<std::chrono::seconds>(d).count()) + " s";
 }
 
+std::string names_of(shard_bits shards) {
+  std::string names = std::has_single_bit(shards) ? "shard " : "shards ";
+  for (; shards != 0; shards &= shards - 1) names += std::to_string(std::countr_zero(shards)) + (std::has_single_bit(shards) ? "" : ", ");
+  return names;
+}
+
 std::vector<finding> findings_in_replicas(const defect_detector::observation& seen) {
   std::vector<finding> all;
   if (seen.stalled != 0)
@@ -41,7 +48,8 @@ std::vector<finding> findings_in_replicas(const defect_detector::observation& se
   if (seen.full != 0) all.push_back({defect::full_disk, seen.full, "its disk is full. Free disk space."});
   if (seen.damaged != 0)
     all.push_back({defect::damaged, seen.damaged,
-                   "a replica is damaged. It is rebuilt once an intact one leads, all replicas vote, and the others form a majority."});
+                   "a replica is damaged (" + names_of(seen.damaged) +
+                       "). It is repaired once an intact one leads. If none is intact, restore a backup."});
   return all;
 }
 
@@ -123,6 +131,7 @@ std::optional<finding> defect_detector::check_clock(const std::vector<std::int64
 }
 
 std::vector<finding> defect_detector::debounce(const std::vector<finding>& present, instant now) {
+  constexpr auto forgiven_after = 1h;
   const bool was_slow = suffers(defect::slow_disk);
   for (const auto& f : present) {
     auto& s = symptoms_.try_emplace(f.is, symptom{f, now, now}).first->second;
@@ -131,7 +140,9 @@ std::vector<finding> defect_detector::debounce(const std::vector<finding>& prese
   std::erase_if(symptoms_, [&](const auto& s) {
     return now - s.second.last_seen > (s.second.counts ? debounce_times_of(s.first, slow_spells_).clears_after : 0ms);
   });
+  if (now - last_slow_at_ > forgiven_after) slow_spells_ = 0;
   if (!was_slow && suffers(defect::slow_disk)) ++slow_spells_;
+  if (suffers(defect::slow_disk)) last_slow_at_ = now;
   std::vector<finding> counted;
   for (const auto& [kind, s] : symptoms_)
     if (s.counts) counted.push_back(s.latest);

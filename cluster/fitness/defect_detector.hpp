@@ -64,7 +64,8 @@ class defect_detector {
   std::map<std::string, peer> peers_;
   std::deque<sync_sample> syncs_;
   std::map<defect, symptom, std::greater<>> symptoms_;
-  int slow_spells_ = 0;  // since the start
+  int slow_spells_ = 0;  // in quick succession
+  instant last_slow_at_;
 };
 
 }  // namespace crema::cluster

@@ -93,6 +93,7 @@ json show_node(const cluster_view& v, const std::string& name, const node_row& r
   }
   if (const auto r = v.reports.find(name); r != v.reports.end()) {
     node["version"] = r->second.version;
+    if (!r->second.time_zone_rules.empty()) node["timeZoneRules"] = r->second.time_zone_rules;
     node["upMs"] = r->second.up_ms;
     node["load"] = static_cast<double>(r->second.load_permille) / 1000;
     node["diskFreeBytes"] = r->second.disk_free_bytes;
@@ -146,18 +147,22 @@ std::vector<std::string> problems_of(const cluster_view& v) {
   if (v.has_diverged) problems.push_back("Nodes have different data" + in_shard(v) + ", and no majority agrees. Restore a backup.");
   for (auto& problem : v.fitness.problems()) problems.push_back(std::move(problem));
   evaluate_connections(v, problems);
-  std::set<std::string> versions;
+  std::set<std::string> versions, zone_rules;
   for (const auto& [name, row] : v.nodes) {
     if (!is_reached(v, name)) problems.push_back(name + " cannot be reached from " + v.node + ".");
     const auto r = v.reports.find(name);
     if (r == v.reports.end()) continue;
     if (!v.placement.one_per_microservice && v.placement.admits(row)) versions.insert(r->second.version);
+    if (!r->second.time_zone_rules.empty()) zone_rules.insert(r->second.time_zone_rules);
     if (is_member(v.who, row.replica) && behind(v, r->second) > behind_much)
       problems.push_back(name + " is " + std::to_string(behind(v, r->second)) + " entries behind" + in_shard(v) + ", and is catching up.");
     if (r->second.disk_free_bytes < disk_free_few)
       problems.push_back(name + " has " + std::to_string(r->second.disk_free_bytes >> 20U) + " MiB of disk left.");
   }
   if (versions.size() > 1) problems.emplace_back("The nodes run different versions: finish the upgrade.");
+  if (zone_rules.size() > 1)
+    problems.push_back("The nodes use different time zone rules, " + *zone_rules.begin() + " and " + *zone_rules.rbegin() +
+                       ": install the same tzdata on all, and restart them.");
   if (const auto leader = leader_of(v); v.drained.contains(leader))
     problems.push_back(leader + " is drained, but still leads because no other node can.");
   return problems;

@@ -31,7 +31,8 @@ enum host_channel : std::uint32_t {
   relay_channel,
   probe_channel,
   probe_reply_channel,
-  fitness_channel
+  fitness_channel,
+  repair_channel
 };
 
 inline void log_undecodable(const std::string& node, const decode_error& e) {
@@ -74,10 +75,10 @@ struct bootstrap_message {
 };
 void layout(auto& io, is<bootstrap_message> auto& m) { io(m.name, m.row, m.word.complete, m.word.knows); }
 
-/// Sent by the leader to a replica that must restart empty, with a new id.
+/// Sent by the leader to a replica whose data do not count.
 struct replica_reset {
   enum class reason : std::uint8_t {
-    differs,  ///< its data are not those of the majority; it counts as damaged, and restarts once it is removed
+    differs,  ///< its data are not those of the majority; it counts as damaged
     removed,  ///< its node is not in the cluster any more
     moved     ///< another node has a replica in its place
   };
@@ -87,6 +88,16 @@ struct replica_reset {
 void layout(auto& io, is<replica_reset> auto& r) {
   io.fixed64(r.who);
   io(r.why);
+}
+
+/// Follows the copy of the state that the leader has sent to a damaged replica.
+struct repair_offer {
+  replica_id who = 0;
+  std::uint64_t index = 0;  ///< of the copy
+};
+void layout(auto& io, is<repair_offer> auto& o) {
+  io.fixed64(o.who);
+  io(o.index);
 }
 
 /// The status that each node broadcasts twice a second, so that any node can report on the whole cluster.
@@ -101,11 +112,12 @@ struct node_report {
   std::uint64_t declaration = 0;               ///< storage::declaration_digest(); 0: the node is about to stop
   std::set<std::string> reachable_peers = {};  ///< the nodes that it is connected to
   std::uint64_t purged = 0;                    ///< as in storage::store_usage
+  std::string time_zone_rules = {};            ///< their version; empty: unknown
 };
 void layout(auto& io, is<node_report> auto& r) {
   io(r.version, r.up_ms, r.load_permille, r.disk_free_bytes, r.applied, r.piece.number);
   io.fixed64(r.piece.digest);
-  io(r.damaged, r.declaration, r.reachable_peers, r.purged);
+  io(r.damaged, r.declaration, r.reachable_peers, r.purged, r.time_zone_rules);
 }
 
 /// Shard metadata, which the leader sends to nodes without a replica of the shard.

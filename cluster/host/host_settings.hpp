@@ -28,6 +28,9 @@ struct host_settings {
   std::uint64_t declaration = 0;   ///< storage::declaration_digest() of its system
   /// Throws storage_error if this node's declaration would misread the state. Then the node does not go on.
   std::function<void(const storage::snapshot&)> check_declaration = {};
+  /// Asked before this node bootstraps the shard: the directory with the data to begin with, whose file is moved. Empty: there are none.
+  /// Nothing: ask again later. If it throws, the node does not go on.
+  std::function<std::optional<std::filesystem::path>()> first_state = [] { return std::filesystem::path(); };
 };
 
 }  // namespace crema::cluster

@@ -199,19 +199,6 @@ void membership::retire_replica(replica& here, time now) const {
   if (!spare.empty()) (void)here.agreement().change_members(without(who.voters, spare[0]), without(who.learners, spare[0]));
 }
 
-// The replica keeps its log and its vote until the removal is committed, so no majority ever depends on a replica that was emptied. One is
-// rebuilt at a time: the next waits until the shard has all its voters again. The leader's state is verified first, because the
-// damaged replica may hold the last good copy of another row.
-void membership::remove_damaged(replica& leader, replica_id damaged, time now) const {
-  constexpr std::chrono::milliseconds heard_within{500};  // several heartbeats
-  const auto& who = leader.who();
-  if (leader.is_damaged() || !has(who.voters, damaged) || who.voters.size() < placed(leader).size()) return;
-  const auto others = without(who.voters, damaged);
-  const auto answers = [&](replica_id id) { return id == leader.id() || (heard_.contains(id) && now - heard_.at(id) < heard_within); };
-  if (2 * std::ranges::count_if(others, answers) > std::ssize(who.voters) && leader.verify())
-    (void)leader.agreement().change_members(others, who.learners);
-}
-
 void membership::revoke_choice(replica& leader, const std::string& name) {
   if (const auto changes = revoke_choice_of(leader, name); !changes.empty()) leader.propose(changes, [](proposal_result) {});
 }

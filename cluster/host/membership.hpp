@@ -114,8 +114,6 @@ class membership {
   void remove_silent(replica& here, const std::vector<std::string>& keep, time::duration after, time now);
   /// Removes one replica that is outside the placement and no longer needed. Call periodically on every replica.
   void retire_replica(replica& here, time now) const;
-  /// Removes a damaged voter if the shard can do without it. Its node then learns of the removal, and rejoins with an empty replica.
-  void remove_damaged(replica& leader, replica_id damaged, time now) const;
   static void choose_leader(replica& leader, const std::string& name, const answer& done);
   /// If the node is the chosen leader.
   static void revoke_choice(replica& leader, const std::string& name);

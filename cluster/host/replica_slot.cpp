@@ -10,12 +10,15 @@
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/logged/purge_mark.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/history.hpp"
 
 namespace crema::cluster {
 
 namespace {
 
 constexpr auto damage_file_name = "damaged";
+
+std::string first_changes_for(std::size_t voters) { return voters > 1 ? put_first_voters(voters) : std::string(); }
 
 }  // namespace
 
@@ -31,15 +34,30 @@ replica_slot::replica_slot(const host_settings& settings, replica_dependencies p
     replica_ = std::make_unique<replica>(parts_);
   } catch (const storage::storage_error& e) {
     if (e.code() != storage::storage_errc::format) throw;
-    // Only the data of a standalone node bootstrap a cluster by themselves. An empty directory may be a member that lost its disk.
-    const bool is_alone = settings_.join.empty() && noted_cluster_ == 0;
-    if (is_alone && !parts_.open_state(parts_.directory)->read()->get(storage::table::meta, "format"))
-      throw std::invalid_argument(
-          "cluster.join is not set, and this node has no data: list the peer addresses of all initial nodes, or of some nodes of an "
-          "existing cluster. A single-node cluster lists its own address");
-    begin(is_alone ? members{{parts_.consensus.id}} : members{});
+    begin_without_replica();
   }
   update_readers();
+}
+
+// Only data bootstrap a cluster by themselves. An empty directory may be a member that lost its disk.
+void replica_slot::begin_without_replica() {
+  const bool may_found = noted_cluster_ == 0;
+  bool has_data = false, is_restored = false;
+  if (may_found) {
+    const auto state = parts_.open_state(parts_.directory);
+    const auto now = state->read();
+    has_data = now->get(storage::table::meta, "format").has_value();
+    is_restored = !storage::read_ancestors(*now).empty();
+  }
+  const auto& join = settings_.join;
+  if (may_found && join.empty() && !has_data)
+    throw std::invalid_argument(
+        "cluster.join is not set, and this node has no data: list the peer addresses of all initial nodes, or of some nodes of an "
+        "existing cluster. A single-node cluster lists its own address");
+  if (!has_data || !(join.empty() || is_restored)) return begin({});
+  // It waits for the other nodes, so it takes no request beside a cluster that they still have.
+  const auto replicas = settings_.placement.replicas;
+  begin({{parts_.consensus.id}}, first_changes_for(replicas == 0 ? join.size() : std::min<std::size_t>(replicas, join.size())));
 }
 
 void replica_slot::begin(const members& who, std::string_view first_changes) {
@@ -47,13 +65,41 @@ void replica_slot::begin(const members& who, std::string_view first_changes) {
   replica_ = std::make_unique<replica>(parts_);
 }
 
-void replica_slot::found(std::size_t voters) {
+void replica_slot::found(std::size_t voters, const std::filesystem::path& state) {
   const auto alone = readers_.state.replacing();
   parts_.consensus.id = replica_->id();
   const auto stream = replica_->leave_log();
   replica_.reset();
-  begin({{parts_.consensus.id}}, voters > 1 ? put_first_voters(voters) : std::string());
+  auto made = parts_;
+  if (!state.empty()) made.directory = state;
+  make_replica(made, {{parts_.consensus.id}}, first_changes_for(voters));
+  if (!state.empty()) storage::rename_durably(state / storage::data_file_name, parts_.directory / storage::data_file_name);
+  replica_ = std::make_unique<replica>(parts_);
   parts_.storage.node_log->end_stream(stream);
+}
+
+void replica_slot::prepare_to_keep(const std::filesystem::path& kept) const {
+  std::filesystem::remove_all(kept);
+  storage::make_private_directories(kept);
+  storage::write_contents(kept, storage::read_contents(parts_.directory).value_or(storage::directory_contents{}));
+  storage::write_purge_mark(kept, storage::read_purge_mark(parts_.directory));  // so only a later erasure deletes it
+}
+
+// No reader sees the state before it has caught up again.
+bool replica_slot::repair(std::uint64_t index) {
+  const auto kept = parts_.directory / "differing";
+  const auto keep_damaged = [&] {
+    prepare_to_keep(kept);
+    std::error_code unsupported;  // then there is no diagnosis
+    std::filesystem::create_hard_link(parts_.directory / storage::data_file_name, kept / storage::data_file_name, unsupported);
+  };
+  const auto alone = readers_.state.replacing();
+  if (!replica_->repair(parts_.directory / "incoming", index, keep_damaged)) return false;
+  replica_.reset();
+  replica_ = std::make_unique<replica>(parts_);
+  replica_->advance();
+  telemetry::log(telemetry::level::warn, "a damaged replica was replaced by a copy from the leader", {{"kept", kept.string()}});
+  return true;
 }
 
 void replica_slot::renew(replica_reset::reason why) {
@@ -78,14 +124,10 @@ void replica_slot::renew(replica_reset::reason why) {
   auto alone = readers_.state.replacing();
   const auto stream = replica_->leave_log();
   replica_.reset();
-  std::filesystem::remove_all(kept);
-  storage::make_private_directories(kept);
-  const auto contents = storage::read_contents(directory);
+  prepare_to_keep(kept);
   storage::write_contents(directory, {});  // if this ends in the middle, the next start finds nothing that counts
-  storage::write_contents(kept, contents.value_or(storage::directory_contents{}));
   storage::rename_durably(directory / storage::data_file_name, kept / storage::data_file_name);
   storage::sync_path(directory);
-  storage::write_purge_mark(kept, storage::read_purge_mark(directory));  // so only a later erasure deletes it
   parts_.consensus.id = parts_.storage.new_log_id += 2;
   *parts_.is_damaged = false;
   begin({});

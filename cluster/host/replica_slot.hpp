@@ -20,7 +20,7 @@ class replica_slot {
   /// Opens the replica, or makes it. Throws storage_error, std::invalid_argument.
   replica_slot(const host_settings& settings, replica_dependencies parts, read_access& readers);
 
-  /// Valid until the next found() or renew().
+  /// Valid until the next found(), renew() or repair().
   replica& operator*() const noexcept { return *replica_; }
   replica* operator->() const noexcept { return replica_.get(); }
 
@@ -35,7 +35,10 @@ class replica_slot {
   shard_metadata make_metadata() const;
 
   /// Bootstraps a cluster from the empty replica. The cluster accepts requests once it has `voters` voters.
-  void found(std::size_t voters);
+  /// `state`: see host_settings::first_state.
+  void found(std::size_t voters, const std::filesystem::path& state = {});
+  /// As replica::repair(), with the copy that has arrived. The damaged data are kept aside for a diagnosis.
+  bool repair(std::uint64_t index);
   /// Puts an empty replica with a new id in its place. Unless it has moved, its data are kept aside for a diagnosis.
   void renew(replica_reset::reason why);
   /// Returns false if the metadata are stale or not needed.
@@ -48,7 +51,9 @@ class replica_slot {
   void drop_unpurged_snapshot();
 
  private:
+  void begin_without_replica();
   void begin(const members& who, std::string_view first_changes = {});
+  void prepare_to_keep(const std::filesystem::path& kept) const;
   void hide_replica();
   void mark_no_replica();
 

@@ -316,6 +316,11 @@ bool shard_host::leads() const {
   return status_.lead.is_here && status_.lead.term == runner_.term();
 }
 
+bool shard_host::has_cluster() const {
+  const std::lock_guard lock(mutex_);
+  return status_.has_cluster;
+}
+
 bool shard_host::knows_leader() const {
   const std::lock_guard lock(mutex_);
   return status_.view.agreement.leader != 0;

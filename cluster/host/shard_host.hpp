@@ -79,6 +79,8 @@ class shard_host final : public storage::commit_order, public facade_host {
   cluster_view view() const;
   /// This node leads, and its actors run or are about to.
   bool leads() const;
+  /// The shard has been bootstrapped, here or on another node.
+  bool has_cluster() const;
   /// All nodes of the cluster.
   std::vector<std::string> nodes() const;
   /// See actors::node_dependencies.

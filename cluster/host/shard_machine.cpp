@@ -95,6 +95,7 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
 void shard_machine::tick() {
   auto& readers = ports_.readers;
   const auto nobody_waits = [](const std::optional<rejection>&) {};
+  repair();
   apply_fitness();
   advance_transfer();
   replica_->tick();
@@ -117,7 +118,7 @@ void shard_machine::tick() {
     report();
     rebalance_leadership();
     compare_states();
-    rebuild_damaged();
+    send_repairs();
     replica_->state().reclaim_space();
     replica_.drop_unpurged_snapshot();
     if (readers.is_age_wanted.exchange(false)) readers.reads.gather(nobody_waits);
@@ -141,6 +142,7 @@ void shard_machine::publish() {
   view.who = leader_metadata ? leader_metadata->who : replica_->who();
   view.replicas = leader_metadata ? leader_metadata->replicas : settings_.placement.replicas;
   status_.takes_requests = takes_requests();
+  status_.has_cluster = replica_.cluster_id() != 0;
   update_leadership();
   const auto lease_until_ms = status_.lead.is_here ? lease_.until_ms(view.agreement.term) : 0;
   invariants_.check({replica_->id(), replica_->agreement().status(), replica_->applied(), status_.lead.is_here, has_actors_,
@@ -164,6 +166,7 @@ void shard_machine::take(input::message& m) try {
     case reset_channel: return renew(decode<replica_reset>(m.bytes));
     case read_channel: return on_read(m.node, decode<std::uint64_t>(m.bytes));
     case metadata_channel: return on_metadata(decode<shard_metadata>(m.bytes));
+    case repair_channel: repair_offer_ = decode<repair_offer>(m.bytes); return;
     case probe_channel: probe_ = decode<transfer_probe>(m.bytes); return;
     case probe_reply_channel:
       if (hand_over_) hand_over_->transfer.receive_response(decode<probe_reply>(m.bytes), now_);

@@ -46,6 +46,7 @@ struct shard_status {
   std::string reported_history;          ///< by the leader, to a node without a replica
   bool takes_requests = false;           ///< as of facade_host
   bool is_down = false;                  ///< as of other_nodes
+  bool has_cluster = false;              ///< the shard has been bootstrapped
   std::uint64_t revision = 0;            ///< grows when more changes than update() always copies
 
   /// Most steps only advance the log.
@@ -56,6 +57,7 @@ struct shard_status {
     view.who = next.view.who;
     view.replicas = next.view.replicas;
     takes_requests = next.takes_requests;
+    has_cluster = next.has_cluster;
   }
 };
 
@@ -77,6 +79,10 @@ struct snapshot_arrived {
 struct snapshot_sent {
   replica_id to = 0;
   std::string offer;  ///< the message that follows it; empty: it did not arrive
+};
+struct repair_sent {
+  repair_offer offer;
+  bool has_arrived = false;
 };
 struct proposal {
   std::string changes;
@@ -109,8 +115,8 @@ struct actors_failed {
 struct leave {
   std::function<void()> done;
 };
-using any = std::variant<message, peer_disconnected, send_failed, snapshot_arrived, snapshot_sent, proposal, leadership_check, quorum_reply,
-                         change, step_down, actors_ended, actors_failed, leave>;
+using any = std::variant<message, peer_disconnected, send_failed, snapshot_arrived, snapshot_sent, repair_sent, proposal, leadership_check,
+                         quorum_reply, change, step_down, actors_ended, actors_failed, leave>;
 }  // namespace input
 
 class shard_machine {
@@ -232,9 +238,12 @@ class shard_machine {
   // Fitness: shard_machine_fitness.cpp
   void apply_fitness();
   bool withholds_actors();
-  void rebuild_damaged();
+  void send_repairs();
+  void take(input::repair_sent& s);
+  void repair();
   bool is_fitter(const std::string& node, const std::string& than) const;
-  defect defect_of(const std::string& node) const;
+  /// Nothing: it has not reported.
+  std::optional<defect> defect_of(const std::string& node) const;
   bool must_give_way(const std::string& node, const std::string& to) const;
   bool has_fitter_voter() const;
   std::vector<replica_id> fitter_candidates() const;
@@ -262,6 +271,13 @@ class shard_machine {
   bool has_been_ready_ = false;                       // once, since it started
   std::string last_refused_node_;                     // the last node that could not join
   std::optional<std::uint64_t> checked_declaration_;  // the stored one that this node's was last checked against
+
+  struct repair_progress {
+    std::uint64_t least = 0;  // the damaged replica retains its log from here
+    instant retries_at = {};
+  };
+  std::map<replica_id, repair_progress> repairs_;  // of other replicas, while this one leads
+  std::optional<repair_offer> repair_offer_;       // for this replica, until it has reached the index
 
   bool has_actors_ = false;  // from the step that asks for them until they have ended
   std::optional<input::actors_failed> actors_failure_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/host/shard_machine.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 
 namespace crema::cluster {
 
@@ -13,7 +14,7 @@ void shard_machine::apply_fitness() {
   signs.is_damaged = replica_->is_damaged();
   signs.leads = replica_->is_ready_to_lead();
   const auto leader = leader_name();
-  replica_.track_damage(!leader.empty() && defect_of(leader) < defect::damaged);
+  replica_.track_damage(!leader.empty() && defect_of(leader).value_or(defect::damaged) < defect::damaged);
   replica_->agreement().defer_elections(has_fitter_voter());
   if (!keeps_leadership() || hand_over_ || (status_.lead.is_here && now_ < rebalances_leadership_at_)) return;
   if (auto fitter = fitter_candidates(); !fitter.empty()) begin_transfer(std::move(fitter));
@@ -32,21 +33,49 @@ bool shard_machine::withholds_actors() {
   return !ports_.fitness.is_clock_confirmed() || (defect_of(settings_.node) > defect::slow_disk && !fitter_candidates().empty());
 }
 
-void shard_machine::rebuild_damaged() {
-  const auto cannot_write = [this](const auto& r) {
-    return r.second.damaged == 0 && status_.view.is_voter(r.first) && defect_of(r.first) >= defect::full_disk;
-  };
-  if (!keeps_leadership() || std::ranges::any_of(status_.view.reports, cannot_write)) return;
-  for (const auto& [name, r] : status_.view.reports)
-    if (r.damaged != 0) members_.remove_damaged(*replica_, r.damaged, now_);
+// A damaged replica keeps its vote and its log all the time, so a repair never costs a majority. The copy is verified first, because the
+// damaged replica may hold the last good copy of another row.
+void shard_machine::send_repairs() {
+  std::map<replica_id, repair_progress> going_on;
+  for (const auto& [node, r] : status_.view.reports) {
+    if (!keeps_leadership() || r.damaged == replica_->id() || !is_member(replica_->who(), r.damaged)) continue;
+    auto& repair = going_on[r.damaged] = repairs_.try_emplace(r.damaged).first->second;
+    if (now_ < repair.retries_at) continue;
+    if (repair.least == 0) repair.least = r.applied;
+    const auto index = replica_->verified_copy(repair.least);
+    if (!index) continue;
+    repair = {0, instant::max()};
+    ports_.peer_connections.port().send_file(node, replica_->offered_state() / storage::data_file_name, "state",
+                                             [post = ports_.post, offer = repair_offer{r.damaged, *index}](const std::string& error) {
+                                               post(input::repair_sent{offer, error.empty()});
+                                             });
+  }
+  repairs_ = std::move(going_on);
+}
+
+void shard_machine::take(input::repair_sent& s) {
+  constexpr std::chrono::seconds repaired_within{5};
+  if (const auto found = repairs_.find(s.offer.who); found != repairs_.end()) found->second.retries_at = now_ + repaired_within;
+  const auto& node = peers_.name_of(s.offer.who);
+  s.has_arrived ? void(send(node, repair_channel, encode(s.offer))) : yield_to_relay_of(node);
+}
+
+// Actors that are stopping still write to the current state.
+void shard_machine::repair() {
+  if (!repair_offer_ || has_actors_ || replica_->applied() < repair_offer_->index) return;
+  const auto offer = *std::exchange(repair_offer_, std::nullopt);
+  if (offer.who != replica_->id() || !replica_->is_damaged() || replica_->agreement().status().as == role::leader) return;
+  if (!replica_.repair(offer.index)) return;
+  ++status_.view.rebuilds;
+  comparison_.forget();
 }
 
 bool shard_machine::is_fitter(const std::string& node, const std::string& than) const {
   return ports_.fitness.view()->is_fitter(node, than, shard_bits{1} << settings_.placement.shard);
 }
 
-defect shard_machine::defect_of(const std::string& node) const {
-  return ports_.fitness.view()->defect_of(node, shard_bits{1} << settings_.placement.shard).value_or(defect::none);
+std::optional<defect> shard_machine::defect_of(const std::string& node) const {
+  return ports_.fitness.view()->defect_of(node, shard_bits{1} << settings_.placement.shard);
 }
 
 // A slow leader is still correct. So it is better than an election, a drained leader, or one with another declaration.

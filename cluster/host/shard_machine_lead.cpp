@@ -131,8 +131,8 @@ result<replica_id> shard_machine::candidate(const std::string& node) const {
   return id;
 }
 
-// The voters that need not give way to another. Prefers those with the stored declaration, since any other would transfer leadership
-// again.
+// The voters that need not give way to another. One whose fitness is unknown is the last resort. Prefers those with the stored declaration,
+// since any other would transfer leadership again.
 std::vector<replica_id> shard_machine::candidates() const {
   const auto stored = storage::stored_digest(*replica_->state().read());
   std::vector<replica_id> alike, others;
@@ -143,8 +143,10 @@ std::vector<replica_id> shard_machine::candidates() const {
       targets[node] = *id;
       if (is_fitter(node, fittest)) fittest = node;
     }
+  const bool has_fit_target = std::ranges::any_of(targets, [this](const auto& t) { return defect_of(t.first) == defect::none; });
   for (const auto& [node, id] : targets)
-    if (!must_give_way(node, fittest)) (peers_.declaration_of(node) == stored ? alike : others).push_back(id);
+    if (defect_of(node) ? !must_give_way(node, fittest) : !has_fit_target)
+      (peers_.declaration_of(node) == stored ? alike : others).push_back(id);
   return alike.empty() ? others : alike;
 }
 

@@ -5,6 +5,7 @@
 #include "base/telemetry/log.hpp"
 #include "cluster/host/shard_machine.hpp"
 #include "cluster/transport/name_guard.hpp"
+#include "core/time_zone_rules.hpp"
 #include "storage/tables/stored_schema.hpp"
 
 namespace crema::cluster {
@@ -18,8 +19,8 @@ void shard_machine::discover_cluster() {
   }
   if (there_is_one) return bootstrap_.reset();
   const auto founders = bootstrap_->founders(now_, settings_.placement, own_row()).size();
-  if (bootstrap_->is_bootstrap_node(now_, settings_.placement, own_row())) {
-    replica_.found(peers_.joins_only_itself() ? 1 : founders);
+  if (const auto state = bootstrap_->is_bootstrap_node(now_, settings_.placement, own_row()) ? settings_.first_state() : std::nullopt) {
+    replica_.found(peers_.joins_only_itself() ? 1 : founders, *state);
     telemetry::log(telemetry::level::info, "no node has a cluster yet, and this one begins it", {{"node", settings_.node}});
     return bootstrap_.reset();
   }
@@ -141,7 +142,8 @@ void shard_machine::report() {
                   .piece = comparison_.digest(),
                   .damaged = replica_->is_damaged() ? replica_->id() : 0,
                   .declaration = on_left_ ? 0 : settings_.declaration,
-                  .purged = replica_->state().usage().purged};
+                  .purged = replica_->state().usage().purged,
+                  .time_zone_rules = last_time_zone_rules().version};
   for (const auto& l : ports_.peer_connections.port().state())
     if (l.up && l.node == l.reported_name) own.reachable_peers.insert(l.node);
   if (!replica_.leader_metadata() || settings_.placement.shard == 0 ||

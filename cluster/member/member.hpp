@@ -39,6 +39,8 @@ struct member_dependencies {
   std::function<decltype(start_actor_threads)> start_actors = start_actor_threads;
   std::function<std::shared_ptr<view_copy>(shard_position)> make_copy = {};  ///< of each shard's views
   std::vector<std::shared_ptr<storage::commit_buffer>> recent_commits = {};  ///< by shard, for continuous backup
+  /// By shard; see host_settings.
+  std::function<std::optional<std::filesystem::path>(shard_id)> first_state = {};
   /// May put another store between a shard's actors and its data.
   std::function<std::shared_ptr<storage::store>(std::shared_ptr<storage::store>, actors::node_dependencies&)> wrap_store =
       [](auto data, auto& /*parts*/) { return data; };

@@ -1,23 +1,18 @@
 #include "cluster/member/shard_levelling.hpp"
 
 #include <algorithm>
-#include <future>
 #include <utility>
-
-#include "storage/journal/stored_journal.hpp"
-#include "storage/maintenance/shard_set.hpp"
 
 namespace crema::cluster {
 
 shard_levelling::shard_levelling(std::shared_ptr<environment> env)
     : env_(std::move(env)), loop_(env_->make_loop(loop_kind::replica, [this] { return step(); })) {}
 
-shard_router::parts shard_levelling::router_parts(const storage::node_store_options& store) {
+shard_router::parts shard_levelling::router_parts() {
   shard_router::parts router;
   for (const auto& s : shards_) router.shards.push_back(&s.facade);
   router.seed = env_->random();
   router.await_cut = std::bind_front(&shard_levelling::await_cut, this);
-  router.complete_backup = std::bind_front(&shard_levelling::complete_backup, this, store);
   return router;
 }
 
@@ -26,7 +21,6 @@ void shard_levelling::start() {
 }
 
 void shard_levelling::stop() {
-  cancel_backups();
   loop_->stop();
   subscriptions_.clear();
 }
@@ -36,28 +30,6 @@ void shard_levelling::await_cut(cut_handler go) {
   cuts_.push_back({backup_cut(env_->now()), std::move(go)});
   lock.unlock();
   level_soon();
-}
-
-// On the task of the copy that ended last, so it may wait.
-std::optional<rejection> shard_levelling::complete_backup(const storage::node_store_options& store, const std::string& directory) try {
-  storage::write_tails(directory, store, std::bind_front(&shard_levelling::read_when_reached, this));
-  storage::write_manifest(directory, store);
-  return std::nullopt;
-} catch (const query_rejected& e) { return e.why(); } catch (const storage::storage_error& e) {
-  return e.code() == storage::storage_errc::outdated ? rejection::stopped(e.what()) : rejection::invalid("directory", e.what());
-} catch (const std::exception& e) { return rejection::invalid("directory", e.what()); }
-
-// Levelling brings it there. It counts tries, because time stands still for a node that a simulation kills.
-std::unique_ptr<storage::snapshot> shard_levelling::read_when_reached(shard_id number, std::uint64_t end) {
-  constexpr std::chrono::milliseconds again_after{20};
-  std::promise<void> unfulfilled;
-  const auto never = unfulfilled.get_future().share();
-  for (auto tries = backup_cut::time_limit / again_after; !backups_cancelled_; --tries) {
-    if (auto now = shards_.at(number).data.read(); tries == 0 || storage::next_sequence(*now) >= end) return now;
-    level_soon();
-    env_->wait(never, again_after);
-  }
-  throw query_rejected(rejection::stopped("The backup was stopped, because the node is stopping; try again."));
 }
 
 void shard_levelling::level_soon() {

@@ -119,6 +119,7 @@ host_dependencies shard_member::host_dependencies_of() {
   h.version = parts_.version;
   h.declaration = h.placement.one_per_microservice ? 1 : parts_.declaration;  // any version can lead the coordination shard
   h.check_declaration = [this](const storage::snapshot& state) { storage::check_format(state, *parts_.node.system); };
+  if (parts_.first_state) h.first_state = std::bind_front(parts_.first_state, h.placement.shard);
   h.on_failure = parts_.node.on_failure;
   if (parts_.on_receipt) h.on_shard_message = [this](const std::string& node, std::string_view m) { on_shard_message(node, m); };
   return h;

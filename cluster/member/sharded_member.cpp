@@ -64,6 +64,7 @@ sharded_member::sharded_member(const member_dependencies& p)
     of_shard.runtime = share_of_shard(of_node.runtime, of_shard.shards_led);
     of_shard.runtime.place = {shard, shards};
     of_shard.store = share_of_shard(of_node.store, replicas_here, of_shard.shards_led);
+    if (is_coordination_shard(*p.node.system, shard)) of_shard.store.filter_bytes = 0;
     of_shard.store.log.new_log_id = env_->random();
     of_shard.node.metrics = &metrics_.emplace_back(*p.node.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
     of_shard.node.name = p.cluster.node;
@@ -81,9 +82,9 @@ sharded_member::sharded_member(const member_dependencies& p)
       if (const auto node = r.from < shards_.size() ? shards_[r.from].leading().here : nullptr) node->receive_receipt(r);
     };
     auto& added = shards_.emplace_back(std::move(of_shard));
-    levelling_.add({added.facade(), added.reader(), [&added] { return added.leading().here; }});
+    levelling_.add({added.facade(), [&added] { return added.leading().here; }});
   }
-  auto facade = levelling_.router_parts(p.store);
+  auto facade = levelling_.router_parts();
   facade.rows_max = p.runtime.sort_rows_max;
   facade.shard_map = shard_map_.get();
   facade.loads_shard_map = p.cluster.replicas != 0 || is_split;
@@ -112,7 +113,6 @@ void sharded_member::stop() {
 }
 
 void sharded_member::cancel_backups() {
-  levelling_.cancel_backups();
   for (auto& s : shards_) s.cancel_backups();
 }
 

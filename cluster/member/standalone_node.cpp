@@ -55,10 +55,10 @@ standalone_node::standalone_node(const member_dependencies& p) : env_(p.env) {
     auto data =
         p.wrap_store(storage::open_node_store(count > 1 ? p.directory / storage::name_of_shard(shard) : p.directory, options), parts);
     auto& added = shards_.emplace_back(std::move(data), std::move(parts), runtime);
-    if (levelling_) levelling_->add({added.node, *added.store, [&added] { return added.pointer_to_actors(); }});
+    if (levelling_) levelling_->add({added.node, [&added] { return added.pointer_to_actors(); }});
   }
   if (!levelling_) return;
-  auto router = levelling_->router_parts(p.store);
+  auto router = levelling_->router_parts();
   router.rows_max = p.runtime.sort_rows_max;
   router.shard_map = &*shard_map_;
   router_.emplace(std::move(router));
@@ -85,7 +85,6 @@ void standalone_node::stop() {
 }
 
 void standalone_node::cancel_backups() {
-  if (levelling_) levelling_->cancel_backups();
   for (auto& s : shards_) s.node.cancel_backups();
 }
 

@@ -1,5 +1,6 @@
 // The peer transport: one `peer` per outgoing connection, a listener for incoming ones, their thread, and the multiplexing of shards.
 #include "cluster/transport/peer_transport.hpp"
+#include "base/process/backoff.hpp"
 
 #include <openssl/ssl.h>
 
@@ -30,7 +31,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr steady::duration wait_min = 50ms, wait_max = 1s;  // between two attempts to dial
+constexpr std::chrono::milliseconds wait_min = 50ms, wait_max = 1s;  // between two attempts to dial
 constexpr std::size_t strangers_max = 64;
 constexpr std::string_view cut_on_purpose = "an injected fault cuts it";
 
@@ -56,9 +57,7 @@ class duplicate_dialler : public connection_handler {
 // The outgoing connection to one node, and its send queue. Reconnects whenever the connection ends.
 class peer : public connection_handler, public std::enable_shared_from_this<peer> {
  public:
-  peer(engine& e, std::string node) : engine_(e), node_(std::move(node)), redial_(e.io), wait_(wait_min), next_delayed_(e.io) {
-    state_.node = node_;
-  }
+  peer(engine& e, std::string node) : engine_(e), node_(std::move(node)), redial_(e.io), next_delayed_(e.io) { state_.node = node_; }
 
   // Any thread.
   void set_address(const std::string& address) {
@@ -179,7 +178,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
 
   void come_up(connection& c, const welcome& w) {
     if (!engine_.is_of_cluster(w.cluster_id)) return c.close(std::string(another_cluster));
-    wait_ = wait_min;
+    failed_dials_ = 0;
     incarnation_ = w.incarnation;
     {
       const std::lock_guard lock(mutex_);
@@ -193,12 +192,10 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   }
 
   void dial_later() {
-    // Jitter, so that nodes do not reconnect in step. The clock's low digits are random enough.
-    redial_.expires_after(wait_ / 2 + steady::now().time_since_epoch() % (wait_ / 2));
+    redial_.expires_after(process::backoff(++failed_dials_, wait_min, wait_max, process::random_number()));
     redial_.async_wait([self = shared_from_this()](const error_code& e) {
       if (!e) self->dial();
     });
-    wait_ = std::min(2 * wait_, wait_max);
   }
 
   // Any thread.
@@ -244,7 +241,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   std::weak_ptr<connection> connection_;      // none: it waits to dial again
   std::optional<std::uint64_t> incarnation_;  // of the process at its other end
   net::steady_timer redial_;
-  steady::duration wait_;
+  std::uint32_t failed_dials_ = 0;
   bool stopped_ = false;
   std::uint32_t ping_ = 0;  // the latest
   steady::time_point pinged_at_;

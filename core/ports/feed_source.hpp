@@ -38,6 +38,8 @@ class feed_source {
 
   /// Visits the records that begin at `from` or later, in order, until `visit` returns false. Returns true if it reached the end.
   virtual bool scan(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const = 0;
+  /// Changes once an erasure has rewritten records, before it is complete. Copies of records are then outdated.
+  virtual std::uint64_t revision() const = 0;
   /// Takes the first event off `encoded`.
   virtual value decode(std::string_view& encoded) const = 0;
 

@@ -62,7 +62,7 @@ class shard_operations {
   virtual void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) = 0;
   using erasure_handler = std::function<void(const result<nlohmann::json>&)>;
   /// Begins to erase a person in all shards. `done` gets the erasure once the request is durable.
-  virtual void forget(const std::vector<std::string>& subjects, erasure_handler done) = 0;
+  virtual void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) = 0;
   /// Returns the new fault with its id. Rejected if fault injection is disabled or a field is invalid.
   virtual result<nlohmann::json> add_fault(const nlohmann::json& fields) = 0;
   /// Removes one fault or all, and returns how many were removed.

@@ -24,7 +24,7 @@ groups:
           runbook_url: docs/stuck.md#requests-are-refused
 
       - alert: CremaPaymentsDiffer
-        expr: crema_books_broken{book=~"provider-(net|account|list)|open-items"} > 0
+        expr: crema_books_broken{book=~"provider-(net|account)|open-items"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -33,7 +33,7 @@ groups:
           runbook_url: docs/payments.md#open-items
 
       - alert: CremaBooksBroken
-        expr: crema_books_broken{book!~"provider-(net|account|list)|open-items"} > 0
+        expr: crema_books_broken{book!~"provider-(net|account)|open-items"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -50,14 +50,14 @@ groups:
           description: "`crema holds` shows each step with its last error. Fix the cause, and the next attempt succeeds."
           runbook_url: docs/errors/node/undo-fails.md
 
-      - alert: CremaViewIncomplete
-        expr: crema_builds_failed > 0
-        for: 1m
+      - alert: CremaDutyOverdue
+        expr: crema_duty_deadline_seconds < 0
+        for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} views or finders of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} cannot be read"
-          description: "`crema health` names them, and the log has the error."
-          runbook_url: docs/errors/node/view-incomplete.md
+          summary: "The duty '{{ $labels.duty }}' of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} is overdue"
+          description: "`crema health` says up to when it has succeeded, and has its last error."
+          runbook_url: docs/operations.md#background-duties
 
       - alert: CremaStatesDiffer
         expr: crema_states_differing > 0
@@ -132,7 +132,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Clients of {{ $labels.instance }} keep exceeding http.budget.{{ $labels.budget }}"
+          summary: "Clients of {{ $labels.instance }} keep exceeding the budget {{ $labels.budget }}"
           description: "`/actuator/health` has the last address. Block it, or raise the setting if the traffic is wanted."
           runbook_url: docs/budgets.md#when-a-budget-is-exceeded
 
@@ -164,15 +164,6 @@ groups:
           description: Requests that need it get 503. /actuator/circuitbreakers says why the circuit opened. It closes automatically once calls succeed.
           runbook_url: docs/stuck.md#requests-are-refused
 
-      - alert: CremaViewsNotCopied
-        expr: increase(crema_view_copy_failures_total[10m]) > 5
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} cannot copy its views to PostgreSQL"
-          description: The node's log has the database's error. The node keeps serving, and the copy resumes from its last position.
-          runbook_url: docs/postgresql.md#if-postgresql-is-slow-or-unavailable
-
       - alert: CremaDiskSlow
         expr: |
           histogram_quantile(0.99, sum by (job, instance, le) (rate(crema_disk_sync_seconds_bucket[5m]))) > 0.1
@@ -184,24 +175,13 @@ groups:
           description: Check whether other processes write to this disk, and whether it is failing. Otherwise it is too slow for this write load.
           runbook_url: docs/errors/node/slow-disk.md
 
-      - alert: CremaBackupLate
-        expr: crema_backup_age_seconds > 60
-        for: 5m
-        labels: {severity: critical}
-        annotations:
-          summary: "The backup of {{ $labels.instance }} is more than a minute behind, or missing"
-          description: "`crema health` has the store's error. Orders continue, but would be lost with the disk."
-          runbook_url: docs/operate/backup.md#if-the-store-fails
-
-      - alert: CremaBackupFailing
-        expr: |
-          crema_backup_failing > 0
-            or (crema_backup_enabled == 0 and on (job, instance) crema_cluster_leads and on (namespace, job) crema_backup_enabled == 1)
+      - alert: CremaBackupMissing
+        expr: crema_backup_enabled == 0 and on (job, instance) crema_cluster_leads and on (namespace, job) crema_backup_enabled == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The backup of {{ $labels.instance }} keeps failing, or only other nodes of its cluster have one"
-          description: "`crema health` has the error. Give all nodes of a cluster the same backup.url."
+          summary: "{{ $labels.instance }} has no backup, unlike other nodes of its cluster"
+          description: Give all nodes of a cluster the same backup.url.
           runbook_url: docs/operate/backup.md#if-the-store-fails
 
       - alert: CremaDiskFilling

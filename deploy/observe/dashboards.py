@@ -53,7 +53,7 @@ DASHBOARDS = {
         "Expiring certificates": "sum(crema_certificate_expiry_timestamp_seconds - time() < bool 21 * 86400) or vector(0)",
         "Duplicate names": "max(crema_cluster_duplicate_names) or vector(0)",
         "Nearly full disks": "count(count by (instance) (crema_disk_free_bytes < 2^30 or crema_disk_data_file_bytes / crema_disk_data_file_limit_bytes > 0.8)) or vector(0)",
-        "Late or no backups": "count(crema_backup_age_seconds > 60 or crema_backup_failing > 0 or crema_backup_enabled == 0) or vector(0)",
+        "Overdue duties, or no backup": "count(crema_duty_deadline_seconds < 0 or crema_backup_enabled == 0) or vector(0)",
     }, [
         STATUS,
         ANSWER_TIME,

@@ -8,36 +8,47 @@ namespace crema::http {
 
 namespace {
 
-constexpr std::array<const char*, budget_count> budget_names{"handshakesPerSecond", "processorMsPerSecond", "writesPerMinute",
-                                                             "connections", "bufferBytes"};
+constexpr std::array<const char*, budget_count + 1> names{"processor",   "writesPerMinute", "auditLines",
+                                                          "connections", "memoryBytes",     "trustedProxies"};
 
 }  // namespace
 
-std::string setting_of(budget b) { return std::string("http.budget.") + budget_names[static_cast<std::size_t>(b)]; }
-
 budget_report::budget_report(telemetry::metrics& metrics) {
-  for (std::size_t i = 0; i < budget_count; ++i)
-    entries_[i].count = metrics.make_counter("crema_http_budget_exceeded_total", "Delays, refusals and closed connections, by budget",
-                                             {{"budget", budget_names[i]}});
+  for (const auto b : {budget::processor_ms, budget::writes, budget::connections, budget::memory_bytes})
+    entries_[static_cast<std::size_t>(b)].count = metrics.make_counter(
+        "crema_http_budget_exceeded_total", "Refusals and closed connections, by budget", {{"budget", names[static_cast<std::size_t>(b)]}});
+}
+
+// Returns whether to log it, too.
+bool budget_report::show(entry& e, std::string_view address, std::int64_t now_ms) {
+  e.address = address;
+  e.shown_until_ms = now_ms + shown_ms;
+  if (now_ms < e.next_log_ms) return false;
+  e.next_log_ms = now_ms + shown_ms;
+  return true;
 }
 
 void budget_report::note(budget exceeded, std::string_view address, std::int64_t now_ms) {
   const std::lock_guard lock(mutex_);
   auto& e = entries_[static_cast<std::size_t>(exceeded)];
   e.count.add();
-  e.address = address;
-  e.shown_until_ms = now_ms + shown_ms;
-  if (now_ms < e.next_log_ms) return;
-  e.next_log_ms = now_ms + shown_ms;
-  telemetry::log(telemetry::level::warn, "a client exceeds its budget; block its address, or raise the setting if the traffic is wanted",
-                 {{"setting", setting_of(exceeded)}, {"address", e.address}});
+  if (show(e, address, now_ms))
+    telemetry::log(telemetry::level::warn, "a budget is used up, and the client that uses most is refused; see docs/budgets.md",
+                   {{"budget", names[static_cast<std::size_t>(exceeded)]}, {"address", e.address}});
+}
+
+void budget_report::note_untrusted_proxy(std::string_view address, std::int64_t now_ms) {
+  const std::lock_guard lock(mutex_);
+  if (show(entries_.back(), address, now_ms))
+    telemetry::log(telemetry::level::warn, "all clients of a proxy count as one; if it is yours, add it to http.trustedProxies",
+                   {{"address", std::string(address)}});
 }
 
 nlohmann::json budget_report::health(std::int64_t now_ms) const {
   nlohmann::json component;
   const std::lock_guard lock(mutex_);
-  for (std::size_t i = 0; i < budget_count; ++i)
-    if (now_ms < entries_[i].shown_until_ms) component["details"][budget_names[i]] = entries_[i].address;
+  for (std::size_t i = 0; i < names.size(); ++i)
+    if (now_ms < entries_[i].shown_until_ms) component["details"][names[i]] = entries_[i].address;
   if (!component.is_null()) component["status"] = "DEGRADED";
   return component;
 }

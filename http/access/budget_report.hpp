@@ -8,12 +8,9 @@
 #include <string_view>
 
 #include "base/telemetry/metrics.hpp"
-#include "http/access/budget_pool.hpp"
+#include "http/access/fair_shares.hpp"
 
 namespace crema::http {
-
-/// "http.budget.connections"
-std::string setting_of(budget b);
 
 /// Reports exceeded budgets in the metrics, the log and the node's health. Thread-safe.
 class budget_report {
@@ -24,6 +21,8 @@ class budget_report {
   explicit budget_report(telemetry::metrics& metrics);
 
   void note(budget exceeded, std::string_view address, std::int64_t now_ms);
+  /// A peer that looks like a proxy has forwarded a request, and is not trusted.
+  void note_untrusted_proxy(std::string_view address, std::int64_t now_ms);
   /// The health component, with the last address that exceeded each budget. Null if none was exceeded recently.
   nlohmann::json health(std::int64_t now_ms) const;
 
@@ -34,8 +33,10 @@ class budget_report {
     std::int64_t shown_until_ms = 0, next_log_ms = 0;
   };
 
+  static bool show(entry& e, std::string_view address, std::int64_t now_ms);
+
   mutable std::mutex mutex_;
-  std::array<entry, budget_count> entries_;
+  std::array<entry, budget_count + 1> entries_;  // the last is of proxies
 };
 
 }  // namespace crema::http

@@ -1,8 +1,6 @@
 #include "http/access/scope.hpp"
 
 #include <algorithm>
-#include <iterator>
-#include <set>
 
 #include <crema/sender.hpp>
 #include "core/json.hpp"
@@ -31,17 +29,9 @@ bool may_see_principals(const identity::principal* requester) {
   return requester == nullptr || requester->has(identity::manager) || requester->has(identity::operator_role);
 }
 
-std::vector<std::string> staff_roles_of(const system_declaration& system) {
-  std::set<std::string> unlimited, limited{anonymous_role};
-  const auto add = [&](const resource_declaration& resource) {
-    for (const auto& g : resource.grants) (g.own ? limited : unlimited).insert(g.role);
-  };
-  for (const auto& context : system.contexts)
-    if (context.resource) add(*context.resource);
-  for (const auto& view : system.views) add(view.resource);
-  std::vector<std::string> staff;
-  std::ranges::set_difference(unlimited, limited, std::back_inserter(staff));
-  return staff;
+bool is_staff(const identity::principal& requester, std::span<const std::string> staff_roles) {
+  return requester.has(identity::manager) || requester.has(identity::operator_role) ||
+         std::ranges::any_of(staff_roles, [&](const auto& role) { return requester.has(role); });
 }
 
 const context_declaration* unreadable_context(const identity::principal& requester, const system_declaration& system,

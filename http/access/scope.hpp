@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,8 +25,8 @@ scope scope_of(const identity::principal& requester, const resource_declaration&
 
 /// Whether the role `anonymous` has a grant here.
 bool has_anonymous_grants(const resource_declaration& resource);
-/// The roles that have grants, none of which is limited to their own rows.
-std::vector<std::string> staff_roles_of(const system_declaration& system);
+/// Managers and operators always are.
+bool is_staff(const identity::principal& requester, std::span<const std::string> staff_roles);
 
 /// Whether the reader of events and traces is told who made each change. `requester` is null on a node without sign-in.
 bool may_see_principals(const identity::principal* requester);

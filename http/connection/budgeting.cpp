@@ -1,9 +1,7 @@
 // The part of a session that applies budgets (docs/budgets.md): who pays for the connection, and what happens when a budget is exceeded.
-//
-// A refusal costs about as much as a small response, so refusing at once would not slow a flood. The connection pauses first.
-#include <algorithm>
 #include <variant>
 
+#include "http/access/scope.hpp"
 #include "http/connection/session.hpp"
 
 namespace crema::http {
@@ -15,18 +13,19 @@ payer session::payer_of_peer() const { return request_.trusted_peer ? payer() : 
 payer session::payer_without_credentials() const { return engine_->systems.auth.asks() ? payer_at_address() : payer(); }
 
 payer session::payer_at_address() const {
-  return engine_->settings.budget.enabled ? payer{&engine_->strangers, client_at(client_address(request_, engine_->trusted))} : payer();
+  return engine_->settings.budget.enabled ? payer{&engine_->shares, client_at(client_address(request_, engine_->trusted))} : payer();
 }
 
-payer session::payer_of_request() const {
+// nullopt: it is staff.
+std::optional<client_id> session::client_of_request() const {
   const auto& auth = engine_->systems.auth;
-  if (at_ != nullptr && at_->is_anonymous(request_)) return payer_at_address();
-  if (!auth.asks() || !engine_->settings.budget.enabled) return {};
-  const auto requester = known_requester();
-  if (!requester) return auth.management.knows(request_) ? payer() : payer_at_address();
-  if (requester->has(identity::manager) || requester->has(identity::operator_role)) return {};
-  if (at_ != nullptr && std::ranges::any_of(at_->staff_roles, [&](const auto& role) { return requester->has(role); })) return {};
-  return {&engine_->users, std::hash<std::string>()(identity::stable_name_of(*requester))};
+  if (at_ != nullptr && at_->is_anonymous(request_)) return request_.network;
+  if (!auth.asks()) return std::nullopt;
+  if (const auto requester = known_requester()) {
+    if (is_staff(*requester, at_ != nullptr ? at_->staff_roles : engine_->settings.staff_roles)) return std::nullopt;
+    return user_named(identity::stable_name_of(*requester));
+  }
+  return auth.management.knows(request_) ? std::nullopt : std::optional(client_at(client_address(request_, engine_->trusted)));
 }
 
 // A stored session is not looked up for public paths. This node's copy is enough to let staff load their pages.
@@ -43,10 +42,7 @@ principal_ptr session::known_requester() const try {
 }
 
 void session::set_payer(const payer& next) {
-  if (payer_ && payer_.pool != next.pool) {
-    payer_.pool->remove(holder_);
-    if (!next && std::exchange(has_paid_handshake_, false)) payer_.charge(budget::handshakes, -1);
-  }
+  if (payer_ && !next) payer_.shares->remove(holder_, steady_ms());
   payer_ = next;
   hold_buffers(0);
 }
@@ -55,14 +51,15 @@ void session::hold_buffers(std::size_t response_bytes) {
   if (!payer_) return;
   const auto request_bytes = buffer_.capacity() + request_.body.capacity() + request_.all_headers.capacity() * sizeof(http_header);
   const auto unsent_bytes = stream_ ? body_.capacity() : body_.size();  // a stream reuses its buffer
-  payer_.pool->hold(holder_, payer_.client, request_bytes + unsent_bytes + response_bytes, steady_ms());
+  payer_.shares->hold(holder_, payer_.client, connection_bytes(request_.over_tls) + request_bytes + unsent_bytes + response_bytes,
+                      steady_ms());
 }
 
 // On any thread. A connection that has made progress meanwhile has been counted again, and stays.
 void session::on_evicted(budget exceeded) {
   net::post(loop_.get_executor(), [weak = weak_from_this(), exceeded] {
     const auto self = weak.lock();
-    if (!self || !self->payer_ || self->payer_.pool->contains(self->holder_)) return;
+    if (!self || !self->payer_ || self->payer_.shares->contains(self->holder_)) return;
     self->report(exceeded);
     if (self->phase_ == phase::writing) self->account(self->body_bytes_);
     if (self->phase_ == phase::writing || self->phase_ == phase::streaming) self->socket_.set_reset_on_close(true);  // frees unsent data
@@ -71,77 +68,116 @@ void session::on_evicted(budget exceeded) {
 }
 
 void session::apply_budget() {
-  const auto next = payer_of_request();
+  const auto client = client_of_request();
+  const auto next = client && engine_->settings.budget.enabled ? payer{&engine_->shares, *client} : payer();
+  request_.is_staff = !client;
   request_.has_budget = static_cast<bool>(next);
-  request_.is_on_site = next && next.pool->is_on_site(next.client);
-  if (!next) note_staff_address();
+  request_.is_on_site = next && client->is_stranger() && next.shares->is_on_site(*client);
+  if (!client) note_staff();
+  if (next && client->is_stranger()) note_untrusted_proxy();
   // A proxy may take a closed connection for a failure of this node.
-  if (next && request_.trusted_peer && next != payer_ && !next.pool->may_connect(next.client))
-    return write(over_budget(budget::connections));
+  if (next && request_.trusted_peer && next != payer_)
+    if (const auto scarce = next.shares->lacks_room(*client, connection_bytes(request_.over_tls))) return write(over_budget(*scarce, 0));
   set_payer(next);
   const processor_meter meter(payer_);
-  if (payer_.has_processor_time()) return dispatch();
+  if (try_enter_turn({})) return dispatch();
   const auto path = request_.path().substr(at_ != nullptr ? at_->prefix.size() : 0);
   const bool is_probe = path == "/actuator/health/liveness" || path == "/actuator/health/readiness";
   if (is_probe && !keep_alive_) return dispatch();  // it costs less than its connection did
-  pause(budget::processor_ms,
-        [this, is_probe] { is_probe || payer_.has_processor_time() ? dispatch() : write(over_budget(budget::processor_ms)); });
+  await_turn({.wait_ms = is_probe ? std::nullopt : std::optional<std::int64_t>(engine_->settings.request_time_limit_ms)},
+             [this](const fair_shares::refusal& refused) { refused ? write(over_budget(budget::processor_ms, *refused)) : dispatch(); });
 }
 
-// At most once a second, since it takes the pool's lock.
-void session::note_staff_address() {
+// At most once a second, since it takes the lock.
+void session::note_staff() {
   const auto now_s = request_.ticks_ms / 1000;
-  if (std::exchange(staff_noted_at_s_, now_s) == now_s) return;
-  if (const auto address = payer_without_credentials()) address.pool->mark_on_site(address.client, request_.ticks_ms);
+  if (std::exchange(staff_noted_at_s_, now_s) == now_s || !engine_->settings.budget.enabled) return;
+  const auto address = payer_without_credentials();  // a node without sign-in does not know who is staff
+  engine_->shares.note_staff(address ? std::optional(address.client) : std::nullopt, request_.ticks_ms);
 }
 
-// A command pays in advance for the records, notifications and calls that it may cause, since none of them can be dropped later. A
-// rejected command pays too: its partners may have recorded steps. An operation, such as a sign-in, may call the issuer.
+// Anybody can send such a header, so only a peer in a private network is named.
+void session::note_untrusted_proxy() {
+  static const address_list nearby({"127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "::1", "fc00::/7"});
+  if (!request_.trusted_peer && was_forwarded(request_) && nearby.contains(request_.remote_address))
+    engine_->budgets.note_untrusted_proxy(request_.remote_address, request_.ticks_ms);
+}
+
+bool session::try_enter_turn(const fair_shares::turn& t) {
+  return !payer_ || (has_turn_ = payer_.shares->try_enter(holder_, payer_.client, t, steady_ms()));
+}
+
+void session::await_turn(const fair_shares::turn& t, std::function<void(fair_shares::refusal)> then) {
+  phase_ = phase::paused;
+  no_deadline();
+  has_turn_ = true;
+  payer_.shares->enter(holder_, payer_.client, t, steady_ms(),
+                       [this, on_loop = on_loop_afterwards(), then = std::move(then)](fair_shares::refusal refused) {
+                         on_loop([this, then, refused] {
+                           const processor_meter meter(payer_);
+                           then(refused);
+                         });
+                       });
+}
+
+void session::leave_turn() {
+  if (std::exchange(has_turn_, false) && payer_) payer_.shares->leave_requests(holder_, steady_ms());
+}
+
+// The pool's own queue stays short, so that the order is that of the shares.
+void session::post_in_turn(std::optional<std::int64_t> wait_ms, std::function<void(fair_shares::refusal)> work) {
+  leave_turn();
+  auto then = [&e = *engine_, work = std::move(work)](fair_shares::refusal refused) {
+    if (refused) return work(refused);
+    e.budgeted->post([&e, work] {
+      work(std::nullopt);
+      e.shares.leave_queries(steady_ms());
+    });
+  };
+  const fair_shares::turn turn{.in = fair_shares::queue::queries, .wait_ms = wait_ms};
+  if (payer_.shares->try_enter(holder_, payer_.client, turn, steady_ms())) return then(std::nullopt);
+  payer_.shares->enter(holder_, payer_.client, turn, steady_ms(), std::move(then));
+}
+
+// A stranger's command counts in advance for the records, notifications and calls that it may cause, since none of them can be dropped
+// later. A rejected command counts too: its partners may have recorded steps. An operation, such as a sign-in, may call the issuer.
 bool session::pay_for_write(const action& a) {
   const auto* const plan = std::get_if<ask_plan>(&a.what);
   if (plan != nullptr && plan->command.is_external_fact) set_payer({});
-  if ((plan == nullptr && !std::holds_alternative<operation_plan>(a.what)) || payer_.try_spend(budget::writes, 1)) return true;
-  pause(budget::writes, [this] { write(over_budget(budget::writes)); });
-  return false;
+  if (!payer_.client.is_stranger() || (plan == nullptr && !std::holds_alternative<operation_plan>(a.what))) return true;
+  const auto refused = payer_.shares->spend(payer_.client, budget::writes, steady_ms());
+  if (refused) write(over_budget(budget::writes, *refused));
+  return !refused;
 }
 
 // Most of a large response is encrypted and sent where no meter runs, so that time is estimated.
 void session::pay_for_sending(std::size_t bytes) {
   if (!payer_) return;
   constexpr double ms_per_byte = 2e-6;
-  payer_.charge(budget::processor_ms, ms_per_byte * static_cast<double>(bytes));
-  socket_.limit_unsent_bytes();
+  payer_.charge(ms_per_byte * static_cast<double>(bytes));
+  if (!std::exchange(limits_unsent_bytes_, true)) socket_.limit_unsent_bytes();
   hold_buffers(0);
 }
 
 // For input that never becomes a request, such as empty lines.
 bool session::may_read_on() {
   constexpr std::uint64_t free_reads = 64;
-  if (++reads_ <= free_reads || payer_.has_processor_time()) return true;
+  if (++reads_ <= free_reads || !payer_ || !payer_.shares->is_heavy(payer_.client)) return true;
   report(budget::processor_ms);
   return false;
 }
 
-// Random, so that the connections of a flood do not resume together. Shorter than the usual timeout of a probe.
-void session::pause(budget exceeded, std::function<void()> then) {
-  report(exceeded);
-  std::array<std::uint8_t, 1> jitter_ms{};
-  fill_id(jitter_ms, id_state_);
-  phase_ = phase::paused;
-  resume_ = std::move(then);
-  set_deadline_ms(600U + jitter_ms[0]);
-}
-
 void session::report(budget exceeded) { engine_->budgets.note(exceeded, client_address(request_, engine_->trusted), steady_ms()); }
 
-response session::over_budget(budget exceeded) {
-  if (phase_ != phase::paused) report(exceeded);
-  const auto share = "your share of " + setting_of(exceeded);
-  auto detail = exceeded == budget::buffer_bytes ? "The response is larger than " + share + ". Ask for fewer rows with 'size'."
-                                                 : "You have used up " + share + ". Try again later.";
-  auto refusal = render(problem{problem_code::too_many_requests, std::move(detail), {}, 1000}, request_);
+// `retry_after_ms`: 0 if that depends on the client.
+response session::over_budget(budget exceeded, std::int64_t retry_after_ms) {
+  report(exceeded);
+  const auto* const detail = exceeded == budget::writes         ? "You have used up your share of http.budget.writesPerMinute."
+                             : exceeded == budget::processor_ms ? "The node is busy, and others have used less of it than you."
+                                                                : "You have more open requests than anybody else; end one of them first.";
+  auto refusal = render(problem{problem_code::too_many_requests, detail, {}, retry_after_ms}, request_);
   // A browser then tries again by itself. Its return from a payment page, for example, must not be lost.
-  if (request_.verb == method::get && exceeded != budget::buffer_bytes) refusal.header("Refresh", "3");
+  if (request_.verb == method::get) refusal.header("Refresh", std::to_string(std::max<std::int64_t>(retry_after_ms / 1000 + 1, 3)));
   return refusal;
 }
 

@@ -26,8 +26,8 @@
 
 #include "core/ports/system_facade.hpp"
 #include "http/access/authenticator.hpp"
-#include "http/access/budget_pool.hpp"
 #include "http/access/budget_report.hpp"
+#include "http/access/fair_shares.hpp"
 #include "http/access/issuer.hpp"
 #include "http/connection/query_pool.hpp"
 #include "http/connection/reader_pool.hpp"
@@ -108,8 +108,7 @@ class engine : public std::enable_shared_from_this<engine> {
   router systems;
   address_list trusted;
   http::cross_origin cross_origin;
-  budget_pool strangers;  ///< by address
-  budget_pool users;      ///< who have signed in, and are not staff
+  mutable fair_shares shares;  ///< of this port, and of Kafka's
   pending_rows pending;
   const std::unique_ptr<identity::audit_log> audit;  ///< null: there is none
   request_telemetry recorder;
@@ -134,6 +133,7 @@ class engine : public std::enable_shared_from_this<engine> {
   void refuse(tcp_socket socket);
   void close_listener();
   void finish_drain();
+  void tick_shares(const std::shared_ptr<timer>& next);
   io_loop& next_loop();
   std::vector<std::shared_ptr<session>> all_sessions();
 

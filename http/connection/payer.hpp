@@ -1,26 +1,31 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 
-#include "http/access/budget_pool.hpp"
+#include "http/access/fair_shares.hpp"
 
 namespace crema::http {
 
 inline std::int64_t steady_ms() noexcept { return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1); }
 
-/// The client whose budget pays for some work. Empty if no budget applies.
-struct payer {
-  budget_pool* pool = nullptr;
-  std::uint64_t client = 0;
+/// The memory of an idle connection.
+constexpr std::size_t connection_bytes(bool is_encrypted) noexcept { return std::size_t{is_encrypted ? 80U : 16U} << 10U; }
+/// A TLS handshake is computed where no meter runs, so its cost is estimated.
+inline constexpr double handshake_ms = 3;
+inline constexpr std::size_t handshake_seats = 8;
 
-  explicit operator bool() const noexcept { return pool != nullptr; }
+/// The client whose share pays for some work. Empty for staff.
+struct payer {
+  fair_shares* shares = nullptr;
+  client_id client = {};
+
+  explicit operator bool() const noexcept { return shares != nullptr; }
   bool operator==(const payer&) const = default;
 
-  bool try_spend(budget b, double amount) const { return pool == nullptr || pool->try_spend(client, b, amount, steady_ms()); }
-  bool has_processor_time() const { return try_spend(budget::processor_ms, 0); }
-  void charge(budget b, double amount) const {
-    if (pool != nullptr) pool->charge(client, b, amount, steady_ms());
+  void charge(double processor_ms) const {
+    if (shares != nullptr) shares->charge(client, processor_ms, steady_ms());
   }
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <ctime>
 #include <utility>
 
@@ -11,25 +12,31 @@ namespace crema::http {
 /// authenticated as staff meanwhile pays nothing. Does nothing if `who` is empty at the start, or another meter is running.
 class processor_meter {
  public:
-  explicit processor_meter(const payer& who)
-      : who_(who), measures_(who && !std::exchange(is_running_, true)), start_ms_(measures_ ? used_ms() : 0) {}
+  /// Work on an I/O thread is brief and never waits. So elapsed time stands for it, which takes no system call.
+  enum class work : bool { brief, lengthy };
+
+  explicit processor_meter(const payer& who, work kind = work::brief)
+      : who_(who), kind_(kind), measures_(who && !std::exchange(is_running_, true)), start_ms_(measures_ ? used_ms() : 0) {}
   processor_meter(const processor_meter&) = delete;
   processor_meter& operator=(const processor_meter&) = delete;
   ~processor_meter() {
     if (!measures_) return;
     is_running_ = false;
-    who_.charge(budget::processor_ms, used_ms() - start_ms_);
+    constexpr double brief_ms_max = 2;  // beyond it, the thread was probably preempted
+    const auto ms = used_ms() - start_ms_;
+    who_.charge(kind_ == work::brief ? std::min(ms, brief_ms_max) : ms);
   }
 
  private:
-  static double used_ms() noexcept {
+  double used_ms() const noexcept {
     timespec t{};
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    clock_gettime(kind_ == work::brief ? CLOCK_MONOTONIC : CLOCK_THREAD_CPUTIME_ID, &t);
     return static_cast<double>(t.tv_sec) * 1e3 + static_cast<double>(t.tv_nsec) / 1e6;
   }
 
   static inline thread_local bool is_running_ = false;
   const payer& who_;
+  const work kind_;
   const bool measures_;
   const double start_ms_;
 };

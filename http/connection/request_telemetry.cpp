@@ -128,8 +128,9 @@ http_exchange request_telemetry::exchange_of(const answered_request& a) const {
   h.scheme = at.scheme;
   h.host = at.host.substr(0, span_text_max);
   h.port = at.port;
-  h.client = client_address(a.r, trusted_);
-  h.user_agent = a.r.user_agent.substr(0, span_text_max);
+  const auto client = client_address(a.r, trusted_);
+  h.client = a.r.is_staff ? std::string(client) : anonymized(client);
+  if (a.r.is_staff) h.user_agent = a.r.user_agent.substr(0, span_text_max);
   if (a.route != unmatched) h.route = systems_.templates()[a.route];
   return h;
 }
@@ -140,7 +141,9 @@ void request_telemetry::record_answer(const answered_request& a, std::uint64_t b
   if (audit_ != nullptr) record_for_audit(a, signed_in_or_out);
   std::string room;
   const auto target = without_searched_values(a.r.target, room);
-  telemetry::log_access({a.r.remote_address, name_of(a.r.verb), target, a.status, bytes, took_us, traceparent_text(a.r.trace).trace_id()});
+  const auto network = a.r.is_staff ? std::string() : anonymized(a.r.remote_address);
+  const auto& remote = a.r.is_staff ? a.r.remote_address : network;
+  telemetry::log_access({remote, name_of(a.r.verb), target, a.status, bytes, took_us, traceparent_text(a.r.trace).trace_id()});
 }
 
 void request_telemetry::count(route_id route, method m, unsigned status, double seconds) {

@@ -60,7 +60,7 @@ session::session(std::shared_ptr<engine> e, io_loop& loop, tcp_socket socket)
 }
 
 session::~session() {
-  if (payer_) payer_.pool->remove(holder_);
+  if (payer_) payer_.shares->remove(holder_, steady_ms());
   leave_stream();
   engine_->connections.fetch_sub(1, std::memory_order_relaxed);
   engine_->recorder.connections.add(-1);
@@ -109,23 +109,27 @@ void session::begin_handshake(std::shared_ptr<net::ssl::context> tls) {
     self->is_sent_to_https_ = first != handshake_record;
     self->request_.over_tls = true;
     if (self->is_sent_to_https_) return self->next_request();
-    self->shake_hands(std::move(tls), self->deadline_);
+    const fair_shares::turn turn{.width = handshake_seats, .wait_ms = self->engine_->settings.request_read_timeout_ms};
+    if (self->try_enter_turn(turn)) return self->shake_hands(std::move(tls));
+    self->await_turn(turn, [s = self.get(), tls](const fair_shares::refusal& refused) {
+      if (refused) s->report(budget::processor_ms);
+      refused || s->socket_.peer()->has_gone() ? s->hard_close() : s->shake_hands(tls);
+    });
   });
 }
 
-void session::shake_hands(std::shared_ptr<net::ssl::context> tls, steady::time_point until) {
-  if (!payer_.try_spend(budget::handshakes, 1))
-    return pause(budget::handshakes,
-                 [this, tls, until] { steady::now() >= until || socket_.peer()->has_gone() ? hard_close() : shake_hands(tls, until); });
-  has_paid_handshake_ = static_cast<bool>(payer_);
+void session::shake_hands(std::shared_ptr<net::ssl::context> tls) {
+  payer_.charge(handshake_ms);
+  hold_buffers(0);
   phase_ = phase::greeting;
-  set_deadline(until);
+  set_deadline_ms(engine_->settings.request_read_timeout_ms);
   auto opened = [self = shared_from_this()](const error_code& failed) {
     if (failed || self->phase_ != phase::greeting) return self->hard_close();
+    self->leave_turn();
     self->request_.certificate_name = self->socket_.name_of_peer();
     self->next_request();
   };
-  if (payer_ && !payer_.pool->is_on_site(payer_.client))  // staff must not queue behind a burst of handshakes
+  if (request_.trusted_peer || (payer_ && !payer_.shares->is_on_site(payer_.client)))  // staff must not queue behind a burst of handshakes
     return socket_.async_open_in(engine_->handshakes, std::move(tls), std::move(opened));
   socket_.async_open(std::move(tls), std::move(opened));
 }
@@ -270,6 +274,7 @@ void session::protocol_error(problem p) {
 void session::begin_request() {
   started_ = steady::now();
   route_ = unmatched;
+  request_.is_staff = false;
   reads_ = 0;
   local_read_lag_ms_.reset();
   request_.now = wall_clock();
@@ -453,7 +458,7 @@ void session::run_reader(reader_plan plan) {
   begin_waiting();
   no_deadline();  // the step timeout applies
   auto read = [who = payer_, unmetered = std::move(plan.read)] {
-    const processor_meter meter(who);
+    const processor_meter meter(who, processor_meter::work::lengthy);
     return unmetered();
   };
   engine_->readers.post({std::move(read), back_on_loop([this, then = std::move(plan.then)](result<webhook_verdict> verdict) {
@@ -507,7 +512,11 @@ void session::answer_waiting(response r) {
 
 void session::write(response r, framing f) {
   const processor_meter meter(payer_);
-  if (payer_ && is_reading(request_.verb) && r.body.size() > payer_.pool->bytes_per_client_max()) r = over_budget(budget::buffer_bytes);
+  leave_turn();
+  if (payer_ && is_reading(request_.verb) && r.body.size() > payer_.shares->response_bytes_max()) {
+    report(budget::memory_bytes);
+    r = render(bad_parameter("size", "the response would take more than half of http.budget.memoryBytes; ask for fewer rows."), request_);
+  }
   if (f == framing::length) {
     const auto bytes_min = engine_->settings.compress_bytes_min;
     const auto as = coding_for(r, request_, bytes_min);
@@ -627,7 +636,7 @@ void session::hard_close() {
   if (phase_ == phase::closed) return;
   stop_waiting();
   phase_ = phase::closed;
-  if (payer_) std::exchange(payer_, {}).pool->remove(holder_);
+  if (payer_) std::exchange(payer_, {}).shares->remove(holder_, steady_ms());
   leave_stream();
   socket_.close();
   timer_.cancel();
@@ -661,7 +670,6 @@ void session::arm(steady::time_point at) {
 void session::expired() {
   const processor_meter meter(payer_);
   switch (phase_) {
-    case phase::paused: return std::exchange(resume_, nullptr)();
     case phase::greeting: engine_->recorder.timeouts_read.add(); return hard_close();
     case phase::idle:
       // Input has just arrived, and the read will report it. Wait only once, since a partial TLS record may never complete.
@@ -685,6 +693,7 @@ void session::expired() {
       if (phase_ == phase::writing) account(body_bytes_);  // it was carried out
       return hard_close();
     case phase::lingering: return hard_close();
+    case phase::paused:
     case phase::closed: return;
   }
 }

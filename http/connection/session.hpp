@@ -51,7 +51,7 @@ class session : public std::enable_shared_from_this<session> {
 
   // Reading.
   void begin_handshake(std::shared_ptr<net::ssl::context> tls);
-  void shake_hands(std::shared_ptr<net::ssl::context> tls, steady::time_point until);
+  void shake_hands(std::shared_ptr<net::ssl::context> tls);
   void read_some();
   void on_bytes(const error_code& ec, std::size_t bytes);
   void on_end_of_input();
@@ -89,19 +89,23 @@ class session : public std::enable_shared_from_this<session> {
   payer payer_of_peer() const;
   payer payer_without_credentials() const;
   payer payer_at_address() const;
-  payer payer_of_request() const;
+  std::optional<client_id> client_of_request() const;
   principal_ptr known_requester() const;
   void set_payer(const payer& next);
   void hold_buffers(std::size_t response_bytes);
   void on_evicted(budget exceeded);
   void apply_budget();
-  void note_staff_address();
+  void note_staff();
+  void note_untrusted_proxy();
   bool pay_for_write(const action& a);  // false: the request is being refused
   void pay_for_sending(std::size_t bytes);
   bool may_read_on();
-  void pause(budget exceeded, std::function<void()> then);
+  bool try_enter_turn(const fair_shares::turn& t);
+  void await_turn(const fair_shares::turn& t, std::function<void(fair_shares::refusal)> then);
+  void leave_turn();
+  void post_in_turn(std::optional<std::int64_t> wait_ms, std::function<void(fair_shares::refusal)> work);
   void report(budget exceeded);
-  response over_budget(budget exceeded);
+  response over_budget(budget exceeded, std::int64_t retry_after_ms);
   query_pool& pool_for(bool is_scan) const;
 
   /// Returns the result of `make`, or the error response for its exception.
@@ -127,22 +131,27 @@ class session : public std::enable_shared_from_this<session> {
   /// may capture `this`. `work` may read the request: the caller has set no_deadline(), so that the watchdog does not go on to the next.
   template <class Work, class Then>
   void off_loop(query_pool& pool, Work work, Then then) {
-    pool.post([who = payer_, finish = on_loop_afterwards(), work = std::move(work), then]() mutable {
-      const processor_meter meter(who);
+    auto task = [who = payer_, finish = on_loop_afterwards(), work = std::move(work), then]() mutable {
+      const processor_meter meter(who, processor_meter::work::lengthy);
       finish([then, made = work()]() mutable { then(std::move(made)); });
-    });
+    };
+    if (&pool != &*engine_->budgeted) return pool.post(std::move(task));
+    post_in_turn(std::nullopt, [task = std::move(task)](const fair_shares::refusal&) mutable { task(); });
   }
-  /// Like off_loop(), for the first work of a request. The request is refused if the pool is overloaded, or its client leaves or uses
-  /// up its budget while it waits.
+  /// Like off_loop(), for the first work of a request. The request is refused if it would wait too long, or its client leaves meanwhile.
   template <class Work, class Then>
   void start_off_loop(query_pool& pool, Work work, Then then) {
-    const bool queued =
-        pool.try_post([this, who = payer_, finish = on_loop_afterwards(), work = std::move(work), then](bool has_waited) mutable {
-          if (has_waited && socket_.peer()->has_gone()) return finish([this] { answer_waiting(render(caller_has_gone(), request_)); });
-          if (has_waited && !who.has_processor_time()) return finish([this] { answer_waiting(over_budget(budget::processor_ms)); });
-          const processor_meter meter(who);
-          finish([then, made = work()]() mutable { then(std::move(made)); });
-        });
+    auto task = [this, who = payer_, finish = on_loop_afterwards(), work = std::move(work), then](
+                    bool has_waited, const fair_shares::refusal& refused = {}) mutable {
+      if (refused) return finish([this, refused] { answer_waiting(over_budget(budget::processor_ms, *refused)); });
+      if (has_waited && socket_.peer()->has_gone()) return finish([this] { answer_waiting(render(caller_has_gone(), request_)); });
+      const processor_meter meter(who, processor_meter::work::lengthy);
+      finish([then, made = work()]() mutable { then(std::move(made)); });
+    };
+    if (&pool == &*engine_->budgeted)
+      return post_in_turn(engine_->settings.request_time_limit_ms,
+                          [task = std::move(task)](const fair_shares::refusal& refused) mutable { task(false, refused); });
+    const bool queued = pool.try_post(std::move(task));
     if (!queued) answer_waiting(render(rejection::overloaded("Too many slow queries are waiting."), request_));
   }
   /// Returns a function for any thread that holds the session, and runs its argument on the loop unless the session has gone on.
@@ -174,6 +183,7 @@ class session : public std::enable_shared_from_this<session> {
   std::pair<response, bool> take_chunk(response into, const chunk_producer& next) const;
   void next_chunk();
   void stream_step();
+  void read_stream();
   struct stream_update {
     event_page page;
     std::string row;    // as stream_plan::read_row has it
@@ -225,11 +235,10 @@ class session : public std::enable_shared_from_this<session> {
   request_telemetry::span_id caller_span_{};  // of the present request; all zero: it brought no trace
 
   payer payer_;
-  budget_pool::holder holder_{[this](budget exceeded) { on_evicted(exceeded); }};
-  bool has_paid_handshake_ = false;
+  fair_shares::holder holder_{[this](budget exceeded) { on_evicted(exceeded); }};
+  bool has_turn_ = false, limits_unsent_bytes_ = false;
   std::int64_t staff_noted_at_s_ = -1;
-  std::uint64_t reads_ = 0;       // since the last complete request
-  std::function<void()> resume_;  // while paused
+  std::uint64_t reads_ = 0;  // since the last complete request
 
   std::string head_, body_;
   std::size_t body_bytes_ = 0;  // of the present answer, wherever they are

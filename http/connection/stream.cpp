@@ -118,13 +118,17 @@ void session::next_chunk() {
   });
 }
 
-// An unfiltered page starts where the last one ended, so it is read on the I/O thread. A filtered page, or one of an aggregate's
-// backward-chained events, may need a long scan. So a reader that has not caught up continues in the background, where readers take turns.
 void session::stream_step() {
   if (phase_ == phase::closed || !stream_) return;
+  if (!stream_->head_sent || engine_->draining() || try_enter_turn({})) return read_stream();
+  await_turn({}, [this](const fair_shares::refusal&) { read_stream(); });
+}
+
+// An unfiltered page starts where the last one ended, so it is read on the I/O thread. A filtered page, or one of an aggregate's
+// backward-chained events, may need a long scan. So a reader that has not caught up continues in the background, where readers take turns.
+void session::read_stream() {
+  leave_turn();
   const processor_meter meter(payer_);
-  if (stream_->head_sent && !engine_->draining() && !payer_.has_processor_time())
-    return pause(budget::processor_ms, [this] { stream_step(); });
   phase_ = phase::streaming;
   if (stream_->pieces) return next_chunk();
   request_.now = wall_clock();

@@ -12,6 +12,7 @@
 #include "core/codec.hpp"
 #include "core/customer_principal.hpp"
 #include "http/access/authenticator.hpp"
+#include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/principal.hpp"
 #include "http/message/representation.hpp"
@@ -320,8 +321,7 @@ action plan_command(const site& s, const call& c, const resource_entry& entry, s
   command_request command;
   command.id = id;
   command.principal = principal_of(c);
-  const auto has_role = [&](std::string_view role) { return c.requester->has(role); };
-  if (command.principal.kind() == principal_kind::user && !has_role(identity::manager) && std::ranges::none_of(s.staff_roles, has_role))
+  if (command.principal.kind() == principal_kind::user && !is_staff(*c.requester, s.staff_roles))
     command.principal = customer_principal(command.principal.id());
   const auto* chosen = named;
   if (const auto p = take_request(s, entry, chosen, c.r, command)) return render(refused ? *refused : *p, c.r);

@@ -7,18 +7,24 @@ namespace crema::http {
 
 namespace {
 
-action start_erasure(shard_operations& shard, const request& r, std::size_t json_depth_max) {
+action start_erasure(shard_operations& shard, const call& c, std::size_t json_depth_max) {
   using nlohmann::json;
+  const auto& r = c.r;
+  const auto* const dry_run = c.target.parameter("dryRun");
+  if (dry_run != nullptr && ((*dry_run != "true" && *dry_run != "false") || c.target.parameters.size() > 1))
+    return render(bad_parameter("dryRun", "true or false is expected, once."), r);
+  const bool is_dry_run = dry_run != nullptr && *dry_run == "true";
   const auto parsed = parse_body(r, json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, r);
   const auto given = std::get<json>(parsed).value("subjects", json());
   if (!given.is_array() || !std::all_of(given.begin(), given.end(), [](const json& subject) { return subject.is_string(); }))
     return render(invalid_field("subjects", R"(a list of strings is expected, such as ["email=kim@example.com", "order/1"].)"), r);
-  return operation_plan{[&shard, subjects = given.get<std::vector<std::string>>()](const std::function<void(make_response)>& done) {
-    shard.forget(subjects, [done](const result<json>& begun) {
-      done([begun](const request& now) { return begun ? json_response(202, dump_json(*begun)) : render(begun.why(), now); });
-    });
-  }};
+  return operation_plan{
+      [&shard, is_dry_run, subjects = given.get<std::vector<std::string>>()](const std::function<void(make_response)>& done) {
+        shard.forget(subjects, is_dry_run, [done](const result<json>& begun) {
+          done([begun](const request& now) { return begun ? json_response(202, dump_json(*begun)) : render(begun.why(), now); });
+        });
+      }};
 }
 
 }  // namespace
@@ -26,7 +32,7 @@ action start_erasure(shard_operations& shard, const request& r, std::size_t json
 action handle_erasures(const site& s, const call_ptr& c) {
   auto& first = s.facade.shard(0);
   if (is_handled_remotely(first, c->r)) return ask_leader(first, c->r, base_url(c->r, {}));
-  if (c->r.verb == method::post) return start_erasure(first, c->r, s.settings.json_depth_max);
+  if (c->r.verb == method::post) return start_erasure(first, *c, s.settings.json_depth_max);
   return background_plan{[&first] { return json_document(first.inspect("erasures")); }};
 }
 

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/text/text.hpp"
+#include "core/forgotten.hpp"
 #include "feed/batches.hpp"
 #include "feed/event_feed.hpp"
 #include "http/access/scope.hpp"
@@ -145,7 +146,7 @@ std::optional<problem> read_position(const system_facade& facade, const request&
 
 std::optional<problem> read_filters(const system_declaration& system, const uri& target, stream_plan& plan) {
   if (const auto* text = target.parameter("type"); text != nullptr) {
-    std::vector<std::string_view> known;
+    std::vector<std::string_view> known{person_forgotten::type_name};
     for (const auto& c : system.contexts)
       for (const auto& h : c.events) known.push_back(h.type->name);
     if (std::ranges::count(known, *text) == 0)

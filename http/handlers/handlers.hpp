@@ -55,6 +55,8 @@ std::optional<problem> admit_request(const site& s, call& c, path_trait traits);
 principal principal_of(const call& c);
 /// The reason to deny operator access, or nullopt to allow it.
 std::optional<problem> authorize_operator(const site& s, const request& r);
+/// The worst status of the system's health components.
+std::string health_status(const site& s, const request& r);
 /// The row, if it exists and the sender may see it.
 std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
 bool is_visible_to(const site& s, const call& c, const resource_entry& entry, const stored_row& row);

@@ -9,8 +9,10 @@
 #include <crema/declaration.hpp>
 #include "base/process/watchdog.hpp"
 #include "base/tls/certificate_expiries.hpp"
+#include "core/health.hpp"
 #include "core/json.hpp"
 #include "core/permissions.hpp"
+#include "core/time_zone_rules.hpp"
 #include "http/access/budget_report.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/principal.hpp"
@@ -58,8 +60,6 @@ action handle_problems(const site&, const call_ptr& c) { return describe_problem
 
 action handle_page(const site& s, const call_ptr& c) { return s.files.answer(c->r, c->segments().subspan(1), s.base_path(c->r)); }
 
-bool is_down(const json& component) { return component.is_object() && component.value("status", "UP") == "DOWN"; }
-
 // Of the whole process: a follower may have lost threads while it led.
 void add_threads_health(json& components) {
   const auto steps = process::watchdog::stuck_steps();
@@ -81,7 +81,7 @@ json health_components(const site& s, const request& r) {
   add_threads_health(components);
   if (auto exceeded = s.budgets != nullptr ? s.budgets->health(r.ticks_ms) : json(); !exceeded.is_null())
     components["budgets"] = std::move(exceeded);
-  if (s.settings.backup_health) components["backup"] = json::parse(s.settings.backup_health(s.prefix));
+  if (s.settings.add_health) s.settings.add_health(s.prefix, components);
   if (s.settings.expiries)
     if (const auto warnings = s.settings.expiries->warnings(r.now.ms); !warnings.empty())
       components["certificates"] = {{"status", "DEGRADED"}, {"problems", warnings}};
@@ -93,15 +93,13 @@ json health_components(const site& s, const request& r) {
 
 action handle_health(const site& s, const call_ptr& c) {
   const bool liveness = c->size() == 3 && (*c)[2] == "liveness", readiness = c->size() == 3 && !liveness;
-  bool up = (readiness || s.facade.live()) && (liveness || s.ready());
-  json document;
+  const bool up = (readiness || s.facade.live()) && (liveness || s.ready());
+  json document{{"status", up ? "UP" : "DOWN"}};
   if (!liveness && !readiness) {
     const auto components = health_components(s, c->r);
-    up = up && std::none_of(components.begin(), components.end(), is_down);
-    document = {{"groups", {"liveness", "readiness"}}, {"components", components}};
+    document = {{"status", up ? overall_status(components) : "DOWN"}, {"groups", {"liveness", "readiness"}}, {"components", components}};
   }
-  document["status"] = up ? "UP" : "DOWN";
-  return json_response(up ? 200 : 503, dump_json(document));
+  return json_response(document["status"] == "DOWN" ? 503 : 200, dump_json(document));
 }
 
 action handle_info(const site& s, const call_ptr&) {
@@ -115,6 +113,7 @@ action handle_info(const site& s, const call_ptr&) {
   }
   return json_document({{"name", "crema"},
                         {"version", CREMA_VERSION},
+                        {"timeZoneRules", last_time_zone_rules().version},
                         {"system", system.name},
                         {"contexts", contexts},
                         {"unused", unused},
@@ -216,8 +215,9 @@ action start_backup(const site& s, const call_ptr& c) {
   if (directory.empty()) return render(invalid_field("directory", "the name of a directory is required."), c->r);
   if (directory.find("://") != std::string::npos)
     return render(invalid_field("directory", "a directory is expected; for a bucket, set backup.url."), c->r);
-  const backup_request wanted{directory};
-  return operate([&s, wanted](auto done) { s.facade.backup(wanted, std::move(done)); }, json_document({{"directory", wanted.directory}}));
+  if (!s.settings.take_backup) return render(invalid_field("directory", "this node keeps its data in memory, and takes no backup."), c->r);
+  return operate([&s, directory](auto done) { s.settings.take_backup(s.prefix, directory, std::move(done)); },
+                 json_document({{"directory", directory}}));
 }
 
 response add_fault(const site& s, const call_ptr& c) {
@@ -325,18 +325,18 @@ constexpr std::array all{
     fixed_path{"/actuator/contexts", managed_by_leader, read_only, inspect, "The contexts and their state", "context[]"},
     fixed_path{"/actuator/contexts/{name}/{action}", managed_by_leader, "POST, OPTIONS", switch_context},
     fixed_path{"/actuator/deadletters", managed_by_leader, read_only, list_backlog, "Messages that could not be handled, 1,000 at most", "deadLetter[]"},
-    fixed_path{"/actuator/deadletters/replay", managed_by_leader, "POST, OPTIONS", change_backlog},
-    fixed_path{"/actuator/deadletters/drop", managed_by_leader, "POST, OPTIONS", change_backlog},
-    fixed_path{"/actuator/outbox/retry", managed_by_leader, "POST, OPTIONS", change_backlog},
-    fixed_path{"/actuator/outbox/drop", managed_by_leader, "POST, OPTIONS", change_backlog},
-    fixed_path{"/actuator/calls/retry", managed_by_leader, "POST, OPTIONS", change_backlog},
-    fixed_path{"/actuator/calls/drop", managed_by_leader, "POST, OPTIONS", change_backlog},
-    fixed_path{"/actuator/calls/resume", managed_by_leader, "POST, OPTIONS", resume_calls},
-    fixed_path{"/actuator/calls/{call}/resolve", managed_by_leader, "POST, OPTIONS", resolve_call},
+    fixed_path{"/actuator/deadletters/replay", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
+    fixed_path{"/actuator/deadletters/drop", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
+    fixed_path{"/actuator/outbox/retry", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
+    fixed_path{"/actuator/outbox/drop", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
+    fixed_path{"/actuator/calls/retry", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
+    fixed_path{"/actuator/calls/drop", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
+    fixed_path{"/actuator/calls/resume", managed_by_leader, "POST, OPTIONS", resume_calls, {}, {}, {"service"}},
+    fixed_path{"/actuator/calls/{call}/resolve", managed_by_leader, "POST, OPTIONS", resolve_call, {}, {}, {"", "*"}},
     fixed_path{"/actuator/groups/{name}", management, "DELETE, OPTIONS", delete_group},
-    fixed_path{"/actuator/erasures", management | for_managers, "GET, HEAD, OPTIONS, POST", handle_erasures},
-    fixed_path{"/actuator/backup", management, "POST, OPTIONS", start_backup},
-    fixed_path{"/actuator/faults", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, POST, DELETE", handle_faults},
+    fixed_path{"/actuator/erasures", management | for_managers, "GET, HEAD, OPTIONS, POST", handle_erasures, {}, {}, {"dryRun", "subjects"}},
+    fixed_path{"/actuator/backup", management, "POST, OPTIONS", start_backup, {}, {}, {"", "directory"}},
+    fixed_path{"/actuator/faults", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, POST, DELETE", handle_faults, {}, {}, {"", "*"}},
     fixed_path{"/actuator/faults/{id}", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, DELETE", handle_fault},
     fixed_path{"/isHealthy", public_access | no_store | is_fault, read_only, answer_is_healthy},
     fixed_path{"/makeZombie", public_access | no_store | is_fault | changes_by_get, read_only, make_zombie},
@@ -361,5 +361,7 @@ response describe_problems(const request& r, const std::string* slug) {
   for (const auto& kind : known) list.append("/problems/").append(kind.slug).append("\n");
   return {200, content::text, std::move(list)};
 }
+
+std::string health_status(const site& s, const request& r) { return overall_status(health_components(s, r)); }
 
 }  // namespace crema::http

@@ -19,10 +19,6 @@ constexpr std::uint64_t counted_matches_max = 1000, counted_with_cursor_max = 10
 // Each piece of such a file reads all rows again, so its pieces are larger.
 constexpr std::uint32_t csv_rows_per_full_sort = 10'000;
 
-std::uint32_t page_size_max_for(const site& s, const request& r) {
-  return r.has_budget ? std::min(s.settings.page_size_max, s.settings.budget.page_size_max) : s.settings.page_size_max;
-}
-
 problem as_parameter(const rejection& why) { return {problem_code::bad_parameter, why.detail, why.field}; }
 
 // An empty page would say that there is none.
@@ -132,7 +128,7 @@ action rows_as_csv(list_call l) {
   wanted.count_limit = 0;
   if (!one_page) {
     wanted.may_be_short = true;
-    wanted.limit = l.is_sum() ? l.s.settings.sum_rows_max : page_size_max_for(l.s, l.c->r);
+    wanted.limit = l.is_sum() ? l.s.settings.sum_rows_max : l.s.settings.page_size_max;
     if (std::exchange(l.paged.newest_page_first, false) || wanted.sort.empty()) wanted.sort = {{{}, false}};
   }
   response head{200, content::csv};
@@ -209,7 +205,7 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
 
 action read_collection(const site& s, const call_ptr& c, const resource_entry& entry) {
   if (const auto refused = authorize_read(s, *c, entry, nullptr)) return render(*refused, c->r);
-  const auto size_max = page_size_max_for(s, c->r);
+  const auto size_max = s.settings.page_size_max;
   auto paged = parse_paging(c->target, *entry.declared, nullptr, std::min(s.settings.page_size_default, size_max), size_max,
                             [&] { return time_zone_of(s, c->r); });
   if (!paged) return render(as_parameter(paged.why()), c->r);

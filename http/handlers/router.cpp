@@ -4,6 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "base/text/text.hpp"
+#include "core/health.hpp"
 #include "core/microservices.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
@@ -43,6 +45,35 @@ action handle_resource(const site& s, const call_ptr& c, const resource_entry& e
   return render(no_such_resource(), r);
 }
 
+std::vector<std::string> staff_roles_of(const system_declaration& system, const server_settings& settings) {
+  auto all = system.staff_roles;
+  all.insert(all.end(), settings.staff_roles.begin(), settings.staff_roles.end());
+  return all;
+}
+
+// An operator who misspells an option, or expects a dry run where there is none, must not get the action without it.
+std::optional<problem> reject_unknown_input(const site& s, const call& c, const fixed_path& path) {
+  if (!has(path.traits, path_trait::is_management) || is_reading(c.r.verb)) return std::nullopt;
+  const auto is_among = [](std::string_view known, const std::string& name) {
+    while (!known.empty())
+      if (const auto one = take(known, ' '); one == "*" || one == name) return true;
+    return false;
+  };
+  const auto why = [](std::string_view known) {
+    return known.empty() ? "this action takes none." : "this action takes only: " + std::string(known) + ".";
+  };
+  const auto& [parameters, fields] = path.inputs;
+  for (const auto& [name, text] : c.target.parameters)
+    if (!is_among(parameters, name) && (name != "shard" || !has(path.traits, path_trait::by_leader)))
+      return bad_parameter(name, why(parameters));
+  if (c.r.body.empty()) return std::nullopt;
+  const auto parsed = parse_body(c.r, s.settings.json_depth_max);
+  if (const auto* p = std::get_if<problem>(&parsed)) return *p;
+  for (const auto& field : std::get<json>(parsed).items())
+    if (!is_among(fields, field.key())) return invalid_field(field.key(), why(fields));
+  return std::nullopt;
+}
+
 action handle_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
   const auto& r = c->r;
   if (has(path.traits, path_trait::is_fault) && !s.settings.faults_enabled)
@@ -52,6 +83,7 @@ action handle_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
     if (const auto refused = s.auth.management.refuse(r)) return render(*refused, r);
   if (auto refused = reject_method(r, path.allow)) return std::move(*refused);
   if (const auto why = has(path.traits, path_trait::is_operation) ? reject_form(r) : std::nullopt) return render(*why, r);
+  if (const auto why = reject_unknown_input(s, *c, path)) return render(*why, r);
   if (!has(path.traits, path_trait::by_leader)) return path.answer(s, c);
   const bool is_spread = s.facade.faults_of_nodes() != nullptr || !s.shards.empty();
   const bool is_cluster_fault = has(path.traits, path_trait::is_fault) && is_spread && !r.from_node;
@@ -89,7 +121,7 @@ site::site(const server_settings& its_settings, const mounted& m, authenticator&
       table(facade.system(), paths),
       webhooks(facade.system(), m.webhooks),
       files(settings, facade.system().name),
-      staff_roles(staff_roles_of(facade.system())),
+      staff_roles(staff_roles_of(facade.system(), settings)),
       takes_anonymous(settings.anonymous &&
                       std::ranges::any_of(table.resources(), [](const auto& entry) { return has_anonymous_grants(*entry.declared); })) {
   for (auto* const shard : facade.shards())
@@ -251,22 +283,20 @@ response router::handle_server_wide(const request& r, std::span<const std::strin
     return {200, rows_media(r.accept), dump_json(json{{"_links", links}})};
   }
   if (path[0] == "problems") return describe_problems(r, path.size() > 1 ? &path[1] : nullptr);
-  if (path[1] == "health") return handle_health(path.size() > 2 ? path[2] : std::string_view());
+  if (path[1] == "health") return handle_health(r, path.size() > 2 ? path[2] : std::string_view());
   if (const auto refused = authorize_operator(first, r)) return render(*refused, r);
   return {200, content::metrics, first.facade.metrics()};
 }
 
-response router::handle_health(std::string_view which) const {
-  json document;
-  bool all_up = true;
+response router::handle_health(const request& r, std::string_view which) const {
+  json systems;
   for (const auto& m : all_) {
     const bool up = (which == "readiness" || m.facade.live()) && (which == "liveness" || m.ready());
-    all_up = all_up && up;
-    if (which.empty()) document["components"][m.prefix.substr(1)]["status"] = up ? "UP" : "DOWN";
+    systems[m.prefix.substr(1)]["status"] = !up ? "DOWN" : which.empty() ? health_status(m, r) : "UP";
   }
-  if (which.empty()) document["groups"] = {"liveness", "readiness"};
-  document["status"] = all_up ? "UP" : "DOWN";
-  return json_response(all_up ? 200 : 503, dump_json(document));
+  json document{{"status", overall_status(systems)}};
+  if (which.empty()) document.update({{"groups", {"liveness", "readiness"}}, {"components", systems}});
+  return json_response(document["status"] == "DOWN" ? 503 : 200, dump_json(document));
 }
 
 }  // namespace crema::http

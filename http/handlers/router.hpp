@@ -233,7 +233,7 @@ class router {
 
  private:
   response handle_server_wide(const request& r, std::span<const std::string> path) const;
-  response handle_health(std::string_view which) const;
+  response handle_health(const request& r, std::string_view which) const;
 
   std::deque<site> all_;
   std::vector<std::string> templates_;

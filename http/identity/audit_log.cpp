@@ -18,7 +18,6 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::uint32_t refusals_a_minute = 60;
 const std::string before_the_first(64, '0');
 
 std::runtime_error failure_reason(const std::filesystem::path& file, int error) {
@@ -29,7 +28,8 @@ bool is_refusal(unsigned status) { return status >= 400 && status < 500; }
 
 }  // namespace
 
-audit_log::audit_log(const std::filesystem::path& file) : previous_(before_the_first) {
+audit_log::audit_log(const std::filesystem::path& file, std::function<bool(const audit_entry&)> has_room)
+    : has_room_(std::move(has_room)), previous_(before_the_first) {
   std::ifstream in(file, std::ios::binary);
   for (std::string line; std::getline(in, line) && !in.eof();) {  // complete lines only: ignore one that a crash cut short
     previous_ = digest_of(line);
@@ -43,11 +43,7 @@ audit_log::~audit_log() { ::close(file_); }
 
 bool audit_log::note(const audit_entry& e) {
   const std::lock_guard lock(mutex_);
-  if (const auto minute = e.at_ms / 60'000; minute != minute_) {
-    minute_ = minute;
-    refusals_ = 0;
-  }
-  if (is_refusal(e.status) && ++refusals_ > refusals_a_minute) {
+  if (is_refusal(e.status) && !has_room_(e)) {
     ++omitted_;
     return true;
   }

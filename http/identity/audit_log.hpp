@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -22,23 +23,21 @@ struct audit_entry {
 
 class audit_log {
  public:
-  /// Opens the file for appending. Throws std::runtime_error on failure.
-  explicit audit_log(const std::filesystem::path& file);
+  /// Opens the file for appending. Anyone can cause refusals, so `has_room` is asked for each. Throws std::runtime_error.
+  audit_log(const std::filesystem::path& file, std::function<bool(const audit_entry&)> has_room);
   ~audit_log();
   audit_log(const audit_log&) = delete;
   audit_log& operator=(const audit_log&) = delete;
 
-  /// Returns false if the write failed. Anyone can cause denials, so only the first 60 per minute are logged; the next line counts the
-  /// omitted ones. Thread-safe; does not wait for the disk.
+  /// Returns false if the write failed. The next line counts the omitted refusals. Thread-safe; does not wait for the disk.
   bool note(const audit_entry& entry);
 
  private:
+  const std::function<bool(const audit_entry&)> has_room_;
   std::mutex mutex_;
   int file_ = -1;
   std::string previous_;  // digest of the last line
   std::int64_t end_ = 0;
-  std::int64_t minute_ = 0;
-  std::uint32_t refusals_ = 0;  // in this minute
   std::uint64_t omitted_ = 0;
 };
 

@@ -22,7 +22,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t seen_max = 10'000;
+constexpr std::size_t seen_max = 20'000;
 
 using process::c_deleter;
 using jws_ptr = std::unique_ptr<cjose_jws_t, c_deleter<cjose_jws_release>>;
@@ -181,7 +181,8 @@ verdict token_verifier::verify_credential(const std::string& token, std::int64_t
   if (!is_new) return v;
   const std::lock_guard lock(mutex_);
   if (revoked_.has(signed_text(token))) return {nullptr, "The token was revoked when its user signed out."};
-  if (seen_.size() >= seen_max) seen_.clear();
+  if (seen_.size() >= seen_max)  // only a part, or all users would have to be verified again at once
+    std::erase_if(seen_, [&, n = 0](const auto& s) mutable { return s.second->until_s <= now_s || ++n % 8 == 0; });
   if (keys_ == known) seen_.emplace(token, v.requester);
   return v;
 }

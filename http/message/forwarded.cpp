@@ -1,12 +1,11 @@
 #include "http/message/forwarded.hpp"
 
 #include <arpa/inet.h>
-#include <xxhash.h>
 
 #include <algorithm>
 #include <charconv>
-#include <cstring>
 #include <stdexcept>
+#include <utility>
 
 #include "base/text/text.hpp"
 
@@ -74,6 +73,15 @@ std::optional<address_bytes> parse_address(std::string_view text) {
   return bytes;
 }
 
+bool is_ipv4(const address_bytes& address) noexcept {
+  return prefix_of(address, 96) == address_bytes{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+}
+
+address_bytes prefix_of(address_bytes address, int bits) noexcept {
+  for (auto& byte : address) byte &= static_cast<std::uint8_t>(0xff00 >> std::clamp(std::exchange(bits, bits - 8), 0, 8));
+  return address;
+}
+
 address_list::address_list(const std::vector<std::string>& entries) {
   for (const auto& entry : entries) {
     const auto slash = entry.find('/');
@@ -95,13 +103,7 @@ address_list::address_list(const std::vector<std::string>& entries) {
 bool address_list::contains(std::string_view text) const {
   if (blocks_.empty()) return false;
   const auto address = parse_address(text);
-  if (!address) return false;
-  return std::any_of(blocks_.begin(), blocks_.end(), [&](const block& b) {
-    const auto whole = static_cast<std::size_t>(b.bits / 8);
-    if (std::memcmp(b.base.data(), address->data(), whole) != 0) return false;
-    const int rest = b.bits % 8;
-    return rest == 0 || ((b.base[whole] ^ (*address)[whole]) >> (8 - rest)) == 0;
-  });
+  return address && std::ranges::any_of(blocks_, [&](const block& b) { return prefix_of(b.base, b.bits) == prefix_of(*address, b.bits); });
 }
 
 bool is_authority(std::string_view text) noexcept {
@@ -186,12 +188,12 @@ std::string_view client_address(const request& r, const address_list& trusted) {
   std::string_view client = r.remote_address;
   while (!rest.empty()) {  // from the right: earlier entries came from the client
     const auto comma = rest.rfind(',');
-    const auto entry = trimmed(comma == std::string_view::npos ? rest : rest.substr(comma + 1));
+    auto entry = trimmed(comma == std::string_view::npos ? rest : rest.substr(comma + 1));
     if (entry.empty() && comma != std::string_view::npos) {
       rest = rest.substr(0, comma);
       continue;
     }
-    if (!parse_address(entry)) break;
+    if (!parse_address(entry) && !parse_address(entry = address_of_node(entry))) break;  // Azure's gateway adds the port
     client = entry;
     if (comma == std::string_view::npos || !trusted.contains(entry)) break;
     rest = rest.substr(0, comma);
@@ -204,12 +206,12 @@ bool was_forwarded(const request& r) noexcept {
          !r.x_forwarded_port.empty() || !r.x_forwarded_prefix.empty() || !r.x_real_ip.empty() || !r.via.empty();
 }
 
-std::uint64_t client_at(std::string_view address) {
+std::string anonymized(std::string_view address) {
   const auto bytes = parse_address(address);
-  if (!bytes) return XXH3_64bits(address.data(), address.size());
-  const bool v4 =
-      (*bytes)[10] == 0xff && (*bytes)[11] == 0xff && std::all_of(bytes->begin(), bytes->begin() + 10, [](auto b) { return b == 0; });
-  return XXH3_64bits(bytes->data(), v4 ? bytes->size() : 8);
+  if (!bytes) return {};
+  if (address.find(':') == std::string_view::npos) return std::string(address.substr(0, address.rfind('.'))) + ".0";
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  return inet_ntop(AF_INET6, prefix_of(*bytes, is_ipv4(*bytes) ? 120 : 48).data(), text.data(), text.size());
 }
 
 }  // namespace crema::http

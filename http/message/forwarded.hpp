@@ -19,6 +19,9 @@ namespace crema::http {
 /// An IPv4 or IPv6 address as 16 bytes (IPv4 mapped, so that ::ffff:10.0.0.1 and 10.0.0.1 are one).
 using address_bytes = std::array<std::uint8_t, 16>;
 std::optional<address_bytes> parse_address(std::string_view text);
+bool is_ipv4(const address_bytes& address) noexcept;
+/// Keeps so many of the 128 bits.
+address_bytes prefix_of(address_bytes address, int bits) noexcept;
 
 /// Addresses and CIDR blocks.
 class address_list {
@@ -64,7 +67,7 @@ server_address address_of(const request& r);
 
 /// The peer, or, behind trusted proxies, the last address in X-Forwarded-For that is not one of them.
 std::string_view client_address(const request& r, const address_list& trusted);
-/// Hashes a client address. IPv6 addresses are grouped by /64, since one client could use a new address for each request.
-std::uint64_t client_at(std::string_view address);
+/// The address without what identifies a household: its /24, or the /48 of IPv6.
+std::string anonymized(std::string_view address);
 
 }  // namespace crema::http

@@ -15,6 +15,7 @@
 #include "base/telemetry/trace_context.hpp"
 #include "core/json.hpp"
 #include "core/stored.hpp"
+#include "http/message/client_id.hpp"
 #include "http/message/version_scope.hpp"
 
 namespace crema::identity {
@@ -56,13 +57,14 @@ struct request {
   bool trusted_peer = false;     ///< X-Forwarded-* and Forwarded are trusted
   bool over_tls = false;         ///< or is sent there
   bool client_has_gone = false;  ///< the peer had disconnected when an operation_plan ended
-  bool has_budget = false;       ///< the client has no staff role
-  bool is_on_site = false;       ///< a stranger at an address that staff use
+  bool is_staff = false;
+  bool has_budget = false;  ///< it is not, and budgets are enabled
+  bool is_on_site = false;  ///< a stranger at an address that staff use
   trace_context trace;
   timestamp now;
-  time_format times = time_format::rfc3339;  ///< of `now` in an error
-  std::int64_t ticks_ms = 0;                 ///< monotonic, for time-based limits
-  std::uint64_t network = 0;                 ///< only if it is anonymous: a hash of the client's address, as client_at() has it
+  time_format times = time_format::rfc3339;                      ///< of `now` in an error
+  std::int64_t ticks_ms = 0;                                     ///< monotonic, for time-based limits
+  client_id network;                                             ///< only if it is anonymous: by its address
   std::shared_ptr<const identity::principal> session_principal;  ///< of a stored session; null: none, or invalid
   /// The row that a GET names, or that there is none, where the session has fetched it from another node.
   std::optional<std::optional<stored_row>> fetched;

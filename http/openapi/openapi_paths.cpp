@@ -5,6 +5,7 @@
 #include <crema/sender.hpp>
 #include "base/telemetry/time_series.hpp"
 #include "core/backlog.hpp"
+#include "core/forgotten.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
@@ -387,6 +388,7 @@ json event_names(const system_declaration& system) {
   std::vector<std::string> names;
   for (const auto& c : system.contexts)
     for (const auto& h : c.events) names.emplace_back(h.type->name);
+  names.emplace_back(person_forgotten::type_name);
   return one_of(names);
 }
 
@@ -570,12 +572,15 @@ void add_backlog_parameters(json& paths, const system_declaration& system) {
 }
 
 void add_management(json& paths, const server_settings& settings) {
-  const auto ignored =
-      described(body_of(as_json(json::object())), "Ignored. Its content type shows that no web page of another origin has sent it.");
+  const auto empty = described(body_of(as_json(schema_ref("emptyRequest"))),
+                               "An empty object. Its content type shows that no web page of another origin has sent it.");
   const auto add = [&](const char* method, const std::string& path, const std::string& summary, const json& responses,
                        std::vector<unsigned> problems, const char* body = nullptr) {
     operation o{{}, summary, responses, std::move(problems)};
-    if (std::string_view(method) == "post") o.body = body == nullptr ? ignored : body_of(as_json(schema_ref(body)));
+    if (std::string_view(method) == "post") o.body = body == nullptr ? empty : body_of(as_json(schema_ref(body)));
+    if (std::string_view(method) != "get")  // for input that it does not understand
+      for (const unsigned status : {400U, 415U, 422U})
+        if (std::ranges::count(o.problems, status) == 0) o.problems.push_back(status);
     paths[path][method] = managing(std::move(o), settings);
   };
   const auto done = [](const char* description, const char* schema) { return ok(description, as_json(schema_ref(schema))); };
@@ -600,6 +605,7 @@ void add_management(json& paths, const server_settings& settings) {
   add("get", "/actuator/erasures", "Erasures of personal data", done("The newest comes first.", "erasures"), {});
   add("post", "/actuator/erasures", "Forget a person", {{"202", answer("The erasure has begun.", as_json(schema_ref("erasure")))}},
       {415, 422}, "erasureRequest");
+  paths["/actuator/erasures"]["post"]["parameters"].push_back(query("dryRun", boolean_schema, "Only find what would be erased."));
   add("post", "/actuator/backup", "Take a backup", done("The copy is complete.", "backup"), {409, 415, 422}, "backupRequest");
   if (!settings.faults_enabled) return;  // then these paths are not there
   const auto fault = schema_ref("fault");

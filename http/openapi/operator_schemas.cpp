@@ -46,7 +46,7 @@ void add_trace_schemas(json& all) {
 
 // Which components there are depends on the node: one that follows in a cluster has no actors.
 json health_schema() {
-  const members status{"status", up};
+  const members status{"status", up}, up_or_degraded{"status", one_of({"UP", "DEGRADED"})};
   const std::vector<members> components = {
       {"journal", object({status, {"queue", number}}, {{"problems", list_of(text)}})},
       {"storage",
@@ -60,22 +60,24 @@ json health_schema() {
                           {"stuck", several("stuckStep")}})},
       {"outbox", object({status, {"full", list_of(text)}, {"limit", number}})},
       {"notifications", object({status, {{"failingReceivers", "waitingForRetry"}, number}})},
-      {"services",
-       object({{"status", one_of({"UP", "DEGRADED"})}, {"problems", list_of(text)}}, {{"details", several("externalService")}})},
+      {"services", object({up_or_degraded, {"problems", list_of(text)}}, {{"details", several("externalService")}})},
       {"clock", object({status, {"jumps", number}},
                        {{"lastJump", object({{"at", text}, {"byMs", number}})}, {{"machineOffsetMs", "recordsAheadMs"}, number}})},
       {"builds", object({status, {"unfinished", several("build")}})},
       {"asks", object({status, {"openCircuits", list_of(number)}})},
-      {"views", object({status, {"details", map_of(object({{"behind", number}, {"silentShards", list_of(number)}}))}})},
-      {"viewCopy", object({status, {"connected", boolean_schema}}, {{"behind", number}})},
+      {"duties", object({up_or_degraded,
+                         {"problems", list_of(text)},
+                         {"details", map_of(object({up_or_degraded}, {{{"succeededUntil", "dueAt", "lastError"}, text}}))}})},
+      {"versions", object({{"status", one_of({"DEGRADED"})}, {"problems", list_of(text)}})},
+      {"viewCopy", object({up_or_degraded, {"connected", boolean_schema}}, {{"behind", number}})},
       {"budgets", object({{"status", one_of({"DEGRADED"})}, {"details", map_of(text)}})},
-      {"backup", object({{"status", one_of({"UP", "DEGRADED"})}, {"problems", list_of(text)}}, {{"ageMs", number}})},
+      {"backup", object({up_or_degraded}, {{"ageMs", number}, {"appendOnly", boolean_schema}})},
       {"certificates", object({{"status", one_of({"DEGRADED"})}, {"problems", list_of(text)}})},
       {"contexts", object({status, {"details", map_of(one_of({"UP", "STOPPED"}))}})},
       {"security", object({status, {"insecure", boolean_schema}})},
       {"microservices", object({status, {"details", map_of(up)}})},
       {"cluster", schema_ref("cluster")}};
-  return object({status, {"groups", list_of(text)}, {"components", object({}, components)}});
+  return object({{"status", one_of({"UP", "DEGRADED", "DOWN"})}, {"groups", list_of(text)}, {"components", object({}, components)}});
 }
 
 json circuit_schema() { return one_of({"CLOSED", "OPEN", "HALF_OPEN"}); }
@@ -205,6 +207,7 @@ void add_cluster_schemas(json& all) {
   all["clusterNode"] = object({{{"node", "address"}, text}, {"role", role}, {"drained", boolean_schema}},
                               {{"connection", up},
                                {{"connectionSinceMs", "roundTripUs", "upMs", "diskFreeBytes", "behind"}, number},
+                               {"timeZoneRules", text},
                                {{"lastError", "version", "microservice"}, text},
                                {"load", decimal},
                                {"stop", described(stop, "Whether a drained node can be stopped.")},
@@ -268,7 +271,9 @@ void add_book_schemas(json& all) {
   all["bookDifference"] = object({status, {{"of", "since"}, text}, {{"left", "right"}, number}});
   all["countedBook"] =
       object({status, {{"name", "says"}, text}, sides, {{"open", "broken"}, number}, {"differences", several("bookDifference")}},
-             {{"groups", number}});
+             {{"groups", number},
+              {"comparedUntil", described(text, "The outside records have been read up to this time.")},
+              {"overdue", described(text, "Why the book is not known to balance.")}});
   const auto books = object(
       {status, {{"upTo", "behind", "pendingSeconds"}, number}, {"at", {{"type", {"string", "null"}}}}, {"books", several("countedBook")}});
   all["books"] = with_example(books, json_or_throw(R"({
@@ -294,16 +299,18 @@ void add_group_schemas(json& all) {
 json operator_schemas() {
   json all = {{"health", health_schema()}, {"history", time_series_schema()}, {"setting", setting_schema()}};
   all["status"] = object({{"status", up}});
-  all["info"] = object({{{"name", "version", "system"}, text}, {{"contexts", "unused"}, list_of(text)}, {"collections", map_of(text)}});
+  all["info"] = object(
+      {{{"name", "version", "system", "timeZoneRules"}, text}, {{"contexts", "unused"}, list_of(text)}, {"collections", map_of(text)}});
   all["permission"] = object({{"role", text}, {"may", list_of(text)}}, {{"own", text}});
   all["permissions"] = object({{"asked", boolean_schema}, {"collections", map_of(several("permission"))}});
   all["erasureRequest"] = object({{"subjects", list_of(text)}});
   all["erasure"] = object({{{"id", "requestedAt"}, text},
-                           {"state", one_of({"searching", "redacting", "rechecking", "purging", "complete"})},
+                           {"state", one_of({"searching", "redacting", "rechecking", "purging", "complete", "previewed"})},
                            {"aggregates", number},
-                           {"waitsFor", list_of(text)}});
+                           {"waitsFor", list_of(text)}},
+                          {{"wouldErase", described(list_of(text), "Only of a dry run: the paths of the person's resources.")}});
   all["erasures"] = object({{"fields", list_of(text)}, {"erasures", several("erasure")}});
-  all["backupRequest"] = all["backup"] = open_object({{"directory", described(not_empty, "A new or empty directory.")}}, {});
+  all["backupRequest"] = all["backup"] = object({{"directory", described(not_empty, "A new or empty directory.")}});
   add_trace_schemas(all);
   add_supervision_schemas(all);
   add_actor_schemas(all);

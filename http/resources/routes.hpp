@@ -59,6 +59,11 @@ struct fixed_path {
   // For the OpenAPI document, where a GET takes nothing and answers JSON:
   std::string_view summary = {};
   std::string_view schema = {};  ///< "books", of operator_schemas.cpp; "context[]": a list of them. Empty: the document says more of it
+  /// What a management action takes, as names with spaces between. "*": its handler checks them.
+  struct input_names {
+    std::string_view parameters = {}, fields = {};
+  };
+  input_names inputs = {};
 };
 
 struct resource_entry {

@@ -154,6 +154,7 @@ struct context_declaration {
   std::function<bool(const void* state)> archived;                  ///< set: such a state is 404 and leaves the collection
   std::string bulkhead;  ///< the name under which its bulkhead is configured; by default the context's name
   bool is_reference_data = false;
+  bool keeps_timers_after_erasure = false;
   std::optional<std::size_t> time_zone_field;             ///< see context_builder::sets_time_zone
   std::string stored_name;                                ///< the name under which it was first stored
   stored_id id{};                                         ///< of stored_name; set by system_declaration::identify()
@@ -365,6 +366,7 @@ struct book_declaration {
   std::uint16_t context = 0;    ///< records the left side's events; the book uses its aggregate numbers
   std::vector<book_entry> entries{};
   bool spans_microservices = false;  ///< set by the deployment
+  std::string compared_by{};         ///< see book_builder::compared_by
 
   /// Whether an event may count under the number of an aggregate in another shard.
   bool may_cross_shards() const noexcept {
@@ -383,6 +385,7 @@ class system_declaration {
   std::vector<view_declaration> views;
   std::vector<setting_declaration> settings;
   std::vector<book_declaration> books;
+  std::vector<std::string> staff_roles;                        ///< see system_builder::staff_roles
   std::vector<std::string> modules;                            ///< see system_builder::needs_module
   std::vector<std::pair<std::string, bool>> event_attributes;  ///< extra members of every object in the event feed
   bool is_spring_compatible = false;                           ///< see system_builder::spring_compatible
@@ -408,7 +411,7 @@ class system_declaration {
   /// The first sweep that sends this command to this context, or nullptr.
   const sweep_declaration* sweep_of(const context_declaration& receiver, const record_type& command) const noexcept;
   /// Commands, events, states, rows, calls and removed types by their stored names, and the ids of the contexts.
-  type_catalog catalog() const;
+  type_catalog catalog(newer_data newer = newer_data::refuse) const;
   /// Every record type that can reach the disk, each once.
   std::vector<const record_type*> all_types() const;
   /// The formats of all fields, at any depth, each once.

@@ -107,13 +107,14 @@ struct field_spec {
   bool has_list = false;     ///< it is a list, or contains one at any depth
   bool has_literal = false;  ///< likewise
   const text_format* format = nullptr;
-  bool nullable = false;   ///< null is a value (std::optional member)
-  bool required = false;   ///< must be sent by the caller
-  bool hidden = false;     ///< stored, but omitted from responses
-  bool omittable = false;  ///< in a partial update: absent means unchanged, so null is rejected
-  bool sparse = false;     ///< omitted from responses while null
-  bool personal = false;   ///< personal data, erased by `crema forget`
-  bool is_money = false;   ///< a record of the parts "amount" and "currency" (money.hpp)
+  bool nullable = false;     ///< null is a value (std::optional member)
+  bool required = false;     ///< must be sent by the caller
+  bool hidden = false;       ///< stored, but omitted from responses
+  bool omittable = false;    ///< in a partial update: absent means unchanged, so null is rejected
+  bool sparse = false;       ///< omitted from responses while null
+  bool personal = false;     ///< personal data, erased by `crema forget`
+  bool identifying = false;  ///< see identifies_person()
+  bool is_money = false;     ///< a record of the parts "amount" and "currency" (money.hpp)
   std::int64_t min = std::numeric_limits<std::int64_t>::min();
   std::int64_t max = std::numeric_limits<std::int64_t>::max();
   std::size_t min_length = 0;              ///< characters (Unicode code points), as a JSON Schema counts
@@ -173,6 +174,9 @@ struct field_spec {
   field_spec&& mandatory() && { return with(required, true); }
   field_spec&& hide() && { return with_flag(&field_spec::hidden); }
   field_spec&& is_personal() && { return with_flag(&field_spec::personal); }
+  /// Aggregates that were created with the same text or number here are one person's, so an erasure follows it from one to the others.
+  /// Use it only for a value that the sender has proven, or that staff enter. It erases nothing by itself: see is_personal().
+  field_spec&& identifies_person() && { return with(identifying, true); }
   field_spec&& with_format(const text_format& f) &&;
   field_spec&& allow_omitted() && { return with(omittable, true); }
   /// For an optional field that few records have. JSON answers leave it out while it is null.
@@ -553,10 +557,14 @@ class value {
   object_ptr data_;
 };
 
+/// What a reader does with data that only a newer version declares. A reader that stores or passes on what it reads must refuse it.
+enum class newer_data : std::uint8_t { refuse, skip_fields, skip_fields_and_types };
+
 /// Translates between stored names and ids and a declaration (system_declaration::catalog).
 struct type_catalog {
   std::unordered_map<std::string_view, const record_type*> by_stored_name;
   std::vector<stored_id> contexts{};  ///< by index
+  newer_data newer = newer_data::refuse;
 };
 
 /// Read-only fields that a client sent back with a command. They must still match the aggregate's state.

@@ -25,14 +25,23 @@ struct due_time {
   const system_settings* settings = nullptr;
 };
 
+/// How far the work has come that a schedule begins.
+struct work_progress {
+  std::optional<timestamp> succeeded_until{};  ///< the work is overdue an hour after the next due time
+  std::optional<timestamp> due_at{};           ///< an earlier deadline
+  std::string last_error{};                    ///< if empty, that of a call that is being retried is shown
+};
+
 struct schedule_declaration {
   std::string name;  ///< unique in the system, and stored: a schedule with a new name starts over
   const record_type* command = nullptr;
   std::function<value(const due_time&)> make{};  ///< an empty value: nothing is sent
   bool has_calendar = true;                      ///< false: it has no settings, and fires only after a restore
   bool fires_after_restore = false;
-  std::uint32_t catches_up = 1;  ///< how many of the due times that were missed are sent
-  std::uint64_t to = 0;          ///< the receiver's number; 0: the command's key finds it, or it is new
+  std::uint32_t catches_up = 1;                 ///< how many of the due times that were missed are sent
+  std::uint64_t to = 0;                         ///< the receiver's number; 0: the command's key finds it, or it is new
+  const record_type* progress_state = nullptr;  ///< see schedule_builder::progress_from
+  std::function<work_progress(const void* state)> progress{};
 
   std::string cron_setting() const { return name + ".cron"; }
   std::string time_zone_setting() const { return name + ".timeZone"; }

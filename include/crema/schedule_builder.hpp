@@ -34,6 +34,15 @@ class schedule_builder : detail::builder_base {
     self().fires_after_restore = true;
     return *this;
   }
+  /// Makes the work that the command begins a duty under the schedule's name, so that health reports it when it is overdue. The receiver's
+  /// context must have one aggregate. read(const State&) → work_progress
+  template <record State, class Read>
+  schedule_builder& progress_from(Read read) {
+    once("progress_from");
+    self().progress_state = &type_of<State>();
+    self().progress = [read](const void* state) -> work_progress { return read(*static_cast<const State*>(state)); };
+    return *this;
+  }
 
  private:
   schedule_declaration& self() { return system_->schedules.at(at_); }

@@ -214,6 +214,11 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     self().ignored_fields.emplace_back(&type_of<Event>(), detail::position_of<Event>(member));
     return *this;
   }
+  /// An erasure cancels the named timers of a person's aggregates. Exempt those that end a process, such as the expiry of a payment.
+  context_builder& keeps_timers_after_erasure() {
+    self().keeps_timers_after_erasure = true;
+    return *this;
+  }
   /// Raise it (from 1) when `evolve` or `archived` changes its logic: the states are then folded again from their events, while the node
   /// serves (docs/schema-evolution.md).
   context_builder& version(std::uint32_t logic_version) {
@@ -671,6 +676,13 @@ class book_builder : detail::builder_base {
     (add(book_side::right, lines, by.number), ...);
     return *this;
   }
+  /// One side comes from outside, through the work of this schedule (schedule_builder::progress_from). The book then says up to when it was
+  /// compared, and is not balanced while that work is overdue.
+  book_builder& compared_by(std::string schedule) {
+    once("compared_by");
+    self().compared_by = std::move(schedule);
+    return *this;
+  }
 
  private:
   static constexpr std::string_view sums_misplaced = "has a side to which sums does not apply; write .sums(…).left(…).right(…)";
@@ -759,6 +771,10 @@ class system_builder {
     return {system_, system_.books.size() - 1, {}};
   }
 
+  /// These roles are staff, like managers and operators: they have no budget, and an erasure leaves their names. All others are customers.
+  void staff_roles(const std::vector<std::string>& roles) {
+    system_.staff_roles.insert(system_.staff_roles.end(), roles.begin(), roles.end());
+  }
   void setting(setting_declaration s) { system_.settings.push_back(std::move(s)); }
   /// A program without this module refuses to serve the system. A module's declare() calls it.
   void needs_module(std::string name) { system_.modules.push_back(std::move(name)); }

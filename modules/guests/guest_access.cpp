@@ -17,6 +17,15 @@ std::string_view single_value(const http::request& r, std::string_view name) {
   return std::ranges::find_if(r.all_headers, has_name)->value;
 }
 
+std::int64_t number_of(const http::client_id& address) {
+  std::uint64_t number = 0, room = guest_network::count;
+  for (std::size_t level = 1; const auto shift : guest_network::shifts) {
+    number |= (address.groups[level++] % (room >> shift)) << shift;
+    room = std::uint64_t{1} << shift;
+  }
+  return static_cast<std::int64_t>(number);
+}
+
 }  // namespace
 
 std::optional<http::problem> guest_access::identify(http::call& c) const {
@@ -38,8 +47,7 @@ void guest_access::complete_command(const http::site& s, const http::call& c, va
   if (!s.is_anonymous(c.r)) return;
   const auto& digest = c.requester->claims.at(std::string(guest_digest::field_name)).get_ref<const std::string&>();
   http::fill_hidden(command, guest_digest::field_name, std::string_view(digest));
-  http::fill_hidden(command, guest_network::field_name,
-                    c.r.is_on_site ? guest_network::on_site : static_cast<std::int64_t>(c.r.network % guest_network::count));
+  http::fill_hidden(command, guest_network::field_name, c.r.is_on_site ? guest_network::on_site : number_of(c.r.network));
 }
 
 }  // namespace crema::guests

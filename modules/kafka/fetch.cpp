@@ -120,12 +120,14 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
     answer();
   }
 
+  std::uint64_t revision_of(const fetched_partition& p) const { return r_->at.events.index_of(*p.of, p.partition).revision(); }
+
   bool take_read_ahead() {
     bool fits = false;
     for (auto& ahead : std::exchange(r_->from->read_ahead, {}))
       for (auto& p : wanted_)
         if (ahead.count > 0 && p.why == error::none && p.of == ahead.of && p.partition == ahead.partition && p.offset == ahead.offset &&
-            p.bytes_max >= ahead.bytes_max) {
+            p.bytes_max >= ahead.bytes_max && ahead.revision == revision_of(p)) {
           p = std::move(ahead);
           fits = true;
           break;
@@ -139,7 +141,10 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
     const bool is_behind = take_read_ahead() || !read_partitions(*r_, wanted_);
     answer();
     if (!is_behind) return;
-    for (auto& p : wanted_) p.offset += std::exchange(p.count, 0);
+    for (auto& p : wanted_) {
+      p.offset += std::exchange(p.count, 0);
+      if (p.why == error::none) p.revision = revision_of(p);
+    }
     if (!read_partitions(*r_, wanted_)) r_->from->read_ahead = std::move(wanted_);
   }
 

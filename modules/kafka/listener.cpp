@@ -5,6 +5,8 @@
 
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
+#include "http/access/scope.hpp"
+#include "http/connection/payer.hpp"
 #include "http/connection/transport.hpp"
 #include "modules/kafka/requests.hpp"
 
@@ -38,6 +40,7 @@ struct sockets : std::enable_shared_from_this<sockets> {
   net::basic_socket_acceptor<http::tcp, http::executor> acceptor{io.get_executor()};
   http::timer accept_pause{io.get_executor()};
   std::set<std::shared_ptr<connection>> open;
+  std::size_t of_consumers = 0;  // of these
   std::thread thread;
 };
 
@@ -50,17 +53,22 @@ class connection : public std::enable_shared_from_this<connection> {
   }
 
   void start() {
-    if (owner_.open.size() >= owner_.shared.settings.connections_max) return refuse("The limit kafka.connectionsMax is reached.");
     owner_.open.insert(shared_from_this());
     owner_.open_gauge.add(1);
     close_after(limits().request_read_timeout_ms);  // not extended until the client is authenticated
     is_authenticated_ = !owner_.shared.auth.asks();
+    if (!is_authenticated_ && limits().budget.enabled)
+      pay_as(http::client_at(client_->host));
+    else if (!become_consumer())
+      return;
     const auto tls = owner_.http_server.tls();
     if (!tls) return read_size();
-    socket_.async_open(tls, [this, self = shared_from_this()](const error_code& ec) {
-      if (ec) return refuse("TLS failed: " + ec.message() + "; set security.protocol to SSL or SASL_SSL.");
-      client_->certificate_name = socket_.name_of_peer();
-      read_size();
+    in_turn(http::handshake_ms, [this, tls] {
+      socket_.async_open(tls, [this, self = shared_from_this()](const error_code& ec) {
+        if (ec) return refuse("TLS failed: " + ec.message() + "; set security.protocol to SSL or SASL_SSL.");
+        client_->certificate_name = socket_.name_of_peer();
+        read_size();
+      });
     });
   }
 
@@ -68,11 +76,56 @@ class connection : public std::enable_shared_from_this<connection> {
     client_->may_have_executed = true;
     socket_.close();
     deadline_.cancel();
+    if (payer_) std::exchange(payer_, {}).shares->remove(holder_, http::steady_ms());
+    if (std::exchange(is_consumer_, false)) --owner_.of_consumers;
     if (owner_.open.erase(shared_from_this()) > 0) owner_.open_gauge.add(-1);
   }
 
  private:
   const http::server_settings& limits() const { return owner_.http_server.settings; }
+
+  // Returns a function for any thread that runs its argument on the listener's, unless the connection is gone.
+  auto back_on_thread() {
+    return [owner = owner_.weak_from_this(), weak = weak_from_this()](std::function<void()> then) {
+      if (const auto all = owner.lock())
+        net::post(all->io, [weak, then = std::move(then)] {
+          if (const auto self = weak.lock(); self && !self->client_->may_have_executed) then();
+        });
+    };
+  }
+
+  // Until it turns out to be staff, a client has the same share of the node as it would have by HTTP.
+  void pay_as(const http::client_id& who, std::size_t request_bytes = 0) {
+    if (!payer_) on_evicted_ = [this, later = back_on_thread()] { later([this] { refuse("It has the most open connections."); }); };
+    payer_ = {&owner_.http_server.shares, who};
+    payer_.shares->hold(holder_, who, http::connection_bytes(owner_.http_server.tls() != nullptr) + request_bytes, http::steady_ms());
+  }
+
+  bool become_consumer() {
+    if (payer_) std::exchange(payer_, {}).shares->remove(holder_, http::steady_ms());
+    if (owner_.of_consumers >= owner_.shared.settings.connections_max) return refuse("The limit kafka.connectionsMax is reached."), false;
+    ++owner_.of_consumers;
+    return is_consumer_ = true;
+  }
+
+  bool note_requester(const identity::principal& requester) {
+    const auto has_staff_role = [&](const feed::topic& t) { return http::is_staff(requester, t.declared->staff_roles); };
+    if (http::is_staff(requester, limits().staff_roles) || std::ranges::any_of(owner_.shared.events.topics().all(), has_staff_role))
+      return become_consumer();
+    return pay_as(http::user_named(identity::stable_name_of(requester))), true;
+  }
+
+  // No meter runs on this thread, so the cost is estimated.
+  void in_turn(double processor_ms, std::function<void()> work) {
+    if (!payer_) return work();
+    payer_.shares->enter(holder_, payer_.client, {}, http::steady_ms(), [=, this, later = back_on_thread()](const auto&) {
+      later([=, this] {
+        payer_.charge(processor_ms);
+        work();
+        if (payer_) payer_.shares->leave_requests(holder_, http::steady_ms());
+      });
+    });
+  }
 
   void refuse(const std::string& why) {
     owner_.warn(client_, why);
@@ -115,20 +168,21 @@ class connection : public std::enable_shared_from_this<connection> {
       return refuse(std::string("It is longer than ") + (is_authenticated_ ? "kafka.requestBytesMax" : "http.headerBytesMax") +
                     " allows, or it is another protocol, such as TLS or HTTP.");
     if (is_authenticated_) close_after(limits().request_read_timeout_ms);
+    if (payer_) pay_as(payer_.client, size);
     bytes_.resize(size);
-    fill(0, &connection::hand_over);
+    fill(0, &connection::await_turn);
+  }
+
+  void await_turn() {
+    constexpr double request_ms = 0.2;
+    in_turn(request_ms, [this] { hand_over(); });
   }
 
   // The answer may come when the connection or the listener is gone.
   void hand_over() {
     is_waiting_ = true;
     if (is_authenticated_) watch_peer();
-    const auto send = [owner = owner_.weak_from_this(), weak = weak_from_this()](reply made) {
-      if (const auto all = owner.lock())
-        net::post(all->io, [weak, made = std::move(made)] {
-          if (const auto self = weak.lock()) self->write(made);
-        });
-    };
+    const auto send = [this, later = back_on_thread()](reply made) { later([this, made = std::move(made)] { write(made); }); };
     owner_.shared.events.post(
         [r = std::make_shared<request>(owner_.shared, client_, send), frame = std::exchange(bytes_, {})] { handle(r, frame); });
   }
@@ -136,6 +190,7 @@ class connection : public std::enable_shared_from_this<connection> {
   void write(const reply& made) {
     is_waiting_ = false;
     if (made.bytes.size == 0) return close();
+    if (payer_ && made.requester && !note_requester(*made.requester)) return;
     is_authenticated_ = is_authenticated_ || made.is_authenticated;
     if (is_authenticated_) close_after(limits().write_timeout_ms);
     socket_.async_write(
@@ -148,6 +203,10 @@ class connection : public std::enable_shared_from_this<connection> {
   http::timer deadline_;
   const std::shared_ptr<client> client_ = std::make_shared<client>();  // the feed's thread has it from the first request on
   std::string bytes_;                                                  // being read
+  http::payer payer_;
+  std::function<void()> on_evicted_;
+  http::fair_shares::holder holder_{[this](http::budget) { on_evicted_(); }};
+  bool is_consumer_ = false;  // it counts against kafka.connectionsMax
   bool is_authenticated_ = false;
   bool is_waiting_ = false;  // for an answer
 };

@@ -101,7 +101,8 @@ void take_bare_token(request& r, std::string_view frame) {
   static constexpr char empty_frame[4] = {};
   r.name = "SaslHandshake";
   if (sign_in(r, frame).empty())
-    std::exchange(r.send, nullptr)({.bytes = {{std::shared_ptr<void>(), empty_frame}, sizeof empty_frame}, .is_authenticated = true});
+    std::exchange(r.send, nullptr)(
+        {.bytes = {{std::shared_ptr<void>(), empty_frame}, sizeof empty_frame}, .is_authenticated = true, .requester = r.requester});
 }
 
 void sasl_authenticate(const request_ptr& r) {
@@ -407,7 +408,7 @@ request::~request() {
 
 void request::answer(const tree& response, bool closes) {
   auto bytes = encode_response(api, version, correlation, response);
-  std::exchange(send, nullptr)({std::move(bytes), closes, requester != nullptr || !at.auth.asks()});
+  std::exchange(send, nullptr)({std::move(bytes), closes, requester != nullptr || !at.auth.asks(), requester});
 }
 
 void request::warn(const std::string& why) const {

@@ -73,7 +73,8 @@ struct fetched_partition {
   std::size_t bytes_max = 0;
   error why = error::none;
   std::string records = {};
-  std::uint64_t count = 0;  ///< of the records
+  std::uint64_t count = 0;     ///< of the records
+  std::uint64_t revision = 0;  ///< of their shard, before they were read ahead
 };
 
 /// The state of one connection.
@@ -92,6 +93,7 @@ struct reply {
   encoded_frame bytes;
   bool closes = false;            ///< the connection, after these bytes
   bool is_authenticated = false;  ///< authenticated, or no authentication is required
+  http::principal_ptr requester = {};
 };
 
 /// A request that goes without an answer ends its connection. The client then connects again, perhaps to another node.

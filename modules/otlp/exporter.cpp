@@ -10,6 +10,7 @@
 #include <random>
 #include <utility>
 
+#include "base/process/backoff.hpp"
 #include "base/telemetry/log.hpp"
 #include "core/json.hpp"
 
@@ -226,6 +227,8 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
 
   void start() { wait(settings_.interval); }
 
+  telemetry::duty duty() const { return progress_.report(duty_name, now_ms(), settings_.interval + std::chrono::minutes(1)); }
+
   void stop() {
     if (std::exchange(stopped_, true)) return;
     auto ended = all_ended_.get_future();
@@ -240,6 +243,12 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
 
  private:
   using steady = std::chrono::steady_clock;
+  static constexpr char duty_name[] = "spanExport";
+  static std::int64_t now_ms() { return std::chrono::duration_cast<milliseconds>(steady::now().time_since_epoch()).count(); }
+  static std::string error_in(const outbound::answer& a) {
+    return a.status != 0 ? "the collector answered " + std::to_string(a.status) : a.failure_reason;
+  }
+
   struct queued {
     std::size_t source = 0;
     telemetry::span what;
@@ -267,6 +276,7 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     queue_.erase(queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(n));
     if (!batch_.empty()) return send();
     if (stopping_) return end();
+    if (!has_failed_) progress_.succeed(duty_name, now_ms());
     wait(settings_.interval);
   }
 
@@ -298,6 +308,8 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     if (ended_) return;  // it went with its connection
     is_in_flight_ = false;
     const bool taken = a.status >= 200 && a.status < 300;
+    has_failed_ = !taken;
+    taken ? progress_.succeed(duty_name, now_ms()) : progress_.fail(duty_name, error_in(a));
     if (!taken) failed_posts_.add();
     if (!taken && may_be_tried_again(a.status) && tries_ < settings_.tries_max && !stopping_) return try_again(a);
     (taken ? exported_ : dropped_).add(static_cast<double>(batch_.size()));
@@ -308,19 +320,15 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     wait(settings_.interval);
   }
 
-  // Exponential backoff, with up to half subtracted as jitter. Waits longer if the collector asks.
+  // Waits longer if the collector asks.
   void try_again(const outbound::answer& a) {
-    const auto doubled = settings_.retry_min * (std::int64_t{1} << std::min(tries_ - 1, 20U));
-    const auto longest = std::min<milliseconds>(doubled, settings_.retry_max);
-    const auto jittered = longest - milliseconds(std::uniform_int_distribution<std::int64_t>(0, longest.count() / 2)(random_));
+    const auto jittered = process::backoff(tries_, settings_.retry_min, settings_.retry_max, random_());
     wait(std::min(std::max(jittered, a.retry_after.value_or(milliseconds(0))), settings_.retry_max));
   }
 
   void say_dropped(const outbound::answer& a) const {
     telemetry::log(telemetry::level::warn, "a batch of spans was dropped; see trace.otlp.url",
-                   {{"spans", std::to_string(batch_.size())},
-                    {"tries", std::to_string(tries_)},
-                    {"reason", a.status != 0 ? "the collector answered " + std::to_string(a.status) : a.failure_reason}});
+                   {{"spans", std::to_string(batch_.size())}, {"tries", std::to_string(tries_)}, {"reason", error_in(a)}});
   }
 
   void begin_to_stop() {
@@ -345,6 +353,8 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
   std::deque<queued> queue_;
   std::vector<queued> batch_;  // on its way, or to be tried again
   unsigned tries_ = 0;         // of the batch
+  telemetry::duty_progress progress_{now_ms()};
+  bool has_failed_ = false;  // the last request
   bool is_in_flight_ = false;
   bool stopping_ = false, ended_ = false;
   steady::time_point ends_;
@@ -361,5 +371,7 @@ exporter::exporter(std::shared_ptr<outbound::client> by, const exporter_settings
 exporter::~exporter() { stop(); }
 
 void exporter::stop() { worker_->stop(); }
+
+telemetry::duty exporter::duty() const { return worker_->duty(); }
 
 }  // namespace crema::otlp

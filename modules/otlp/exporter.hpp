@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "app/outbound/client.hpp"
+#include "base/telemetry/duty.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
 
@@ -68,6 +69,8 @@ class exporter {
 
   /// Sends the remaining batches without retries, for at most stop_limit. Safe to call twice.
   void stop();
+  /// It has succeeded up to the last time at which the collector accepted a batch, or nothing was left to send. Thread-safe.
+  telemetry::duty duty() const;
 
  private:
   class worker;

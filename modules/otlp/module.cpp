@@ -14,6 +14,7 @@ class export_task final : public module_task {
   export_task(const exporter_settings& settings, std::vector<span_source> sources, const process_parts& parts)
       : exporter_(parts.client(), settings, std::move(sources), parts.metrics) {}
 
+  std::vector<telemetry::duty> duties() const override { return {exporter_.duty()}; }
   void on_stopped() override { exporter_.stop(); }
 
  private:

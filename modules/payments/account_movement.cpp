@@ -13,21 +13,32 @@ namespace {
 
 using movement_step = step<account_movement>;
 
-void set_difference(account_movement& s, item_kind kind, std::int64_t amount) {
-  s.open_items.clear();
-  if (amount != 0) s.open_items.push_back({kind, {amount, s.amount.currency}, {item_resolution::accept}});
-  s.comparison = amount == 0 ? comparison_status::equal : comparison_status::different;
+constexpr std::int64_t itemized_within_ms = 7 * 24 * 3'600'000;
+
+bool lacks_parts(const account_movement& s) { return s.is_itemized && !s.breakdown; }
+
+void summarize(account_movement& s) {
+  s.comparison = !s.open_items.empty() ? comparison_status::different : lacks_parts(s) ? comparison_status::due : comparison_status::equal;
+}
+
+void close_item(account_movement& s, item_kind kind) {
+  std::erase_if(s.open_items, [&](const open_item& item) { return item.kind == kind; });
+  summarize(s);
+}
+
+void put_item(account_movement& s, item_kind kind, std::int64_t amount, const std::string& explanation) {
+  close_item(s, kind);
+  s.open_items.push_back({kind, {amount, s.amount.currency}, {item_resolution::accept}, explanation});
+  summarize(s);
 }
 
 void list_parts_if_due(movement_step& d) {
-  if (d.s.comparison != comparison_status::due || d.s.is_listing || d.s.mode != mode_in(*d.g.settings)) return;
+  if (!lacks_parts(d.s) || d.s.is_listing || d.s.mode != mode_in(*d.g.settings)) return;
   d.record<payout_listing_began>();
   d.call<list_payout>(statement_source::list, cursor{});
 }
 
 outcome with_book_entries(const account_movement& before, movement_step&& d) {
-  if (before.reason.empty() && !d.s.reason.empty()) d.record<payout_error_began>();
-  if (!before.reason.empty() && d.s.reason.empty()) d.record<payout_error_ended>();
   for (const auto& change : item_changes(before, d.s)) d.record<account_item_changed>(change);
   return std::move(d.decided);
 }
@@ -36,20 +47,43 @@ outcome with_book_entries(const account_movement& before, movement_step&& d) {
 
 void evolve(account_movement& s, const movement_found& e) {
   s = compose<account_movement>(s, e);
-  if (s.kind == movement_kind::other) set_difference(s, item_kind::other_movement, s.amount.amount);
-  if (s.is_itemized) s.comparison = comparison_status::due;
+  if (s.kind == movement_kind::other) put_item(s, item_kind::other_movement, s.amount.amount, s.explanation);
+  if (s.kind == movement_kind::unreadable) put_item(s, item_kind::unreadable_movement, s.amount.amount, s.explanation);
+  if (s.has_failed) evolve(s, compose<payout_failed>(reason{s.explanation}));
+  if (s.is_itemized) summarize(s);
 }
 
 void evolve(account_movement& s, const payout_listing_began&) { s.is_listing = true; }
-void evolve(account_movement& s, const payout_listing_failed& e) { s = compose<account_movement>(s, e, is_listing{false}); }
-void evolve(account_movement& s, const movement_excluded&) {
-  s = compose<account_movement>(s, open_items{}, comparison{}, reason{}, is_listing{false});
+
+void evolve(account_movement& s, const payout_listing_failed& e) {
+  s.is_listing = false;
+  if (!e.reason.empty()) put_item(s, item_kind::unreadable_movement, s.amount.amount, e.reason);
 }
-void evolve(account_movement& s, const account_item_resolved& e) { set_difference(s, e.resolved.kind, 0); }
+
+// Its parts count in a later payout.
+void evolve(account_movement& s, const payout_failed& e) {
+  s.has_failed = true;
+  s.explanation = e.reason;
+  s.is_itemized = s.is_listing = false;
+  close_item(s, item_kind::unreadable_movement);
+  put_item(s, item_kind::failed_payout, s.amount.amount, s.explanation);
+}
+
+void evolve(account_movement& s, const movement_excluded&) {
+  s = compose<account_movement>(s, open_items{}, comparison{}, is_listing{false});
+  s.is_itemized = false;
+}
+
+void evolve(account_movement& s, const account_item_resolved& e) {
+  if (e.resolved.kind == item_kind::unreadable_movement) s.is_itemized = s.is_listing = false;
+  close_item(s, e.resolved.kind);
+}
 
 void evolve(account_movement& s, const payout_summed& e) {
-  s = compose<account_movement>(s, e, reason{}, is_listing{false});
-  set_difference(s, item_kind::payout_difference, s.amount.amount - s.breakdown.value_or(payout_breakdown{}).total());
+  s = compose<account_movement>(s, e, is_listing{false});
+  close_item(s, item_kind::unreadable_movement);
+  if (const auto left = s.amount.amount - s.breakdown.value_or(payout_breakdown{}).total(); left != 0)
+    put_item(s, item_kind::payout_difference, left, {});
 }
 
 std::uint64_t movement_number(const note_movement& c) {
@@ -61,10 +95,13 @@ result<outcome> decide(const account_movement& s, const note_movement& c, const 
   if (g.exists && c.provider_id != s.provider_id)
     return rejection::conflict("The movement " + c.provider_id + " has the same number as " + s.provider_id +
                                "; check it at the provider.");
-  if (g.exists) return nothing();
   movement_step d(s, g);
-  d.record<movement_found>(c);
-  list_parts_if_due(d);
+  if (!g.exists) {
+    d.record<movement_found>(c);
+    list_parts_if_due(d);
+  } else if (c.has_failed && !s.has_failed) {
+    d.record<payout_failed>(reason{c.explanation});
+  }
   return with_book_entries(s, std::move(d));
 }
 
@@ -89,7 +126,9 @@ result<outcome> decide(const account_movement& s, const note_payout_page& c, con
 
 result<outcome> decide(const account_movement& s, const note_payout_unlisted& c, const given& g) {
   movement_step d(s, g);
-  if (s.is_listing) d.record<payout_listing_failed>(c);
+  const bool is_stuck = c.reason.empty() && g.now.ms - s.created_at.ms > itemized_within_ms;
+  if (s.is_listing)
+    d.record<payout_listing_failed>(is_stuck ? reason{"The provider has not itemized this payout for a week."} : reason{c.reason});
   return with_book_entries(s, std::move(d));
 }
 

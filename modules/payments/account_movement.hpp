@@ -1,5 +1,5 @@
-// A payout, a fee or another movement that belongs to no payment. A payout is compared with the sum of its parts. Any movement other than
-// these two kinds is an open item.
+// A payout, a fee or another movement that belongs to no payment. A payout is compared with the sum of its parts. Whatever is
+// not routine is an open item.
 //
 // Pure; called by its entity, one message at a time.
 #pragma once
@@ -18,9 +18,7 @@ struct payout_listing_failed : event<"PayoutListingFailed", reason> {};
 struct payout_summed : event<"PayoutSummed", movement, breakdown> {};
 /// The provider paid nothing on that day.
 struct payout_dropped : event<"PayoutDropped"> {};
-// For the book: an error in `reason` has appeared, or is gone.
-struct payout_error_began : event<"PayoutErrorBegan", reason> {};
-struct payout_error_ended : event<"PayoutErrorEnded", reason> {};
+struct payout_failed : event<"PayoutFailed", reason> {};
 /// It is test money, and the system has gone live.
 struct movement_excluded : event<"AccountMovementExcluded"> {};
 struct account_item_changed : event<"AccountItemChanged", item_change, mode, movement> {};
@@ -31,7 +29,7 @@ struct is_listing {
   static field_list fields() { return {field<&is_listing::is_listing>("isListing").hide()}; }
 };
 
-struct account_movement : state<"accountMovement", provider, mode, movement, breakdown, comparison, open_items, reason, is_listing> {};
+struct account_movement : state<"accountMovement", provider, mode, movement, breakdown, comparison, open_items, is_listing> {};
 
 inline bool archived(const account_movement& s) { return s.provider_id.empty(); }
 
@@ -39,6 +37,7 @@ inline void evolve(account_movement& s, const payout_dropped&) { s = {}; }
 void evolve(account_movement&, const movement_found&);
 void evolve(account_movement&, const payout_listing_began&);
 void evolve(account_movement&, const payout_listing_failed&);
+void evolve(account_movement&, const payout_failed&);
 void evolve(account_movement&, const payout_summed&);
 void evolve(account_movement&, const movement_excluded&);
 void evolve(account_movement&, const account_item_resolved&);

@@ -69,7 +69,7 @@ struct entries {
   std::vector<provider_statement> entries{};
   std::vector<movement> others{};
   static field_list fields() {
-    return {field<&entries::entries>("entries").items(0, page_size), field<&entries::others>("others").items(0, page_size)};
+    return {field<&entries::entries>("entries").items(0, page_size), field<&entries::others>("others").items(0, 2 * page_size)};
   }
 };
 

@@ -21,6 +21,7 @@ using by = statement_source;
 constexpr char expiry_timer[] = "expiry", poll_timer[] = "poll";
 constexpr std::int64_t poll_ms_max = 6 * 3'600'000;
 constexpr std::int64_t renewal_ms_min = 250;  // doubles with each attempt
+constexpr milliseconds confirm_pause{3000};
 
 bool is_answer(const provider_statement& told) { return told.source != by::webhook && told.source != by::list; }
 bool needs_polling(const checkout& s) { return s.has_live_session || s.has_unsettled(); }
@@ -97,7 +98,13 @@ void note_unpaid(checkout_step& d, const provider_statement& told) {
   if (has_ended) d.record<session_ended>(reason{told.reason});
   if (!is_waiting(d.s)) return;
   if (d.s.status == checkout_status::expiring) {
-    if (has_ended || told.source == by::close) close_as(d, checkout_status::expired, d.s.reason);
+    if ((has_ended || told.source == by::close) && d.s.failed_confirms >= confirms_max)
+      close_as(d, checkout_status::failed, d.s.reason, payment_failure::unavailable);
+    else if (has_ended || told.source == by::close)
+      close_as(d, checkout_status::expired, d.s.reason);
+  } else if (told.source == by::confirm && told.state == session_state::authorized) {
+    d.record<confirm_failed>(failure{payment_failure::unavailable}, reason{told.reason});
+    d.decided = std::move(d.decided).then_after(confirm_pause, repeat_confirm{});
   } else if (is_declined && cause == payment_failure::declined && d.s.attempt < sessions_max) {
     request_session(d);
   } else if (has_ended) {
@@ -220,6 +227,20 @@ result<outcome> decide(const checkout& s, const poll_checkout&, const given& g) 
 result<outcome> decide(const checkout& s, const renew_session&, const given& g) {
   checkout_step d(s, g);
   if (g.exists && is_waiting(s) && !s.has_live_session) request_session(d);
+  return std::move(d.decided);
+}
+
+// A new call has a new key, so the provider does not replay its error. It confirms a session only once. After the last attempt, the session
+// stays under observation, and money that still comes is refunded.
+result<outcome> decide(const checkout& s, const repeat_confirm&, const given& g) {
+  if (!g.exists || s.status != checkout_status::open || !s.has_live_session || !s.is_confirmed) return nothing();
+  checkout_step d(s, g);
+  if (s.failed_confirms < confirms_max) {
+    d.call<confirm_session>(by::confirm);
+  } else {
+    d.record<expiry_began>();
+    d.call<close_session>(by::close);
+  }
   return std::move(d.decided);
 }
 

@@ -14,6 +14,7 @@
 namespace crema::payments {
 
 inline constexpr std::int64_t sessions_max = 10;          ///< that one checkout requests: a decline or an error may end one
+inline constexpr std::int64_t confirms_max = 3;           ///< that end with an error, before the checkout gives up
 inline constexpr std::int64_t hints_max = 30;             ///< hints that trigger a query, per checkout; polling continues
 inline constexpr std::size_t passed_on_max = 10;          ///< other payments under its reference; after these, it accepts none
 inline constexpr std::size_t requested_refunds_max = 50;  ///< refund_checkout leaves room in the list for a cancel and for retries
@@ -31,6 +32,8 @@ struct hint_followed : event<"PaymentHintFollowed"> {};
 struct confirm_requested : event<"PaymentConfirmRequested"> {};
 /// The provider had nothing to confirm.
 struct confirm_refused : event<"PaymentConfirmRefused"> {};
+/// The provider has answered with an error, which does not say whether it has taken the money.
+struct confirm_failed : event<"PaymentConfirmFailed", failure, reason> {};
 struct tax_free_due_raised : event<"TaxFreeDueRaised", tax_free_due> {};
 struct result_unknown : event<"PaymentResultUnknown", reason> {};
 /// The statement names this checkout's number, but is about another payment.
@@ -63,7 +66,7 @@ struct book_summary {
 };
 
 struct checkout_progress {
-  std::int64_t sessions = 0, hints = 0;
+  std::int64_t sessions = 0, hints = 0, failed_confirms = 0;
   bool is_revoked = false;
   bool has_live_session = false;         ///< money may still come through session_id
   bool is_page_shown = false;            ///< of session_id
@@ -71,9 +74,13 @@ struct checkout_progress {
 
   static field_list fields() {
     using p = checkout_progress;
-    return {field<&p::sessions>("sessions").hide(),         field<&p::hints>("hints").hide(),
-            field<&p::is_revoked>("isRevoked").hide(),      field<&p::has_live_session>("hasLiveSession").hide(),
-            field<&p::is_page_shown>("isPageShown").hide(), field<&p::passed_on>("passedOn").items(0, passed_on_max).hide()};
+    return {field<&p::sessions>("sessions").hide(),
+            field<&p::hints>("hints").hide(),
+            field<&p::is_revoked>("isRevoked").hide(),
+            field<&p::has_live_session>("hasLiveSession").hide(),
+            field<&p::is_page_shown>("isPageShown").hide(),
+            field<&p::passed_on>("passedOn").items(0, passed_on_max).hide(),
+            field<&p::failed_confirms>("failedConfirms").hide()};
   }
 };
 
@@ -101,6 +108,7 @@ void evolve(checkout&, const session_ended&);
 void evolve(checkout&, const hint_followed&);
 void evolve(checkout&, const confirm_requested&);
 void evolve(checkout&, const confirm_refused&);
+void evolve(checkout&, const confirm_failed&);
 void evolve(checkout&, const expiry_began&);
 void evolve(checkout&, const checkout_closed&);
 void evolve(checkout&, const checkout_paid&);
@@ -128,6 +136,7 @@ inline void evolve(checkout&, const refund_balance_changed&) {}
 struct expire_checkout : command<"expire_checkout"> {};
 struct poll_checkout : command<"poll_checkout"> {};
 struct renew_session : command<"renew_payment_session"> {};
+struct repeat_confirm : command<"repeat_payment_confirm"> {};
 /// From a browser: the customer has agreed to pay. The provider verifies this when the payment is confirmed.
 struct note_authorized : command<"note_payment_authorized", reference, session_id, price> {};
 /// From a browser. It is safe to believe: a session that is never confirmed takes no money.
@@ -150,6 +159,7 @@ result<outcome> decide(const checkout&, const cancel_checkout&, const given&);
 result<outcome> decide(const checkout&, const expire_checkout&, const given&);
 result<outcome> decide(const checkout&, const poll_checkout&, const given&);
 result<outcome> decide(const checkout&, const renew_session&, const given&);
+result<outcome> decide(const checkout&, const repeat_confirm&, const given&);
 result<outcome> decide(const checkout&, const note_authorized&, const given&);
 result<outcome> decide(const checkout&, const note_declined&, const given&);
 result<outcome> decide(const checkout&, const follow_hint&, const given&);

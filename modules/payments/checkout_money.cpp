@@ -95,10 +95,18 @@ void compare_payment(checkout_step& d, const provider_statement& told) {
   if (d.s.charged != found) d.record<payment_compared>(charged{found});
 }
 
+// The last adjustment carries the change of the loss. A refund that the order decides after a chargeback changes only that.
 void post_adjustments(const checkout& before, checkout_step& d) {
   const auto earlier = adjustments_of(before), now = adjustments_of(d.s);
+  std::vector<adjustment> all;
   for (std::size_t i = 0; i < now.size(); ++i)
-    if (now[i] != earlier[i]) d.record<takings_adjusted>(adjustment{{now[i].second - earlier[i].second, d.s.price.currency}, now[i].first});
+    if (now[i] != earlier[i]) all.push_back({{now[i].second - earlier[i].second, d.s.price.currency}, now[i].first});
+  if (const auto loss = loss_of(d.s) - loss_of(before); loss != 0) {
+    const auto cause = d.s.accepted_disputes != 0 ? adjustment_cause::dispute : adjustment_cause::refund;
+    if (all.empty() || all.back().cause == adjustment_cause::waiver) all.push_back({{0, d.s.price.currency}, cause});
+    all.back().loss = loss;
+  }
+  for (const auto& a : all) d.record<takings_adjusted>(a);
 }
 
 // checkout_paid itself counts on both sides, so that a payment needs no further event.

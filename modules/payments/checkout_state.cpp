@@ -57,6 +57,10 @@ void evolve(checkout& s, const checkout_voided&) { s = {}; }
 void evolve(checkout& s, const hint_followed&) { ++s.hints; }
 void evolve(checkout& s, const confirm_requested&) { s.is_confirmed = true; }
 void evolve(checkout& s, const confirm_refused&) { s.is_confirmed = false; }
+void evolve(checkout& s, const confirm_failed& e) {
+  s = compose<checkout>(s, e);
+  ++s.failed_confirms;
+}
 void evolve(checkout& s, const expiry_began&) { s = compose<checkout>(s, status{checkout_status::expiring}, page_url{}); }
 void evolve(checkout& s, const checkout_closed& e) { s = compose<checkout>(s, e, page_url{}); }
 

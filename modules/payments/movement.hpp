@@ -6,11 +6,13 @@
 #include <string>
 
 #include <crema/money.hpp>
+#include <crema/payments/fields.hpp>
 
 namespace crema::payments {
 
-enum class movement_kind : std::uint8_t { payout, fee, other };
-constexpr auto texts(movement_kind) { return one_of("Payout", "Fee", "Other"); }
+/// Reserve: a routine hold or release, such as for a minimum balance. These cancel each other out.
+enum class movement_kind : std::uint8_t { payout, fee, other, reserve, unreadable };
+constexpr auto texts(movement_kind) { return one_of("Payout", "Fee", "Other", "Reserve", "Unreadable"); }
 
 struct movement {
   movement_kind kind{};
@@ -18,13 +20,17 @@ struct movement {
   timestamp created_at{};
   money amount{};
   bool is_itemized = false;  ///< a payout whose parts the provider can list
+  bool has_failed = false;
+  std::string explanation{};
   static field_list fields() {
     return {field<&movement::kind>("kind"),
             field<&movement::provider_id>("providerId"),
             field<&movement::description>("description").described_as("The provider's name for this type of movement."),
             field<&movement::created_at>("createdAt"),
             field<&movement::amount>("amount").described_as("Of a payout: what goes to the bank. Otherwise: the change of the balance."),
-            field<&movement::is_itemized>("isItemized").hide()};
+            field<&movement::is_itemized>("isItemized").hide(),
+            field<&movement::has_failed>("hasFailed").described_as("Of a payout: its amount is back in the balance."),
+            field<&movement::explanation>("explanation").length(0, reason_length_max).described_as("In the provider's words.")};
   }
 };
 
@@ -36,7 +42,7 @@ struct payout_breakdown {
   static field_list fields() {
     using b = payout_breakdown;
     return {field<&b::payments>("payments"), field<&b::refunds>("refunds"), field<&b::disputes>("disputes"), field<&b::fees>("fees"),
-            field<&b::other>("other").described_as("Movements of the kind Other.")};
+            field<&b::other>("other").described_as("All other movements, such as reserves and failed payouts.")};
   }
 };
 

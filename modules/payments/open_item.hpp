@@ -25,11 +25,14 @@ enum class item_kind : std::uint8_t {
   refund_due,
   refund_held,
   payout_difference,
-  other_movement
+  other_movement,
+  refund_stalled,
+  failed_payout,
+  unreadable_movement
 };
 constexpr auto texts(item_kind) {
   return one_of("UnmatchedPayment", "MissingPayment", "ProviderRefund", "ExcessRefund", "Dispute", "RefundDue", "RefundHeld",
-                "PayoutDifference", "OtherMovement");
+                "PayoutDifference", "OtherMovement", "RefundStalled", "FailedPayout", "UnreadableMovement");
 }
 
 enum class item_resolution : std::uint8_t {
@@ -45,10 +48,12 @@ struct open_item {
   item_kind kind{};
   money amount{};
   std::vector<item_resolution> resolutions{};
+  std::string explanation{};
   static field_list fields() {
     return {
         field<&open_item::kind>("kind"), field<&open_item::amount>("amount").described_as("The provider's amount less ours."),
-        field<&open_item::resolutions>("resolutions").items(0, texts(item_resolution{}).size()).described_as("The usual one is first.")};
+        field<&open_item::resolutions>("resolutions").items(0, texts(item_resolution{}).size()).described_as("The usual one is first."),
+        field<&open_item::explanation>("explanation").length(0, reason_length_max).described_as("In the provider's words, if it has any.")};
   }
   friend bool operator==(const open_item&, const open_item&) = default;
 };

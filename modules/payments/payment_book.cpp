@@ -42,6 +42,12 @@ std::vector<item_resolution> ways_to_repay(const payment_book& b) {
   return ways;
 }
 
+// The last one, unless a manager has seen it.
+const refund_entry* stalled_refund(const payment_book& b) {
+  const auto last = std::find_if(b.refunds.rbegin(), b.refunds.rend(), [](const refund_entry& r) { return !r.stall_reason.empty(); });
+  return last == b.refunds.rend() || last->provider_id == b.seen_stall ? nullptr : &*last;
+}
+
 open_item item_of_unclaimed(const payment_book& b) {
   using r = item_resolution;
   const money net{balance_of(b).provider_net, b.price.currency};
@@ -74,6 +80,8 @@ payment_balance balance_of(const payment_book& b) {
   return {takings, b.is_excluded ? takings : expected_net(b) - not_charged(b) - (b.precedes_lists ? b.price.amount : 0)};
 }
 
+std::int64_t loss_of(const payment_book& b) { return std::min<std::int64_t>(0, balance_of(b).takings - b.waived); }
+
 refund_balance refund_balance_of(const payment_book& b) {
   const auto in_money = [&](std::int64_t amount) { return money{amount, b.price.currency}; };
   const auto refunded = b.sum_of(refund_status::succeeded);
@@ -94,11 +102,14 @@ std::vector<open_item> open_items_of(const payment_book& b) {
   add(is_excess ? item_kind::excess_refund : item_kind::provider_refund, refund_difference(b) - b.accepted_refunds);
   add(item_kind::dispute, dispute_difference(b) - b.accepted_disputes);
   add(item_kind::missing_payment, payment_difference(b) - b.accepted_missing);
+  if (const auto* const r = stalled_refund(b))
+    items.push_back({item_kind::refund_stalled, {0, b.price.currency}, {item_resolution::accept}, r->stall_reason});
   return items;
 }
 
 void accept_item(payment_book& b, item_kind kind) {
   const bool is_all = kind == item_kind::unmatched_payment;
+  if (const auto* const r = kind == item_kind::refund_stalled ? stalled_refund(b) : nullptr) b.seen_stall = r->provider_id;
   if (is_all) b.accepted_sale = b.price.amount;
   if (is_all || kind == item_kind::missing_payment) b.accepted_missing = payment_difference(b);
   if (is_all || kind == item_kind::provider_refund || kind == item_kind::excess_refund) b.accepted_refunds = refund_difference(b);

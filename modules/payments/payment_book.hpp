@@ -47,6 +47,7 @@ struct past_resolutions {
   std::int64_t offset_refunds = 0, offset_disputes = 0, offset_missing = 0;  ///< outside money that counts as a refund of ours
   std::int64_t tolerated = 0;                                                ///< outside money in spite of which a manager has refunded
   bool is_excluded = false;  ///< it is not compared: it is another business's, or left from testing
+  std::string seen_stall{};  ///< the provider's id of the stalled refund that a manager has last accepted
   static field_list fields() {
     using r = past_resolutions;
     return {field<&r::waived>("waived").described_as("What the merchant has repaid in another way."),
@@ -58,7 +59,8 @@ struct past_resolutions {
             field<&r::offset_disputes>("offsetDisputes").hide(),
             field<&r::offset_missing>("offsetMissing").hide(),
             field<&r::tolerated>("tolerated").hide(),
-            field<&r::is_excluded>("isExcluded").hide()};
+            field<&r::is_excluded>("isExcluded").hide(),
+            field<&r::seen_stall>("seenStall").hide()};
   }
 };
 
@@ -78,6 +80,8 @@ bool holds_refunds(const payment_book&);
 bool is_rest_refunded_outside(const payment_book&);
 
 payment_balance balance_of(const payment_book&);
+/// By how much more than its sale the payment has cost: zero or negative.
+std::int64_t loss_of(const payment_book&);
 refund_balance refund_balance_of(const payment_book&);
 std::vector<open_item> open_items_of(const payment_book&);
 /// The parts of the takings that do not come from the order.

@@ -44,8 +44,8 @@ void declare_contexts(system_builder& s) {
   s.context<checkout>("checkout", "checkout", "checkouts")
       .handles<open_checkout, void_checkout, cancel_checkout, expire_checkout, poll_checkout, follow_hint, note_statement, audit_checkout,
                refund_checkout, refund_checkout_up_to, acknowledge_page, resolve_item>()
-      .handles<renew_session, note_authorized, note_declined>()
-      .records<session_requested, payment_declined, confirm_refused, tax_free_due_raised>()
+      .handles<renew_session, repeat_confirm, note_authorized, note_declined>()
+      .records<session_requested, payment_declined, confirm_refused, confirm_failed, tax_free_due_raised>()
       .records<checkout_requested, checkout_voided, checkout_opened, session_noted, session_ended, hint_followed, confirm_requested,
                expiry_began, result_unknown, checkout_closed, checkout_paid, checkout_paid_late, payment_revoked, refund_requested,
                refund_unsettled, refund_succeeded, refund_failed, refund_waived, checkout_refunded, payment_unmatched, payment_compared,
@@ -59,20 +59,22 @@ void declare_contexts(system_builder& s) {
       .finder_among("findByRefundStatus", &checkout::refund_state, {"Pending", "Unknown", "Failed", "Held"})
       .finder_among("findByDisputeStatus", &checkout::dispute_state, {"NeedsResponse", "UnderReview", "Lost"})
       .finder_among("findByComparison", &checkout::comparison, {"Due", "Different"})
+      .keeps_timers_after_erasure()
       .used_when(is_in_use);
 
   s.context<reconciliation>("reconciliation", "reconciliation", "reconciliations")
-      .handles<reconcile, reconcile_soon, continue_listing, note_page, note_list_failed>()
-      .records<reconciliation_began, page_listed, rerun_requested, reconciliation_completed, reconciliation_failed>()
-      .keyed_by<reconcile, reconcile_soon, continue_listing, note_page, note_list_failed>([](const auto&) { return "reconciliation"; })
+      .handles<reconcile, reconcile_soon, note_stray_statement, continue_listing, note_page, note_list_failed>()
+      .records<reconciliation_began, page_listed, rerun_requested, reconciliation_completed, reconciliation_failed, stray_statement_noted>()
+      .keyed_by<reconcile, reconcile_soon, note_stray_statement, continue_listing, note_page, note_list_failed>(
+          [](const auto&) { return "reconciliation"; })
       .on_create<reconcile>()
       .pending_while([](const reconciliation& r) { return r.status == reconciliation_status::running; })
       .used_when(is_in_use);
 
   s.context<account_movement>("accountMovement", "accountMovement", "accountMovements")
       .handles<note_movement, audit_movement, note_payout_page, note_payout_unlisted, resolve_account_item>()
-      .records<movement_found, payout_listing_began, payout_listing_failed, payout_summed, payout_dropped, payout_error_began,
-               payout_error_ended, movement_excluded, account_item_changed, account_item_resolved>()
+      .records<movement_found, payout_listing_began, payout_listing_failed, payout_summed, payout_dropped, payout_failed, movement_excluded,
+               account_item_changed, account_item_resolved>()
       .on_action<resolve_account_item>("resolve", has_items)
       .finder("findByKind", &account_movement::kind)
       .finder_among("findByComparison", &account_movement::comparison, {"Due", "Different"})
@@ -113,10 +115,15 @@ service_builder declare_service(system_builder& s, const char* name, std::string
 std::uint64_t checkout_of(const provider_statement& told) { return number_in(told.reference).value_or(unmatched_number(told)); }
 
 void declare_reconciliation(system_builder& s) {
-  s.schedule<reconcile>("reconciliation", "30 4 * * *", [](const due_time& due) -> std::optional<reconcile> {
-     if (!is_in_use(*due.settings)) return std::nullopt;
-     return compose<reconcile>(run_request{timestamp{due.since.ms - (due.is_after_restore ? overlap_ms : 0)}});
-   }).also_after_restore();
+  s.schedule<reconcile>("reconciliation", "30 4 * * *",
+                        [](const due_time& due) -> std::optional<reconcile> {
+                          if (!is_in_use(*due.settings)) return std::nullopt;
+                          return compose<reconcile>(run_request{timestamp{due.since.ms - (due.is_after_restore ? overlap_ms : 0)}});
+                        })
+      .also_after_restore()
+      .progress_from<reconciliation>([](const comparison_progress& p) {
+        return work_progress{p.compared_until, p.due_at, p.last_error};
+      });
 
   s.whenever<page_listed>()
       .tell_each<note_statement>([](const page_listed& e) {
@@ -136,7 +143,9 @@ void declare_reconciliation(system_builder& s) {
       .tell<acknowledge_page>()
       .at([](const page_listed& e) { return checkout_of(e.entries.back()); });
   s.whenever<page_acknowledged>().tell<continue_listing>();
-  s.whenever<payment_unmatched>().tell<note_statement>().at([](const payment_unmatched& e) { return unmatched_number(e.statement); });
+  const auto own_checkout = [](const statement& e) { return unmatched_number(e.statement); };
+  s.whenever<payment_unmatched>().tell<note_statement>().at(own_checkout);
+  s.whenever<stray_statement_noted>().tell<note_statement>().at(own_checkout);
   for (const auto* const unsettled : {"Due", "Different"})
     s.whenever<reconciliation_completed>()
         .tell_all<audit_checkout>("findByComparison", unsettled)
@@ -156,6 +165,7 @@ void declare_books(system_builder& s) {
 
   const auto paid = adds<checkout_paid>([](const checkout_paid& e) { return e.price.amount; });
   s.book("provider-net", "The takings of each payment equal the provider's net.")
+      .compared_by("reconciliation")
       .left("takings", paid, adds<balance_changed>(&payment_balance::takings))
       .right("provider", paid, adds<balance_changed>(&payment_balance::provider_net));
   // Two items of a payment may cancel each other out.
@@ -165,11 +175,9 @@ void declare_books(system_builder& s) {
       .left("opened", adds<item_changed>(opens))
       .right("closed", adds<item_changed>(closes));
   s.book("provider-account", "Each payout equals its parts, and each other movement has been accepted.")
-      .left("opened", adds<account_item_changed>(opens), adds<payout_error_began>)
-      .right("closed", adds<account_item_changed>(closes), adds<payout_error_ended>);
-  s.book("provider-list", "The last reconciliation has not failed.")
-      .left("failed", adds<reconciliation_failed>([](const reconciliation_failed& e) { return !e.follows_failure; }))
-      .right("recovered", adds<reconciliation_completed>(&follows_failure::follows_failure));
+      .compared_by("reconciliation")
+      .left("opened", adds<account_item_changed>(opens))
+      .right("closed", adds<account_item_changed>(closes));
 }
 
 }  // namespace

@@ -113,6 +113,14 @@ std::string describe_error(const http_response& r, std::string_view code, std::s
   return "HTTP " + std::to_string(r.status) + (said.empty() ? "" : " " + said) + (id.empty() ? "" : " (request " + id + ")");
 }
 
+movement unreadable_movement(std::string provider_id, std::string_view type, timestamp at, const std::exception& why) {
+  return {.kind = movement_kind::unreadable,
+          .provider_id = std::move(provider_id),
+          .description = code_or_empty(type),
+          .created_at = at,
+          .explanation = provider_words(type, why.what())};
+}
+
 std::optional<std::uint64_t> number_in(std::string_view reference_text) {
   std::int64_t number = 0;
   const auto [end, error] = std::from_chars(reference_text.data(), reference_text.data() + reference_text.size(), number);

@@ -52,6 +52,9 @@ std::string provider_words(std::string_view code, std::string_view message);
 /// A provider's code, if it has only letters, digits and underscores; else empty.
 std::string code_or_empty(std::string_view code);
 
+/// For an entry of a list that a reader has thrown for. It becomes an open item, and the other entries still count.
+movement unreadable_movement(std::string provider_id, std::string_view type, timestamp at, const std::exception& why);
+
 /// The checkout's number; nothing unless the reference has the form NUMBER-TOKEN.
 std::optional<std::uint64_t> number_in(std::string_view reference_text);
 /// At most 100 characters, and never empty.

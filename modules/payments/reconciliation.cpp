@@ -49,18 +49,26 @@ bool is_present_run(const reconciliation& s, const run& told) { return s.status 
 }  // namespace
 
 void evolve(reconciliation& s, const reconciliation_began& e) {
-  s = compose<reconciliation>(
-      reconciliation{}, e, next_provider{s.next_provider == e.provider ? "" : s.next_provider},
-      follows_failure{s.status == reconciliation_status::running ? s.follows_failure : s.status == reconciliation_status::failed});
+  const comparison_progress so_far{s.mode == e.mode ? s.compared_until : std::nullopt,
+                                   s.due_at.value_or(timestamp{e.began_at.ms + run_ms_max}), s.last_error};
+  s = compose<reconciliation>(reconciliation{}, e, next_provider{s.next_provider == e.provider ? "" : s.next_provider}, so_far);
 }
 void evolve(reconciliation& s, const page_listed& e) {
   s = compose<reconciliation>(s, e);
   s.listed += std::ssize(e.entries) + std::ssize(e.others);
 }
 void evolve(reconciliation& s, const reconciliation_completed& e) {
-  s = compose<reconciliation>(s, e, status{reconciliation_status::completed});
+  s = compose<reconciliation>(s, e, status{reconciliation_status::completed}, comparison_progress{e.began_at});
 }
-void evolve(reconciliation& s, const reconciliation_failed& e) { s = compose<reconciliation>(s, e, status{reconciliation_status::failed}); }
+// Nothing repeats it before the next due time, so it is overdue at once.
+void evolve(reconciliation& s, const reconciliation_failed& e) {
+  s = compose<reconciliation>(s, e, status{reconciliation_status::failed}, comparison_progress{s.compared_until, s.began_at, e.reason});
+}
+
+std::optional<note_stray_statement> as_stray_statement(const note_statement& c) {
+  if (c.statement.state != session_state::paid && !c.statement.mentions_refunds()) return std::nullopt;
+  return compose<note_stray_statement>(c);
+}
 
 result<outcome> decide(const reconciliation& s, const reconcile& c, const given& g) {
   if (c.provider && c.provider != stripe_name && c.provider != toss_name)
@@ -73,8 +81,14 @@ result<outcome> decide(const reconciliation& s, const reconcile& c, const given&
 }
 
 result<outcome> decide(const reconciliation& s, const reconcile_soon& c, const given& g) {
-  if (!g.exists || s.status != reconciliation_status::running) return begin_run({}, s, {.provider = c.provider}, g);
+  if (s.run == 0 || s.status != reconciliation_status::running) return begin_run({}, s, {.provider = c.provider}, g);
   return s.next_provider == c.provider ? nothing() : record_event<rerun_requested>(next_provider{c.provider});
+}
+
+// A payment becomes an open item at once. A refund does not state its payment, so that is read from the list.
+result<outcome> decide(const reconciliation& s, const note_stray_statement& c, const given& g) {
+  if (c.statement.state == session_state::paid) return record_event<stray_statement_noted>(c);
+  return decide(s, compose<reconcile_soon>(provider{c.statement.provider}), g);
 }
 
 result<outcome> decide(const reconciliation& s, const note_page& c, const given& g) {

@@ -9,14 +9,17 @@ namespace {
 // A provider may complete a request after its error, but not after it has forgotten the request's key.
 constexpr std::int64_t completes_within_ms = 24 * 3'600'000;
 
+// Our key counts only until the provider has named the refund: it may carry out one request twice.
 bool is_same_refund(const refund_entry& a, const refund_entry& b) {
-  return (!a.key.empty() && a.key == b.key) || (!a.provider_id.empty() && a.provider_id == b.provider_id);
+  if (!a.provider_id.empty() && !b.provider_id.empty()) return a.provider_id == b.provider_id;
+  return !a.key.empty() && a.key == b.key;
 }
 
 // The statuses are declared in the order in which they can follow each other. But a failure without a provider id was only inferred, so the
 // provider's statement overrides it.
 bool moves_forward(const refund_entry& known, const refund_entry& told) {
-  return told.status > known.status || (known.provider_id.empty() && !told.provider_id.empty());
+  return told.status > known.status || (known.provider_id.empty() && !told.provider_id.empty()) ||
+         (told.status == known.status && told.stall_reason != known.stall_reason);
 }
 
 }  // namespace
@@ -55,12 +58,19 @@ void refund_ledger::put(const refund_entry& changed) {
 
 std::vector<refund_entry> refund_ledger::changes_by(const provider_statement& told, timestamp now) const {
   std::vector<refund_entry> changes;
+  auto after = *this;  // two refunds of one statement may have the same key
   for (const auto& r : told.refunds) {
-    const auto known = std::ranges::find_if(refunds, [&](const auto& k) { return is_same_refund(k, r); });
-    if (known == refunds.end())
-      changes.push_back({r.key, r.provider_id, r.amount, r.status, refund_cause::provider, now, r.tax_free});
+    const auto known = std::ranges::find_if(after.refunds, [&](const auto& k) { return is_same_refund(k, r); });
+    const bool is_duplicate = std::ranges::count(after.refunds, r.key, &refund_entry::key) > 0;
+    if (known == after.refunds.end())
+      changes.push_back(
+          {is_duplicate ? "" : r.key, r.provider_id, r.amount, r.status, refund_cause::provider, now, r.tax_free, false, r.stall_reason});
     else if (moves_forward(*known, r) && (known->provider_id.empty() || !r.provider_id.empty()))
-      changes.push_back({known->key, r.provider_id, r.amount, r.status, known->cause, known->requested_at, known->tax_free});
+      changes.push_back(
+          {known->key, r.provider_id, r.amount, r.status, known->cause, known->requested_at, known->tax_free, false, r.stall_reason});
+    else
+      continue;
+    after.put(changes.back());
   }
   if (told.coverage != refund_coverage::all) return changes;
   for (const auto& known : refunds) {

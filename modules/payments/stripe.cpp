@@ -2,6 +2,7 @@
 // Sources: Stripe's "Idempotent requests", "Advanced error handling", "Fulfill orders", "Refunds", "Webhooks" and "Reporting categories".
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <stdexcept>
 #include <vector>
 
@@ -105,8 +106,15 @@ provider_statement of_session(const json& session) {
   return told;
 }
 
+// Of a refund that has neither succeeded nor failed. Empty if Stripe is working on it.
+std::string stall_reason_of(const json& refund) {
+  const auto status = text_or_empty(refund, "status"), why = text_or_empty(refund, "pending_reason");
+  if (!status.empty() && status != "pending") return code_or_empty(status);
+  return why == "processing" || why == "charge_pending" ? "" : code_or_empty(why);
+}
+
 void add_refund(provider_statement& told, const json& item) {
-  const auto status = required_text(item, "status");
+  const auto status = text_or_empty(item, "status");  // it may be null
   const bool has_failed = status == "failed" || status == "canceled";
   told.payment_id = id_of(item, "payment_intent");
   if (told.payment_id.empty()) throw std::runtime_error("a refund has no payment_intent");
@@ -115,6 +123,7 @@ void add_refund(provider_statement& told, const json& item) {
                           has_failed              ? refund_status::failed
                           : status == "succeeded" ? refund_status::succeeded
                                                   : refund_status::pending});
+  if (told.refunds.back().status == refund_status::pending) told.refunds.back().stall_reason = stall_reason_of(item);
   if (has_failed) told.reason = code_or_empty(text_or_empty(item, "failure_reason"));
 }
 
@@ -246,19 +255,38 @@ dispute_status dispute_status_of(std::string_view status) {
   return status == "lost" ? dispute_status::lost : dispute_status::under_review;
 }
 
-// Its movements tell where the money is; its status does not. They are in the account's currency, which may be another.
+// In the dispute's currency. The first withdrawal is of the disputed amount, which gives the scale for an account that settles in another
+// currency. Without exchange rates, a change of the rate cannot be told from a partial return, except by the status.
+std::int64_t withdrawn_in(const json& transactions, const money& disputed, dispute_status status) {
+  double net = 0, first = 0, rounding = 0;
+  bool is_converted = false, has_rates = true;
+  for (const auto& transaction : transactions) {
+    const auto moved = money_in(transaction, "amount");
+    const auto& stated = member(transaction, "exchange_rate");
+    const bool has_rate = stated.is_number() && stated > 0;
+    const auto rate = has_rate ? stated.get<double>() : 1.0, taken = -static_cast<double>(moved.amount) / rate;
+    is_converted = is_converted || moved.currency != disputed.currency;
+    has_rates = has_rates && has_rate;
+    net += taken;
+    rounding += 1 / rate;
+    first = std::max(first, taken);
+  }
+  if (!is_converted) return std::max<std::int64_t>(0, std::llround(net));
+  if (first == 0 || (transactions.size() > 1 && (net <= rounding || (!has_rates && status == dispute_status::won)))) return 0;
+  return std::abs(net - first) <= rounding ? disputed.amount : std::llround(static_cast<double>(disputed.amount) * net / first);
+}
+
+// Its movements tell where the money is; its status does not. A dispute that is partly won is `lost`.
 dispute_entry of_dispute(const json& item) {
   const auto disputed = money_in(item, "amount");
+  const auto& transactions = required_list(member(item, "balance_transactions"));
+  const auto status = dispute_status_of(required_text(item, "status"));
   dispute_entry d{.provider_id = required_text(item, "id"),
                   .amount = disputed.amount,
-                  .status = dispute_status_of(required_text(item, "status")),
+                  .withdrawn = withdrawn_in(transactions, disputed, status),
+                  .status = status,
+                  .movements = std::ssize(transactions),
                   .reason = code_or_empty(text_or_empty(item, "reason"))};
-  for (const auto& transaction : required_list(member(item, "balance_transactions"))) {
-    const auto moved = money_in(transaction, "amount");
-    d.withdrawn -= moved.currency == disputed.currency ? moved.amount : std::clamp<std::int64_t>(moved.amount, -1, 1) * disputed.amount;
-    ++d.movements;
-  }
-  d.withdrawn = std::max<std::int64_t>(0, d.withdrawn);
   const auto& evidence = member(item, "evidence_details");
   if (member(evidence, "due_by").is_number() && time_in(evidence, "due_by").ms > 0) d.respond_by = time_in(evidence, "due_by");
   return d;
@@ -303,34 +331,73 @@ std::optional<provider_statement> of_listed(const json& object) {
 
 // The part of a payout that a balance transaction belongs to.
 std::int64_t payout_breakdown::*part_of(const json& transaction) {
-  const auto category = text_or_empty(transaction, "reporting_category");
+  const auto category = text_or_empty(transaction, "reporting_category"), source = text_or_empty(member(transaction, "source"), "object");
+  if (source == "refund" && category != "fee") return &payout_breakdown::refunds;  // a failed one may be an `adjustment`
   if (category == "charge") return &payout_breakdown::payments;
   if (category == "refund" || category == "refund_failure") return &payout_breakdown::refunds;
   if (category == "dispute" || category == "dispute_reversal") return &payout_breakdown::disputes;
   return category == "fee" ? &payout_breakdown::fees : &payout_breakdown::other;
 }
 
+// Of the payout's own transaction, and of the one that returns its amount.
+movement of_payout(const json& transaction, const json& payout) {
+  const auto moved = money_in(transaction, "amount");
+  const auto status = text_or_empty(payout, "status");
+  const bool is_return = required_text(transaction, "type") != "payout";
+  movement m{movement_kind::payout,
+             required_text(payout, "id"),
+             "payout",
+             time_in(payout.contains("created") ? payout : transaction, "created"),
+             is_return ? moved : -moved,
+             member(payout, "automatic") == true,
+             is_return || status == "failed" || status == "canceled"};
+  const auto code = text_or_empty(payout, "failure_code");
+  if (m.has_failed) m.explanation = provider_words(code.empty() ? status : code, text_or_empty(payout, "failure_message"));
+  return m;
+}
+
 movement of_account(const json& transaction) {
   const auto type = required_text(transaction, "type");
-  const auto at = time_in(transaction, "created");
-  if (const auto& payout = member(transaction, "source"); type == "payout")
-    return {movement_kind::payout,
-            required_text(payout, "id"),
-            type,
-            at,
-            -money_in(transaction, "amount"),
-            member(payout, "automatic") == true};
-  const auto kind = part_of(transaction) == &payout_breakdown::fees ? movement_kind::fee : movement_kind::other;
-  return {kind, required_text(transaction, "id"), type, at, money_in(transaction, "net")};
+  if (const auto& source = member(transaction, "source");
+      source.is_object() && (type == "payout" || type == "payout_failure" || type == "payout_cancel"))
+    return of_payout(transaction, source);
+  const auto kind = part_of(transaction) == &payout_breakdown::fees ? movement_kind::fee
+                    : type.starts_with("payout_minimum_balance_")   ? movement_kind::reserve
+                                                                    : movement_kind::other;
+  return {.kind = kind,
+          .provider_id = required_text(transaction, "id"),
+          .description = type,
+          .created_at = time_in(transaction, "created"),
+          .amount = money_in(transaction, "net"),
+          .explanation = provider_words(type, text_or_empty(transaction, "description"))};
+}
+
+// A checkout counts its charge, refunds and disputes, so it explains only the transactions that these name. Types and categories are open
+// sets, so they decide only if the source names none.
+bool is_explained_by(const json& source, const json& transaction) {
+  std::vector<std::string> named{id_of(source, "balance_transaction"), id_of(source, "failure_balance_transaction")};
+  for (const auto& own : member(source, "balance_transactions")) named.push_back(required_text(own, "id"));
+  std::erase(named, "");
+  const auto part = part_of(transaction);
+  if (named.empty()) return part != &payout_breakdown::fees && part != &payout_breakdown::other;
+  return std::ranges::count(named, required_text(transaction, "id")) > 0;
 }
 
 void add_transaction(note_page& page, const json& transaction) {
-  const auto part = part_of(transaction);
-  const bool is_of_account = part == &payout_breakdown::fees || part == &payout_breakdown::other;
-  if (auto told = is_of_account ? std::nullopt : of_listed(member(transaction, "source")))
+  const auto& source = member(transaction, "source");
+  if (auto told = is_explained_by(source, transaction) ? of_listed(source) : std::nullopt)
     page.entries.push_back(std::move(*told));
   else
     page.others.push_back(of_account(transaction));
+}
+
+movement of_unreadable(const json& item, timestamp now, const std::exception& why) {
+  auto m = unreadable_movement(required_text(item, "id"), text_or_empty(item, item.contains("type") ? "type" : "object"), now, why);
+  try {
+    m.created_at = time_in(item, "created");
+    m.amount = money_in(item, "net");
+  } catch (const std::exception&) {}  // the item then has no amount
+  return m;
 }
 
 // The cursor is "b" or "d", for balance transactions and then disputes, followed by the last id of the page before. Disputes are listed,
@@ -349,10 +416,12 @@ call_verdict read_list(const list_movements& c, const json& list) {
   auto page =
       compose<note_page>(c, entries{}, cursor{is_of_disputes ? (after.empty() ? "" : "d" + after) : (after.empty() ? "d" : "b" + after)});
   for (const auto& item : member(list, "data")) {
-    if (!is_of_disputes)
-      add_transaction(page, item);
-    else if (auto told = of_listed(item))
-      page.entries.push_back(std::move(*told));
+    try {
+      if (!is_of_disputes)
+        add_transaction(page, item);
+      else if (auto told = of_listed(item))
+        page.entries.push_back(std::move(*told));
+    } catch (const std::exception& e) { page.others.push_back(of_unreadable(item, c.began_at, e)); }
   }
   return call_verdict::succeeded(std::move(page));
 }
@@ -360,7 +429,7 @@ call_verdict read_list(const list_movements& c, const json& list) {
 // The first request is for the payout itself, which says whether its list is complete. Then the cursor is as above.
 http_request make_payout_list(const list_payout& c, const call_context&) {
   if (c.cursor.empty()) return get("/v1/payouts/" + percent_encoded(c.provider_id), {});
-  return get("/v1/balance_transactions", {{"payout", c.provider_id}, {"limit", "100"}}, c.cursor.substr(1));
+  return get("/v1/balance_transactions", {{"payout", c.provider_id}, {"limit", "100"}, {"expand[]", "data.source"}}, c.cursor.substr(1));
 }
 
 call_verdict read_payout_list(const list_payout& c, const json& body) {
@@ -452,6 +521,7 @@ void declare_stripe(service_builder service) {
       })
       .checks_secrets(stripe::check_key)
       .webhook("/webhooks/stripe", stripe::read_webhook)
+      .if_no_receiver<note_statement>(as_stray_statement)
       .return_url("/webhooks/stripe/return", read_return);
 
   declare_call<create_session>(service, stripe::make_create, stripe::read_create).fails_fast();

@@ -195,7 +195,15 @@ call_verdict find_confirmed(const confirm_session& c, const http_response& r, co
 }
 
 call_verdict read_confirm(const confirm_session& c, const http_response& r, const call_context& x) {
-  if (auto verdict = unsettled(r)) return *verdict;
+  if (auto verdict = unsettled(r)) {
+    const auto code = error_code(r);
+    const bool is_stored = verdict->is == call_verdict::kind::look_up && r.status <= 500 && !code.empty() && !code.starts_with("ALREADY_");
+    if (!is_stored) return *verdict;
+    auto told = blank_statement(c);  // the checkout confirms again, under a new key
+    told.state = session_state::authorized;
+    told.reason = verdict->reason;
+    return call_verdict::unknown(compose<note_statement>(statement{std::move(told)}), verdict->reason);
+  }
   // The customer has not agreed yet, or the ten minutes are over. Polling finds a payment that an earlier confirm has approved.
   if (r.status == 404) return failed_with(c, refusal(r), session_state::open);
   return r.status == 200 ? find_confirmed(c, r, x) : not_payable(c, failure_of(r, payment_failure::declined), refusal(r));
@@ -252,20 +260,30 @@ http_request make_list(const list_movements& c, const call_context&) {
 }
 
 // A cancel's transaction does not say who has requested it, so a checkout that does not know it fetches its refunds.
+std::optional<provider_statement> of_transaction(const json& item) {
+  const auto status = required_text(item, "status");
+  const auto state = state_of(status);
+  if (state != session_state::paid) return std::nullopt;  // no money has moved
+  const auto key = required_text(item, "paymentKey");
+  provider_statement told{statement_source::list, toss_name, required_text(item, "orderId"), key, key};
+  if (has_cancels(status)) {
+    told.coverage = refund_coverage::unlisted;
+    told.refund_id = required_text(item, "transactionKey");
+  } else {
+    told.state = state;
+    told.price = {required_amount(item, "amount"), required_text(item, "currency")};
+  }
+  return told;
+}
+
 note_page of_transactions(const list_movements& c, const json& list) {
   const cursor next{required_list(list).size() < page_size ? "" : required_text(list.back(), "transactionKey")};
   auto page = compose<note_page>(c, entries{}, next);
   for (const auto& item : list) {
-    const auto status = required_text(item, "status");
-    if (status != "DONE" && !has_cancels(status)) continue;  // no money has moved
-    const auto key = required_text(item, "paymentKey");
-    auto& told = page.entries.emplace_back(provider_statement{statement_source::list, toss_name, required_text(item, "orderId"), key, key});
-    if (has_cancels(status)) {
-      told.coverage = refund_coverage::unlisted;
-      told.refund_id = required_text(item, "transactionKey");
-    } else {
-      told.state = session_state::paid;
-      told.price = {required_amount(item, "amount"), required_text(item, "currency")};
+    try {
+      if (auto told = of_transaction(item)) page.entries.push_back(std::move(*told));
+    } catch (const std::exception& e) {
+      page.others.push_back(unreadable_movement(required_text(item, "transactionKey"), text_or_empty(item, "status"), c.began_at, e));
     }
   }
   return page;
@@ -282,7 +300,7 @@ std::vector<movement> possible_payouts(const period& p) {
 
 call_verdict read_list(const list_movements& c, const json& list) {
   auto page = of_transactions(c, list);
-  if (page.cursor.empty()) page.others = possible_payouts(c);
+  if (page.cursor.empty()) std::ranges::move(possible_payouts(c), std::back_inserter(page.others));
   return call_verdict::succeeded(std::move(page));
 }
 
@@ -296,6 +314,14 @@ http_request make_payout_list(const list_payout& c, const call_context&) {
                                                     {"size", std::to_string(page_size)}})};
 }
 
+// Toss's guide shows only `fees`; real responses also have their sum.
+std::int64_t fee_of(const json& settlement) {
+  if (!member(settlement, "fee").is_null()) return signed_amount(settlement, "fee");
+  std::int64_t sum = 0;
+  for (const auto& part : required_list(member(settlement, "fees"))) sum += signed_amount(part, "fee");
+  return sum;
+}
+
 call_verdict read_payout_list(const list_payout& c, const json& list) {
   auto page = compose<note_payout_page>(c, cursor{required_list(list).size() < page_size ? "" : std::to_string(page_number(c) + 1)});
   if (list.empty()) return call_verdict::succeeded(std::move(page));
@@ -303,7 +329,7 @@ call_verdict read_payout_list(const list_payout& c, const json& list) {
   for (const auto& item : list) {
     const auto amount = signed_amount(item, "amount");
     (amount < 0 ? sums.refunds : sums.payments) += std::abs(amount);
-    sums.fees += signed_amount(item, "fee");
+    sums.fees += fee_of(item);
     page.amount.amount += signed_amount(item, "payOutAmount");
   }
   return call_verdict::succeeded(std::move(page));

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "base/text/text.hpp"
+#include "storage/backup/end_marker.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -68,6 +69,15 @@ void backup_catalog::add(const std::string& key) {
   } else if (parse_object_key(key, erasures_folder, {&digest, &unused})) {
     erasure_lists_[digest] = key;
   }
+  has_conflict_mark_ = has_conflict_mark_ || (key.starts_with(conflicts_folder) && !key.ends_with(end_marker));
+  has_end_marker_ = has_end_marker_ || key == end_marker;
+}
+
+backup_catalog backup_catalog::before(std::uint64_t index) const {
+  auto earlier = *this;
+  std::erase_if(earlier.batches_, [&](const auto& b) { return b.second.end >= index; });
+  std::erase_if(earlier.bases_, [&](const auto& b) { return b.second.of.index >= index; });
+  return earlier;
 }
 
 // By index first, because a writer's clock may have been wrong.
@@ -138,12 +148,40 @@ std::vector<std::string> backup_catalog::expired(const base_backup& in_use, std:
   return keys;
 }
 
-std::vector<std::string> backup_catalog::abandoned(std::uint64_t pending) const {
+std::vector<std::string> backup_catalog::abandoned(std::uint64_t pending, std::uint64_t now_ms) const {
+  constexpr std::uint64_t spared_ms = 3'600'000;
   std::set<std::uint64_t> named{pending};
   for (const auto& [id, batch] : batches_) named.insert(batch.base);
   std::vector<std::string> keys;
   for (const auto& [id, base] : bases_)
-    if (!named.contains(id)) keys.insert(keys.end(), base.keys.begin(), base.keys.end());
+    if (!named.contains(id) && (complete_base(id) == nullptr || base.of.at_ms + spared_ms <= now_ms))
+      keys.insert(keys.end(), base.keys.begin(), base.keys.end());
+  return keys;
+}
+
+// A new leader may continue a small batch while the merged one is still on its way. So a batch stays until its writer has gone on for a
+// minute, and while any other that stays continues it.
+std::vector<std::string> backup_catalog::superseded(const commit_batch& tip) const {
+  constexpr std::uint64_t settled_after_ms = 60'000;
+  std::set<std::uint64_t> kept;
+  const auto keep_with_predecessors = [&](const commit_batch* batch) {
+    while (batch != nullptr && kept.insert(batch->id).second) batch = parent_of(*batch);
+  };
+  std::map<std::uint64_t, std::uint64_t> last_ms;             // by writer
+  std::multimap<std::uint64_t, const commit_batch*> settled;  // by end
+  for (const auto* batch = &tip; batch != nullptr && kept.insert(batch->id).second; batch = parent_of(*batch))
+    if (batch->at_ms + settled_after_ms <= last_ms.try_emplace(batch->writer, batch->at_ms).first->second)
+      settled.emplace(batch->end, batch);
+  const auto is_covered = [&](const commit_batch& b) {
+    for (auto at = settled.lower_bound(b.end); at != settled.end() && at->second->start <= b.start; ++at)
+      if (at->second->writer == b.writer && at->second->base == b.base && at->second->at_ms >= b.at_ms) return true;
+    return false;
+  };
+  for (const auto& [id, batch] : batches_)
+    if (!kept.contains(id) && !is_covered(batch)) keep_with_predecessors(&batch);
+  std::vector<std::string> keys;
+  for (const auto& [id, batch] : batches_)
+    if (!kept.contains(id)) keys.push_back(batch.key());
   return keys;
 }
 

@@ -1,9 +1,11 @@
-// The objects of one shard's continuous backup. Start here. FROZEN: docs/formats/backup.md. Reasons: ADR 130.
+// The objects of one shard's backup. Start here. FROZEN: docs/formats/backup.md. Reasons: ADR 130.
 //
 // Each batch of commits names the batch before it, and the latest base backup. So a listing alone shows what can be restored, and two
-// writers make two branches, each of which is consistent. Pure.
+// writers make two branches, each of which is consistent. A merged batch repeats the commits of many small ones, and leaves them on a
+// branch that nothing continues. Pure.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -15,6 +17,7 @@ namespace crema::storage {
 
 inline constexpr std::string_view batches_folder = "commits/", bases_folder = "bases/", erasures_folder = "erasures/",
                                   ancestors_folder = "ancestors/", conflicts_folder = "conflicts/";
+inline constexpr std::array folders_of_shard{batches_folder, bases_folder, erasures_folder, ancestors_folder, conflicts_folder};
 
 /// The commits after the log index `start`, up to `end`. There may be none.
 struct commit_batch {
@@ -23,7 +26,7 @@ struct commit_batch {
   std::uint64_t id = 0, parent = 0;        ///< parent 0: it begins a chain
   std::uint64_t digest = 0;                ///< of the commit at `end`; 0: not known
   std::uint64_t base = 0, base_at_ms = 0;  ///< 0: its chain has no base backup yet
-  std::uint64_t writer = 0;                ///< identifies the process
+  std::uint64_t writer = 0;                ///< identifies the process; 0: of a single backup
 
   /// It belongs to no chain: a refused writer shows how its commits differ.
   bool is_sample() const { return parent == 0 && start < end; }
@@ -55,6 +58,10 @@ class backup_catalog {
   /// Takes the keys below `folder`, and ignores those that are not ours.
   backup_catalog(const std::vector<std::string>& keys, std::string_view folder);
 
+  /// Without the batches and base backups that have this log index or a later one.
+  backup_catalog before(std::uint64_t index) const;
+
+  bool has(const commit_batch& batch) const { return batches_.contains(batch.id); }
   /// The batches that no other continues, the furthest first.
   std::vector<commit_batch> tips() const;
   /// Ordered by their start.
@@ -69,14 +76,19 @@ class backup_catalog {
   const base_backup* complete_base(std::uint64_t id) const;
   /// The keys of all that precedes the newest base backup from before `keep_from_ms`. Never any that `in_use` or its successors need.
   std::vector<std::string> expired(const base_backup& in_use, std::uint64_t keep_from_ms) const;
-  /// The keys of the base backups that no batch names, except the one with the id `pending`.
-  std::vector<std::string> abandoned(std::uint64_t pending) const;
+  /// The keys of the base backups that no batch names, except the one with the id `pending`. A complete one is spared for an hour,
+  /// since a former leader may still name it.
+  std::vector<std::string> abandoned(std::uint64_t pending, std::uint64_t now_ms) const;
+  /// The keys of the batches whose commits are also in the predecessors of `tip`.
+  std::vector<std::string> superseded(const commit_batch& tip) const;
 
   /// The time of the oldest batch that names a base backup; the maximum if there is none.
   std::uint64_t restorable_since_ms() const;
   /// 0: there is no batch.
   std::uint64_t last_written_ms() const;
   const std::vector<ancestor_mark>& ancestors() const { return ancestors_; }
+  bool has_conflict_mark() const { return has_conflict_mark_; }
+  bool has_end_marker() const { return has_end_marker_; }
   /// Their keys, by the checksum of their content.
   const std::map<std::uint64_t, std::string>& erasure_lists() const { return erasure_lists_; }
 
@@ -93,6 +105,7 @@ class backup_catalog {
   std::map<std::uint64_t, stored_base> bases_;
   std::vector<ancestor_mark> ancestors_;
   std::map<std::uint64_t, std::string> erasure_lists_;
+  bool has_conflict_mark_ = false, has_end_marker_ = false;
 };
 
 std::string key_of_conflict(std::uint64_t writer, std::uint64_t other_writer, std::uint64_t id);

@@ -1,15 +1,15 @@
 #include "storage/backup/backup_writer.hpp"
 
-#include <fcntl.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <fstream>
 #include <numeric>
 
+#include "base/process/assertion.hpp"
 #include "base/text/text.hpp"
+#include "storage/backup/data_copy.hpp"
+#include "storage/backup/end_marker.hpp"
+#include "storage/backup/for_each_key.hpp"
 #include "storage/backup/scratch_directory.hpp"
-#include "storage/backup/writer_conflict.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
@@ -21,7 +21,7 @@ namespace crema::storage {
 
 namespace {
 
-constexpr std::uint64_t object_bytes = 8U << 20U;  // before compression
+constexpr std::uint64_t merged_bytes_max = 4U << 20U;
 // The key of the last batch that was sent from this directory. After a restart, no commit in the buffer may overlap with it.
 constexpr auto last_batch_file_name = "last-batch";
 // Where the backup ended when this node found it foreign. Otherwise a copy of the data would take it over once it had more commits.
@@ -67,13 +67,19 @@ backup_writer::chain_state backup_writer::chain() const {
 
 void backup_writer::break_chain(std::uint64_t number) {
   const std::lock_guard lock(mutex_);
-  if (chain_.number == number) chain_.is_broken = true;
+  if (chain_.number == number) chain_.is_broken = chain_.has_lost_objects = true;
 }
 
-backup_catalog backup_writer::list(const std::string& shard_folder, std::string_view kind, const std::string& after) const {
-  const auto folder = shard_folder + std::string(kind);
-  return {parts_.objects.list(folder, after.empty() ? after : folder + after), shard_folder};
+// What it omits is only sent again.
+backup_catalog backup_writer::list(const std::string& shard_folder, std::string_view kind) const {
+  return {parts_.objects.list(shard_folder + std::string(kind), {}), shard_folder};
 }
+
+void backup_writer::remove(const std::string& folder, const std::vector<std::string>& keys) try {
+  if (keys.empty()) return;
+  for_each_key(keys, is_append_only_ ? 1 : parts_.parallel_requests, [&](const std::string& key) { parts_.objects.remove(folder + key); });
+  is_append_only_ = false;
+} catch (const store_refusal&) { is_append_only_ = true; }
 
 std::optional<std::uint64_t> backup_writer::own_digest(std::uint64_t index) const {
   const auto own = parts_.commits.after(index - 1, 1);
@@ -113,9 +119,9 @@ std::optional<commit_batch> backup_writer::find_own_tip(const backup_catalog& st
 }
 
 // The writer that is ahead does not list the other's batches, so a mark tells it.
-bool backup_writer::check_conflict(const backup_catalog& stored) {
-  if (!parts_.objects.list(folder_ + std::string(conflicts_folder), {}).empty()) return true;
-  const auto found = find_conflict(parts_.objects, folder_, stored);
+bool backup_writer::check_conflict(const backup_catalog& stored, agreeing_batches* known) {
+  if (stored.has_conflict_mark()) return true;
+  const auto found = find_conflict(parts_.objects, folder_, stored, known);
   if (found) put(key_of_conflict(found->first.writer, found->second.writer, parts_.random()), {});
   return found.has_value();
 }
@@ -130,11 +136,20 @@ void backup_writer::send_sample(std::uint64_t now_ms) {
   sampled_end_ = sample.end;
 }
 
+bool backup_writer::is_check_due(std::uint64_t now_ms) const {
+  if (!checked_at_ms_) return true;
+  const auto tip = chain().tip;
+  const bool is_idle = tip && parts_.commits.held().last_change <= tip->end && !has_unchecked_changes_;
+  return (!is_idle || foreign_end_ || has_conflict_ || check_error_) && are_apart(*checked_at_ms_, now_ms, check_interval);
+}
+
 // It lists only what follows the previous check. expire() checks the whole chain.
 void backup_writer::check_store(std::uint64_t now_ms) {
   const auto start = parts_.commits.held().start;
   const auto from = std::min(checked_start_.value_or(start), read_foreign_end(parts_.directory).value_or(start));
-  const auto stored = list(folder_, batches_folder, to_hex(number_key(from)));
+  const backup_catalog stored(list_to_end(parts_.objects, folder_, folder_ + std::string(batches_folder) + to_hex(number_key(from))),
+                              folder_);
+  if (!stored.has_end_marker()) mark_ends(parts_.objects, folder_);
   has_conflict_ = check_conflict(stored);
   foreign_end_ = has_foreign_end(stored) ? std::optional(stored.tips().front().end) : std::nullopt;
   if (!chain().tip) {
@@ -147,10 +162,16 @@ void backup_writer::check_store(std::uint64_t now_ms) {
       chain_.tip = tip;
     }
   }
-  if (const auto own = chain(); own.tip && own.tip->base != 0 && list(folder_, bases_folder).complete_base(own.tip->base) == nullptr)
-    break_chain(own.number);
+  if (const auto own = chain(); own.tip) {
+    const auto lacks_base = [&](const backup_catalog& in) { return own.tip->base != 0 && in.complete_base(own.tip->base) == nullptr; };
+    if ((own.tip->end >= from && !stored.has(*own.tip)) ||
+        (lacks_base(list(folder_, bases_folder)) && lacks_base({list_to_end(parts_.objects, folder_), folder_})))
+      break_chain(own.number);
+  }
   checked_at_ms_ = now_ms;
   checked_start_ = start;
+  check_error_ = nullptr;
+  has_unchecked_changes_ = false;
 }
 
 void backup_writer::begin_chain(std::uint64_t now_ms) {
@@ -158,22 +179,31 @@ void backup_writer::begin_chain(std::uint64_t now_ms) {
   const commit_batch first{end, end, now_ms, parts_.random(), 0, own_digest(end).value_or(0), 0, 0, parts_.id};
   put(first.key(), {});
   sent_erasures_.clear();  // the store may have lost them, too
+  recent_.clear();
   const std::lock_guard lock(mutex_);
-  chain_ = {chain_.number + 1, first};
+  chain_ = {.number = chain_.number + 1, .tip = first, .has_lost_objects = chain_.has_lost_objects};
 }
 
-bool backup_writer::send_commits(std::uint64_t now_ms) {
-  if (!checked_at_ms_ || are_apart(*checked_at_ms_, now_ms, check_interval)) check_store(now_ms);
+// A store that cannot be checked still gets the commits. They count once it can.
+bool backup_writer::send_commits(std::uint64_t now_ms, bool is_last) {
+  try {
+    if (is_check_due(now_ms)) check_store(now_ms);
+  } catch (const store_refusal&) {
+    if (!chain().tip) throw;
+    check_error_ = std::current_exception();
+    checked_at_ms_ = now_ms;
+  }
   const bool is_refused = foreign_end_ && !chain().tip;
   if (is_refused && !has_conflict_) send_sample(now_ms);
-  const bool is_restorable = !is_refused && extend_chain(now_ms);
+  const bool is_restorable = !is_refused && extend_chain(now_ms, is_last);
   if (has_conflict_) report_conflict(parts_.id);
   if (foreign_end_) refuse_foreign_backup();
+  if (check_error_) std::rethrow_exception(check_error_);
   return is_restorable;
 }
 
-bool backup_writer::extend_chain(std::uint64_t now_ms) {
-  const auto end = parts_.commits.held().end;
+bool backup_writer::extend_chain(std::uint64_t now_ms, bool is_last) {
+  const auto held = parts_.commits.held();
   send_erasures();
   for (;;) {
     const auto to = chain();
@@ -182,27 +212,63 @@ bool backup_writer::extend_chain(std::uint64_t now_ms) {
       begin_chain(now_ms);
       return false;
     }
-    const bool is_last = commits->empty() || to.tip->end + commits->size() >= end;
-    if (!commits->empty() || to.next_base || are_apart(to.tip->at_ms, now_ms, check_interval))
-      append(to, *commits, is_last ? now_ms : to.tip->at_ms);
-    if (is_last) return chain().tip->base != 0;
+    const bool has_changes = held.last_change > to.tip->end, is_all = commits->empty() || to.tip->end + commits->size() >= held.end;
+    if (has_changes || to.next_base || commits->size() >= (is_last ? 1 : housekeeping_max) ||
+        are_apart(to.tip->at_ms, now_ms, idle_interval))
+      append(to, *commits, is_all ? now_ms : to.tip->at_ms);
+    else
+      return to.tip->base != 0;
+    has_unchecked_changes_ = has_unchecked_changes_ || has_changes;
+    if (is_all) return chain().tip->base != 0;
   }
+}
+
+// Returns how many of the recent batches `next` replaces.
+std::size_t backup_writer::merge_with_recent(sent_batch& next) const {
+  constexpr int merges_max = 2;
+  constexpr auto others = static_cast<std::ptrdiff_t>(merged_batches - 1);
+  auto end = recent_.end();
+  for (; next.merges < merges_max && end - recent_.begin() >= others; end -= others) {
+    const auto first = end - others;
+    const auto bytes = std::accumulate(first, end, next.bytes, [](auto sum, const sent_batch& b) { return sum + b.bytes; });
+    if (bytes > merged_bytes_max || std::ranges::count(first, end, next.merges, &sent_batch::merges) != others) break;
+    commit_buffer::write_sets all;
+    for (auto b = first; b != end; ++b) all.insert(all.end(), b->commits.begin(), b->commits.end());
+    all.insert(all.end(), next.commits.begin(), next.commits.end());
+    next = {next.batch, std::move(all), bytes, next.merges + 1};
+    std::tie(next.batch.start, next.batch.parent) = std::pair(first->batch.start, first->batch.parent);
+  }
+  return static_cast<std::size_t>(recent_.end() - end);
 }
 
 // Each attempt has a new key. One that was stored although it failed is a branch that nothing continues.
 void backup_writer::append(const chain_state& to, const commit_buffer::write_sets& commits, std::uint64_t complete_at_ms) {
   const auto& tip = *to.tip;
+  assert_that(recent_.empty() || recent_.back().batch.id == tip.id, "the batches that may be merged are the end of the chain");
   const auto digest = commits.empty() ? tip.digest : checksum(*commits.back(), 0);
-  commit_batch next{tip.end + commits.size(), tip.end,  complete_at_ms, parts_.random(), tip.id, digest, tip.base,
-                    tip.base_at_ms,           parts_.id};
+  sent_batch sent{{tip.end + commits.size(), tip.end, complete_at_ms, parts_.random(), tip.id, digest, tip.base, tip.base_at_ms, parts_.id},
+                  commits};
+  for (const auto& changes : commits) sent.bytes += changes->size() + commit_buffer::overhead_bytes;
+  auto& next = sent.batch;
   const bool reaches_base = to.next_base && to.next_base->index <= next.end;
   if (reaches_base) std::tie(next.base, next.base_at_ms) = std::pair(to.next_base->id, to.next_base->at_ms);
-  put(next.key(), batch_content(commits));
+  const auto replaced = reaches_base ? recent_.size() : merge_with_recent(sent);  // each base backup stays named by a batch
+  assert_that(next.end - next.start == sent.commits.size() && !next.is_sample(), "a batch has each commit after its parent");
+  put(next.key(), batch_content(sent.commits));
   std::ofstream(parts_.directory / last_batch_file_name) << next.key();  // its loss costs only a base backup
   parts_.commits.drop_before(next.end);
-  const std::lock_guard lock(mutex_);
-  chain_.tip = next;
-  if (reaches_base) chain_.next_base.reset();
+  {
+    const std::lock_guard lock(mutex_);
+    chain_.tip = next;
+    if (reaches_base) chain_.next_base.reset();
+    if (reaches_base && !chain_.is_broken) chain_.has_lost_objects = false;
+  }
+  recent_.resize(recent_.size() - replaced);
+  recent_.push_back(std::move(sent));
+  std::uint64_t bytes = 0;
+  const auto too_much =
+      std::find_if(recent_.rbegin(), recent_.rend(), [&](const auto& b) { return (bytes += b.bytes) > merged_bytes_max; });
+  recent_.erase(recent_.begin(), too_much.base());
 }
 
 // The first shard looks after them.
@@ -223,6 +289,7 @@ void backup_writer::send_ancestors(std::uint64_t now_ms) {
 void backup_writer::send_erasures() {
   auto erasures = stored_erasure_list(*parts_.data.read());
   if (erasures == sent_erasures_) return;
+  recent_.clear();  // a merged batch would repeat what is erased, and expire later
   std::vector folders{folder_};
   for (const auto ancestor : ancestors())
     if (auto folder = folder_of_shard(parts_.system_folder + folder_of_history(ancestor), 0);
@@ -257,44 +324,38 @@ void backup_writer::send_base(std::uint64_t now_ms, const std::stop_token& stop)
 
 base_backup backup_writer::copy_data(const std::filesystem::path& copy, std::uint64_t now_ms, const std::stop_token& stop) const {
   parts_.data.copy_to(copy, stop);
-  auto to_read = parts_.options;
-  to_read.state.read_only = true;
-  const auto copied = open_state_store(copy, to_read);
-  if (const auto damage = find_damage(*copied, stop); !damage.empty()) throw storage_error(storage_errc::corrupt, damage);
-  const auto parts = (std::filesystem::file_size(copy / data_file_name) + object_bytes - 1) / object_bytes;
-  return {read_state_position(*copied->read()).value().index, now_ms, parts_.random(), parts};
+  return check_copy(copy, parts_.options, now_ms, parts_.random(), stop);
 }
 
-// The file is closed during the upload, so that deleting it frees its space at once.
 void backup_writer::send_part(const std::filesystem::path& file, const base_backup& base, std::uint64_t part, const std::stop_token& stop) {
-  constexpr std::uint64_t attempts_max = 3;
-  std::string content;
-  if (const file_descriptor from(open_private(file, O_RDONLY));
-      from.get() < 0 || !read_at(from.get(), part * object_bytes, object_bytes, content)) {
-    if (errno != ENOENT) throw_file_error("read", file, errno);
-    throw storage_error(storage_errc::full,
-                        "The base backup gave way to an erasure, or the node needs its disk space; check the free space.");
-  }
-  for (std::uint64_t attempt = 1; !stop.stop_requested(); ++attempt) try {
-      return put(base.key_of(part, attempt), content);
-    } catch (const std::runtime_error&) {
-      if (attempt == attempts_max) throw;
-    }
-  throw storage_error(storage_errc::stopped, "The base backup was stopped.");
+  const auto content = read_part(file, part);
+  parts_.retries.run([&](std::uint32_t attempt) {
+    if (stop.stop_requested()) throw store_refusal("The base backup was stopped.");
+    put(base.key_of(part, attempt), content);
+  });
 }
 
 // It needs no chain of its own, because a full store accepts none.
 std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::chrono::milliseconds retention) {
   const auto own = chain();
-  const auto stored = list(folder_, {});
-  if (check_conflict(stored)) report_conflict(parts_.id);
+  const backup_catalog stored(list_to_end(parts_.objects, folder_), folder_);
+  if (check_conflict(stored, &agreeing_)) report_conflict(parts_.id);
   if (has_foreign_end(stored)) refuse_foreign_backup();
   if (own.tip && own.tip->base != 0 && !stored.chain_to(*own.tip)) break_chain(own.number);
-  for (const auto& key : stored.abandoned(own.next_base ? own.next_base->id : 0)) parts_.objects.remove(folder_ + key);
+  remove(folder_, stored.abandoned(own.next_base ? own.next_base->id : 0, now_ms));
   const auto needed = stored.best_chain();
   if (!needed) return std::nullopt;
+  if (!stored.has_end_marker()) mark_ends(parts_.objects, folder_);  // a bucket's own expiry removes them
   const auto keep_from_ms = now_ms - std::min(now_ms, static_cast<std::uint64_t>(retention.count()));
-  for (const auto& key : stored.expired(needed->base, keep_from_ms)) parts_.objects.remove(folder_ + key);
+  auto keys = stored.expired(needed->base, keep_from_ms);
+  std::ranges::move(stored.superseded(needed->batches.back()), std::back_inserter(keys));
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  const auto stays = [&](const std::string& key) { return !std::ranges::binary_search(keys, key); };
+  assert_that(std::ranges::all_of(needed->batches, stays, &commit_batch::key) &&
+                  std::ranges::all_of(needed->part_keys, [&](const auto& part) { return stays(part.second); }),
+              "expiry removes nothing that the latest restore needs");
+  remove(folder_, keys);
   expire_ancestors(keep_from_ms);
   return needed->batches.back().at_ms;
 }
@@ -302,14 +363,13 @@ std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::ch
 void backup_writer::expire_ancestors(std::uint64_t keep_from_ms) {
   for (const auto ancestor : ancestors()) {
     const auto folder = parts_.system_folder + folder_of_history(ancestor);
-    const auto keys = parts_.objects.list(folder, {});
+    const auto keys = list_to_end(parts_.objects, folder);
     if (keys.empty()) continue;
-    const stored_history own(parts_.objects.list(history_folder_, {}), history_folder_);
+    const stored_history own(list_to_end(parts_.objects, history_folder_), history_folder_);
     const auto since = own.restorable_since_ms();
     if (!since || *since > keep_from_ms || !std::ranges::all_of(own.shards(), [](const auto& s) { return s.best_chain().has_value(); }))
       return;
-    if (own.succeeds({keys, folder}))
-      for (const auto& key : keys) parts_.objects.remove(key);
+    if (own.succeeds({keys, folder})) remove({}, keys);
   }
 }
 

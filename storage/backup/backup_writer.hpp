@@ -5,12 +5,16 @@
 // One thread calls send_commits(), and another one the rest. They block, and throw std::runtime_error; a later call tries again.
 #pragma once
 
+#include <atomic>
 #include <chrono>
+#include <deque>
+#include <exception>
 #include <functional>
 #include <mutex>
 
-#include "storage/backup/object_store.hpp"
+#include "storage/backup/retry_policy.hpp"
 #include "storage/backup/stored_history.hpp"
+#include "storage/backup/writer_conflict.hpp"
 #include "storage/kv/logged/commit_buffer.hpp"
 #include "storage/node_store.hpp"
 
@@ -28,21 +32,33 @@ class backup_writer {
     std::filesystem::path directory;  ///< of `data`
     node_store_options options;
     std::function<std::uint64_t()> random;
-    std::uint64_t id;  ///< of this process
+    std::uint64_t id;                   ///< of this process
+    retry_policy retries = {};          ///< of each part of a base backup
+    std::size_t parallel_requests = 1;  ///< to remove objects
   };
-  /// How often it compares the backup with its own state, and how often it writes without any commit.
+  /// While the data change, it compares the backup with its own state so often.
   static constexpr std::chrono::milliseconds check_interval{30'000};
+  /// While they do not, it writes so often, or after so many commits of housekeeping.
+  static constexpr std::chrono::milliseconds idle_interval{3'600'000};
+  static constexpr std::uint64_t housekeeping_max = 4096;
+  /// So many small batches are sent again as one, and likewise so many of those.
+  static constexpr std::size_t merged_batches = 32;
 
   explicit backup_writer(parts p) : parts_(std::move(p)) {}
 
-  /// Sends all commits so far. Returns whether they can be restored, which needs a base backup.
-  bool send_commits(std::uint64_t now_ms);
+  /// Sends all changes so far. Returns whether they can be restored, which needs a base backup. `is_last`: it also sends the housekeeping,
+  /// which the next writer may not have.
+  bool send_commits(std::uint64_t now_ms, bool is_last = false);
+  /// The store has lost an object, or does not list it, and no new base backup has made up for that yet.
+  bool has_lost_objects() const { return chain().has_lost_objects; }
+  /// The store has refused to remove an object, so it must expire them by itself.
+  bool is_append_only() const { return is_append_only_; }
 
   bool needs_base(std::uint64_t now_ms, std::chrono::milliseconds interval) const;
   /// It counts from the next send_commits() on.
   void send_base(std::uint64_t now_ms, const std::stop_token& stop);
-  /// Removes expired objects, and those of failed base backups. If the store has lost a needed one, it begins a new chain. Returns up to
-  /// when the stored objects can be restored.
+  /// Removes expired and superseded objects, and failed base backups. If the store has lost a needed one, it begins a new chain. Returns up
+  /// to when the stored objects can be restored.
   std::optional<std::uint64_t> expire(std::uint64_t now_ms, std::chrono::milliseconds retention);
 
  private:
@@ -50,19 +66,28 @@ class backup_writer {
     std::uint64_t number = 0;  // counts this writer's chains
     std::optional<commit_batch> tip = {};
     std::optional<base_backup> next_base = {};  // stored, and not named by a batch yet
-    bool is_broken = false;
+    bool is_broken = false, has_lost_objects = false;
+  };
+  struct sent_batch {
+    commit_batch batch;
+    commit_buffer::write_sets commits;
+    std::uint64_t bytes = 0;
+    int merges = 0;
   };
 
   chain_state chain() const;
   void break_chain(std::uint64_t number);
-  backup_catalog list(const std::string& shard_folder, std::string_view kind, const std::string& after = {}) const;
+  backup_catalog list(const std::string& shard_folder, std::string_view kind) const;
+  void remove(const std::string& folder, const std::vector<std::string>& keys);
   std::optional<std::uint64_t> own_digest(std::uint64_t index) const;
   bool contradicts_buffer(const backup_catalog& stored, const commit_batch& tip) const;
   bool has_foreign_end(const backup_catalog& stored) const;
   std::optional<commit_batch> find_own_tip(const backup_catalog& stored) const;
-  bool check_conflict(const backup_catalog& stored);
+  bool check_conflict(const backup_catalog& stored, agreeing_batches* known = nullptr);
+  bool is_check_due(std::uint64_t now_ms) const;
   void send_sample(std::uint64_t now_ms);
-  bool extend_chain(std::uint64_t now_ms);
+  bool extend_chain(std::uint64_t now_ms, bool is_last);
+  std::size_t merge_with_recent(sent_batch& next) const;
   void check_store(std::uint64_t now_ms);
   void begin_chain(std::uint64_t now_ms);
   void append(const chain_state& to, const commit_buffer::write_sets& commits, std::uint64_t complete_at_ms);
@@ -80,7 +105,11 @@ class backup_writer {
   std::optional<std::uint64_t> checked_at_ms_;
   std::optional<std::uint64_t> checked_start_;  // of the buffer, at that check
   std::optional<std::uint64_t> foreign_end_;    // of the backup, at that check
-  bool has_conflict_ = false;
+  std::exception_ptr check_error_;              // of that check
+  bool has_conflict_ = false, has_unchecked_changes_ = false;
+  std::deque<sent_batch> recent_;  // the end of the chain, as far as it may still be merged
+  agreeing_batches agreeing_;      // as expire() has found
+  std::atomic<bool> is_append_only_ = false;
   std::uint64_t sampled_end_ = 0;
   mutable std::mutex mutex_;
   chain_state chain_;

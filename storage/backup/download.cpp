@@ -4,15 +4,21 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <fstream>
+#include <sstream>
 
 #include "base/text/text.hpp"
 #include "core/json.hpp"
-#include "storage/backup/stored_history.hpp"
+#include "storage/backup/end_marker.hpp"
+#include "storage/backup/for_each_key.hpp"
 #include "storage/backup/writer_conflict.hpp"
+#include "storage/journal/record.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
-#include "storage/maintenance/shard_set.hpp"
+#include "storage/maintenance/progress_meter.hpp"
+#include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/queries.hpp"
 
 namespace crema::storage {
 
@@ -20,84 +26,141 @@ namespace {
 
 timestamp time_of_batch(const commit_batch& batch) { return {static_cast<std::int64_t>(batch.at_ms)}; }
 
+std::filesystem::path cached_file(const download_options& options, const std::string& key) {
+  return options.cache / to_hex(number_key(checksum(key, 0)));
+}
+
+std::string line_of_writer(const backup_catalog& stored, const commit_batch& from) {
+  auto last = from;
+  for (const auto& batch : stored.batches_with_commits())
+    if (batch.writer == from.writer && batch.end > last.end) last = batch;
+  const auto sent = from.is_sample() ? "was refused at " : "sent " + std::to_string(last.end - from.start) + " commits up to ";
+  return "\n  " + to_hex(number_key(from.writer)) + "  " + sent + to_iso_text(time_of_batch(last));
+}
+
+restore_chain chain_before_gap(const backup_catalog& stored, const std::string& folder, std::optional<timestamp> needed) {
+  bool has_gap = false;
+  for (const auto& tip : stored.tips()) {
+    if (tip.base == 0) continue;
+    auto chain = stored.chain_to(tip);
+    if (chain && (!has_gap || (needed && needed->ms <= time_of_batch(tip).ms))) return std::move(*chain);
+    if (chain)
+      throw_format_error("the backup has a gap in " + folder + " after " + to_iso_text(time_of_batch(tip)) +
+                         "; put the missing objects back, or give that time with --to");
+    has_gap = true;
+  }
+  throw_format_error(folder + " has no complete base backup with its commits, so nothing can be restored");
+}
+
+// All writers agree on what precedes their first difference.
+restore_chain choose_chain(object_store& from, const backup_catalog& stored, const std::string& folder, std::optional<timestamp> needed) {
+  const auto conflict = find_conflict(from, folder, stored);
+  if (!conflict) return chain_before_gap(stored, folder, needed);
+  auto agreed = stored.before(conflict->index);
+  while (const auto earlier = find_conflict(from, folder, agreed)) agreed = agreed.before(earlier->index);
+  auto chain = agreed.best_chain();
+  if (chain && needed && *needed <= time_of_batch(chain->batches.back())) return std::move(*chain);
+  throw_format_error("two writers have sent different commits to " + folder + ", because a data directory was copied or reverted; " +
+                     (chain ? "restore what they agree on with --to " + to_iso_text(time_of_batch(chain->batches.back())) + ", or, " : "") +
+                     "in all shards, move away the objects that have the wrong writer in their names:" +
+                     line_of_writer(stored, conflict->first) + line_of_writer(stored, conflict->second));
+}
+
 class shard_download {
  public:
-  shard_download(object_store& from, const stored_history& history, std::size_t shard)
-      : from_(from), folder_(folder_of_shard(history.folder(), shard)), catalog_(history.shards()[shard]), tips_(catalog_.tips()) {}
+  shard_download(object_store& from, const stored_history& history, std::size_t shard, const download_options& options)
+      : from_(from),
+        options_(options),
+        folder_(folder_of_shard(history.folder(), shard)),
+        catalog_(history.shards()[shard]),
+        chain_(choose_chain(from, catalog_, folder_, options.needed)) {}
 
-  std::uint64_t end() const { return tips_.front().end; }
+  timestamp until() const { return time_of_batch(chain_.batches.back()); }
+  bool is_single() const { return chain_.batches.back().writer == 0; }
+  bool has_later_commits() const { return catalog_.tips().front().end > chain_.batches.back().end; }
 
-  restore_chain choose_chain(std::optional<timestamp> needed) const {
-    if (const auto conflict = find_conflict(from_, folder_, catalog_))
-      throw_format_error("two writers have sent different commits to " + folder_ +
-                         ", because a data directory was copied or reverted; in all shards, move away the objects that have the wrong "
-                         "writer in their names:" +
-                         line_of_writer(conflict->first) + line_of_writer(conflict->second));
-    bool has_gap = false;
-    for (const auto& tip : tips_) {
-      if (tip.base == 0) continue;
-      auto chain = catalog_.chain_to(tip);
-      if (chain && (!has_gap || (needed && needed->ms <= time_of_batch(tip).ms))) return std::move(*chain);
-      if (chain)
-        throw_format_error("the backup has a gap in " + folder_ + " after " + to_iso_text(time_of_batch(tip)) +
-                           "; put the missing objects back, or give that time with --to");
-      has_gap = true;
-    }
-    throw_format_error(folder_ + " has no complete base backup with its commits, so nothing can be restored");
+  void add_keys(std::vector<std::string>& to) const {
+    for (const auto& [part, key] : chain_.part_keys) to.push_back(folder_ + key);
+    for (const auto& batch : chain_.batches)
+      if (is_needed(batch)) to.push_back(folder_ + batch.key());
+    for (const auto& [digest, key] : catalog_.erasure_lists()) to.push_back(folder_ + key);
   }
 
-  void write(const restore_chain& chain, const std::filesystem::path& to, const node_store_options& options) const {
+  /// Returns how many shards its data say there are.
+  std::size_t write(const std::filesystem::path& to, const std::function<void()>& on_object) const {
     make_private_directories(to);
-    write_base(chain, to / data_file_name);
-    const auto copy = log_options_of(options).open_copy(to);
+    write_base(to / data_file_name, on_object);
+    const auto copy = log_options_of(options_.store).open_copy(to);
     accept_copy(*copy, to);
-    apply(chain, *copy, options.log.flush_bytes);
+    apply(*copy, on_object);
     std::string erasures;
     for (const auto& [digest, key] : catalog_.erasure_lists()) erasures += get(key);
     replace_file(to / erasure_list_file_name, erasures);
+    return read_shard_position(*copy->read()).shards;
   }
 
  private:
-  std::string line_of_writer(const commit_batch& from) const {
-    auto last = from;
-    for (const auto& batch : catalog_.batches_with_commits())
-      if (batch.writer == from.writer) last = batch;
-    const auto sent = from.is_sample() ? "was refused at " : "sent " + std::to_string(last.end - from.start) + " commits up to ";
-    return "\n  " + to_hex(number_key(from.writer)) + "  " + sent + to_iso_text(time_of_batch(last));
-  }
+  bool is_needed(const commit_batch& batch) const { return batch.end > std::max(batch.start, chain_.base.index); }
 
+  // A cached object may be torn, as it is not synced.
   std::string get(const std::string& key) const {
+    std::ostringstream cached;
+    cached << std::ifstream(cached_file(options_, folder_ + key), std::ios::binary).rdbuf();
+    if (auto content = unseal_object(key, cached.view())) return std::move(*content);
     if (auto content = unseal_object(key, from_.get(folder_ + key))) return std::move(*content);
     throw storage_error(storage_errc::corrupt,
                         "the object " + folder_ + key + " is damaged; move it away to see what can be restored without it");
   }
 
-  void write_base(const restore_chain& chain, const std::filesystem::path& path) const {
+  void write_base(const std::filesystem::path& path, const std::function<void()>& on_object) const {
     const file_descriptor file(open_private(path, O_WRONLY | O_CREAT | O_EXCL));
-    for (const auto& [part, key] : chain.part_keys)
+    for (const auto& [part, key] : chain_.part_keys) {
       if (file.get() < 0 || !write_all(file.get(), get(key))) throw_file_error("write", path, errno);
+      on_object();
+    }
   }
 
-  void apply(const restore_chain& chain, store& copy, std::uint64_t step_bytes) const {
+  void apply(store& copy, const std::function<void()>& on_object) const {
     std::vector<std::string> commits;
-    std::uint64_t bytes = 0;
-    for (const auto& batch : chain.batches) {
+    std::uint64_t bytes = 0, last = chain_.base.index;
+    for (const auto& batch : chain_.batches) {
+      if (!is_needed(batch)) continue;
+      if (batch.start > last)
+        throw storage_error(storage_errc::corrupt, "the object " + folder_ + batch.key() + " does not continue its parent");
       const auto content = get(batch.key());
       wire::reader in(content);
       for (auto index = batch.start + 1; index <= batch.end; ++index)
-        if (const auto changes = in.bytes(); index > chain.base.index) bytes += commits.emplace_back(changes).size();
-      if (bytes < step_bytes) continue;
+        if (const auto changes = in.bytes(); index > last) bytes += commits.emplace_back(changes).size();
+      last = std::max(last, batch.end);
+      on_object();
+      if (bytes < options_.store.log.flush_bytes) continue;
       apply_commits(copy, std::exchange(commits, {}));
       bytes = 0;
     }
     apply_commits(copy, commits);
+    if (read_state_position(*copy.read()).value().index != last)
+      throw storage_error(storage_errc::corrupt, "the base backup in " + folder_ + " is not of the log index that its name says");
   }
 
   object_store& from_;
+  const download_options& options_;
   const std::string folder_;
   const backup_catalog& catalog_;
-  const std::vector<commit_batch> tips_;
+  const restore_chain chain_;
 };
+
+void fetch(object_store& from, const std::vector<std::string>& keys, const download_options& options) {
+  make_private_directories(options.cache);
+  progress_meter progress(options.job, "downloading the backup", keys.size());
+  const auto fetch_one = [&](const std::string& key) {
+    const auto path = cached_file(options, key);
+    if (std::filesystem::exists(path)) return;
+    const auto bytes = from.get(key);
+    const file_descriptor file(open_private(path, O_WRONLY | O_CREAT | O_TRUNC));
+    if (file.get() < 0 || !write_all(file.get(), bytes)) throw_file_error("write", path, errno);
+  };
+  for_each_key(keys, options.parallel_requests, fetch_one, [&](std::size_t done) { progress.reach(done); });
+}
 
 bool has_history_within(const std::filesystem::path& directory, int levels) {
   std::error_code unreadable;
@@ -108,28 +171,33 @@ bool has_history_within(const std::filesystem::path& directory, int levels) {
 
 }  // namespace
 
-bool is_continuous_backup(const std::filesystem::path& directory) {
-  constexpr int system_and_history = 2;
+bool has_backup(const std::filesystem::path& directory, int levels) {
   std::error_code unreadable;
+  if (std::filesystem::exists(directory / unfinished_backup_name, unreadable))
+    throw_format_error("the backup in " + directory.string() + " was not finished; make another one, or use an older one");
   const auto has_data = [&](const std::filesystem::path& p) { return std::filesystem::exists(p / data_file_name, unreadable); };
-  return !has_data(directory) && !has_data(directory / name_of_shard(0)) && has_history_within(directory, system_and_history);
+  return !has_data(directory) && !has_data(directory / name_of_shard(0)) && has_history_within(directory, levels);
 }
 
-downloaded_backup download_backup(object_store& from, const std::filesystem::path& to, const node_store_options& options,
-                                  std::optional<timestamp> needed) {
-  const auto history = current_history(from.list({}, {}));
-  std::vector<std::pair<shard_download, restore_chain>> shards;
-  while (shards.size() < history.shards().size()) {
-    const shard_download next(from, history, shards.size());
-    shards.emplace_back(next, next.choose_chain(needed));
+std::optional<stored_history> find_backup(object_store& in, const std::string& folder) { return current_history(list_to_end(in, folder)); }
+
+downloaded_backup download_backup(object_store& from, const stored_history& history, const std::filesystem::path& to,
+                                  const download_options& options) {
+  std::vector<shard_download> shards;
+  std::vector<std::string> keys;
+  while (shards.size() < history.shards().size()) shards.emplace_back(from, history, shards.size(), options).add_keys(keys);
+  fetch(from, keys, options);
+  progress_meter progress(options.job, "applying the commits", keys.size());
+  downloaded_backup result;
+  for (std::size_t s = 0, objects = 0; const auto& shard : shards) {
+    if (shard.write(shards.size() > 1 ? to / name_of_shard(s++) : to, [&] { progress.reach(objects++); }) > shards.size())
+      throw_format_error("the backup is not complete: " + name_of_shard(shards.size()) +
+                         " is missing; copy all of it again, or use another");
+    result.is_single = result.is_single || shard.is_single();
+    result.until_by_shard.push_back(shard.until());
+    result.has_later_commits = result.has_later_commits || shard.has_later_commits();
   }
-  downloaded_backup result{time_of_batch(shards.front().second.batches.back())};
-  for (std::size_t s = 0; const auto& [shard, chain] : shards) {
-    shard.write(chain, shards.size() > 1 ? to / name_of_shard(s++) : to, options);
-    result.until = std::min(result.until, time_of_batch(chain.batches.back()));
-    result.has_later_commits = result.has_later_commits || shard.end() > chain.batches.back().end;
-  }
-  if (shards.size() > 1) write_manifest(to, options);
+  std::filesystem::remove_all(options.cache);
   return result;
 }
 

@@ -1,24 +1,46 @@
-// Turns a continuous backup into the directory that `crema backup` would have written, from which a restore then proceeds.
+// Turns a backup into data files, one for each shard (shard_set.hpp), from which a restore then proceeds.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 
 #include <crema/time.hpp>
 #include "storage/backup/object_store.hpp"
+#include "storage/backup/stored_history.hpp"
+#include "storage/maintenance/job_options.hpp"
 #include "storage/node_store.hpp"
 
 namespace crema::storage {
 
-struct downloaded_backup {
-  timestamp until;                 ///< each shard has all commits up to this time
-  bool has_later_commits = false;  ///< after a gap, or without a base backup
+struct download_options {
+  node_store_options store;
+  std::optional<timestamp> needed = {};  ///< a gap or a conflict is refused unless this is before it
+  /// Keeps the fetched objects until the download is complete, so that another attempt resumes.
+  std::filesystem::path cache;
+  job_options job = [](const std::string&, std::uint64_t) {};
+  std::size_t parallel_requests = 1;
 };
 
-/// Whether the directory has a continuous backup, or one history of it.
-bool is_continuous_backup(const std::filesystem::path& directory);
+struct downloaded_backup {
+  std::vector<timestamp> until_by_shard;  ///< it has all commits up to this time
+  bool has_later_commits = false;         ///< after a gap or a conflict, or without a base backup
+  bool is_single = false;                 ///< `crema backup` has written it
 
-/// A gap is refused unless `needed` is before it. `to` is a new directory. Throws std::runtime_error.
-downloaded_backup download_backup(object_store& from, const std::filesystem::path& to, const node_store_options& options,
-                                  std::optional<timestamp> needed);
+  timestamp until() const { return std::ranges::min(until_by_shard); }
+};
+
+/// In the directory of a single backup, until it is complete.
+inline constexpr const char* unfinished_backup_name = "unfinished";
+
+/// Whether the directory has a backup, or one history of it; with `levels` 2, also in a folder for each system. Throws storage_error
+/// (format) for a single backup that is not complete.
+bool has_backup(const std::filesystem::path& directory, int levels = 2);
+
+/// As current_history(), of the objects below `folder`. Throws std::runtime_error.
+std::optional<stored_history> find_backup(object_store& in, const std::string& folder = {});
+
+/// `to` is a new directory. Throws std::runtime_error.
+downloaded_backup download_backup(object_store& from, const stored_history& history, const std::filesystem::path& to,
+                                  const download_options& options);
 
 }  // namespace crema::storage

@@ -11,11 +11,11 @@
 
 namespace crema::storage {
 
-/// Waits for a store's answer. Throws std::runtime_error after `stop`.
+/// Waits for a store's answer. Throws store_refusal after `stop`.
 template <class Answer>
 Answer await_store(std::future<Answer> answer, const std::stop_token& stop) {
   while (answer.wait_for(std::chrono::milliseconds(50)) != std::future_status::ready)
-    if (stop.stop_requested()) throw std::runtime_error("The node stopped before the store had answered.");
+    if (stop.stop_requested()) throw store_refusal("The node stopped before the store had answered.");
   return answer.get();
 }
 
@@ -35,7 +35,7 @@ class interruptible_store final : public object_store {
  private:
   template <class Answer, class... Parameters>
   Answer call(Answer (object_store::*operation)(Parameters...), std::decay_t<Parameters>... arguments) {
-    if (stop_.stop_requested()) throw std::runtime_error("The node has stopped.");
+    if (stop_.stop_requested()) throw store_refusal("The node has stopped.");
     std::packaged_task<Answer(std::shared_ptr<object_store>, Parameters...)> task(operation);
     auto answer = task.get_future();
     std::thread(std::move(task), below_, std::move(arguments)...).detach();

@@ -15,12 +15,15 @@ namespace crema::storage {
 namespace {
 
 std::vector<stored_history> histories_in(const std::vector<std::string>& keys) {
-  const auto marker = folder_of_shard({}, 0).append(batches_folder);
   std::set<std::string> folders;
   for (const auto& key : keys)
-    if (const auto at = key.find(marker); at != std::string::npos) folders.insert(key.substr(0, at));
+    if (const auto at = key.rfind(shard_directory_prefix); at != std::string::npos) folders.insert(key.substr(0, at));
   std::vector<stored_history> all;
   for (const auto& folder : folders) all.emplace_back(keys, folder);
+  const auto has_had_base = [](const backup_catalog& shard) {
+    return shard.restorable_since_ms() != std::numeric_limits<std::uint64_t>::max();
+  };
+  std::erase_if(all, [&](const stored_history& history) { return std::ranges::none_of(history.shards(), has_had_base); });
   return all;
 }
 
@@ -63,9 +66,9 @@ bool stored_history::succeeds(const stored_history& other) const {
   });
 }
 
-stored_history current_history(const std::vector<std::string>& keys) {
+std::optional<stored_history> current_history(const std::vector<std::string>& keys) {
   const auto all = histories_in(keys);
-  if (all.empty()) throw_format_error("there is no continuous backup at this place; give the node's backup.url");
+  if (all.empty()) return std::nullopt;
   std::string list;
   for (const auto& history : all) {
     const auto replaces = [&](const stored_history& other) {

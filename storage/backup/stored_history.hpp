@@ -27,7 +27,8 @@ class stored_history {
 std::string folder_of_history(std::uint64_t id);
 std::string folder_of_shard(const std::string& history_folder, std::size_t shard);
 
-/// The history that has succeeded all others. Throws storage_error (format), which lists them, if only the operator can choose.
-stored_history current_history(const std::vector<std::string>& keys);
+/// The history that has succeeded all others. One that has never had a base backup does not count. Throws storage_error (format), which
+/// lists them, if only the operator can choose.
+std::optional<stored_history> current_history(const std::vector<std::string>& keys);
 
 }  // namespace crema::storage

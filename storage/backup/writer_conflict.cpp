@@ -15,15 +15,22 @@ std::map<std::uint64_t, std::string> read_commits(object_store& from, const std:
   return commits;
 }
 
-std::optional<writer_conflict> find_conflict(object_store& in, const std::string& shard_folder, const backup_catalog& stored) {
-  const auto differ = [&](const commit_batch& a, const commit_batch& b) {
-    const auto of_a = read_commits(in, shard_folder, a), of_b = read_commits(in, shard_folder, b);
-    return std::ranges::any_of(of_a, [&](const auto& c) { return of_b.contains(c.first) && of_b.at(c.first) != c.second; });
+std::optional<writer_conflict> find_conflict(object_store& in, const std::string& shard_folder, const backup_catalog& stored,
+                                             agreeing_batches* known) {
+  const auto first_difference = [&](const commit_batch& a, const commit_batch& b) -> std::optional<std::uint64_t> {
+    const auto of_b = read_commits(in, shard_folder, b);
+    for (const auto& [index, commit] : read_commits(in, shard_folder, a))
+      if (of_b.contains(index) && of_b.at(index) != commit) return index;
+    return std::nullopt;
   };
   const auto batches = stored.batches_with_commits();
   for (auto a = batches.begin(); a != batches.end(); ++a)
-    for (auto b = std::next(a); b != batches.end() && b->start < a->end; ++b)
-      if (a->writer != b->writer && differ(*a, *b)) return writer_conflict{*a, *b};
+    for (auto b = std::next(a); b != batches.end() && b->start < a->end; ++b) {
+      const std::pair<std::uint64_t, std::uint64_t> ids = std::minmax(a->id, b->id);
+      if (a->writer == b->writer || (known != nullptr && known->contains(ids))) continue;
+      if (const auto index = first_difference(*a, *b)) return writer_conflict{*a, *b, *index};
+      if (known != nullptr) known->insert(ids);
+    }
   return std::nullopt;
 }
 

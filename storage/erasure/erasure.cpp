@@ -7,6 +7,7 @@
 #include "base/text/text.hpp"
 #include "core/nested.hpp"
 #include "core/wire.hpp"
+#include "storage/erasure/person_digest.hpp"
 
 namespace crema::storage {
 
@@ -15,18 +16,21 @@ namespace {
 constexpr std::string_view erasure_prefix = "erasure/";  // FROZEN
 
 void drop_used_inputs(erasure& e) {
-  if (e.phase() > erasure_phase::searching) e.texts.clear();
-  if (e.phase() >= erasure_phase::purging) e.secret.clear();
+  if (e.phase() > erasure_phase::searching) e.named.clear(), e.related.clear();
+  if (e.phase() >= erasure_phase::purging) e.secret.clear(), e.accounts.clear();
 }
 
-std::optional<std::string> parse_personal_text(const system_declaration& system, std::string_view subject) {
+std::optional<std::uint64_t> parse_personal_value(const system_declaration& system, std::string_view subject) {
   const auto equals = subject.find('=');
   if (equals == std::string_view::npos) return std::nullopt;
   const auto fields = personal_fields_of(system);
   const auto field = fields.find(subject.substr(0, equals));
   const auto text = trimmed(subject.substr(equals + 1));
   if (field == fields.end() || text.empty()) return std::nullopt;
-  return std::string(field->first) + '=' + system.formats.canonicalized(*field->second, text).value_or(std::string(text));
+  if (field->second->kind == field_kind::text) return digest_of_value(system.formats, *field->second, text);
+  std::int64_t number = 0;
+  const auto* const end = text.data() + text.size();
+  return std::from_chars(text.data(), end, number).ptr == end ? digest_of_value(system.formats, *field->second, number) : std::nullopt;
 }
 
 std::optional<dated_aggregate> parse_aggregate(const system_declaration& system, std::string_view subject) {
@@ -49,7 +53,7 @@ rejection invalid_subjects(const system_declaration& system) {
 }  // namespace
 
 std::string_view name_of(erasure_phase phase) noexcept {
-  constexpr std::string_view names[] = {"searching", "redacting", "rechecking", "purging", "complete"};
+  constexpr std::string_view names[] = {"searching", "searching", "redacting", "rechecking", "purging", "complete"};
   return names[static_cast<std::size_t>(phase)];
 }
 
@@ -62,6 +66,8 @@ void erasure::finish_phase(shard_id shard) {
 
 void erasure::merge(const erasure& other) {
   aggregates.insert(other.aggregates.begin(), other.aggregates.end());
+  related.insert(other.related.begin(), other.related.end());
+  accounts.insert(other.accounts.begin(), other.accounts.end());
   for (std::size_t s = 0; s < shards.size(); ++s) shards[s] = std::max(shards[s], other.shards.at(s));
   drop_used_inputs(*this);
 }
@@ -72,8 +78,11 @@ std::string erasure::encode() const {
   wire::writer out;
   out.bytes(id);
   out.varint(static_cast<std::uint64_t>(requested_at.ms));
-  out.varint(texts.size());
-  for (const auto& text : texts) out.bytes(text);
+  out.varint(is_dry_run ? 1 : 0);
+  for (const auto* const digests : {&named, &related, &accounts}) {
+    out.varint(digests->size());
+    for (const auto digest : *digests) out.varint(digest);
+  }
   for (const auto* const some : {&wanted, &aggregates}) {
     out.varint(some->size());
     for (const auto& a : *some)
@@ -90,8 +99,9 @@ std::string erasure::encode() const {
 
 erasure erasure::decode(std::string_view bytes) {
   wire::reader in(bytes);
-  erasure e{std::string(in.bytes()), {static_cast<std::int64_t>(in.varint())}};
-  for (auto n = in.varint(); n > 0; --n) e.texts.emplace(in.bytes());
+  erasure e{std::string(in.bytes()), {static_cast<std::int64_t>(in.varint())}, in.varint() != 0};
+  for (auto* const digests : {&e.named, &e.related, &e.accounts})
+    for (auto n = in.varint(); n > 0; --n) digests->insert(in.varint());
   for (auto* const some : {&e.wanted, &e.aggregates})
     for (auto n = in.varint(); n > 0; --n)
       some->insert(dated_aggregate{static_cast<stored_id>(in.varint()), in.varint(), static_cast<std::int64_t>(in.varint())});
@@ -116,7 +126,7 @@ std::map<std::string_view, const field_spec*> personal_fields_of(const system_de
   for (const auto& c : system.contexts)
     for (const auto& e : c.events)
       for_each_field(e.type->fields, [&](const field_spec& f) {
-        if (f.personal && f.kind == field_kind::text) fields.emplace(f.name, &f);
+        if ((f.personal && f.kind == field_kind::text) || (f.identifying && !f.hidden)) fields.emplace(f.name, &f);
       });
   return fields;
 }
@@ -125,8 +135,8 @@ result<erasure> parse_subjects(const system_declaration& system, const std::vect
   if (subjects.empty()) return invalid_subjects(system);
   erasure e;
   for (const auto& subject : subjects) {
-    if (const auto text = parse_personal_text(system, subject))
-      e.texts.insert(*text);
+    if (const auto digest = parse_personal_value(system, subject))
+      e.named.insert(*digest);
     else if (const auto aggregate = parse_aggregate(system, subject))
       e.wanted.insert(*aggregate);
     else
@@ -140,7 +150,8 @@ std::string to_erasure_list(const erasures_by_id& all) {
   for (const auto& [id, e] : all)
     for (const auto* const some : {&e.wanted, &e.aggregates})
       for (const auto& a : *some)
-        if (a.at_ms != 0) out << id << ' ' << e.requested_at.ms << ' ' << to_number(a.context) << ' ' << a.id << ' ' << a.at_ms << '\n';
+        if (a.at_ms != 0 && !e.is_dry_run)
+          out << id << ' ' << e.requested_at.ms << ' ' << to_number(a.context) << ' ' << a.id << ' ' << a.at_ms << '\n';
   return out.str();
 }
 

@@ -19,10 +19,11 @@ namespace crema::storage {
 
 /// FROZEN: the numbers are on disk.
 enum class erasure_phase : std::uint8_t {
-  searching,   ///< for the person's aggregates
-  redacting,   ///< records and rows
-  rechecking,  ///< redacts what was in transit meanwhile
-  purging,     ///< files and copies
+  identifying,  ///< finds the aggregates that the request names, and what identifies their person
+  searching,    ///< for the person's other aggregates
+  redacting,    ///< records and rows
+  rechecking,   ///< redacts what was in transit meanwhile
+  purging,      ///< files and copies
   complete,
 };
 std::string_view name_of(erasure_phase phase) noexcept;
@@ -40,7 +41,7 @@ struct erasure {
   static constexpr stored_id batch_context{stored_id_count + 1};
 
   struct shard_progress {
-    erasure_phase phase = erasure_phase::searching;
+    erasure_phase phase = erasure_phase::identifying;
     std::uint64_t revision = 0;  ///< orders the changes of `obstacle`
     std::string obstacle{};      ///< a sentence for operators; empty: none
     friend auto operator<=>(const shard_progress&, const shard_progress&) = default;
@@ -48,7 +49,11 @@ struct erasure {
 
   std::string id;
   timestamp requested_at{};
-  std::set<std::string> texts{};           ///< "FIELD=TEXT" to search for; dropped after the search
+  bool is_dry_run = false;  ///< it only finds the aggregates
+  // Digests (person_digest.hpp), so that a request that finds nothing leaves no personal data on the disk.
+  std::set<std::uint64_t> named{};         ///< values to search for; dropped after the search
+  std::set<std::uint64_t> related{};       ///< values and accounts to which those have led; likewise
+  std::set<std::uint64_t> accounts{};      ///< to remove from the records; dropped before the purge
   std::set<dated_aggregate> wanted{};      ///< aggregates to search for
   std::set<dated_aggregate> aggregates{};  ///< the person's, in all shards
   std::string secret{};                    ///< random, for pseudonyms; dropped before the purge
@@ -69,9 +74,9 @@ struct erasure {
 using erasures_by_id = std::map<std::string, erasure>;
 erasures_by_id read_erasures(const snapshot& now);
 
-/// The personal text fields of events, by name.
+/// The fields of events that can name a person: personal texts, and what identifies one. By name.
 std::map<std::string_view, const field_spec*> personal_fields_of(const system_declaration& system);
-/// An erasure with only `texts` and `wanted`. A subject is "FIELD=TEXT" or "CONTEXT/NUMBER". A rejection repeats no subject.
+/// An erasure with only `named` and `wanted`. A subject is "FIELD=TEXT" or "CONTEXT/NUMBER". A rejection repeats no subject.
 result<erasure> parse_subjects(const system_declaration& system, const std::vector<std::string>& subjects);
 
 /// What a restore needs to repeat the erasures: a line for each aggregate, without personal data.

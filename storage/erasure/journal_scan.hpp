@@ -32,23 +32,25 @@ class journal_scan {
       if (position_ == 0) return false;
     return true;
   }
+  int passes() const noexcept { return passes_; }
 
  protected:
   virtual void take(const journal_record& r) = 0;
   /// Adds to a set or map on which the meaning of earlier records depends.
   void learn(auto& known, const auto&... item) { has_learned_ = known.emplace(item...).second || has_learned_; }
-  bool is_first_pass() const noexcept { return is_first_pass_; }
+  bool is_first_pass() const noexcept { return passes_ == 1; }
 
  private:
   bool end_pass() {
     if (!std::exchange(has_learned_, false)) return true;
     position_ = 0;
-    is_first_pass_ = false;
+    ++passes_;
     return false;
   }
 
   std::uint64_t position_ = 0;
-  bool has_learned_ = false, is_first_pass_ = true;
+  int passes_ = 1;
+  bool has_learned_ = false;
 };
 
 /// A context's index, and a number.

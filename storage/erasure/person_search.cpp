@@ -3,57 +3,88 @@
 #include <algorithm>
 
 #include "core/nested.hpp"
+#include "storage/erasure/person_digest.hpp"
+#include "storage/erasure/personal_data.hpp"
 
 namespace crema::storage {
 
 namespace {
 
-bool equals_ignoring_case(std::string_view a, std::string_view b) noexcept {
-  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
-  return std::ranges::equal(a, b, {}, lower, lower);
+void add_digest(std::set<std::uint64_t>& to, std::optional<std::uint64_t> digest) {
+  if (digest) to.insert(*digest);
 }
 
 }  // namespace
 
-std::set<dated_aggregate> person_search::found() const {
-  auto all = dead_letters_;
-  for (const auto& [a, at] : found_) all.insert({system_.contexts[a.first].id, a.second, at.ms});
-  return all;
+person_search::person_search(const system_declaration& system, const erasure& asked)
+    : system_(system), identifies_(asked.phase() == erasure_phase::identifying), sought_(asked.named), wanted_(asked.wanted) {
+  if (!identifies_) sought_.insert(asked.related.begin(), asked.related.end());
+}
+
+void person_search::add_to(erasure& e) const {
+  e.aggregates.insert(dead_letters_.begin(), dead_letters_.end());
+  for (const auto& [a, at] : found_) e.aggregates.insert({system_.contexts[a.first].id, a.second, at.ms});
+  e.related.insert(related_.begin(), related_.end());
+  e.accounts.insert(accounts_.begin(), accounts_.end());
 }
 
 void person_search::take(const journal_record& r) {
+  if (is_first_pass()) last_ = r.sequence;
+  if (r.sequence > last_) return;                                          // or it would never end while new requests name the person
   const auto& origin = r.correlation.id != 0 ? r.correlation : r.subject;  // a request by key has no number yet
+  const bool is_origin = aggregate_of(origin) == aggregate_of(r.subject);
+  const bool is_creation = is_origin && (r.dead_lettered ? r.dead_lettered->creates : r.previous == 0 && !r.events.empty());
+  const auto matched = naming_.contains(aggregate_of(r.subject)) ? match::none : match_of(r, is_creation);
   if (origin.id == 0) {
-    if (r.dead_lettered && (is_wanted(origin, r.at) || names_person(r)))
-      dead_letters_.insert({system_.contexts[origin.context].id, 0, r.at.ms});
-    return;
+    if (!r.dead_lettered || (!is_wanted(origin, r.at) && matched == match::none)) return;
+    dead_letters_.insert({system_.contexts[origin.context].id, 0, r.at.ms});
+    return note_creator(r, origin, false);
   }
-  if (!naming_.contains(aggregate_of(r.subject)) && names_person(r)) {
+  if (matched != match::none) {
     learn(found_, aggregate_of(origin), r.at);
     if (!r.events.empty()) naming_.insert(aggregate_of(r.subject));
+    if (matched == match::identity && is_origin && identifies_) learn(leading_, aggregate_of(origin));
   }
-  if (creates_companion(r, system_) && is_wanted(r.subject, r.at)) learn(found_, aggregate_of(origin), r.at);
+  const bool is_companion = creates_companion(r, system_);
+  if (is_companion && is_wanted(r.subject, r.at)) learn(found_, aggregate_of(origin), r.at);
+  if (identifies_ && (is_creation || is_companion) && is_wanted(r.subject, {})) learn(leading_, aggregate_of(origin));
   for (const auto* const a : {&origin, &r.subject}) {
     if (a->id != 0 && is_wanted(*a, r.at)) learn(found_, aggregate_of(*a), r.at);
     if (const auto known = found_.find(aggregate_of(*a)); known != found_.end()) known->second = std::min(known->second, r.at);
   }
+  if (found_.contains(aggregate_of(origin)) && (is_creation || (is_companion && r.held))) note_creator(r, origin, is_creation);
 }
 
-bool person_search::names_person(const journal_record& r) const {
-  if (texts_.empty()) return false;
-  bool is_named = false;
+// A restore has only the list of aggregates, so it takes each creator for the person.
+void person_search::note_creator(const journal_record& r, const address& origin, bool is_creation) {
+  const auto& creator = r.dead_lettered ? r.dead_lettered->message.principal : r.principal;
+  const bool leads = is_creation && leading_.contains(aggregate_of(origin));
+  const bool is_person = leads || (is_creation && is_wanted(origin, r.at));
+  add_digest(accounts_, digest_of_account(creator, is_person ? account_scope::everywhere : account_scope::own_aggregates));
+  if (!leads) return;
+  add_digest(related_, digest_of_account(creator));
+  for (const auto& e : r.events)
+    for_each_value(e, [&](const field_place& at, const scalar& s) {
+      const auto* const text = std::get_if<std::string_view>(&s);
+      if (at.field.identifying && (text == nullptr || !text->starts_with(pseudonym_prefix)))
+        add_digest(related_, digest_of_value(system_.formats, at.field, s));
+    });
+}
+
+// An account or a number counts only where it has created an aggregate, which has no key that others could find it by.
+person_search::match person_search::match_of(const journal_record& r, bool is_creation) const {
+  if (sought_.empty()) return match::none;
+  const auto is_sought = [&](std::optional<std::uint64_t> digest) { return digest && sought_.contains(*digest); };
+  auto best = is_creation && r.subject.key.empty() && is_sought(digest_of_account(r.principal)) ? match::identity : match::none;
   const auto compare = [&](const field_place& at, const scalar& s) {
-    const auto* const stored = std::get_if<std::string_view>(&s);
-    if (!at.field.personal || stored == nullptr) return;
-    const auto canonical = system_.formats.canonicalized(at.field, s);  // a rule may have composed it
-    const auto subject = std::string(at.field.name).append("=").append(canonical ? std::string_view(*canonical) : *stored);
-    for (const auto& text : texts_) is_named = is_named || equals_ignoring_case(text, subject);
+    if ((at.field.personal || (at.field.identifying && is_creation)) && is_sought(digest_of_value(system_.formats, at.field, s)))
+      best = std::max(best, at.field.identifying ? match::identity : match::value);
   };
   for (const auto& e : r.events) for_each_value(e, compare);
   for_each_message(r, [&](const stored_message& m) {
     if (m.payload) for_each_value(m.payload, compare);
   });
-  return is_named;
+  return best;
 }
 
 bool person_search::is_wanted(const address& a, timestamp at) const {

@@ -6,6 +6,7 @@
 #include "base/text/text.hpp"
 #include "core/customer_principal.hpp"
 #include "core/microservices.hpp"
+#include "storage/erasure/person_digest.hpp"
 
 namespace crema::storage {
 
@@ -55,6 +56,7 @@ personal_data::personal_data(const system_declaration& system, const erasure& of
     : system_(system),
       secret_(of.secret),
       shards_(shards_per_microservice(system, static_cast<shard_id>(of.shards.size()))),
+      accounts_(of.accounts),
       dated_(of.aggregates) {
   for (const auto& c : system.contexts)
     for (const auto& a : dated_)
@@ -66,8 +68,9 @@ personal_data::personal_data(const system_declaration& system, const erasure& of
 void personal_data::take(const journal_record& r) {
   collect(r);
   if (!is_first_pass()) follow(r);
-  bool matters = is_affected(r);
-  for_each_message(r, [&](const stored_message& m) { matters = matters || is_affected(r, m); });
+  if (!r.events.empty() && is_reached(r.subject)) keys_.emplace(aggregate_of(r.subject), r.subject.key);
+  bool matters = is_affected(r) || is_theirs(r.principal, false);
+  for_each_message(r, [&](const stored_message& m) { matters = matters || is_affected(r, m) || is_theirs(m.principal, false); });
   if (matters) records_.insert(r.sequence);
 }
 
@@ -117,6 +120,7 @@ void personal_data::collect(const value& v) {
 
 void personal_data::collect(const field_spec& f, std::string_view text) {
   learn(values_, text);
+  if (f.identifying) identifying_values_.emplace(text);
   if (!f.nullable && f.min_length > 0) mandatory_values_.emplace(text);
 }
 
@@ -168,6 +172,23 @@ bool personal_data::is_own(const journal_record& r, const stored_message& m) con
          (r.arrived_from && is_own(m.correlation));
 }
 
+bool personal_data::is_only_theirs(const address& a) const {
+  return is_own(a) || std::ranges::any_of(key_values_, [&](const auto& text) { return find_component(a.key, text) != std::string::npos; });
+}
+
+std::set<aggregate_number> personal_data::only_theirs() const {
+  std::set<aggregate_number> all;
+  for (const auto& [a, key] : keys_)
+    if (is_only_theirs({a.first, a.second, key})) all.insert(a);
+  return all;
+}
+
+personal_data::text_set personal_data::names() const {
+  auto all = key_values_;
+  all.insert(identifying_values_.begin(), identifying_values_.end());
+  return all;
+}
+
 bool personal_data::is_reached(const address& a) const {
   return reached_.contains(aggregate_of(a)) || (!a.key.empty() && reached_keys_.contains({a.context, a.key}));
 }
@@ -198,12 +219,12 @@ void personal_data::redact(journal_record& r) const {
   bool has_changed = false;
   if (is_affected(r)) {
     for (auto& e : r.events) has_changed = redact(e, aggregate_of(r.subject), is_own(r)) || has_changed;
-    redact(r.principal, r.correlation);
-    if (r.held) {
-      redact(r.held->undo, aggregate_of(r.subject), is_own(r));
-      redact(r.held->principal, r.correlation);
-    }
+    if (r.held) redact(r.held->undo, aggregate_of(r.subject), is_own(r));
   }
+  const bool is_own_conversation = is_own(r.correlation) || (r.subject.id == 0 && is_own(r));
+  redact(r.principal, is_own_conversation);
+  if (r.held) redact(r.held->principal, is_own_conversation);
+  for_each_message(r, [&](stored_message& m) { redact(m.principal, is_own(m.correlation) || (r.subject.id == 0 && is_own(r))); });
   for_each_message(r, [&](stored_message& m) { has_changed = (is_affected(r, m) && redact(m, is_own(r, m))) || has_changed; });
   // A fingerprint is a hash of the request, from which trying all values would recover them.
   if (r.idempotency && has_changed) r.idempotency->fingerprint = 0;
@@ -230,7 +251,6 @@ bool personal_data::redact(value& v, aggregate_number holder, bool wholly) const
 }
 
 bool personal_data::redact(stored_message& m, bool wholly) const {
-  redact(m.principal, m.correlation);
   text_set in_payload = key_values_;
   for_each_personal_text(m.payload, [&](const field_spec&, std::string_view text) {
     if (values_.contains(text)) in_payload.emplace(text);
@@ -251,8 +271,13 @@ void personal_data::redact(dead_letter& letter) const {
   if (letter.idempotency) letter.idempotency->fingerprint = 0;
 }
 
-void personal_data::redact(principal& who, const address& correlation) const {
-  if (is_customer(who) && is_own(correlation)) who = customer_principal();
+bool personal_data::is_theirs(const principal& who, bool is_own_conversation) const {
+  const auto has = [&](std::optional<std::uint64_t> digest) { return digest && accounts_.contains(*digest); };
+  return has(digest_of_account(who)) || (is_own_conversation && has(digest_of_account(who, account_scope::own_aggregates)));
+}
+
+void personal_data::redact(principal& who, bool is_own_conversation) const {
+  if (is_theirs(who, is_own_conversation)) who = customer_principal();
 }
 
 void personal_data::replace_components(std::string& key, const text_set& texts) const {

@@ -28,6 +28,8 @@ inline bool has_forgotten_recipient(const stored_message& m) {
 
 class personal_data final : public journal_scan {
  public:
+  using text_set = std::set<std::string, std::less<>>;
+
   personal_data(const system_declaration& system, const erasure& of);
 
   /// The sequences of the records that may change, and of all records of reached aggregates.
@@ -36,6 +38,12 @@ class personal_data final : public journal_scan {
   const std::set<aggregate_number>& reached() const noexcept { return reached_; }
   const std::set<dated_aggregate>& own_aggregates() const noexcept { return dated_; }
   bool is_own(const journal_record& r) const;
+  /// Whether the aggregate is own, or has one of the person's values in its key.
+  bool is_only_theirs(const address& a) const;
+  /// Those of them that have events in this shard.
+  std::set<aggregate_number> only_theirs() const;
+  /// The person's texts that identify, or are part of a key.
+  text_set names() const;
 
   void redact(journal_record& r) const;
   /// Redacts what comes from a reached aggregate. Returns whether it has changed.
@@ -48,8 +56,6 @@ class personal_data final : public journal_scan {
   ownership ownership_of(const value& row) const;
 
  private:
-  using text_set = std::set<std::string, std::less<>>;
-
   void take(const journal_record& r) override;
   void collect(const journal_record& r);
   void collect_from_partner(const journal_record& r);
@@ -69,7 +75,8 @@ class personal_data final : public journal_scan {
   bool redact(value& v, aggregate_number holder, bool wholly) const;
   bool redact(stored_message& m, bool wholly) const;
   void redact(dead_letter& letter) const;
-  void redact(principal& who, const address& correlation) const;
+  bool is_theirs(const principal& who, bool is_own_conversation) const;
+  void redact(principal& who, bool is_own_conversation) const;
   void replace_components(std::string& key, const text_set& texts) const;
   replacement replacement_of(const field_spec& f, std::string_view text) const;
   std::string pseudonym_of(std::string_view text) const;
@@ -77,13 +84,15 @@ class personal_data final : public journal_scan {
   const system_declaration& system_;
   const std::string secret_;
   const shard_id shards_;
+  const std::set<std::uint64_t> accounts_;
   std::set<dated_aggregate> dated_;
   std::set<aggregate_number> own_, reached_;
   std::set<std::pair<std::uint16_t, std::string>> own_keys_, reached_keys_;
-  text_set values_, mandatory_values_, key_values_;
+  text_set values_, mandatory_values_, identifying_values_, key_values_;
   std::set<std::pair<aggregate_number, std::string>> independent_;  // equal values that an aggregate has from a request of its own
   std::set<aggregate_number> recorded_here_;                        // the own ones that live in this shard
   std::map<std::pair<aggregate_number, std::string>, std::uint64_t> asked_values_;  // the record that first has it; 0: it is another's
+  std::map<aggregate_number, std::string> keys_;                                    // of the reached ones that live in this shard
   std::set<std::uint64_t> records_;
 };
 

@@ -99,8 +99,10 @@ class redaction_planner {
     for (const auto& view : system_.views) probes_[view.index].apply(view, before, after);
     if (after.idempotency) replace_response(after);
     auto body = encode_body(after, types_);
-    const bool is_unchanged = !data_.is_own(before) && body == encode_body(before, types_);
-    return is_unchanged ? std::string(raw.body) : body;
+    const bool has_changed = body != encode_body(before, types_);
+    if (has_changed && !after.events.empty() && data_.is_only_theirs(before.subject))
+      plan_.forgotten[aggregate_of(after.subject)] = after.subject;
+    return has_changed || data_.is_own(before) ? body : std::string(raw.body);
   }
 
   // Shards redact one after the other. A message between two of them meanwhile has the other form of its receiver's key, and creates a
@@ -238,6 +240,18 @@ class redaction_planner {
 
 redaction plan_redaction(const snapshot& now, const system_declaration& system, const personal_data& data) {
   return redaction_planner(now, system, data).run();
+}
+
+std::vector<stored_message> timers_to_cancel(const snapshot& now, const system_declaration& system, const personal_data& data) {
+  std::vector<stored_message> all;
+  const auto types = system.catalog();
+  for (const auto at = now.open(table::timers); at->next();) {
+    wire::reader in(at->value().substr(1));  // after its kind
+    auto m = decode_message(in, types);
+    if (!m.timer_name.empty() && !system.contexts[m.to.context].keeps_timers_after_erasure && data.is_only_theirs(m.to))
+      all.push_back(std::move(m));
+  }
+  return all;
 }
 
 std::function<bool(std::string_view)> forgotten_notifications(const store& s, const system_declaration& system) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -20,11 +21,15 @@ struct redaction {
 
   commit_item changes;
   std::vector<pending_entry> pending;
-  bool changes_chain_end = false;  ///< see rewrite_records()
+  std::map<aggregate_number, address> forgotten;  ///< the aggregates of the person alone whose events change, with their new keys
+  bool changes_chain_end = false;                 ///< see rewrite_records()
 };
 
 /// `data` covers all of `now`, and no build is unfinished. Throws storage_error or decode_error, and what `evolve` throws.
 redaction plan_redaction(const snapshot& now, const system_declaration& system, const personal_data& data);
+
+/// The named timers that wait for the person's aggregates, except in contexts that keep them.
+std::vector<stored_message> timers_to_cancel(const snapshot& now, const system_declaration& system, const personal_data& data);
 
 /// Whether the store has the notification with this id, "SYSTEM-HISTORY-SEQUENCE-INDEX", and its recipient was forgotten. The store must
 /// outlive the function.

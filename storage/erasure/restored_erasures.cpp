@@ -39,6 +39,7 @@ bool redact_offline(store& s, const system_declaration& system, erasure& e) {
   if (!std::ranges::all_of(unfinished_builds(*s.read()), is_global)) return false;
   personal_data data(system, e);
   scan_to_end(data, s, system.catalog());
+  if (e.phase() == erasure_phase::rechecking && !timers_to_cancel(*s.read(), system, data).empty()) return false;  // a node does that
   auto plan = plan_redaction(*s.read(), system, data);
   if (std::ranges::any_of(plan.pending, &redaction::pending_entry::is_renamed)) return false;
   if (!plan.changes.changes.empty()) journal_writer(s, system).write({&plan.changes, 1});
@@ -49,10 +50,10 @@ bool redact_offline(store& s, const system_declaration& system, erasure& e) {
 bool erase_offline(std::span<store* const> shards, const system_declaration& system, erasure& e) {
   while (e.phase() < erasure_phase::purging)
     for (shard_id s = 0; s < shards.size(); ++s) {
-      if (e.phase() == erasure_phase::searching) {
+      if (e.phase() <= erasure_phase::searching) {
         person_search search(system, e);
-        scan_to_end(search, *shards[s], system.catalog());
-        e.aggregates.merge(search.found());
+        if (e.phase() == erasure_phase::identifying || !e.related.empty()) scan_to_end(search, *shards[s], system.catalog());
+        search.add_to(e);
       } else if (!e.aggregates.empty() && !redact_offline(*shards[s], system, e)) {
         return false;
       }
@@ -76,6 +77,7 @@ erasures_by_id erasures_to_restore(std::span<const store* const> backup, const s
   std::map<std::string, std::size_t> redacted_shards;
   for (shard_id s = 0; s < backup.size(); ++s)
     for (auto& [id, e] : read_erasures(*backup[s]->read())) {
+      if (e.is_dry_run) continue;
       // What a shard knows of the others may be newer than their copies.
       if (e.shards.at(s).phase >= erasure_phase::purging) ++redacted_shards[id];
       all.try_emplace(id, e).first->second.merge(e);
@@ -83,7 +85,7 @@ erasures_by_id erasures_to_restore(std::span<const store* const> backup, const s
   add_erasure_list(all, list);
   for (auto& [id, e] : all) {
     const bool is_redacted = redacted_shards[id] == backup.size();
-    e.shards.assign(shards, {is_redacted ? erasure_phase::complete : erasure_phase::searching});
+    e.shards.assign(shards, {is_redacted ? erasure_phase::complete : erasure_phase::identifying});
     if (is_redacted) continue;
     e.wanted.merge(std::exchange(e.aggregates, {}));
     if (e.secret.empty()) e.secret = secret + id;

@@ -17,6 +17,7 @@
 #include <crema/placement.hpp>
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/job_options.hpp"
+#include "storage/maintenance/restore_cut.hpp"
 #include "storage/node_store.hpp"
 #include "storage/store.hpp"
 
@@ -31,14 +32,17 @@ struct shard_stores : std::vector<Store*> {
     for (const auto& s : shards) this->push_back(&*s);
   }
 };
-using data_source = shard_stores<const store>;
+struct data_source : shard_stores<const store> {
+  using shard_stores::shard_stores;
+  restore_cut cut = {};  ///< without ends: the sequence that all shards have reached
+};
 using data_target = shard_stores<store>;
 
-/// Merges the journals of all shards in event order. Stops at the sequence that all shards have reached, so a message never appears without
-/// its sender's record.
+/// Merges the journals of all shards in event order. Stops at their cut, so a message never appears without its sender's record.
 class merged_log {
  public:
-  explicit merged_log(const data_source& from);
+  /// It may begin a little before the sequence `first`.
+  explicit merged_log(const data_source& from, std::uint64_t first = 0);
 
   struct entry {
     shard_id shard = 0;
@@ -50,16 +54,19 @@ class merged_log {
   std::uint64_t offset_of(const entry& e) const noexcept { return e.raw.sequence * shards_.size() + e.shard; }
   /// The offset after the last event.
   std::uint64_t end_offset() const noexcept { return end_ * shards_.size(); }
+  /// The sequence before which the shard is read.
+  std::uint64_t end_of(shard_id shard) const { return shards_[shard].end; }
 
  private:
   struct one {
     std::unique_ptr<snapshot> now;
     std::unique_ptr<journal_reader> log;
     std::optional<raw_record> front;
+    std::uint64_t end = 0;
   };
   std::vector<one> shards_;
   std::optional<shard_id> given_;
-  std::uint64_t end_;  // a sequence
+  std::uint64_t end_ = 0;  // the highest of the shards
 };
 
 /// "order"; "context 7" where a damaged record names one that the system does not have.
@@ -125,6 +132,7 @@ struct restore_report {
   std::vector<std::string> stopped;                 ///< contexts that an operator has stopped; they stay so
   std::vector<std::string> paused;                  ///< external services: those in use get no calls at first
   std::vector<std::string> not_kept;                ///< what the restored data lack: one phrase each
+  std::vector<std::string> inconsistent;            ///< see restore_cut
 };
 
 /// Converts a target to an offset. A time selects the last record at or before it; backward clock steps under a second are tolerated. Reads
@@ -135,7 +143,7 @@ struct restore_report {
 restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now,
                               timestamp complete_until = {});
 
-/// Up to when a restore keeps all events, if each shard has those up to `copied_until`. It ends at an offset that all shards have.
+/// Up to when a restore keeps all events, if each shard has those up to `copied_until`.
 timestamp restorable_until(const data_source& from, const system_declaration& system, timestamp copied_until);
 
 /// What `restore` would keep. Writes nothing, and throws as it does. `shards`: into how many; 0: as before.

@@ -1,5 +1,5 @@
 // `restore`: resolves the target, then replays the journal into new data. On the way, records may be redistributed.
-// `restore_by_copy`: where none of that is needed, checks and copies the backup, and replays only the tails of its shards.
+// `restore_by_copy`: where none of that is needed, checks and copies the backup.
 #include <algorithm>
 #include <deque>
 #include <limits>
@@ -216,12 +216,13 @@ struct omitted_events {
   std::int64_t earliest_ms = std::numeric_limits<std::int64_t>::max();
 };
 
-// The events after the common end, which merged_log omits.
+// The events after the cut, which merged_log omits.
 omitted_events events_behind_cut(const data_source& from, const type_catalog& types) {
-  const auto end = merged_log(from).end_offset() / from.size();
+  const merged_log log(from);
   omitted_events events;
-  for (const auto* const s : from) {
-    const auto now = s->read();
+  for (shard_id s = 0; s < from.size(); ++s) {
+    const auto now = from[s]->read();
+    const auto end = log.end_of(s);
     if (next_sequence(*now) == end) continue;
     journal_follower(types, end).scan(*now, [&](const raw_record& raw) {
       if (const auto head = raw.intact() ? decode_head(raw.sequence, raw.body, types) : record_head{}; head.events > 0)
@@ -306,7 +307,8 @@ class conversion {
       const auto key = counter_key(c.id);
       const auto own = read_number(*tx, table::meta, key).value_or(0);
       const auto old = read_number(*tx, table::meta, allocated_before_key(c.id)).value_or(0);
-      if (const auto allocated = std::max(old, change_.moves() ? highest_number(from_, key) : 0); allocated > own)
+      const auto named = from_.cut.last_numbers.contains(c.index) ? from_.cut.last_numbers.at(c.index) : 0;
+      if (const auto allocated = std::max({old, named, change_.moves() ? highest_number(from_, key) : 0}); allocated > own)
         tx->put(table::meta, key, number_key(allocated));
     }
     for (const auto& context : report_.stopped) tx->put(table::meta, stopped_key(system_.context_named(context)), "1");
@@ -340,6 +342,8 @@ class conversion {
         report_.stopped.push_back(c.name);
     for (const auto& c : system_.contexts)
       if (c.service) report_.paused.push_back(c.name);
+    for (const auto& found : from_.cut.inconsistencies)
+      if (!upto_.sequence || found.offset <= *upto_.sequence) report_.inconsistent.push_back(found.text);
     list_lost_events();
     list_other_losses();
   }
@@ -356,10 +360,17 @@ class conversion {
     return log.report(system_);
   }
 
+  // A sender consumes a message at a later sequence than its receiver records it. A receiver drops what it has already.
+  bool may_be_lost(const outbox_ref& consumed, const journal_record& by) const {
+    const auto to = destination_shard(consumed.where);
+    return to && !from_.cut.ends.empty() && by.sequence >= from_.cut.ends.at(*to) && consumed.id.sequence != by.sequence;
+  }
+
   void read(const std::string& doing, bool is_last, const writer& take) {
     report_ = walk(doing, [&](batched_record one) {
       auto& r = *one.record;
       if (is_last) groups_->take_old(r, one.shard);
+      if (std::erase_if(r.consumed, [&](const outbox_ref& c) { return may_be_lost(c, r); }) > 0) one.body.clear();
       if (keep_notification_ids(r, histories_[one.shard])) one.body.clear();
       take(std::move(one));
     });
@@ -372,7 +383,7 @@ class conversion {
       if (std::ranges::any_of(from_, goes_on) || merged_log(from_).end_offset() > report_.last_offset + 1)
         report_.not_kept.push_back("the events after offset " + std::to_string(report_.last_offset) + " (--to)");
     } else if (const auto events = events_behind_cut(from_, types_).count; events > 0) {
-      report_.not_kept.push_back(std::to_string(events) + " events that were recorded after the last moment that all shards have");
+      report_.not_kept.push_back(std::to_string(events) + " events that were recorded after the last moment at which the shards agree");
     }
   }
 
@@ -432,28 +443,6 @@ void replay_if_damaged(const std::function<void()>& step) try { step(); } catch 
   throw needs_replay("the backup is damaged: " + what.substr(0, what.find(';')));  // without the advice to restore
 }
 
-// Adds to each copy the records that only its source has: those of its tail (journal_tail.hpp). Their bodies stay as they are.
-void replay_tails(const data_source& from, const data_target& copies, const system_declaration& system, const job_options& job,
-                  timestamp last_time) {
-  std::deque<replay> into;
-  for (shard_id s = 0; s < copies.size(); ++s) {
-    auto& copy = into.emplace_back(*copies[s], system, job, replay::onto::copy);
-    const auto first = copy.end();
-    const auto now = from[s]->read();
-    journal_reader log(*now, first);
-    const auto next = [&]() -> std::optional<merged_log::entry> {
-      while (const auto raw = log.next())
-        if (raw->sequence >= first) return merged_log::entry{s, *raw};
-      return std::nullopt;
-    };
-    decode_records(system.catalog(), job, next, [&](const std::shared_ptr<record_batch>& batch) {
-      for (auto& one : *batch) copy.take({one.decoded(), std::move(one.body)});
-    });
-  }
-  end_equally(into, last_time);
-  for (auto& copy : into) (void)copy.finish();
-}
-
 // Also drops the notes that a replay would not have, or writes anew.
 void begin_restored_history(store& copy, std::uint64_t history) {
   const auto tx = copy.write();
@@ -472,14 +461,19 @@ std::string context_name(const system_declaration& system, std::uint16_t context
   return context < system.contexts.size() ? system.contexts[context].name : "context " + std::to_string(context);
 }
 
-merged_log::merged_log(const data_source& from) : end_(std::numeric_limits<std::uint64_t>::max()) {
+merged_log::merged_log(const data_source& from, std::uint64_t first) {
+  auto common = std::numeric_limits<std::uint64_t>::max();
   for (const auto* const s : from) {
     one shard{s->read(), nullptr, {}};
-    shard.log = std::make_unique<journal_reader>(*shard.now, 0);
-    end_ = std::min(end_, next_sequence(*shard.now));
+    shard.log = std::make_unique<journal_reader>(*shard.now, first);
+    common = std::min(common, next_sequence(*shard.now));
     shards_.push_back(std::move(shard));
   }
-  for (auto& s : shards_) s.front = s.log->next();
+  for (std::size_t i = 0; auto& s : shards_) {
+    s.front = s.log->next();
+    s.end = from.cut.ends.empty() ? common : from.cut.ends[i++];
+    end_ = std::max(end_, s.end);
+  }
 }
 
 std::optional<merged_log::entry> merged_log::next() {
@@ -487,7 +481,7 @@ std::optional<merged_log::entry> merged_log::next() {
   given_.reset();
   for (shard_id s = 0; s < shards_.size(); ++s) {
     const auto& front = shards_[s].front;
-    if (front && front->sequence < end_ && (!given_ || front->sequence < shards_[*given_].front->sequence)) given_ = s;
+    if (front && front->sequence < shards_[s].end && (!given_ || front->sequence < shards_[*given_].front->sequence)) given_ = s;
   }
   return given_ ? std::optional(entry{*given_, *shards_[*given_].front}) : std::nullopt;
 }
@@ -563,8 +557,6 @@ restore_report restore_by_copy(const data_source& from, const std::vector<std::f
     files.wait(job);
   });
   const auto copies = files.finish();
-  // Before the old history ends, so that the notifications in the tails keep their ids.
-  if (copies.size() > 1) replay_tails(from, data_target(copies), system, job, report.last_time);
   for (shard_id s = 0; s < copies.size(); ++s) {
     begin_restored_history(*copies[s], new_history + s);
     records.write_notes(*copies[s], s, now);

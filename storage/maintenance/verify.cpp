@@ -635,6 +635,7 @@ std::string to_text(const restore_report& report) {
         .append(service)
         .append(with_program_name(", if the settings use it, until its data is reconciled; or see: crema calls resume\n"));
   for (const auto& what : report.not_kept) out += "not kept: " + what + "\n";
+  for (const auto& what : report.inconsistent) out += "inconsistent: " + what + "\n";
   return out;
 }
 

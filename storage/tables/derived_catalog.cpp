@@ -32,8 +32,10 @@ build_state first_state(const snapshot& s, const derived_catalog::entry& declare
 }  // namespace
 
 derived_catalog::derived_catalog(const system_declaration& system) : types_(system.catalog()) {
-  const auto add = [this](const derived_ref& what, std::string name, const std::string& description, entry e) {
-    e.complete = {what, std::move(name), checksum(what.key() + '\n' + description, 0) | 1U};  // never 0
+  const auto add = [&](const derived_ref& what, std::string name, const std::string& of_view, const std::string& of_finder, entry e) {
+    const auto fingerprint = [&](const std::string& description) { return checksum(what.key() + '\n' + description, 0) | 1U; };  // never 0
+    e.complete = {what, std::move(name), fingerprint(of_view + of_finder)};
+    e.in_requests = system.microservices.empty() ? e.complete.fingerprint : fingerprint(e.complete.name + of_finder);
     entries_.emplace(what, std::move(e));
   };
   const auto add_finders = [&](const std::string& of_view, entry e) {
@@ -41,8 +43,8 @@ derived_catalog::derived_catalog(const system_declaration& system) : types_(syst
     for (std::size_t i = 0; i < r.finders.size(); ++i) {
       e.finder = &r.finders[i];
       if (e.finder->sum_of) continue;
-      add({r.id, e.finder->id}, r.collection + (e.finder->is_index ? "/" : "/search/") + e.finder->name,
-          of_view + definition_of(*r.row, *e.finder), e);
+      add({r.id, e.finder->id}, r.collection + (e.finder->is_index ? "/" : "/search/") + e.finder->name, of_view,
+          definition_of(*r.row, *e.finder), e);
     }
   };
   for (const auto& c : system.contexts) {
@@ -55,7 +57,7 @@ derived_catalog::derived_catalog(const system_declaration& system) : types_(syst
     if (v.source) continue;
     const entry e{{}, v.context, &v.resource, &v};
     const auto description = definition_of(v);
-    add({v.resource.id}, v.resource.collection, description, e);
+    add({v.resource.id}, v.resource.collection, description, {}, e);
     add_finders(description, e);
   }
 }
@@ -73,11 +75,11 @@ const derived_catalog::entry* derived_catalog::find(collection_id from, const fi
 
 std::uint64_t derived_catalog::fingerprint_of(collection_id from, const finder_declaration* finder) const noexcept {
   const auto* const declared = find(from, finder);
-  return declared == nullptr || declared->states != nullptr ? 0 : declared->complete.fingerprint;
+  return declared == nullptr || declared->states != nullptr ? 0 : declared->in_requests;
 }
 
 bool derived_catalog::has(std::uint64_t fingerprint) const noexcept {
-  return fingerprint == 0 || std::ranges::any_of(entries_, [&](const auto& e) { return e.second.complete.fingerprint == fingerprint; });
+  return fingerprint == 0 || std::ranges::any_of(entries_, [&](const auto& e) { return e.second.in_requests == fingerprint; });
 }
 
 std::optional<build_state> derived_catalog::state_of(const snapshot& s, const derived_ref& what) const {

@@ -25,6 +25,8 @@ class derived_catalog {
     const view_declaration* view = nullptr;       ///< null: of a context's collection
     const finder_declaration* finder = nullptr;   ///< null: the rows themselves
     const context_declaration* states = nullptr;  ///< set: the rows are this context's states
+    /// What two nodes must agree on to exchange its rows. A microservice may change its views without the others.
+    std::uint64_t in_requests = 0;
   };
 
   /// The system outlives it.

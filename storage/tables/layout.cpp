@@ -146,6 +146,12 @@ std::string number_key(std::uint64_t n) { return key_from(n); }
 std::string collection_prefix(collection_id c) { return key_from(to_number(c.id)); }
 std::string row_key(collection_id c, std::uint64_t id) { return key_from(to_number(c.id), id); }
 std::string lane_prefix(lane l, const type_catalog& types) { return key_from(id_of_lane(l, types), l.partition); }
+
+std::unique_ptr<cursor> open_lane(const snapshot& s, const std::string& prefix) {
+  auto at = s.open(table::outbox);
+  at->stop_at(after_prefix(prefix));
+  return at;
+}
 std::string outbox_key(const outbox_ref& r, const type_catalog& types) {
   return key_from(id_of_lane(r.where, types), r.where.partition, r.id.sequence, r.id.index);
 }
@@ -190,11 +196,11 @@ row_header decode_row_header(std::string_view bytes) {
   return header;
 }
 
-stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes) {
+stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes, newer_data newer) {
   wire::reader in(bytes);
   row_header header;
   const auto type_version = read_row_header(in, header);
-  return {id, header.version, decode_fields(type, type_version, in.rest()), header.created};
+  return {id, header.version, decode_fields(type, type_version, in.rest(), newer), header.created};
 }
 
 row_header decode_part_of_row(const record_type& type, std::string_view bytes, std::span<const field_spec* const> wanted, void* object) {

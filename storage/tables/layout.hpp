@@ -30,6 +30,8 @@ std::string outbox_key(const outbox_ref& r, const type_catalog& types);
 std::string timer_key(std::int64_t due_ms, message_id id);
 
 std::string lane_prefix(lane l, const type_catalog& types);
+/// A cursor that reads forward within the lane with this prefix. It may still reach later keys, but never walks over their erased ones.
+std::unique_ptr<cursor> open_lane(const snapshot& s, const std::string& prefix);
 std::string collection_prefix(collection_id c);
 outbox_ref parse_outbox_key(std::string_view key, const type_catalog& types);
 stored_id collection_of_row(std::string_view key);  ///< also of an archived one
@@ -47,7 +49,7 @@ struct row_header {
 void encode_row(const row_header& header, const value& row, wire::writer& out);
 std::string encode_row(const row_header& header, const value& row);
 row_header decode_row_header(std::string_view bytes);
-stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes);
+stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes, newer_data newer = newer_data::refuse);
 /// See decode_some_fields().
 row_header decode_part_of_row(const record_type& type, std::string_view bytes, std::span<const field_spec* const> wanted, void* object);
 std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_id from, std::uint64_t id);

@@ -64,8 +64,9 @@ bool take_events(event_page& page, const event_query& q, const journal_record& r
     }
     ++seen;
     page.next = offset + 1;
-    if (wanted(q, r, r.events[i]))
-      page.events.push_back({offset, r.subject.context, r.subject.id, r.at, r.trace, r.events[i], r.principal});
+    if (!wanted(q, r, r.events[i])) continue;
+    require_declared(r.events[i]);  // a reader must not miss an event because this node is older
+    page.events.push_back({offset, r.subject.context, r.subject.id, r.at, r.trace, r.events[i], r.principal});
   }
   return true;
 }

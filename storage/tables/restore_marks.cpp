@@ -22,7 +22,7 @@ std::string encode_restore_mark(const restore_mark& m) {
 
 bool has_waiting_calls(const snapshot& s, const context_declaration& service, const type_catalog& types) {
   const auto prefix = lane_prefix({service.index, call_partition}, types);
-  const auto at = s.open(table::outbox);
+  const auto at = open_lane(s, prefix);
   return at->seek(prefix) && at->key().starts_with(prefix);
 }
 

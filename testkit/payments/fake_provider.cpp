@@ -175,6 +175,7 @@ void fake_provider::pay_out() {
     if (m.payout_id.empty()) m.payout_id = id;
   world_.count("paid out");
   move({.is = movement_type::payout, .amount = -amount, .payout_id = id});
+  on_paid_out(ledger_.movements.back());
 }
 
 void fake_provider::begin_quiet_day() {

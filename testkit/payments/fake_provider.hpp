@@ -68,6 +68,7 @@ class fake_provider : public testing::fake_service {
   virtual void on_paid(ledger_payment& p) = 0;
   /// Of a payout that is made now. Each is used once.
   virtual std::string payout_id() const = 0;
+  virtual void on_paid_out(const ledger_movement& /*payout*/) {}
   virtual void on_refund_changed(ledger_payment& p, const ledger_refund& r) = 0;
 
   testing::service_environment& world_;

@@ -1,5 +1,5 @@
 // The part of Stripe's API v1 that hosted Checkout, refunds and the balance need, as its documentation describes it. The customers' banks
-// dispute payments at random.
+// dispute payments at random. Where the specification leaves a choice, or a set of values is open, it draws from them.
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -119,13 +119,28 @@ class fake_stripe final : public fake_provider {
     if (is_new) publish("charge.refunded", {{"object", "charge"}, {"payment_intent", p.payment_id}, {"metadata", metadata(p)}});
   }
 
-  std::int64_t converted(std::int64_t amount) const { return converts_ ? amount / 14 + 1 : amount; }
+  std::int64_t converted(std::int64_t amount) const { return !converts_ ? amount : rounds_ ? amount / 14 + 1 : amount * 3; }
   std::string payout_id() const override { return "po_" + std::to_string(ledger_.movements.size()); }
 
   void on_paid(ledger_payment& p) override {
     move({movement_type::payment, converted(p.amount), converted(p.amount) * 3 / 100, &p});
-    if (world_.one_in(8)) move({world_.one_in(2) ? movement_type::fee : movement_type::adjustment, -20});
+    constexpr std::array others{movement_type::fee, movement_type::adjustment, movement_type::unreadable};
+    if (world_.one_in(6)) move({others.at(world_.below(others.size())), -20});
     if (world_.one_in(4)) world_.after(some_time(20 * 24h), [this, &p] { open_dispute(p); });
+  }
+
+  void on_paid_out(const ledger_movement& payout) override {
+    if (is_quiet()) return;
+    if (world_.one_in(4)) {  // the account has a minimum balance
+      move({movement_type::reserve, -50});
+      move({movement_type::reserve, 50});
+    }
+    if (!world_.one_in(8)) return;
+    world_.after(some_time(72h), [this, &payout] {
+      if (is_quiet()) return;
+      world_.count("payout failed");
+      move({.is = movement_type::payout_failure, .amount = -payout.amount, .failed_payout = &payout});
+    });
   }
 
   // The bank does not know what was refunded.
@@ -139,6 +154,11 @@ class fake_stripe final : public fake_provider {
     world_.count("dispute " + status_of(to));
     if (to == dispute_state::chargeback) move({movement_type::dispute, -converted(p.dispute->amount), converted(1500), &p});
     if (to == dispute_state::won) move({movement_type::dispute, converted(p.dispute->amount), 0, &p});
+    if (to == dispute_state::lost && !(converts_ && rounds_) && p.dispute->amount > 9 && world_.one_in(3)) {
+      world_.count("dispute partly won");
+      p.dispute->returned = p.dispute->amount / 3;
+      move({movement_type::dispute, converted(p.dispute->returned), 0, &p});
+    }
     publish(event, dispute_object(p, false));
     alert_manager(p);
     if ((to != dispute_state::inquiry && to != dispute_state::chargeback) || world_.one_in(4)) return;
@@ -165,7 +185,7 @@ class fake_stripe final : public fake_provider {
     return list(std::move(all), form);
   }
   http_response list_balance(const http_request& form) const {
-    const bool expands = form.target.find("=data.source.payment_intent") != std::string::npos;
+    const bool expands = form.target.find("=data.source") != std::string::npos;
     std::vector<json> all;
     for (const auto& m : ledger_.movements) {
       if (form.query("payout").value_or(m.payout_id) != m.payout_id) continue;
@@ -218,16 +238,29 @@ class fake_stripe final : public fake_provider {
             {"currency", p.currency},
             {"payment_intent", intent(p, expands)}};
   }
-  static json refund_object(const ledger_payment& p, const ledger_refund& r, bool expands) {
-    const bool has_failed = r.state == refund_state::failed;
+  // The same object always gets the same choice.
+  template <class T, std::size_t N>
+  const T& choice_for(const std::string& id, const std::array<T, N>& choices) const {
+    return choices.at((std::stoull(id.substr(id.find('_') + 1)) + choices_seed_) % N);
+  }
+  json transaction_id(const ledger_refund& r, bool of_failure) const {
+    for (const auto& m : ledger_.movements)
+      if (m.refund == &r && (m.amount > 0) == of_failure) return m.id;
+    return nullptr;
+  }
+  json refund_object(const ledger_payment& p, const ledger_refund& r, bool expands) const {
+    const bool has_failed = r.state == refund_state::failed, is_pending = r.state == refund_state::pending;
+    const std::array<json, 4> pending_statuses{"pending", nullptr, "pending", "not_known_yet"};
+    const std::array<json, 3> pending_reasons{"processing", "insufficient_funds", nullptr};
     return {{"id", r.id},
+            {"balance_transaction", transaction_id(r, false)},
+            {"failure_balance_transaction", transaction_id(r, true)},
+            {"pending_reason", is_pending ? choice_for(r.id, pending_reasons) : json()},
             {"object", "refund"},
             {"created", r.created.ms / 1000},
             {"amount", r.amount},
             {"currency", p.currency},
-            {"status", has_failed                         ? "failed"
-                       : r.state == refund_state::pending ? "pending"
-                                                          : "succeeded"},
+            {"status", is_pending ? choice_for(r.id, pending_statuses) : json(has_failed ? "failed" : "succeeded")},
             {"failure_reason", has_failed ? json("expired_or_canceled_card") : json()},
             {"metadata", r.note.empty() ? json::object() : json{{"crema_reference", p.reference}, {"crema_refund", r.note}}},
             {"payment_intent", intent(p, expands)}};
@@ -250,23 +283,43 @@ class fake_stripe final : public fake_provider {
             {"balance_transactions", transactions},
             {"payment_intent", intent(p, expands)}};
   }
+  json payout_object(const ledger_movement& payout) const {
+    const bool has_failed = ledger_.has_failed(payout);
+    return {{"id", payout.payout_id},
+            {"object", "payout"},
+            {"automatic", true},
+            {"status", has_failed ? "failed" : "paid"},
+            {"failure_code", has_failed ? json("account_closed") : json()}};
+  }
   json source_object(const ledger_movement& m) const {
     switch (m.is) {
       case movement_type::payment:
-        return {{"id", "ch_" + m.payment->id.substr(3)}, {"object", "charge"}, {"payment_intent", intent(*m.payment, true)}};
+        return {{"id", "ch_" + m.payment->id.substr(3)},
+                {"object", "charge"},
+                {"balance_transaction", m.id},
+                {"payment_intent", intent(*m.payment, true)}};
       case movement_type::refund: return refund_object(*m.payment, *m.refund, true);
       case movement_type::dispute: return dispute_object(*m.payment, true);
-      case movement_type::payout: return {{"id", m.payout_id}, {"object", "payout"}, {"automatic", true}};
+      case movement_type::payout: return payout_object(m);
+      case movement_type::payout_failure: return payout_object(*m.failed_payout);
+      case movement_type::unreadable: return {{"id", "xx_" + m.id}, {"object", "not_known_yet"}, {"balance_transactions", {nullptr}}};
       default: return nullptr;
     }
   }
-  static std::pair<const char*, const char*> type_and_category(const ledger_movement& m) {
+  using labels = std::pair<const char*, const char*>;
+  labels type_and_category(const ledger_movement& m) const {
+    constexpr std::array of_failed_refunds{labels{"refund_failure", "refund_failure"}, labels{"adjustment", "other_adjustment"}};
+    constexpr std::array of_others{labels{"adjustment", "other_adjustment"}, labels{"reserve_transaction", "risk_reserved_funds"},
+                                   labels{"topup_reversal", "topup_reversal"}, labels{"not_known_yet", "not_known_yet"}};
     switch (m.is) {
       case movement_type::payment: return {"charge", "charge"};
-      case movement_type::refund: return m.amount < 0 ? std::pair("refund", "refund") : std::pair("refund_failure", "refund_failure");
+      case movement_type::refund: return m.amount < 0 ? labels{"refund", "refund"} : choice_for(m.id, of_failed_refunds);
       case movement_type::dispute: return {"adjustment", m.amount < 0 ? "dispute" : "dispute_reversal"};
       case movement_type::fee: return {"stripe_fee", "fee"};
-      case movement_type::adjustment: return {"adjustment", "other_adjustment"};
+      case movement_type::adjustment:
+      case movement_type::unreadable: return choice_for(m.id, of_others);
+      case movement_type::reserve: return {m.amount < 0 ? "payout_minimum_balance_hold" : "payout_minimum_balance_release", "other"};
+      case movement_type::payout_failure: return {"payout_failure", "payout_reversal"};
       case movement_type::payout: break;
     }
     return {"payout", "payout"};
@@ -291,6 +344,8 @@ class fake_stripe final : public fake_provider {
   }
 
   const bool converts_ = world_.one_in(2);  // the balance has another currency than the payments
+  const bool rounds_ = world_.one_in(2);    // to larger units
+  const std::uint64_t choices_seed_ = world_.below(12);
   std::uint64_t events_ = 0;
 };
 

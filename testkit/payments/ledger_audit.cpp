@@ -58,13 +58,14 @@ class ledger_audit {
   void check_account() {
     auto known = system_.rows<payments::account_movement>();
     for (const auto& m : ledger_.movements) {
-      if (m.payment != nullptr) continue;
+      if (m.payment != nullptr || m.failed_payout != nullptr) continue;
       const bool is_payout = m.is == movement_type::payout;
       const auto& id = is_payout ? m.payout_id : m.id;
       const auto found = std::ranges::find_if(known, [&](const auto& row) { return row.second.provider_id == id; });
       expect(found != known.end() && found->second.amount.amount == (is_payout ? -m.amount : m.amount),
              "the movement " + id + " is not recorded with its amount");
-      const auto unexplained = is_payout ? check_payout(m, found->second) : m.is == movement_type::adjustment ? m.amount : 0;
+      const bool is_routine = m.is == movement_type::fee || m.is == movement_type::reserve;
+      const auto unexplained = is_payout ? check_payout(m, found->second) : is_routine ? 0 : m.amount;
       expect(open_amount(id) == unexplained || (open_amount(id) == 0 && manager_.has_chosen(id, "Accept")),
              "the movement " + id + " needs an open item of " + to_string(unexplained));
       known.erase(found);
@@ -165,12 +166,21 @@ class ledger_audit {
   }
 
   // Returns by how much the payout exceeds its parts.
-  std::int64_t check_payout(const ledger_movement& payout, const payments::account_movement& known) const {
+  std::int64_t check_payout(const ledger_movement& payout, const payments::account_movement& known) {
+    expect(known.has_failed == ledger_.has_failed(payout),
+           "the payout " + payout.payout_id + " has another result than " + testing::to_string(known));
+    if (known.has_failed) {
+      const auto open = items_[payout.payout_id][item_kind::failed_payout];
+      expect(open == -payout.amount || manager_.has_chosen(payout.payout_id, "Accept"), "no item names the failed " + payout.payout_id);
+    }
+    // The manager has accepted that its parts could not be read, or they no longer count.
+    if (known.has_failed || !known.is_itemized) return open_amount(payout.payout_id);
     std::map<movement_type, std::int64_t> sums;
     std::int64_t left = 0;
     for (const auto& m : ledger_.movements) {
       if (m.payout_id != payout.payout_id) continue;
-      sums[m.is] += m.amount;
+      const bool is_other = m.is > movement_type::payout;
+      sums[is_other ? movement_type::adjustment : m.is] += m.amount;
       sums[movement_type::fee] -= m.fee;
       left += m.amount - m.fee;
     }

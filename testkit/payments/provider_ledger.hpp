@@ -1,6 +1,7 @@
 // What has really happened at a fake provider. The checks compare the system with it, so it uses nothing of modules/payments.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -28,6 +29,7 @@ struct ledger_dispute {
   std::int64_t amount = 0;
   timestamp created, respond_by;
   ledger_dispute_state state = ledger_dispute_state::inquiry;
+  std::int64_t returned = 0;  ///< of a dispute that is lost, but partly won
 };
 
 /// Confirming: the customer has done everything, and no money has moved yet.
@@ -51,28 +53,35 @@ struct ledger_payment {
     return left;
   }
   std::int64_t charged_back() const {
-    return dispute && (dispute->state == ledger_dispute_state::chargeback || dispute->state == ledger_dispute_state::lost) ? dispute->amount
-                                                                                                                           : 0;
+    return dispute && (dispute->state == ledger_dispute_state::chargeback || dispute->state == ledger_dispute_state::lost)
+               ? dispute->amount - dispute->returned
+               : 0;
   }
   /// Before fees.
   std::int64_t net() const { return refundable() - charged_back(); }
 };
 
-/// A change of the balance, in the balance's currency. A refund that fails and a dispute that is won have a second, positive one.
+/// A change of the balance, in the balance's currency. A refund or a payout that fails and a dispute that is won have a second,
+/// positive one. Reserve: a routine hold or release. Unreadable: an adjustment that the provider describes wrongly.
 struct ledger_movement {
-  enum class type : std::uint8_t { payment, refund, dispute, fee, adjustment, payout };
+  enum class type : std::uint8_t { payment, refund, dispute, fee, adjustment, payout, payout_failure, reserve, unreadable };
   type is{};
   std::int64_t amount = 0, fee = 0;
   const ledger_payment* payment = nullptr;
   const ledger_refund* refund = nullptr;
   std::string id = {}, payout_id = {};  ///< no payout_id: it is not paid out yet
   timestamp created = {};
+  const ledger_movement* failed_payout = nullptr;
 };
 
 /// Oldest first.
 struct provider_ledger {
   std::deque<ledger_payment> payments;
   std::deque<ledger_movement> movements;
+
+  bool has_failed(const ledger_movement& payout) const {
+    return std::ranges::count(movements, &payout, &ledger_movement::failed_payout) > 0;
+  }
 };
 
 }  // namespace crema::sim

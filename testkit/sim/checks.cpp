@@ -369,12 +369,13 @@ void check_books(const final_state& end, violations& found) {
 
 void check_reported_books(const final_state& end, violations& found) {
   std::map<std::string, std::pair<std::int64_t, std::int64_t>> shown;  // a shard leaves out an empty book of a context that is not used
-  bool says_balanced = true;
+  bool says_balanced = true, is_overdue = false;
   for (auto* const shard : end.shards) {
     const auto told = shard->node().inspect("books");
     found.expect(told["behind"] == 0, "the node has not counted ", told["behind"], " events");
     says_balanced = says_balanced && told["status"] == "balanced";
     for (const auto& book : told["books"]) {
+      is_overdue = is_overdue || book.contains("overdue");
       auto& [left, right] = shown[book["name"]];
       left += book["left"]["sum"].get<std::int64_t>();
       right += book["right"]["sum"].get<std::int64_t>();
@@ -390,7 +391,8 @@ void check_reported_books(const final_state& end, violations& found) {
     found.expect(left == sums.left && right == sums.right, "the book '", name, "' has ", sums.left, " and ", sums.right, ", the node says ",
                  left, " and ", right);
   }
-  found.expect(says_balanced == all_balance, "the node says that its books are ", says_balanced ? "balanced" : "not balanced");
+  found.expect(says_balanced == (all_balance && !is_overdue), "the node says that its books are ",
+               says_balanced ? "balanced" : "not balanced");
 }
 
 void verify_shards(const std::vector<testing::virtual_node*>& shards, violations& found) {

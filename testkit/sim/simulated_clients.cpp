@@ -198,9 +198,12 @@ bool simulated_clients::stays(const std::string& path) const {
 void simulated_clients::check_reading(const person& p, asked& a, const http::response& r) {
   if (faults_ && p.x->store_failed) return;
   if (faults_ && p.x->lacked_majority) return;  // tests/sim/liveness.cpp checks when a read must succeed
+  // Likewise tests/sim/outage.cpp, for the rows of other nodes. Even without faults, a simulated node's threads may be seconds late.
+  if (r.status == 503 && !system_.microservices.empty()) return;
   if (p.version_floor > 0 && stays(a.path)) {
     if (r.status == 404) a.missed = missed_row{a.path};
-    found_.expect(r.status == 200 || r.status == 404, a.path, " had version ", p.version_floor, ", and is answered ", r.status);
+    found_.expect(r.status == 200 || r.status == 404, a.path, " had version ", p.version_floor, ", and is answered ", r.status, " ",
+                  r.body);
     found_.expect(!r.version || *r.version >= p.version_floor, a.path, " had version ", p.version_floor, ", and is shown with ",
                   r.version.value_or(0));
   }

@@ -112,13 +112,11 @@ furniture configure_system(const workload& s, std::uint64_t seed, const fault_li
   return f;
 }
 
-// A child always lives with its parent. The other placements of views do not depend on where aggregates live.
-void remove_placements(system_declaration& system) {
-  for (auto& c : system.contexts)
-    if (!c.parent) c.placement_hash = nullptr;
-  for (auto& v : system.views)
-    if (v.placement && (v.placement->kind == placement_kind::placed_by || v.placement->kind == placement_kind::lives_with))
-      v.placement.reset();
+system_declaration declare(const workload& s, const run_plan& plan) {
+  auto system = s.declare();
+  if (plan.ignores_placements) remove_placements(system);
+  if (plan.splits) split_at_random(system, plan.seed);
+  return system;
 }
 
 class seeded_run {
@@ -127,7 +125,7 @@ class seeded_run {
       : workload_(s),
         plan_(plan),
         furniture_(configure_system(s, plan.seed, plan.faults)),
-        system_(s.declare()),
+        system_(declare(s, plan)),
         schedule_(seed_of(plan.seed, stream::schedule)),
         simulated_clients_(s, system_, seed_of(plan.seed, stream::simulated_clients), !plan.faults.empty(), out_.found),
         external_world_(
@@ -191,9 +189,7 @@ class seeded_run {
   std::unique_ptr<site> make_site() {
     site_plan p;
     p.declare = [this] {
-      auto system = workload_.declare();
-      if (plan_.ignores_placements) remove_placements(system);
-      if (plan_.splits) split_at_random(system, plan_.seed);
+      auto system = declare(workload_, plan_);
       if (plan_.broken) break_rules(system, *plan_.broken);
       if (plan_.broken == canary::call_before_commit) external_world_.send_when_recorded(system);
       return system;
@@ -223,7 +219,11 @@ class seeded_run {
   }
   milliseconds some_time() { return milliseconds(1 + schedule_.below(5)); }
 
-  bool somebody_waits() const { return !simulated_clients_.content() || external_world_.waits_for_a_node(); }
+  bool somebody_waits() const {
+    const auto is_open = [](const exchange_ptr& x) { return !x->cut && x->answers == 0; };  // its client may have given up
+    return !simulated_clients_.content() || external_world_.waits_for_a_node() ||
+           (plan_.splits && std::ranges::any_of(simulated_clients_.exchanges(), is_open));
+  }
   std::string why_not_converged() {
     auto lacks = somebody_waits() ? "a client is still waiting" : site_->why_not_converged();
     return lacks.empty() && external_world_.until_next() ? "a service still has something to do" : lacks;
@@ -375,6 +375,14 @@ fault_list with_restore(fault_list faults, std::uint64_t seed) {
 place place_of_seed(std::uint64_t seed, std::size_t nodes) {
   constexpr std::uint64_t on_files_one_in = 7;
   return nodes > 1 ? place::on_cluster : seed % on_files_one_in == 0 ? place::on_files : place::in_memory;
+}
+
+void remove_placements(system_declaration& system) {
+  for (auto& c : system.contexts)
+    if (!c.parent) c.placement_hash = nullptr;
+  for (auto& v : system.views)
+    if (v.placement && (v.placement->kind == placement_kind::placed_by || v.placement->kind == placement_kind::lives_with))
+      v.placement.reset();
 }
 
 // Half of the seeds give each context a microservice of its own.

@@ -55,6 +55,9 @@ fault_list with_service_faults(fault_list faults, std::uint64_t seed);
 fault_list with_restore(fault_list faults, std::uint64_t seed);
 /// Where a seed runs by default.
 place place_of_seed(std::uint64_t seed, std::size_t nodes);
+/// So that chains, views and books cross shards.
+void remove_placements(system_declaration& system);
+
 /// The microservices of a run that `splits`.
 void split_at_random(system_declaration& system, std::uint64_t seed);
 run_result run(const workload& s, const run_plan& plan);

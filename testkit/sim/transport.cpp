@@ -167,7 +167,7 @@ response transport::whole_body(chunked_plan plan, const request& r) {
 response transport::whole_stream(stream_plan plan) const {
   response r{200, plan.sse ? content::sse : content::ndjson, {}, {}, false};
   if (!plan.lost.empty()) append_feed_reset(r.body, facade_, plan.lost);
-  for (bool at_end = !plan.lost.empty(); !at_end;) {
+  for (bool at_end = !plan.lost.empty(); !at_end && !is_closed_;) {
     const auto found = facade_.events(plan.query);
     for (const auto& e : found.events) append_feed_entry(r.body, facade_, e, plan.sse);
     plan.query.from = found.next;

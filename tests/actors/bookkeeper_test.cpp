@@ -7,6 +7,7 @@
 #include "core/codec.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/layout.hpp"
+#include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_node.hpp"
 
 namespace crema::bookkeeper_test {
@@ -192,6 +193,22 @@ TEST_CASE("books: given a bookkeeper that is killed while orders come, then noth
   CHECK(all.at("status") == "balanced");
   CHECK(all.at("behind") == 0);
   CHECK(book_of(all, "payments").at("left").at("sum") == 5);
+}
+
+TEST_CASE("duties: views that miss an event for a minute are overdue") {
+  stepped_node n(crema::cafeteria::cafeteria(), patient());
+  n.run_until_idle();
+  n.advance(std::chrono::minutes(2));
+  CHECK(testing::overdue_duties(n).empty());
+  n.switch_context("customercenter", false);
+  REQUIRE_FALSE(n.ask("order", {}, coffee()).refused);
+  n.advance(std::chrono::seconds(59));
+  CHECK(testing::overdue_duties(n).empty());
+  n.advance(std::chrono::seconds(2));
+  CHECK_THAT(testing::overdue_duties(n), Catch::Contains("views/mypages: The context 'customercenter' is stopped."));
+  n.switch_context("customercenter", true);
+  n.advance(std::chrono::seconds(1));
+  CHECK(testing::overdue_duties(n).empty());
 }
 
 }  // namespace crema::bookkeeper_test

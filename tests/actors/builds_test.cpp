@@ -7,6 +7,7 @@
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "tests/actors/books.hpp"
+#include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/test_system.hpp"
 #include "tests/builds/box_office.hpp"
 
@@ -354,7 +355,7 @@ TEST_CASE("builds: given a projection that throws on an old event, then the view
     }
     CHECK_THAT(n.list("sales").why().detail, Contains("10 of 11") && Contains("step failed"));
     CHECK(n.node().health().at("builds").at("unfinished").at(0).at("state") == "failed");
-    CHECK_THAT(n.node().metrics(), Contains("crema_builds_failed 1\n"));
+    CHECK_THAT(overdue_duties(n), Contains("views/sales: "));
     CHECK_THAT(storage::to_text(n.verify()), Contains("FAULT: /sales is incomplete") && Contains("1 fault "));
     CHECK(n.check_finder("orders", "findBy", "price", std::int64_t{13}));
     REQUIRE_FALSE(n.ask("order", {}, office::order_of(1)).refused);

@@ -3,6 +3,7 @@
 
 #include "actors/messaging/ask_message.hpp"
 #include "storage/tables/global_view.hpp"
+#include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_shards.hpp"
 #include "tests/support/warehouse.hpp"
 
@@ -107,7 +108,7 @@ TEST_CASE("across shards: given a silent shard, then its asks are refused at onc
   CHECK(w.reported().largest == 5);
   const auto health = w[0].node().health();
   CHECK(health["asks"]["openCircuits"] == json{1});
-  CHECK(health["views"]["details"]["reports"]["silentShards"] == json{1});
+  CHECK(health["duties"]["details"]["views/reports"]["lastError"] == "Shard 1 does not answer.");
 
   w.intercepts = {};
   w.wait(1s);
@@ -152,10 +153,8 @@ TEST_CASE("across shards: a view whose context is stopped says that it is behind
   three_sites w;
   w[0].switch_context("order", false);
   (void)w[1].send("order", {}, compose<place>(site{1}, basket{"Ann", {from_site(3)}}));
-  w.wait(1s);
-  const auto status = w[0].node().health()["views"]["details"]["reports"];
-  CHECK(status["behind"] > 0);
-  CHECK(status["silentShards"] == json{1, 2});
+  w.wait(61s, 1s);
+  CHECK_THAT(overdue_duties(w[0]), Contains("views/reports: The context 'order' is stopped."));
 }
 
 TEST_CASE("across shards: a view keeps nothing of a record but the events that it projects, and their order") {

@@ -3,6 +3,8 @@
 
 #include <crema/system_builder.hpp>
 #include "core/customer_principal.hpp"
+#include "storage/kv/logged/purger.hpp"
+#include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::erasure_test {
@@ -13,7 +15,7 @@ using Catch::Contains;
 
 struct visitor {
   std::string email;
-  static field_list fields() { return {field<&visitor::email>("email").length(1, 99).is_personal()}; }
+  static field_list fields() { return {field<&visitor::email>("email").length(1, 99).is_personal().identifies_person()}; }
 };
 struct wish {
   std::string note;
@@ -36,6 +38,7 @@ struct arrived : event<"Arrived", visitor, wish, age> {};
 struct greeted : event<"Greeted", visitor, wish> {};
 result<outcome> decide(const visit&, const arrive& c, const given&) {
   if (c.note == "poison") throw std::runtime_error("cannot serve " + c.email);
+  if (c.note == "weekly") return record_event<arrived>(c).then_after("reminder", 168h, compose<remind>(c));
   return record_event<arrived>(c).then_after(1h, compose<remind>(c));
 }
 result<outcome> decide(const visit& s, const remind& c, const given&) { return record_event<greeted>(visitor{s.email}, c); }
@@ -90,21 +93,24 @@ struct salon : stepped_shards {
   explicit salon(shard_id shards) : stepped_shards(declare(), {}, shards) {}
 
   stepped_node& first() { return (*this)[0]; }
-  std::uint64_t enter(const std::string& email, const std::string& note) {
+  command_request arrival(const std::string& email, const std::string& note, const std::string& account = {}) {
     command_request r;
     r.command = value::of(compose<arrive>(visitor{email}, wish{note}, age{42}));
     r.idempotency = idempotency_key{{++requests}, fingerprint};
-    r.principal = customer_principal("user-" + email);
-    const auto sent = first().send(std::move(r));
+    r.principal = customer_principal("user-" + (account.empty() ? email : account));
+    return r;
+  }
+  std::uint64_t enter(const std::string& email, const std::string& note, const std::string& account = {}) {
+    const auto sent = first().send(arrival(email, note, account));
     for (run_until_idle(); !sent->done();) wait(100ms);
     return sent->answer->resource.id;
   }
-  void begin(const std::string& subject) {
-    first().node().forget({subject}, [](const auto&) {});
+  void begin(const std::string& subject, bool is_dry_run = false) {
+    first().node().forget({subject}, is_dry_run, [](const auto&) {});
     while (report().is_null()) REQUIRE(step());
   }
   nlohmann::json report() { return first().node().inspect("erasures")["erasures"][0]; }
-  bool is_complete() { return report()["state"] == "complete"; }
+  bool is_complete() { return report()["state"] == "complete" || report()["state"] == "previewed"; }
   void finish() {
     for (int i = 0; i < 1000 && !is_complete(); ++i) wait(20ms, 20ms);
     INFO(report().dump());
@@ -214,11 +220,97 @@ TEST_CASE("erasure: it ends notifications that are retried, and waits visibly fo
   n.begin("email=ingeborg@x");
   n.wait(5s);
   CHECK_THAT(n.report()["waitsFor"].dump(), Contains("pending for 'board'"));
+  CHECK_THAT(overdue_duties(n.first()), !Contains("erasures"));
+  n.wait(1min, 10s);
+  CHECK_THAT(overdue_duties(n.first()), Contains("erasures: ") && Contains("pending for 'board'"));
   n.first().sink->failures_left = 0;
   n.first().switch_context("board", true);
   n.finish();
   n.check_forgotten();
   CHECK(n.first().sink->delivered.empty());
+}
+
+TEST_CASE("erasure: it follows a person by her account and her identifying values, and leaves who acted on her visit") {
+  salon n(GENERATE(1U, 2U));
+  const auto hers = n.enter("ingeborg@x", "nut allergy");
+  n.enter("ingeborg@x", "milk allergy", "ingeborg's second account");
+  n.enter("ingeborg@work", "egg allergy", "ingeborg@x");
+  const auto other = n.enter("waldemar@x", "hot");
+  for (const auto& [visit, account] : {std::pair(hers, "the host"), std::pair(other, "user-ingeborg@x")}) {
+    command_request r;
+    r.id = visit;
+    r.command = value::of(greet{});
+    r.principal = customer_principal(account);
+    const auto sent = n.first().send(std::move(r));
+    n.wait(1s);
+    REQUIRE(sent->ok());
+  }
+  n.begin("visit/" + std::to_string(hers));
+  n.finish();
+  n.check_forgotten();
+  CHECK((n.has("the host") && n.has("user-waldemar@x")));
+  CHECK(n.rows<visit>("visit").at(other).note == "hot");
+}
+
+TEST_CASE("erasure: a text that identifies nobody leads to no other visit") {
+  salon n(1);
+  n.enter("ottilie@x", "greetings to ingeborg");
+  const auto other = n.enter("ottilie@x", "hot");
+  n.begin("note=greetings to ingeborg");
+  n.finish();
+  CHECK_FALSE(n.has("ingeborg"));
+  CHECK(n.rows<visit>("visit").at(other).note == "hot");
+}
+
+TEST_CASE("erasure: a dry run names the person's resources, and neither it nor an erasure without a match changes anything") {
+  salon n(GENERATE(1U, 2U));
+  const auto hers = n.enter("ingeborg@x", "nut allergy");
+  n.enter("waldemar@x", "hot");
+  const bool is_dry_run = GENERATE(true, false);
+  n.begin(is_dry_run ? "email=ingeborg@x" : "email=nobody@x", is_dry_run);
+  n.finish();
+  if (is_dry_run)
+    CHECK_THAT(n.report()["wouldErase"].dump(), Catch::Matches(R"(\["/visits/)" + std::to_string(hers) + R"(","/cards/\d+"\])"));
+  CHECK(n.rows<visit>("visit").at(hers).note == "nut allergy");
+  CHECK_FALSE((n.has("nobody@x") || n.has("PersonForgotten")));
+  CHECK(storage::requested_purge(*n.first().disk()->read()) == 0);
+  CHECK(storage::to_erasure_list(storage::read_erasures(*n.first().disk()->read())).empty());
+}
+
+TEST_CASE("erasure: it cancels her named timers, also after a restore, and tells consumers") {
+  salon n(1);
+  n.enter("ingeborg@x", "weekly");
+  n.enter("waldemar@x", "weekly");
+  n.begin("visit/1");
+  const bool is_restored = GENERATE(false, true);
+  if (is_restored) n.restore(1);
+  n.finish();
+  n.wait(200h, 100h);
+  const auto events = [&](const char* type) {
+    event_query query;
+    query.type = type;
+    return n.first().node().events(query).events.size();
+  };
+  CHECK(events("Greeted") == 1);
+  CHECK(events("PersonForgotten") == (is_restored ? 0 : 2));  // her visit and her card
+  n.check_at_rest();
+}
+
+TEST_CASE("erasure: it ends while new visits keep naming her") {
+  salon n(1);
+  n.enter("ingeborg@x", "nut allergy");
+  n.begin("email=ingeborg@x");
+  for (int i = 0; i < 2000 && n.report()["state"] != "purging" && !n.is_complete(); ++i) {
+    auto again = n.arrival("ingeborg@x", "again");
+    again.idempotency.reset();
+    n.first().send(std::move(again));
+    n.run_commits(1);
+  }
+  CHECK((n.report()["state"] == "purging" || n.is_complete()));
+  n.finish();
+  CHECK_FALSE(n.has("allergy"));
+  n.enter("ingeborg@x", "back again");
+  CHECK(n.has("back again"));
 }
 
 TEST_CASE("erasure: a list of erasures spares an aggregate that only has the same number") {

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "base/process/backoff.hpp"
+
 namespace crema::actors::restart_policy_test {
 
 TEST_CASE("restart policy: given an intensity of 3, when a child fails a fourth time within the period, then it is escalated") {
@@ -37,14 +39,14 @@ TEST_CASE("restart policy: given failures in a row, then the back-off doubles up
 
 TEST_CASE("back-off: jitter removes at most half of the delay, and the delay is never zero") {
   for (std::uint64_t random = 0; random < 1000; ++random) {
-    const auto wait = backoff(4, milliseconds(10), milliseconds(1000), random);
+    const auto wait = process::backoff(4, milliseconds(10), milliseconds(1000), random);
     CHECK(wait >= milliseconds(40));
     CHECK(wait <= milliseconds(80));
-    CHECK(backoff(1, milliseconds(0), milliseconds(0), random) >= milliseconds(1));
-    CHECK(backoff(1, milliseconds(1), milliseconds(10), random) == milliseconds(1));
+    CHECK(process::backoff(1, milliseconds(0), milliseconds(0), random) >= milliseconds(1));
+    CHECK(process::backoff(1, milliseconds(1), milliseconds(10), random) == milliseconds(1));
   }
-  CHECK(backoff(4, milliseconds(10), milliseconds(1000), 40) == milliseconds(40));
-  CHECK(backoff(4, milliseconds(10), milliseconds(1000), ~std::uint64_t{0}) <= milliseconds(80));
+  CHECK(process::backoff(4, milliseconds(10), milliseconds(1000), 40) == milliseconds(40));
+  CHECK(process::backoff(4, milliseconds(10), milliseconds(1000), ~std::uint64_t{0}) <= milliseconds(80));
 }
 
 }  // namespace crema::actors::restart_policy_test

@@ -4,6 +4,7 @@
 
 #include "core/json.hpp"
 #include "storage/tables/schedule_marks.hpp"
+#include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::schedules_test {
@@ -196,6 +197,36 @@ TEST_CASE("schedules: verify detects a mark that does not match the journal") {
 TEST_CASE("schedules: a mistake in the declaration is named") {
   CHECK_THROWS_WITH(hourly([](schedule_builder b) { b.catches_up(1001); }), Catch::Contains("1000 due times at most"));
   CHECK_THROWS_WITH(hourly(to_diary_2, true), Catch::Contains("cannot have .at()"));
+}
+
+TEST_CASE("duties: a schedule that cannot make its command is overdue until it fires again") {
+  system_builder s("diaries");
+  s.context<diary>("diary", "diary", "diaries").handles<write_down>().records<written>();
+  s.schedule<write_down>("hourly", "0 * * * *", [](const due_time& due) {
+    return clock_of(due.at) == "05:00" ? throw std::runtime_error("no ink") : entry_for(due);
+  });
+  diaries n(std::move(s).build());
+  n.pass(65min);
+  CHECK(overdue_duties(n[0]) == "schedules/hourly: no ink\n");
+  n.pass(60min);
+  CHECK(overdue_duties(n[0]).empty());
+}
+
+TEST_CASE("duties: work that a schedule begins is overdue an hour after a due time, and then its book is not balanced") {
+  system_builder s("diaries");
+  s.context<diary>("diary", "diary", "diaries").handles<write_down>().records<written>();
+  timestamp until;
+  s.schedule<write_down>("hourly", "0 * * * *", entry_for).at(1).progress_from<diary>([&](const diary&) {
+    return work_progress{until, {}, "no ink"};
+  });
+  s.book("pages", "Each page is written.").compared_by("hourly").left("due", adds<written>).right("written", adds<written>);
+  diaries n(std::move(s).build());
+  until = n[0].clock().wall();
+  const auto books = [&] { return n[0].node().inspect("books"); };
+  n.pass(115min);
+  CHECK((overdue_duties(n[0]).empty() && books()["status"] == "balanced" && books()["books"][0]["comparedUntil"] == to_iso_text(until)));
+  n.pass(10min);
+  CHECK((overdue_duties(n[0]) == "hourly: no ink\n" && books()["status"] == "pending"));
 }
 
 }  // namespace crema::schedules_test

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "storage/store.hpp"
+#include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/actors/test_system.hpp"
 
@@ -109,6 +110,24 @@ TEST_CASE("scrub: given a rate of zero, then nothing is read") {
   scrubbed_node n(disk, 0);
   n.advance(milliseconds(10000));
   CHECK(disk->looked_at == 0);
+}
+
+TEST_CASE("duties: a scrub that fails is overdue after its pause, and one that finds damage at once") {
+  const auto disk = std::make_shared<store_on_disk>(std::vector<scrubbed>{{0, {}, false}});
+  scrubbed_node n(disk);
+  const auto pass = [&](std::chrono::minutes time) {
+    n.pass_time(time);
+    n.run_until_idle();
+    return overdue_duties(n);
+  };
+  disk->fails = true;
+  CHECK(pass(std::chrono::minutes(70)).empty());
+  CHECK_THAT(pass(std::chrono::minutes(1)), Catch::Contains("scrub: ") && Catch::Contains("nobody may read now"));
+  CHECK(n.shows("crema_duty_deadline_seconds{duty=\"scrub\"} -60"));
+  disk->fails = false;
+  CHECK(pass(std::chrono::hours(1)).empty());
+  disk->pieces[0].damaged = {"page 7"};
+  CHECK(pass(std::chrono::hours(1)) == "scrub: page 7\n");
 }
 
 }  // namespace crema::scrub_test

@@ -2,6 +2,7 @@
 #include <crema/system_builder.hpp>
 
 #include "storage/tables/build_state.hpp"
+#include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::sweeps_test {
@@ -156,6 +157,19 @@ TEST_CASE("sweeps: a mistake in the declaration is named") {
   CHECK_THROWS_WITH(warehouse([](builder p) { p.tell_all<count_box>("findAll"); }), Catch::Contains("needs a finder 'findAll' of 'box'"));
   CHECK_THROWS_WITH(warehouse([](builder p) { p.tell_all<count_box>("findUpTo"); }), Catch::Contains("needs 1 arguments"));
   CHECK_THROWS_WITH(warehouse([](builder p) { p.tell_all<count_box>("findUpTo", "red"); }), Catch::Contains("not a value of 'size'"));
+}
+
+TEST_CASE("duties: a sweep that makes no progress is overdue after ten minutes") {
+  stock n(1);
+  n[0].switch_context("box", false);
+  n.begin();
+  n.wait(9min, 1min);
+  CHECK(overdue_duties(n[0]).empty());
+  n.wait(2min, 1min);
+  CHECK(overdue_duties(n[0]) == "sweeps/box: The context 'box' is stopped.\n");
+  n[0].switch_context("box", true);
+  CHECK(n.told() == "111011101110");
+  CHECK(overdue_duties(n[0]).empty());
 }
 
 }  // namespace crema::sweeps_test

@@ -1,5 +1,6 @@
 // A view that cannot apply an event says so, and loses nothing. Its context and the other views go on.
 #include "tests/actors/books.hpp"
+#include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/test_system.hpp"
 
 namespace crema::view_failure_test {
@@ -18,7 +19,7 @@ TEST_CASE("views: given a view that throws for a while, then it is refused, and 
     CHECK_THAT(n.node().list({true, 0}, {}).why().detail, Contains("/statements is incomplete"));
     CHECK_THROWS_AS(n.node().get({true, 0}, 1), query_rejected);
     CHECK(n.node().health().at("builds").at("status") == "DOWN");
-    CHECK_THAT(n.node().metrics(), Contains("crema_builds_failed 1\n"));
+    CHECK_THAT(overdue_duties(n), Contains("views/statements: ") && Contains("view:b"));
     CHECK(n.node().ready());
 
     always.heal();

@@ -10,6 +10,7 @@ import pytest
 
 from cluster import Cluster, answered
 from crema import BINARY, Node, wait_until
+from erasure import unpack
 from postgresql import PROGRAMS, Database
 
 PROGRAM = BINARY.parent / "tests" / "box_office"
@@ -85,7 +86,7 @@ def test_a_view_says_that_it_is_being_built_and_then_has_all_history(node, tmp_p
     node.stop()
     assert "note:" not in run("verify", "--data", node.data, edition="sales,finder")
 
-    node.data = tmp_path / "backup"
+    node.data = unpack(tmp_path / "backup", tmp_path / "unpacked")
     node.start()
     await_revenue(node, 27_500)
 

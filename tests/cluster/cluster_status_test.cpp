@@ -106,6 +106,12 @@ TEST_CASE("cluster status: nodes are reported if they lag, have a full disk or a
     v.reports["n3"].version = "1.1";
     CHECK(problems(v) == strings{"The nodes run different versions: finish the upgrade."});
   }
+  SECTION("time zone rules") {
+    v.reports["n1"].time_zone_rules = "2026b";
+    CHECK(problems(v).empty());
+    v.reports["n3"].time_zone_rules = "2025b";
+    CHECK(problems(v).at(0).starts_with("The nodes use different time zone rules, 2025b and 2026b"));
+  }
   SECTION("drained") {
     v.drained = {"n3"};
     CHECK(problems(v).empty());

@@ -1,6 +1,4 @@
-// A replica with damaged data is not copied, and is removed only if its shard can do without it.
-#include <unistd.h>
-
+// A replica with damaged data is not copied, and is repaired without losing its vote.
 #include <catch2/catch.hpp>
 #include <fstream>
 
@@ -28,7 +26,7 @@ struct three_replicas {
       p.storage = storage::with_node_log(p.storage, p.directory);
       if (id == 1) leaders_log = p.storage.node_log;
       make_replica(p, has(who.voters, id) ? who : members{}, rows);
-      all.try_emplace(id, p);
+      all.try_emplace(id, parts[id] = p);
     }
     leader().agreement().campaign();
     run();
@@ -40,25 +38,18 @@ struct three_replicas {
       for (const auto& m : std::exchange(sent, {})) all.at(m.to).receive(m.payload);
     }
   }
-  /// Flips a bit of a value, or of the number in its page's header.
-  void damage_leader(bool in_header = false) const {
+  void damage_leader() const {
     const auto file = directory.path / "1" / storage::data_file_name;
     std::ifstream in(file, std::ios::binary);
     const auto at = std::string(std::istreambuf_iterator<char>(in), {}).find("precious");
-    testing::faulty_disk::flip_bit(file, in_header ? at - at % static_cast<std::size_t>(getpagesize()) : at, 0);
-  }
-  bool removes(replica_id damaged, const std::vector<replica_id>& answering) {
-    membership m;
-    for (const auto id : answering) m.hear(id, {});
-    m.remove_damaged(leader(), damaged, {});
-    run();
-    return !is_member(leader().who(), damaged);
+    testing::faulty_disk::flip_bit(file, at, 0);
   }
 
   const tests::temporary_directory directory;
   std::vector<message> sent;
   int snapshots = 0;
   std::shared_ptr<storage::shared_log> leaders_log;
+  std::map<replica_id, replica_dependencies> parts;
   std::map<replica_id, replica> all;
 };
 
@@ -99,31 +90,51 @@ TEST_CASE("damage: a replica is copied after all if its shard cannot commit othe
   CHECK(ticks == 200);
 }
 
-TEST_CASE("damage: a read or a scrub marks the replica, which then has no other one rebuilt") {
+TEST_CASE("damage: a read or a scrub marks the replica, which then repairs no other one") {
   three_replicas t({{1, 2, 3}});
   t.damage_leader();
   storage::scrub_position start;
   SECTION("read") { CHECK_THROWS(t.leader().state().read()->get(storage::table::state, "a")); }
   SECTION("scrub") { t.leader().state().scrub(start, 1U << 20U); }
   CHECK(t.leader().is_damaged());
-  CHECK_FALSE(t.removes(2, {2, 3}));
+  CHECK_FALSE(t.leader().verified_copy(0));
 }
 
-TEST_CASE("damage: a replica is removed only if the leader's state has just been verified") {
+TEST_CASE("damage: the copy for a repair is verified") {
   three_replicas t({{1, 2, 3}});
-  REQUIRE(t.leader().verify());
-  for (int ticks = 0; ticks <= 40; ++ticks, t.run()) t.leader().tick();
-  t.damage_leader(GENERATE(false, true));
+  t.damage_leader();
   REQUIRE_FALSE(t.leader().is_damaged());
-  CHECK_FALSE(t.removes(2, {2, 3}));
+  CHECK_FALSE(t.leader().verified_copy(0));
   CHECK(t.leader().is_damaged());
 }
 
-TEST_CASE("damage: a replica keeps its vote while the majority needs it") {
-  three_replicas t({{1, 2, 3}});
-  CHECK_FALSE(t.removes(2, {2}));
-  CHECK(t.removes(2, {2, 3}));
-  CHECK_FALSE(t.removes(3, {2, 3}));
+TEST_CASE("damage: a repair keeps the entries after its copy, also those that are not committed yet") {
+  three_replicas t({{1, 2}});
+  const auto put = [&](std::string_view key) {
+    std::string changes;
+    storage::append_change(changes, {storage::table::state, key, "later"});
+    t.leader().propose(changes, [](proposal_result) {});
+  };
+  t.all.at(2).mark_damaged();
+  t.all.at(2).tick();
+  const auto index = t.leader().verified_copy(t.all.at(2).applied()).value();
+  put("committed");
+  t.run();
+  put("acknowledged");
+  t.leader().advance();
+  for (const auto& m : std::exchange(t.sent, {})) t.all.at(m.to).receive(m.payload);
+  t.all.at(2).advance();
+
+  CHECK_FALSE(t.all.at(2).repair(t.leader().offered_state(), index - 1, [] {}));
+  REQUIRE(t.all.at(2).repair(t.leader().offered_state(), index, [] {}));
+  t.all.erase(2);
+  auto& repaired = t.all.try_emplace(2, t.parts.at(2)).first->second;
+  repaired.advance();
+  CHECK(repaired.id() == 2);
+  CHECK_FALSE(repaired.is_damaged());
+  CHECK(repaired.state().read()->get(storage::table::state, "committed") == "later");
+  t.run();  // it stops if it has lost what it acknowledged
+  CHECK(repaired.state().read()->get(storage::table::state, "acknowledged") == "later");
 }
 
 }  // namespace crema::cluster::damaged_replica_test

@@ -91,6 +91,12 @@ TEST_CASE("fitness: a slow disk stays unfit near the limit, and through short re
     t.run(9s);
     CHECK(t.unready() == names{"n2"});
   }
+  t.run(1h + 5s);  // then it is forgiven
+  t["n2"].seen.sync = 350ms;
+  t.run(9s);
+  t["n2"].seen.sync = 1ms;
+  t.run(15s);
+  CHECK(t.unready().empty());
 }
 
 TEST_CASE("fitness: a clock is wrong within a second of exceeding cluster.clockOffsetMaxMs") {

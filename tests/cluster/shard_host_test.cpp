@@ -462,19 +462,21 @@ TEST_CASE("a node whose data diverge gets a copy from the other nodes") {
   CHECK(std::filesystem::exists(t.directory_of(odd) / "differing" / storage::data_file_name));
 }
 
-TEST_CASE("a damaged replica that the majority needs is hidden from readers, even after a restart, and is rebuilt later") {
+TEST_CASE("a damaged replica stays so after a restart, and is repaired while the majority needs its vote") {
   three_nodes t;
   t.stop("n3");
+  t.stop("n1");
   const auto mark = t.directory_of("n2") / "damaged", set_aside = t.directory_of("n2") / "differing";
   t.at("n2").mark_damaged();
   REQUIRE(eventually([&] { return std::filesystem::exists(mark); }));
+  const auto id = t.at("n2").view().nodes.at("n2").replica;
   t.stop("n2");
   t.start("n2");
-  t.put("a", "b");
-  CHECK(eventually([&] { return t.get("n2", "a") == "b" && !t.at("n2").has_replica(); }));
-  CHECK_FALSE(std::filesystem::exists(set_aside));
-  t.start("n3");
+  t.start("n1");
   CHECK(eventually([&] { return std::filesystem::exists(set_aside) && !std::filesystem::exists(mark) && t.at("n2").has_replica(); }));
+  t.put("a", "b");
+  CHECK(eventually([&] { return t.get("n2", "a") == "b"; }));
+  CHECK(has(t.at("n1").view().who.voters, id));
 }
 
 // A read that was released just before accesses the state without waiting again.

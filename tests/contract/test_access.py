@@ -490,7 +490,7 @@ def test_nobody_fills_the_audit_log(serve, token):
         assert node.post("/actuator/health?" + "a" * 7000).status_code == 405
         assert node.get("/orders/makeZombie").status_code == 401
     operator = Caller(node, token("operator", sub="kim"))
-    assert operator.post("/actuator/contexts/drink/stop?" + "a" * 7000, headers={"Content-Type": "application/json"}).status_code == 200
+    assert operator.post("/actuator/contexts/drink/stop?" + "a" * 7000, headers={"Content-Type": "application/json"}).status_code == 400
     log = node.data / "logs" / "audit.log"
     lines = wait_until(lambda: (found := [json.loads(line) for line in log.read_text().splitlines()])[-1]["who"] == "kim" and found,
                        what="the operator's line")
@@ -529,19 +529,18 @@ def test_a_key_ends_though_another_file_is_wrong(make_node, token, tmp_path):
     wait_until(lambda: Caller(node, key).get("/drinks").status_code == 401, what="the end of the key")
 
 
-def test_trying_tokens_uses_up_the_budget_of_strangers_only(serve, token):
-    node = serve(**{"http.budget.processorMsPerSecond": 1})
-    guessing, operator = Caller(node, "guess"), Caller(node, token("operator"))
-    wait_until(lambda: not guessing.get("/orders").ok and "budgets" in operator.get("/actuator/health").json()["components"], 60, pause_s=0)
-    assert Caller(node, token("customer", phoneNumber=MINE)).get("/orders/1").status_code == 404
+def test_the_ceiling_of_strangers_does_not_apply_to_customers(serve, token):
+    node = serve(**{"http.budget.writesPerMinute": 4})
+    caller = Caller(node, token("customer", sub="kim", phoneNumber=MINE))
+    assert {caller.post("/orders", json=order_body(MINE)).status_code for _ in range(20)} == {201}
 
 
-@pytest.mark.parametrize("enabled, third", [("true", 429), ("false", 201)])
-def test_each_customer_has_a_budget_and_staff_have_none(serve, token, enabled, third):
-    node = serve(**{"http.budget.writesPerMinute": 4, "http.budget.enabled": enabled})
-    for role, name, expected in [("customer", "kim", [201, 201, third]), ("customer", "lee", [201]), ("manager", "park", [201] * 5)]:
-        caller = Caller(node, token(role, sub=name, phoneNumber=MINE))
-        assert [caller.post("/orders", json=order_body(MINE)).status_code for _ in expected] == expected
+@pytest.mark.parametrize("settings, name", [({}, "customer"), ({"security.staffRoles": "customer"}, None)])
+def test_a_role_is_staff_only_if_that_is_declared(serve, token, settings, name):
+    node = serve(**settings)
+    assert Caller(node, token("customer", sub="kim", phoneNumber=MINE)).post("/orders", json=order_body(MINE)).ok
+    first = Caller(node, token("manager")).get("/orders/1/events").text.splitlines()[0]
+    assert json.loads(first)["principal"].get("name") == name
 
 
 def test_an_operator_may_change_what_roles_may_do(serve, token, tmp_path, make_node):

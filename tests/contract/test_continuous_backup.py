@@ -30,6 +30,51 @@ def restored_orders(make_node):
     return restore
 
 
+def histories_in(directory):
+    return [path for path in directory.iterdir() if path.is_dir()]
+
+
+def refusal_of(node):
+    assert node.launch().wait_for_exit() == 1
+    return node.tail()
+
+
+@pytest.mark.parametrize("shards", [1, 3])
+def test_an_empty_node_restores_its_backup_when_it_starts(make_node, directory, shards):
+    node, orders = make_node({"backup.url": directory, "cluster.shards": shards}), set()
+    for loss in range(2):
+        orders |= {place(node, f"010{loss}{n:07}") for n in range(3)}
+        await_backup(node)
+        node.kill9()
+        shutil.rmtree(node.data)
+        books_balance(node.start())
+        assert {number for number, _ in all_rows(node, "orders")} == orders and len(orders) == 3 * (loss + 1)
+    assert not (node.data / ".restore").exists()
+
+
+def test_an_empty_node_does_not_start_without_its_store(make_node, directory):
+    said = refusal_of(make_node({"backup.url": directory / "unmounted"}, started=False))
+    assert "create or mount it" in said and "backup.autoRestore=false" in said
+
+
+def test_a_key_encrypts_the_backup_and_can_be_rotated(make_node, directory, tmp_path, restored_orders):
+    keys, old, new = tmp_path / "keys", "01" * 32, "ab" * 32
+    keys.write_text(old[1:])
+    node = make_node({"backup.url": directory, "backup.keyFile": keys}, started=False)
+    assert "openssl rand -hex 32" in run("serve", "--data", node.data, f"--set=backup.url={directory}", f"--set=backup.keyFile={keys}").stderr
+    orders = set()
+    for lines in ([old], [new, old]):
+        keys.write_text("\n".join(lines) + "\n")
+        orders.add(place(node.start(), "01098765432"))
+        await_backup(node)
+        node.stop()
+    assert files_with(node.data, "98765432") and not files_with(directory, "98765432")
+    assert restored_orders(directory, f"--set=backup.keyFile={keys}") == orders
+    assert "set backup.keyFile" in run("restore", directory, "--dry-run").stderr
+    keys.write_text(new)
+    assert "No key in backup.keyFile decrypts" in run("restore", directory, "--dry-run", f"--set=backup.keyFile={keys}").stderr
+
+
 def test_one_base_backup_lasts_through_restarts_and_restores_any_time(make_node, directory, restored_orders):
     node = make_node({"backup.url": directory})
     first = place(node)
@@ -42,20 +87,20 @@ def test_one_base_backup_lasts_through_restarts_and_restores_any_time(make_node,
     third = place(node.start())
     node.stop()
     shutil.rmtree(node.data)
-    assert len(list(directory.glob("*/shard-0/bases/*"))) == 1
+    assert len(list(directory.glob("*/shard-0/bases/*-*"))) == 1
     assert restored_orders(directory) == {first, second, third}
     assert restored_orders(directory, "--to", then) == {first}
-    assert "restore --dry-run" in run("verify", "--data", directory).stderr
+    assert run("verify", "--data", directory).returncode == 0
     end = re.search(r"changes up to (\S+)", run("restore", directory, "--dry-run").stdout)[1]
     assert restored_orders(directory, "--to", end) == {first, second, third}
 
 
 def test_a_node_that_starts_without_its_store_claims_no_age(make_node, directory):
-    node = make_node({"backup.url": directory / "unmounted"})
+    node = make_node({"backup.url": directory / "unmounted", "backup.autoRestore": "false"})
     place(node)
-    wait_until(lambda: "create or mount it" in str(backup_health(node)["problems"]), 30, "the error")
+    wait_until(lambda: "create or mount it" in backup_health(node)["errors"], 30, "the error")
     assert "ageMs" not in backup_health(node)
-    assert {"crema_backup_age_seconds +Inf", "crema_backup_failing 1"} <= set(node.get("/actuator/prometheus").text.splitlines())
+    assert backup_health(node)["status"] == "DEGRADED"
     (directory / "unmounted").mkdir()
     await_backup(node)
 
@@ -66,7 +111,7 @@ def test_a_restored_node_takes_over_the_place_and_its_ancestor_gets_its_erasures
     first = place(node, "01098765432")
     await_backup(node)
     node.kill9()
-    [ancestor] = directory.iterdir()
+    [ancestor] = histories_in(directory)
     assert "not empty" in run("restore", directory, "--data", node.data).stderr
     shutil.rmtree(node.data)
     assert run("restore", directory, "--data", node.data, *options).returncode == 0
@@ -80,17 +125,18 @@ def test_a_restored_node_takes_over_the_place_and_its_ancestor_gets_its_erasures
 
 def test_two_nodes_at_one_place_keep_their_backups_apart(make_node, directory, restored_orders):
     for count in (1, 2):
-        node = make_node({"backup.url": directory})
+        node = make_node({"backup.url": directory, "backup.autoRestore": "false"})
         for _ in range(count):
             place(node)
         await_backup(node)
     assert "several histories" in run("restore", directory, "--dry-run").stderr
-    assert sorted(len(restored_orders(history)) for history in directory.iterdir()) == [1, 2]
+    assert sorted(len(restored_orders(history)) for history in histories_in(directory)) == [1, 2]
+    assert "several histories" in refusal_of(make_node({"backup.url": directory}, started=False))
 
 
 def test_a_restore_does_not_choose_between_copies_of_a_data_directory(make_node, directory, restored_orders):
     def writers():
-        return {path.name[-16:] for path in directory.glob("*/*/commits/*")}
+        return {path.name[-16:] for path in directory.glob("*/*/commits/*-*")}
 
     node, clone = make_node({"backup.url": directory}), make_node({"backup.url": directory}, started=False)
     await_backup(node)
@@ -100,7 +146,7 @@ def test_a_restore_does_not_choose_between_copies_of_a_data_directory(make_node,
     node.stop()
     original = writers()
     place(clone.start())
-    wait_until(lambda: "copied or reverted" in str(backup_health(clone)["problems"]), 30, "the error")
+    wait_until(lambda: "copied or reverted" in backup_health(clone)["errors"], 30, "the error")
     clone.stop()
     [wrong] = writers() - original
     assert wrong in run("restore", directory, "--dry-run").stderr
@@ -114,16 +160,16 @@ def test_an_erasure_makes_no_gap_and_every_restore_forgets(make_node, directory,
     place(node, "01098765432")
     nothing_under_way(node)
     await_backup(node)
-    before = set(directory.glob("*/*/commits/*"))
+    before = set(directory.glob("*/*/commits/*-*"))
     forget(node, "phoneNumber=01098765432")
     place(node, "01011112222")
     node.stop()
-    assert len(list(directory.glob("*/shard-0/bases/*"))) == 1
+    assert len(list(directory.glob("*/shard-0/bases/*-*"))) == 1
     for name in ("whole", "truncated"):
         said = run("restore", directory, "--data", tmp_path / name, "--set", f"data.logSegmentBytes={1 << 20}")
         assert said.returncode == 0, said.stderr
         assert not files_with(tmp_path / name, "98765432") and bool(files_with(tmp_path / name, "11112222")) == (name == "whole")
-        for later in set(directory.glob("*/*/commits/*")) - before:
+        for later in set(directory.glob("*/*/commits/*-*")) - before:
             later.unlink()
 
 
@@ -137,7 +183,7 @@ def test_shards_continue_their_backups_after_a_failover(tmp_path, directory, res
         n1.kill9()
         orders |= {place_with_key(n2, f"010{n:08}") for n in range(6)}
         nothing_under_way(n2)
-        for node in 2 * cluster.running():  # first all shards reach the last order's offset, then they send that
+        for node in cluster.running():
             await_backup(node)
     finally:
         cluster.end()
@@ -154,10 +200,23 @@ def test_a_bucket_that_hangs_or_refuses_stops_no_order(make_node, directory, res
         server.send_signal(signal.SIGCONT)
         key = (directory / "key").read_text()
         (directory / "key").write_text("tester:wrong")
-        wait_until(lambda: orders.add(place(node)) or "check the key" in str(backup_health(node)["problems"]), 30, "a refusal")
+        wait_until(lambda: orders.add(place(node)) or "check the credentials" in backup_health(node)["errors"], 30, "a refusal")
         (directory / "key").write_text(key)
         node.kill9()
         await_backup(node.start())
         assert put(settings["backup.s3.endpoint"] + "/bucket/a/b/-[1-1000]")  # fills the first page of a listing
         assert restored_orders("s3://bucket/a/b", *(f"--set={name}={value}" for name, value in settings.items())) == orders
         assert "backup.url" in run("backup", "s3://bucket/x", "--url", node.base).stderr
+
+
+def test_a_single_backup_is_encrypted_and_a_node_restores_it_by_starting(make_node, tmp_path):
+    (tmp_path / "key").write_text("ab" * 32)
+    backup, key = tmp_path / "single", {"backup.keyFile": tmp_path / "key"}
+    node = make_node(key)
+    order = place(node)
+    assert run("backup", backup, "--url", node.base).returncode == 0
+    assert "is not empty" in run("backup", backup, "--url", node.base).stderr
+    node.stop()
+    assert "backup.keyFile" in run("verify", "--data", backup).stderr
+    assert "clean: " in run("verify", "--data", backup, "--set", f"backup.keyFile={tmp_path / 'key'}").stdout
+    assert make_node({**key, "backup.url": backup}).get(f"/orders/{order}").ok

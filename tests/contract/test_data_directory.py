@@ -337,7 +337,7 @@ def test_a_stop_ends_a_backup_that_is_under_way(make_node, tmp_path):
     assert node.wait_for_exit(30) == 0
     asked.join()
     if answers[0].status_code == 200:
-        assert sorted(p.name for p in copy.iterdir()) == ["data.mdb"]
+        assert run("verify", "--data", copy).returncode == 0
     else:
         assert answers[0].status_code == 503
         assert list(copy.iterdir()) == []
@@ -345,8 +345,7 @@ def test_a_stop_ends_a_backup_that_is_under_way(make_node, tmp_path):
 
 def test_half_a_backup_is_not_one(tmp_path):
     half = tmp_path / "half"
-    half.mkdir()
-    (half / "data.mdb.part").write_bytes(bytes(MIB))
+    (half / "unfinished").mkdir(parents=True)
     for arguments in (["verify", "--data", half], ["restore", half, "--data", tmp_path / "restored"]):
         said = run(*arguments)
         assert said.returncode == 1 and "was not finished" in said.stderr

@@ -1,12 +1,15 @@
 """Erasing a person while the node serves: the orders stay in the books, and no file or answer identifies the person."""
 
 import concurrent.futures
+import json
+import os
 import shutil
+import time
 
 import pytest
 
 from cluster import Cluster, answered, back_up, place_with_key
-from crema import all_events, all_rows, books_balance, mypages, nothing_under_way, place, run, set_status, total, wait_until
+from crema import all_events, all_rows, books_balance, mypages, nothing_under_way, order_body, place, run, set_status, total, wait_until
 from erasure import SMALL_FILES, answers_with, files_with, forget
 
 HIS, OTHERS = "01098765432", "01011112222"
@@ -37,7 +40,8 @@ def test_no_file_and_no_answer_has_the_number_and_his_orders_still_work(with_ord
     assert answers_with(node, HIS_DIGITS) >= {"/orders/1", "/drinks/1/events", "/sales", "/events"}
     offsets = [event["offset"] for event in all_events(node)]
     forget(node, "phoneNumber=+82 10-9876-5432")
-    assert [event["offset"] for event in all_events(node)] == offsets
+    wait_until(lambda: len(all_events(node, type="PersonForgotten")) == 7, what="events for his orders, payments, drinks and sale")
+    assert [event["offset"] for event in all_events(node)][:-7] == offsets
 
     assert set_status(node, "/orders/1", "OrderCanceled").ok
     wait_until(lambda: [sale["sumAmt"] for _, sale in all_rows(node, "sales")] == [1000, 1000], what="the sale without what he canceled")
@@ -48,6 +52,47 @@ def test_no_file_and_no_answer_has_the_number_and_his_orders_still_work(with_ord
     wait_until(lambda: len(mypages(node, HIS)) == 1, what="his new page")
     node.stop()
     verify(node.data)
+
+
+def test_a_dry_run_prints_his_data_and_erases_nothing(with_orders):
+    said = run("forget", "order/1", "--dry-run", "--url", with_orders.base, check=True)
+    copy = {entry["resource"]: entry["events"] for entry in json.loads(said.stdout)}
+    assert copy.keys() == {f"/{collection}/{n}" for collection in ("orders", "payments", "drinks") for n in (1, 3)} | {"/sales/1"}
+    assert all(event["phoneNumber"] == HIS for events in copy.values() for event in events)
+    assert with_orders.get("/orders/3").json()["phoneNumber"] == HIS and last_erasure(with_orders)["state"] == "previewed"
+
+
+def test_a_management_action_refuses_what_it_does_not_understand(with_orders):
+    node, subjects = with_orders, {"subjects": ["order/1"]}
+    refused = [node.post("/actuator/erasures?dryrun=true", json=subjects), node.post("/actuator/erasures?dryRun=yes", json=subjects),
+               node.post("/actuator/erasures", json={**subjects, "dryRun": True}), node.post("/actuator/contexts/drink/stop?dryRun=true", json={}),
+               node.post("/actuator/contexts/drink/stop", json={"dryRun": True}), node.request("DELETE", "/actuator/groups/a?dryRun=true")]
+    assert [answer.status_code for answer in refused] == [400, 400, 422, 400, 422, 400]
+    assert node.get("/actuator/erasures").json()["erasures"] == []
+
+
+def test_an_erasure_ends_while_he_keeps_ordering(with_orders):
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        forgetting = pool.submit(forget, with_orders, f"phoneNumber={HIS}")
+
+        def keep_ordering():
+            while not forgetting.done():
+                assert with_orders.post("/orders", json=order_body(HIS)).status_code in (201, 503)
+        for done in [forgetting, *(pool.submit(keep_ordering) for _ in range(3))]:
+            done.result()
+    assert with_orders.get("/orders/1").json()["phoneNumber"] != HIS
+    place(with_orders, HIS)
+    books_balance(with_orders)
+
+
+def test_the_access_log_is_deleted_after_a_week(make_node):
+    node = make_node(started=False)
+    (logs := node.data / "logs").mkdir(parents=True)
+    for name, days in {"access.log": 1, "access.1.log": 6, "access.2.log": 8}.items():
+        (logs / name).write_text('{"time":"2021-02-25T04:00:00.000Z"}\n')
+        os.utime(logs / name, (time.time() - days * 86400,) * 2)
+    node.start()
+    wait_until(lambda: {file.name for file in logs.glob("access.*")} == {"access.log", "access.1.log", "access.2021-02-25.log"}, 30)
 
 
 def test_others_order_meanwhile(with_orders):

@@ -113,6 +113,6 @@ def test_a_backup_has_nothing_reserved(make_node, tmp_path):
     place(node)
     copy = tmp_path / "backup"
     assert node.post("/actuator/backup", json={"directory": str(copy)}).status_code == 200
-    assert (copy / "data.mdb").stat().st_blocks * 512 < 4 * MIB
+    assert sum(file.stat().st_blocks for file in copy.rglob("*")) * 512 < 4 * MIB
     assert run("restore", copy, "--data", tmp_path / "restored").returncode == 0
     assert (tmp_path / "restored" / "data.mdb").stat().st_blocks * 512 < 4 * MIB

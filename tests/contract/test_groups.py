@@ -161,5 +161,5 @@ def test_a_group_goes_on_at_the_same_events_in_another_number_of_shards(make_nod
         back_up(node, tmp_path / "backup")
     restored = make_node(started=False)
     planned, done = (run("restore", tmp_path / "backup", "--data", restored.data, "--shards", 1, *more) for more in (["--dry-run"], []))
-    assert "not kept: the history" in done.stdout and planned.stdout.splitlines()[1:] == done.stdout.splitlines()[1:]
+    assert "not kept: the history" in done.stdout and planned.stdout.split("would restore ")[1] in done.stdout
     assert ids(read_to_the_end(restored.start(), "billing")) == unread

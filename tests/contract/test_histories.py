@@ -26,14 +26,13 @@ def read_as_a_group(node):
     return sorted(phones)
 
 
-@pytest.mark.parametrize("rebuilt", [False, True])
-def test_a_backup_that_is_served_has_a_history_of_its_own(make_node, rebuilt):
+def test_a_restored_backup_has_a_history_of_its_own(make_node, tmp_path):
     node, copy = make_node(), make_node(started=False)
     path = f"/orders/{place(node)}"
     nothing_under_way(node)
-    back_up(node, copy.data)
+    back_up(node, tmp_path / "backup")
     before, tag = end_of(node), node.get(path).headers["ETag"]
-    assert not rebuilt or run("verify", "--rebuild-views", "--data", copy.data).returncode == 0
+    run("restore", tmp_path / "backup", "--data", copy.data, check=True)
     copy.start()
     assert_is_lost(copy, before)
     assert set_status(copy, path, "OrderCanceled", headers={"If-Match": tag}).status_code == 412
@@ -77,11 +76,12 @@ def test_a_cluster_that_begins_with_a_backup_has_a_history_of_its_own(make_node,
     request.addfinalizer(cluster.end)
     founder = cluster.nodes["n1"]
     del founder.settings["cluster.join"]
-    back_up(original, founder.data)
+    back_up(original, tmp_path / "backup")
+    run("restore", tmp_path / "backup", "--data", founder.data, check=True)
     assert_is_lost(founder.start(), end_of(original))
 
 
-def test_a_backup_of_several_shards_is_not_served(tmp_path, request):
+def test_a_backup_is_not_served(tmp_path, request):
     cluster = Cluster(tmp_path, settings={"cluster.shards": 2}, names=["n1"])
     request.addfinalizer(cluster.end)
     node = cluster.nodes["n1"].start()
@@ -89,4 +89,4 @@ def test_a_backup_of_several_shards_is_not_served(tmp_path, request):
     node.stop()
     settings = [word for name, value in node.settings.items() if name.startswith("cluster.") for word in ("--set", f"{name}={value}")]
     refused = run("serve", "--data", tmp_path / "backup", *settings)
-    assert refused.returncode != 0 and "is a backup of several shards" in refused.stderr, refused.stderr
+    assert refused.returncode != 0 and "is a backup; create a data directory" in refused.stderr, refused.stderr

@@ -8,6 +8,7 @@ import shutil
 import pytest
 
 from crema import Node, nothing_under_way, place, run, wait_until
+from erasure import unpack
 
 DEADLINE_S = 20
 
@@ -27,9 +28,9 @@ def data(tmp_path_factory):
 
 @pytest.fixture
 def cut(data, tmp_path):
-    """A copy of a backup, truncated to 80 %. Removing only the last pages might lose nothing, because they may be free."""
+    """The data file of a backup, truncated to 80 %. Removing only the last pages might lose nothing, because they may be free."""
     copy = tmp_path / "cut"
-    shutil.copytree(data.parent / "backup", copy)
+    unpack(data.parent / "backup", copy)
     file = copy / "data.mdb"
     os.truncate(file, file.stat().st_size * 80 // 100)
     return copy
@@ -73,7 +74,7 @@ def test_verify_of_a_whole_directory_as_json(data):
 @pytest.mark.parametrize("per_mille", [1, 100, 300, 500, 700, 900])
 def test_a_file_cut_anywhere_ends_with_a_word(data, tmp_path, per_mille):
     copy, to = tmp_path / "copy", tmp_path / "to"
-    shutil.copytree(data.parent / "backup", copy)
+    unpack(data.parent / "backup", copy)
     os.truncate(copy / "data.mdb", (copy / "data.mdb").stat().st_size * per_mille // 1000)
     verified = crema("verify", "--data", copy)
     assert verified.returncode == 1

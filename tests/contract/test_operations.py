@@ -253,15 +253,15 @@ def test_management_without_a_token_is_for_programs_of_this_machine_only(node, h
     assert node.context("drink").state() == "running"
 
 
-def test_a_backup_is_a_node_of_its_own(make_node, tmp_path):
+def test_a_backup_becomes_a_node_of_its_own(make_node, tmp_path):
     node = make_node()
     order_id = place(node)
-    target = tmp_path / "copy" / "data"
-    target.parent.mkdir()
+    target = tmp_path / "backup"
     assert node.post("/actuator/backup", json={"directory": str(target)}).status_code == 200
     place(node)
-    copy = make_node(name="copy")
-    assert total(copy, "orders") == 1
+    copy = make_node(name="copy", started=False)
+    assert run("restore", target, "--data", copy.data).returncode == 0
+    assert total(copy.start(), "orders") == 1
     assert copy.get(f"/orders/{order_id}").json()["phoneNumber"] == node.get(f"/orders/{order_id}").json()["phoneNumber"]
 
 

@@ -7,6 +7,7 @@ import pytest
 
 from cluster import Cluster, back_up, leader_of_three_shards
 from crema import Node, all_rows, books_balance, nothing_under_way, place, run, set_status, wait_until
+from erasure import unpack
 
 LISTS = ("orders", "payments", "sales", "drinks", "mypages", "orderinfos", "salePages")
 PHONES = [f"010{n:08}" for n in range(6)]
@@ -45,7 +46,7 @@ def restore(backup, target, *options):
     """Returns the command's standard error."""
     planned, done = (run("restore", backup, "--data", target, *options, *more) for more in (["--dry-run"], []))
     assert done.returncode == 0, done.stderr
-    assert planned.stdout.removeprefix("would restore ") in done.stdout and "calls are paused" in planned.stdout
+    assert planned.stdout.split("would restore ")[1] in done.stdout and "calls are paused" in planned.stdout
     assert run("verify", "--data", target).returncode == 0
     return done.stderr
 
@@ -78,7 +79,7 @@ def test_one_node(original, make_node, options):
 
 def test_damaged_derived_data_are_derived_again(original, make_node, tmp_path):
     backup, expected = original
-    file = shutil.copytree(backup, tmp_path / "damaged") / "data.mdb"
+    file = unpack(backup, tmp_path / "damaged") / "data.mdb"
     file.write_bytes(file.read_bytes().replace(b"checkpoint/", b"checkpoint."))
     node = make_node(started=False)
     assert "replayed, because the backup is damaged" in restore(file.parent, node.data)

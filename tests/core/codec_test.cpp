@@ -122,6 +122,22 @@ TEST_CASE("codec: the bytes are the documented ones") {
   CHECK(fields_of(i) == head("paint", 1) + "\x19\x22");
 }
 
+TEST_CASE("codec: a reader that only looks may skip new fields and types, but not a field of a new type") {
+  const auto skipping = [](const std::string& bytes) { return decode_fields(type_of<old_item>(), 1, bytes, newer_data::skip_fields); };
+  CHECK(skipping(fields_of(item{.number = -5, .title = "new"})).as<old_item>()->number == -5);
+  CHECK_THROWS_AS(skipping(head("number#2", 0) + "\x02"), decode_error);
+
+  std::string bytes;
+  encode_value(value::of(full()), bytes);
+  const auto read_without_types = [&](newer_data newer) {
+    wire::reader in(bytes);
+    return decode_value(in, {}, newer);
+  };
+  CHECK_THROWS_WITH(read_without_types(newer_data::skip_fields), "unknown type 'item'");
+  const auto skipped = read_without_types(newer_data::skip_fields_and_types);
+  CHECK_THROWS_WITH(require_declared(skipped), "unknown type 'item'");
+}
+
 TEST_CASE("codec: an older reader refuses a field that it does not know, a newer one has its defaults") {
   CHECK_THROWS_WITH(read<old_item>(fields_of(full())), "'item' has a field that this version does not declare");
   CHECK(read<old_item>(fields_of(item{.number = -5})).number == -5);

@@ -9,6 +9,7 @@ import pytest
 
 import network
 from cluster import NAMES, Cluster, answered, back_up
+from crema import BINARY, PROGRAMS, run
 from rounds import kill_9_at_random_moments, verify
 from test_crash import Cafeteria
 
@@ -59,11 +60,14 @@ class AsOneNode:
 
 
 def backed_up_data(node):
-    """Returns a backup, because a replica's directory is usable only in its own cluster."""
+    """Returns a restored backup, because a replica's directory is usable only in its own cluster."""
     directory = node.cluster.directory / "backup"
     back_up(node.door, directory, "--token", TOKEN)
     node.stop()
-    return directory
+    restored = directory.with_name("restored")
+    done = run("restore", directory, "--data", restored, binary=PROGRAMS.get(node.system, BINARY), timeout=120)
+    assert done.returncode == 0, done.stderr
+    return restored
 
 
 def verified_shards(node):

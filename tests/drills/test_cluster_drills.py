@@ -352,11 +352,11 @@ def test_all_nodes_stay_ready_while_the_lead_is_handed_over(cluster, phone):
         assert [probe.result() for probe in probes] == [0, 0, 0]
 
 
-def test_any_node_makes_a_backup_that_a_node_alone_can_serve(cluster, make_node, phone):
+def test_any_node_makes_a_backup_that_a_node_alone_can_serve(cluster, make_node, phone, tmp_path):
     order_id = place_with_key(cluster.leader(), phone)
     alone = make_node(started=False)
-    back_up(cluster.followers()[0], alone.data)
-    assert run("verify", "--data", alone.data).returncode == 0
+    back_up(cluster.followers()[0], tmp_path / "backup")
+    assert run("restore", tmp_path / "backup", "--data", alone.data).returncode == 0
     assert alone.start().get(f"/orders/{order_id}").json()["phoneNumber"] == phone
 
 

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 import requests
 
-from cluster import Cluster, answered
+from cluster import Cluster, answered, place_with_key
 from crema import order_body, run, wait_until
 
 
@@ -64,6 +64,25 @@ def test_a_damaged_leader_is_rebuilt(cluster):
     operate(damaged, "fault", "add", "node", "--kind", "damage")
     wait_until(lambda: (damaged.data / "differing").exists() and damaged.is_ready(), 60, "a new replica")
     cluster.wait_for_members(cluster.nodes)
+
+
+def test_each_of_several_damaged_replicas_is_named_and_intact_data_stay_readable(tmp_path):
+    cluster = Cluster(tmp_path, settings={"faults.enabled": "true"})
+    try:
+        n1, n2, n3 = cluster.start().nodes.values()
+        number = place_with_key(n1)
+        for node in (n1, n2, n3):
+            wait_until(lambda: node.get(f"/orders/{number}").ok, what="the order on each node")
+        n3.kill9()
+        for node in (n1, n2):
+            operate(node, "fault", "add", "node", "--kind", "damage")
+        for node in (n1, n2):
+            wait_until(lambda: all(f"{name} is unfit: a replica is damaged (shard 0)" in str(cluster.status(node)) for name in ("n1", "n2")))
+            assert answered(lambda: node.get(f"/orders/{number}")).status_code == 200
+        n3.start()
+        wait_until(lambda: "damaged" not in str(cluster.status(n3)) and all(node.is_ready() for node in (n1, n2, n3)), 60, "both repairs")
+    finally:
+        cluster.end()
 
 
 def test_certificates_and_duplicates_are_reported_and_leave_the_node_ready(cluster):

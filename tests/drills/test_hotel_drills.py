@@ -170,6 +170,7 @@ def test_two_errors_in_a_row_open_the_circuit_for_ten_seconds(make_node):
     statuses = []
 
     def another(until):
+        wait_until(lambda: breaker(node)["inFlight"] == 0, what="a free slot")  # a call that has timed out keeps it until it ends
         statuses.append(node.post("/books", json=BOOKING).status_code)
         return statuses[-1] == until
 

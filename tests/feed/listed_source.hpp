@@ -22,6 +22,7 @@ struct listed_source final : feed_source {
       if (r.sequence >= from && (++visited, !visit(r))) return false;
     return true;
   }
+  std::uint64_t revision() const override { return 0; }
   value decode(std::string_view& encoded) const override {
     decoded.emplace_back(encoded);
     return event;

@@ -188,7 +188,8 @@ class facade : public shard_facade {
   bool is_ready = true;
   bool ready() const noexcept override { return is_ready; }
   bool live() const noexcept override { return injected.empty() || injected.back().at("kind") != "zombie"; }
-  nlohmann::json health() const override { return inspect("health"); }
+  std::string journal_status = "UP";
+  nlohmann::json health() const override { return {{"journal", {{"status", journal_status}}}}; }
   nlohmann::json cluster_status() const override { return nullptr; }
   void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override { done({{"id", filter.id}}); }
   nlohmann::json inspect(std::string_view report) const override {
@@ -215,7 +216,9 @@ class facade : public shard_facade {
     resolved_with.push_back(std::move(response));
     done(std::nullopt);
   }
-  void forget(const std::vector<std::string>&, erasure_handler done) override { done(result<nlohmann::json>(nlohmann::json::object())); }
+  void forget(const std::vector<std::string>&, bool, erasure_handler done) override {
+    done(result<nlohmann::json>(nlohmann::json::object()));
+  }
   void resume_calls(std::optional<std::uint16_t>, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
   std::string metrics() const override { return "up 1\n"; }
   void switch_context(std::string_view, bool, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
@@ -234,10 +237,7 @@ class facade : public shard_facade {
   std::size_t remove_faults(std::optional<std::uint64_t> id) override {
     return std::erase_if(injected, [&](const nlohmann::json& f) { return !id || f.at("id") == *id; });
   }
-  void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override {
-    wanted_backup = wanted;
-    done(std::nullopt);
-  }
+  void backup(const backup_request&, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
 
   /// Adds a cup as if it had been ordered.
   std::uint64_t put(std::string phone, std::int64_t qty) {
@@ -267,7 +267,6 @@ class facade : public shard_facade {
   std::function<void()> on_list;                      ///< the same
   std::vector<nlohmann::json> injected;
   std::uint64_t last_fault = 0;
-  backup_request wanted_backup;
   std::vector<backlog_change> backlog_changes;
   std::vector<std::optional<http_response>> resolved_with;
   rejection refusal = rejection::conflict("no");

@@ -104,6 +104,8 @@ TEST_CASE("mounts: server-wide health is UP only if every system is") {
   house h;
   CHECK(h.above("/actuator/health").status == 200);
   CHECK(json::parse(h.above("/actuator/health").body)["components"]["hotel"]["status"] == "UP");
+  h.hotel.journal_status = "DEGRADED";
+  CHECK((h.above("/actuator/health").status == 200 && json::parse(h.above("/actuator/health").body)["status"] == "DEGRADED"));
   h.hotel.is_ready = false;
   CHECK(h.above("/actuator/health/readiness").status == 503);
   CHECK(h.above("/actuator/health/liveness").status == 200);

@@ -750,7 +750,7 @@ TEST_CASE("router: operations and their token") {
   CHECK(s.run(method::post, "/actuator/contexts/cup/stop").status == 200);
   CHECK(s.run(method::post, "/actuator/contexts/nope/stop").status == 404);
   CHECK(s.run(method::get, "/actuator/contexts/cup/stop").status == 405);
-  CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"/tmp/x"})").status == 200);
+  CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"/tmp/x"})").status == 422);  // its data are in memory
   CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"s3://bucket/x"})").status == 422);
   CHECK(s.run(method::post, "/actuator/backup", R"({})").status == 422);
   s.get().is_draining = true;

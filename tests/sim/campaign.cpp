@@ -9,6 +9,7 @@
 
 #include "examples/cafe/tests/workload.hpp"
 #include "testkit/sim/shrink.hpp"
+#include "tests/sim/backup.hpp"
 #include "tests/sim/isolation.hpp"
 #include "tests/sim/liveness.hpp"
 #include "tests/sim/outage.hpp"
@@ -97,6 +98,16 @@ bool passes_isolation(const campaign& c, const workload& s, std::uint64_t seed, 
   return false;
 }
 
+bool passes_outages(const campaign& c, const workload& s, std::uint64_t seed, std::ostream& out) {
+  if (!c.microservices || c.nodes <= 1 || c.payments || c.faults || c.broken) return true;
+  const auto found = run_outage(s, seed);
+  if (found.none()) return true;
+  out << "seed " << seed << " of " << s.system << " fails:\n";
+  for (const auto& text : found.all()) out << "  " << text << '\n';
+  out << "again:  crema-sim --microservices --nodes 3 --system " << s.system << " --replay " << seed << std::endl;
+  return false;
+}
+
 // Lasts until the last seed has run and the time has elapsed.
 class stretch {
  public:
@@ -163,18 +174,19 @@ std::optional<std::uint64_t> run_liveness_campaign(const campaign& c, std::ostre
   return std::nullopt;
 }
 
-std::optional<std::uint64_t> run_outage_campaign(const campaign& c, std::ostream& out) {
+std::optional<std::uint64_t> run_backup_campaign(const campaign& c, std::ostream& out) {
   const stretch time(c);
+  backup_run all;
   auto seed = c.first;
   for (; time.has(seed); ++seed) {
-    const auto s = workload_of(c, seed);
-    const auto found = run_outage(s, seed);
-    if (found.none()) continue;
-    for (const auto& text : found.all()) out << "  " << text << '\n';
-    out << "again:  crema-sim --microservices --nodes 3 --system " << s.system << " --replay " << seed << std::endl;
+    run_backup(seed, all);
+    if (all.found.none()) continue;
+    for (const auto& text : all.found.all()) out << "  " << text << '\n';
+    out << "again:  crema-sim --backup --replay " << seed << std::endl;
     return seed;
   }
-  out << seed - c.first << " runs: all is well (" << std::fixed << std::setprecision(1) << time.seconds() << " s)\n";
+  out << seed - c.first << " runs, " << all.orders << " orders, " << all.erasures << " erasures, " << all.restores
+      << " restores: all is well (" << std::fixed << std::setprecision(1) << time.seconds() << " s)\n";
   return std::nullopt;
 }
 
@@ -217,7 +229,7 @@ std::string replay_command(const workload& s, const run_plan& plan) {
 
 std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out) {
   if (c.liveness) return run_liveness_campaign(c, out);
-  if (c.microservices && c.nodes > 1) return run_outage_campaign(c, out);
+  if (c.backup) return run_backup_campaign(c, out);
   if (c.runs_system_of_shards()) return run_shards_campaign(c, out);
   const stretch time(c);
   tally all;
@@ -236,7 +248,7 @@ std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out) 
       out << s.system << " seed " << seed << (plan.on_files ? " on files: " : ": ") << r.requests << " requests, " << r.records
           << " records, hash " << std::hex << r.hash << std::dec << ", struck by " << to_text(r.fired_faults) << std::endl;
     if (!r.found.none()) tell_failure(out, s, plan, r);
-    if (!r.found.none() || !passes_isolation(c, s, seed, out)) return seed;
+    if (!r.found.none() || !passes_isolation(c, s, seed, out) || !passes_outages(c, s, seed, out)) return seed;
   }
   tell(out, all, time.seconds());
   return std::nullopt;

@@ -26,6 +26,7 @@ struct campaign {
   shard_id shards = 0;           ///< > 0: of those three; without them, of the system in shards.hpp
   std::string broken_in_shards;  ///< one of shards_canaries; empty: none
   bool liveness = false;         ///< the runs of liveness.hpp instead
+  bool backup = false;           ///< the runs of backup.hpp instead
   bool verbose = false;          ///< a line for each run
   bool journal = false;          ///< a line for each record of each run
 

@@ -95,7 +95,7 @@ void faulty_cluster::inject_faults() {
   if (random_.one_in(600) && m.is_up()) m.life->pause(moment * random_.below(150));
   if (random_.one_in(1200)) disk.fail_operation(soon, EIO);
   if (random_.one_in(2400)) disk.cut_power_at(soon);
-  if (random_.one_in(600)) lose_disk(m);
+  if (random_.one_in(300)) lose_disk(m);
   if (random_.one_in(1200)) cluster_.peer_connections().cut(m.index, (m.index + 1 + random_.below(all.size() - 1)) % all.size());
   if (random_.one_in(400)) cut_off_a_leader();
   if (random_.one_in(200)) cluster_.peer_connections().repair();

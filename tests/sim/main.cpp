@@ -27,8 +27,9 @@ Examples:
   crema-sim --nodes 5 --shards 3 --seeds 50       the same on replicas that move, and reads under leases
   crema-sim --nodes 3 --shards 3 --unplaced       the five systems, with chains that cross nodes
   crema-sim --microservices                       the five systems, split at random; also with --shards and --payments
-  crema-sim --microservices --nodes 3             each microservice on nodes of its own, and killed in turn
+  crema-sim --microservices --nodes 3             each microservice on nodes of its own: random faults, then each is killed in turn
   crema-sim --liveness --seeds 84 --verbose       what still works while nodes are down, deaf, slow or cut off
+  crema-sim --backup --seeds 50                   restores of a continuous backup, after maintenance and with a store that fails
   crema-sim --payments                            orders that are paid at providers that lie; also with --nodes and --shards
   crema-sim --system hotel --replay 17            one seed, with the faults that it draws, twice
   crema-sim --system hotel --replay 17 --faults crash@300:1,kill-entity@512:7
@@ -108,6 +109,8 @@ int main(int argc, char** argv) {
       ->excludes("--on-files", "--canary");
   app.add_flag("--liveness", c.liveness, "Clusters under one lasting trouble each: what has a majority must go on")
       ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards");
+  app.add_flag("--backup", c.backup, "Clusters with a continuous backup, which must restore what health has reported")
+      ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards", "--liveness");
   app.add_flag("--verbose", c.verbose, "A line for each run");
   app.add_flag("--journal", c.journal, "A line for each record of each run");
   app.add_flag("--log", log, "What the nodes log, too (standard error)");

@@ -67,6 +67,7 @@ TEST_CASE("purge: an overwritten value leaves the log and the data file, and an 
   const auto s = open_store(d.root / "data");
   erase_secret_and_request_purge(*s);
   s->copy_to(d.root / "backup", {});
+  register_backup(d.root / "data", d.root / "backup");
   s->trim();
   REQUIRE(extensions_of_files_with(d.root / "data", secret) == std::set<std::string>{".log", ".mdb"});
   REQUIRE(purge(*s));

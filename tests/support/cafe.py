@@ -45,9 +45,9 @@ def sell(node, body, **more):
     return create(node, "/orders", {**body, "paymentMethod": "Cash", **more}, WAIT)
 
 
-def sell_to_a_guest(node, body, **more):
+def sell_to_a_guest(node, body, guest=GUEST, **more):
     """A guest orders, and pays at the counter. Waits for the drink, and returns the order's number."""
-    number = create(node, "/orders", body | more, GUEST)
+    number = create(node, "/orders", body | more, guest)
     assert node.post(f"/orders/{number}/pay", json={"paymentMethod": "Cash", "amt": body["amt"]}).ok
     wait_until(lambda: node.get(f"/drinks/{number}").ok, what="the drink")
     return number

@@ -368,7 +368,10 @@ def unused_collections(node):
 
 
 def backup_health(node):
-    return node.get("/actuator/health", headers=node.as_manager).json()["components"]["backup"]
+    """The component `backup`, and the `errors` of the backup's duties."""
+    components = node.get("/actuator/health", headers=node.as_manager).json()["components"]
+    errors = [components["duties"]["details"][name].get("lastError", "") for name in ("backup", "backup/maintenance")]
+    return {**components["backup"], "errors": " ".join(errors).strip()}
 
 
 def await_backup(node):
@@ -377,5 +380,5 @@ def await_backup(node):
 
     def is_complete():
         asked, health = time.monotonic(), backup_health(node)
-        return health["status"] == "UP" and asked - (health["ageMs"] + 1) / 1000 > since
+        return health["status"] == "UP" and not health["errors"] and asked - (health["ageMs"] + 1) / 1000 > since
     wait_until(is_complete, 60, "the backup")

@@ -8,7 +8,7 @@ from crema import all_rows, run
 
 ZSTD = ctypes.CDLL("libzstd.so.1")
 ZSTD.ZSTD_findFrameCompressedSize.restype = ZSTD.ZSTD_decompress.restype = ctypes.c_ssize_t  # an error is negative
-FRAME_BYTES_MAX = 4 << 20
+FRAME_BYTES_MAX = 8 << 20
 UNPACKED = ctypes.create_string_buffer(FRAME_BYTES_MAX)
 SMALL_FILES = {"data.logSegmentBytes": 1 << 20}
 
@@ -27,6 +27,13 @@ def unpacked(data):
             content = ctypes.string_at(UNPACKED, size)
             yield content
             yield from unpacked(content)
+
+
+def unpack(backup, to):
+    """Writes the data file of a single backup of one shard, as a restore does first, and returns its directory."""
+    to.mkdir()
+    (to / "data.mdb").write_bytes(b"".join(next(unpacked(part.read_bytes())) for part in sorted(backup.glob("*/shard-0/bases/[!~]*"))))
+    return to
 
 
 def files_with(directory, *texts):

@@ -24,7 +24,8 @@ CONNECTIONS = {"stay_silent": 1000, "read_slowly": 400, "follow": 100, "flood": 
 
 @dataclasses.dataclass
 class Hostile:
-    """A context manager. `order`: the one to cancel; by default the first that it places. `connections`: of all addresses, by behavior."""
+    """A context manager. `order`: the one to cancel; by default the first that it places. `connections`: of all addresses, by behavior.
+    `forwards`: it acts as a proxy for ever new addresses of one IPv6 /48."""
 
     ports: list
     basket: dict
@@ -32,6 +33,7 @@ class Hostile:
     order: int = 0
     addresses: int = 1
     tls: bool = False
+    forwards: bool = False
     connections: dict = dataclasses.field(default_factory=CONNECTIONS.copy)
 
     def __enter__(self):
@@ -45,15 +47,17 @@ class Hostile:
         assert was_running, "the hostile client has failed"
 
 
-def request(method, path, body=None):
+def request(plan, method, path, body=None):
     content = "" if body is None else json.dumps(body)
     headers = {"Host": "localhost", **GUEST, "Content-Type": "application/json", "Content-Length": len(content)}
+    if plan.forwards:
+        headers["X-Forwarded-For"] = f"2001:db8:1:{random.getrandbits(16):x}::1"
     return "\r\n".join([f"{method} {path} HTTP/1.1", *(f"{name}: {value}" for name, value in headers.items()), "", content]).encode()
 
 
-async def repeat(plan, reader, writer, text):
+async def repeat(plan, reader, writer, *what):
     while True:
-        writer.write(text)
+        writer.write(request(plan, *what))
         head = (await reader.readuntil(b"\r\n\r\n")).lower()
         if not plan.order and (placed := re.search(rb"location: .*/orders/(\d+)", head)):
             plan.order = int(placed[1])
@@ -66,19 +70,19 @@ async def behave(plan, behavior, reader, writer):
             await reader.read()
         case "read_slowly":
             writer.transport.pause_reading()
-            writer.write(request("GET", "/pictures?size=1000") + request("GET", "/openapi.json"))
+            writer.write(request(plan, "GET", "/pictures?size=1000") + request(plan, "GET", "/openapi.json"))
             await asyncio.sleep(random.uniform(10, 20))
         case "follow":
-            writer.write(request("GET", "/events?context=menu&follow=true"))
+            writer.write(request(plan, "GET", "/events?context=menu&follow=true"))
             await reader.read()
         case "flood":
-            await repeat(plan, reader, writer, request("GET", "/products"))
+            await repeat(plan, reader, writer, "GET", "/products")
         case "cancel" if plan.order:
-            await repeat(plan, reader, writer, request("PATCH", f"/orders/{plan.order}", {"status": "OrderCanceled"}))
+            await repeat(plan, reader, writer, "PATCH", f"/orders/{plan.order}", {"status": "OrderCanceled"})
         case "be_refused":
-            await repeat(plan, reader, writer, request("POST", "/orders", plan.refused_basket))
+            await repeat(plan, reader, writer, "POST", "/orders", plan.refused_basket)
         case "leave_unpaid":
-            await repeat(plan, reader, writer, request("POST", "/orders", plan.basket | {"paymentMethod": "Counter", "note": NOTE}))
+            await repeat(plan, reader, writer, "POST", "/orders", plan.basket | {"paymentMethod": "Counter", "note": NOTE})
 
 
 async def keep_connected(plan, behavior, source, tls):

@@ -1,5 +1,6 @@
 """Test users: creates tokens with a node's own keys, and enters them in the sign-in form."""
 
+import os
 import subprocess
 
 from crema import run
@@ -11,6 +12,15 @@ const claims = { ...JSON.parse(Buffer.from(body, "base64url")), exp: Math.ceil(D
 const signed = `${head}.${Buffer.from(JSON.stringify(claims)).toString("base64url")}`;
 const key = { key: JSON.parse(require("fs").readFileSync(file)), format: "jwk", dsaEncoding: "ieee-p1363" };
 console.log(`${signed}.${require("crypto").sign("sha256", Buffer.from(signed), key).toString("base64url")}`);
+"""
+SIGN_FOR_EACH = """
+const [file, token, count] = process.argv.slice(1), [head, body] = token.split("."), crypto = require("crypto");
+const key = { key: crypto.createPrivateKey({ key: JSON.parse(require("fs").readFileSync(file)), format: "jwk" }), dsaEncoding: "ieee-p1363" };
+for (let n = 0; n < count; ++n) {
+  const claims = { ...JSON.parse(Buffer.from(body, "base64url")), sub: `user-${n}`, phoneNumber: `010${20000000 + n}` };
+  const signed = `${head}.${Buffer.from(JSON.stringify(claims)).toString("base64url")}`;
+  console.log(20000000 + n, `${signed}.${crypto.sign("sha256", Buffer.from(signed), key).toString("base64url")}`);
+}
 """
 
 
@@ -26,6 +36,11 @@ class People:
         told = run("token", self.directory, "--role", role, *[word for name, value in claims.items() for word in ("--claim", f"{name}={value}")])
         assert told.returncode == 0, told.stderr
         return told.stdout.strip()
+
+    def many(self, role, count):
+        """A line for each user: the last eight digits of a phone number, and a token."""
+        return subprocess.check_output(["node", "-e", SIGN_FOR_EACH, self.directory / "tokens-key.json", self.token(role), str(count)],
+                                       text=True, env={**os.environ, "FORCE_COLOR": "0"})
 
     def expiring(self, token, seconds):
         return subprocess.check_output(["node", "-e", SIGN_ANEW, self.directory / "tokens-key.json", token, str(seconds)], text=True).strip()

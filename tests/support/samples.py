@@ -15,7 +15,7 @@ class System:
     settings: dict = field(default_factory=dict)
     rules: list = field(default_factory=list)  # operations with a rule that no schema can express, so a valid body may get 422
     changes: list = field(default_factory=list)  # (method, path, change): the whole resource is read and sent back
-    unused_views: set = field(default_factory=set)  # of contexts that the settings leave unused
+    unused_views: set = field(default_factory=set)  # that the settings leave without rows
     then: object = lambda node: None  # runs after `requests`, for steps that depend on responses
 
 
@@ -57,7 +57,7 @@ def a_day_in_the_cafe(node):
 
 
 SYSTEMS_AND_CAFE = SYSTEMS | {"cafe": System(
-    [], then=a_day_in_the_cafe, unused_views={"openItems"},
+    [], then=a_day_in_the_cafe, unused_views={"nonSales", "openItems", "testReceipts"},
     # Rules about the menu, the order's lines, the shop's currency, its past providers, and valid phone numbers and time zones.
     rules=["postOrders", "postShops", "postProducts", "patchProductsById", "postOrdersByIdPay", "postOrdersByIdAmend", "postOrdersByIdRefund",
            "postTillsByIdClose", "postTillsByIdCount", "postReconciliations"],

@@ -5,6 +5,8 @@
 
 #include <crema/system_builder.hpp>
 #include <crema/testing/given_when_then.hpp>
+#include "storage/backup/data_copy.hpp"
+#include "storage/backup/directory_store.hpp"
 #include "storage/node_store.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "tests/actors/stepped_node.hpp"
@@ -53,7 +55,10 @@ TEST_CASE("kit: given a backup, then a node continues from its last record, and 
   original.pass_time(1000h);
   original.run_until_idle();
   REQUIRE_FALSE(original.ask("order", {}, one_seat).refused);
-  original.disk()->copy_to(backup, {});
+  original.disk()->copy_to(directory.path / "copy", {});
+  std::filesystem::create_directory(backup);
+  storage::directory_store objects(backup, 0);
+  storage::store_copies(directory.path / "copy", objects, {}, 1, 1, {}, {});
   for (int turn = 0; turn < 2; ++turn) {
     test_node node(declare(), {.backup = backup});
     CHECK(node.now() == original.clock().wall());

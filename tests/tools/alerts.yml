@@ -106,12 +106,12 @@ tests:
       - {eval_time: 5m30s, expr: *firing, exp_samples: []}
       - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{alertname="CremaUndosFailing", severity="critical", instance="a"}', value: 1}]}
 
-  - name: a view cannot apply an event
+  - name: a duty is overdue, at first for a moment
     interval: 30s
-    input_series: [{series: 'crema_builds_failed{instance="a"}', values: '0x10 1x10'}]
+    input_series: [{series: 'crema_duty_deadline_seconds{instance="a", duty="backup"}', values: '-1x5 60x5 -1x20'}]
     promql_expr_test:
-      - {eval_time: 5m30s, expr: *firing, exp_samples: []}
-      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{alertname="CremaViewIncomplete", severity="critical", instance="a"}', value: 1}]}
+      - {eval_time: 10m, expr: *firing, exp_samples: []}
+      - {eval_time: 12m, expr: *firing, exp_samples: [{labels: '{alertname="CremaDutyOverdue", severity="critical", instance="a"}', value: 1}]}
 
   - name: evolve has changed without a new version
     interval: 30s
@@ -191,10 +191,9 @@ tests:
           - {labels: '{alertname="CremaClusterDuplicateName", severity="warning", instance="b"}', value: 1}
           - {labels: '{alertname="CremaCertificateExpiring", severity="warning", instance="b"}', value: 1}
 
-  - name: the backup falls behind, and space runs out
+  - name: space runs out
     interval: 30s
     input_series:
-      - {series: 'crema_backup_age_seconds{instance="a"}', values: '1x20 31+30x20'}
       - {series: 'crema_disk_free_bytes{instance="a"}', values: '1073741824x20 1073741823x20'}
       - {series: 'crema_disk_data_file_bytes{instance="a"}', values: '80x20 81x20'}
       - {series: 'crema_disk_data_file_limit_bytes{instance="a"}', values: '100x41'}
@@ -203,14 +202,12 @@ tests:
       - eval_time: 18m
         expr: *firing
         exp_samples:
-          - {labels: '{alertname="CremaBackupLate", severity="critical", instance="a"}', value: 1}
           - {labels: '{alertname="CremaDiskFilling", severity="warning", instance="a"}', value: 1}
           - {labels: '{alertname="CremaDataFileNearLimit", severity="warning", instance="a"}', value: 1}
 
-  - name: base backups fail on a, and b lacks the backup.url of its cluster, unlike the standalone c
+  - name: b lacks the backup.url of its cluster, unlike the standalone c
     interval: 30s
     input_series:
-      - {series: 'crema_backup_failing{instance="a"}', values: '1x40'}
       - {series: 'crema_backup_enabled{instance="a"}', values: '1x40'}
       - {series: 'crema_backup_enabled{instance="b"}', values: '0x40'}
       - {series: 'crema_backup_enabled{instance="c"}', values: '0x40'}
@@ -220,15 +217,7 @@ tests:
       - eval_time: 17m
         expr: *firing
         exp_samples:
-          - {labels: '{alertname="CremaBackupFailing", severity="warning", instance="a"}', value: 1}
-          - {labels: '{alertname="CremaBackupFailing", severity="warning", instance="b"}', value: 1}
-
-  - name: the database of the copied views is away, at first for a moment
-    interval: 30s
-    input_series: [{series: 'crema_view_copy_failures_total{instance="a"}', values: '0x5 2x20 2+1x60'}]
-    promql_expr_test:
-      - {eval_time: 13m, expr: *firing, exp_samples: []}
-      - {eval_time: 40m, expr: *firing, exp_samples: [{labels: '{alertname="CremaViewsNotCopied", severity="warning", instance="a"}', value: 1}]}
+          - {labels: '{alertname="CremaBackupMissing", severity="warning", instance="b"}', value: 1}
 
   - name: two nodes of three are down, and the last one cannot lead
     interval: 30s

@@ -51,8 +51,8 @@ def first_row(client, collection, has=lambda row: True):
     return wait_until(find, 20, f"a row in /{collection}")
 
 
-def call_the_rest(client, directory):
-    rows = {name: first_row(client, name) for name in client.done("getProfile")["_links"].keys() - {"self"}}
+def call_the_rest(client, directory, empty=frozenset()):
+    rows = {name: first_row(client, name) for name in client.done("getProfile")["_links"].keys() - {"self"} - empty}
     client.done("getActuatorTracesById", id=client.done("getActuatorTraces")["spans"][-1]["traceId"])
     client.done("postActuatorBackup", {"directory": str(directory / "backup")})
     context = client.done("getActuatorContexts")[0]["name"]
@@ -143,7 +143,7 @@ def test_the_cafe(paying_node, sandbox, tmp_path, generate):
         client.done("postPaymentAccounts", {})
         sell_at_the_counter(client)
         sell_online(client, PayingShop(node, sandbox))
-        call_the_rest(client, tmp_path)
+        call_the_rest(client, tmp_path, empty={"nonSales"})  # only real money has them
         client.done("postActuatorErasures", {"subjects": ["phoneNumber=01012345678"]})
 
 

@@ -37,7 +37,7 @@ class Observed(Prometheus):
     """Scrapes a process with all systems, the café, a cluster with one shard, and a cluster with more nodes than replicas."""
 
     def __init__(self, directory):
-        self.everything = Node(directory, {**FAULTS, "backup.url": directory / "absent", "postgresql.url": f"postgresql://127.0.0.1:{free_port()}/nobody"}, system="--all")
+        self.everything = Node(directory, {**FAULTS, "backup.url": directory / "absent", "backup.autoRestore": "false", "postgresql.url": f"postgresql://127.0.0.1:{free_port()}/nobody"}, system="--all")
         (directory / "cafe").mkdir()
         self.cafe = Node(directory / "cafe", system="cafe")  # has webhooks
         self.plain = Cluster(directory / "plain", names=["p1", "p2"])
@@ -155,7 +155,7 @@ def test_alerts_follow_what_happens_to_clusters(observed):
     behind = [f"CremaClusterNodeBehind n4 {shard}" for shard in range(4)]
     observed.await_alerts(job, [*lost, "CremaClusterNodeLost n3", *behind], lambda: [order(phone) for phone in phones.values()])
     left = re.findall(r"^# TYPE (\w+) gauge", nodes["n4"].get("/actuator/prometheus").text, re.MULTILINE)
-    assert [name for name in left if not re.match("crema_(backup|certificate|cluster|disk|http|feed)_", name)] == ["crema_damaged_values"]
+    assert [name for name in left if not re.match("crema_(backup|certificate|cluster|disk|duty|http|feed)_", name)] == ["crema_damaged_values"]
 
     nodes["n3"].kill9()
     said = observed.await_alerts(job, [*lost, "CremaNodeDown n3", behind[0], behind[3], "CremaClusterHasNoLeader 1", "CremaClusterHasNoLeader 2"])

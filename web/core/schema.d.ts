@@ -340,6 +340,7 @@ export type components = {
                 /** @enum {string} */
                 state: "safe" | "pending" | "unsafe";
             };
+            timeZoneRules?: string;
             /** Format: int64 */
             upMs?: number;
             version?: string;
@@ -432,6 +433,8 @@ export type components = {
         countedBook: {
             /** Format: int64 */
             broken: number;
+            /** @description The outside records have been read up to this time. */
+            comparedUntil?: string;
             differences: components["schemas"]["bookDifference"][];
             /** Format: int64 */
             groups?: number;
@@ -443,6 +446,8 @@ export type components = {
             name: string;
             /** Format: int64 */
             open: number;
+            /** @description Why the book is not known to balance. */
+            overdue?: string;
             right: {
                 name: string;
                 /** Format: int64 */
@@ -482,8 +487,10 @@ export type components = {
             id: string;
             requestedAt: string;
             /** @enum {string} */
-            state: "searching" | "redacting" | "rechecking" | "purging" | "complete";
+            state: "searching" | "redacting" | "rechecking" | "purging" | "complete" | "previewed";
             waitsFor: string[];
+            /** @description Only of a dry run: the paths of the person's resources. */
+            wouldErase?: string[];
         };
         erasureRequest: {
             subjects: string[];
@@ -608,7 +615,7 @@ export type components = {
                 backup?: {
                     /** Format: int64 */
                     ageMs?: number;
-                    problems: string[];
+                    appendOnly?: boolean;
                     /** @enum {string} */
                     status: "UP" | "DEGRADED";
                 };
@@ -651,6 +658,20 @@ export type components = {
                     };
                     /** @enum {string} */
                     status: "UP" | "DOWN";
+                };
+                duties?: {
+                    details: {
+                        [key: string]: {
+                            dueAt?: string;
+                            lastError?: string;
+                            /** @enum {string} */
+                            status: "UP" | "DEGRADED";
+                            succeededUntil?: string;
+                        };
+                    };
+                    problems: string[];
+                    /** @enum {string} */
+                    status: "UP" | "DEGRADED";
                 };
                 journal?: {
                     problems?: string[];
@@ -729,28 +750,22 @@ export type components = {
                     /** @enum {string} */
                     status: "UP" | "DOWN";
                 };
+                versions?: {
+                    problems: string[];
+                    /** @enum {string} */
+                    status: "DEGRADED";
+                };
                 viewCopy?: {
                     /** Format: int64 */
                     behind?: number;
                     connected: boolean;
                     /** @enum {string} */
-                    status: "UP" | "DOWN";
-                };
-                views?: {
-                    details: {
-                        [key: string]: {
-                            /** Format: int64 */
-                            behind: number;
-                            silentShards: number[];
-                        };
-                    };
-                    /** @enum {string} */
-                    status: "UP" | "DOWN";
+                    status: "UP" | "DEGRADED";
                 };
             };
             groups: string[];
             /** @enum {string} */
-            status: "UP" | "DOWN";
+            status: "UP" | "DEGRADED" | "DOWN";
         };
         history: {
             /** @description All series have the same length, oldest value first. Missing values are null. */
@@ -815,6 +830,7 @@ export type components = {
             contexts: string[];
             name: string;
             system: string;
+            timeZoneRules: string;
             unused: string[];
             version: string;
         };

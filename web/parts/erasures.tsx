@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import { exactTime, parseTime } from "../core/format";
 import { useLoaded } from "../core/live";
-import { request } from "../core/node";
+import { ask, request } from "../core/node";
 import type { components } from "../core/schema";
 import { Act } from "./act";
 import { say } from "./erasure_texts";
@@ -29,15 +29,42 @@ function Progress({ state, aggregates, waitsFor }: Erasure) {
   );
 }
 
-function NewErasure({ fields, onBegun }: { fields: readonly SubjectField[]; onBegun: () => void }) {
+/** Downloads the events of these resources as one file. */
+async function saveCopy(paths: readonly string[]) {
+  const parts = [];
+  for (const path of paths) parts.push(await (await ask(`${path}/events`)).text());
+  const link = Object.assign(document.createElement("a"), { download: "personal-data.ndjson" });
+  link.href = URL.createObjectURL(new Blob(parts));
+  link.click();
+}
+
+function Preview({ of }: { of: Erasure | undefined }) {
+  const paths = of?.state === "previewed" ? of.wouldErase : undefined;
+  if (!paths) return <p role="status">{say("searching")}</p>;
+  return (
+    <p role="status">
+      {say("wouldErase", { count: paths.length })} <small lang="en">{paths.slice(0, 20).join(" ")}</small>{" "}
+      {paths.length > 0 && <Act onAct={() => saveCopy(paths)}>{say("saveCopy")}</Act>}
+    </p>
+  );
+}
+
+type Asking = { fields: readonly SubjectField[]; erasures: readonly Erasure[]; onBegun: () => void };
+
+function NewErasure({ fields, erasures, onBegun }: Asking) {
   const [values, setValues] = useState<Values>({});
+  const [previewId, setPreviewId] = useState("");
   const given = fields.filter(({ name }) => name in values);
-  const review = async (typed: Values) => (Object.keys(typed).length > 0 ? setValues(typed) : notify(say("fillOne")));
-  const begin = async () => {
-    const subjects = given.map(({ prefix, name }) => `${prefix}${values[name]}`);
-    await request("POST", "/actuator/erasures", { body: { subjects }, isSecret: true });
-    setValues({});
+  const begin = async (typed: Values, query = "") => {
+    const subjects = fields.filter(({ name }) => name in typed).map(({ prefix, name }) => `${prefix}${typed[name]}`);
+    const { id } = await request<Erasure>("POST", `/actuator/erasures${query}`, { body: { subjects }, isSecret: true });
     onBegun();
+    return id;
+  };
+  const review = async (typed: Values) => {
+    if (Object.keys(typed).length === 0) return notify(say("fillOne"));
+    setPreviewId(await begin(typed, "?dryRun=true"));
+    setValues(typed);
   };
   if (given.length === 0) return <Form fields={fields} send={say("review")} onSend={review} />;
   return (
@@ -49,9 +76,10 @@ function NewErasure({ fields, onBegun }: { fields: readonly SubjectField[]; onBe
           </li>
         ))}
       </ul>
+      <Preview of={erasures.find(({ id }) => id === previewId)} />
       <p role="alert">{say("cannotBeUndone")}</p>
       <div class="row">
-        <Act kind="danger" onAct={begin}>
+        <Act kind="danger" onAct={() => begin(values).then(() => setValues({}))}>
           {say("forget")}
         </Act>
         <button type="button" onClick={() => setValues({})}>
@@ -61,6 +89,8 @@ function NewErasure({ fields, onBegun }: { fields: readonly SubjectField[]; onBe
     </>
   );
 }
+
+const isReal = ({ wouldErase }: Erasure) => wouldErase === undefined;
 
 /** `fieldsOf` gets the names of the system's personal fields. */
 export function Erasures({ fieldsOf }: { fieldsOf: (personal: readonly string[]) => readonly SubjectField[] }) {
@@ -76,12 +106,12 @@ export function Erasures({ fieldsOf }: { fieldsOf: (personal: readonly string[])
           <section class="card">
             <h2>{say("title")}</h2>
             <p>{say(fields.length > 0 ? "about" : "noFields")}</p>
-            {fields.length > 0 && <NewErasure fields={fieldsOf(fields)} onBegun={reload} />}
+            {fields.length > 0 && <NewErasure fields={fieldsOf(fields)} erasures={erasures} onBegun={reload} />}
           </section>
-          {erasures.length > 0 && (
+          {erasures.some(isReal) && (
             <>
               <h2>{say("requests")}</h2>
-              <Table label={say("requests")} rows={erasures} keyOf={({ id }) => id} columns={columns} />
+              <Table label={say("requests")} rows={erasures.filter(isReal)} keyOf={({ id }) => id} columns={columns} />
               <p>{say("backups")}</p>
             </>
           )}

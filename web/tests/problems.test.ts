@@ -58,9 +58,9 @@ test("a view that is being built is shown with its progress, and one whose build
   assert.match(second?.text ?? "", /\/sales is being built.*42 %/);
 });
 
-test("a database that lacks views is told of, as the node is well", () => {
-  const viewCopy = { status: "UP", connected: false };
-  assert.match(problemsOf({ health: health({ viewCopy }) })[0]?.text ?? "", /PostgreSQL/);
+test("an overdue duty is told of in the node's words", () => {
+  const duties = { status: "DEGRADED", problems: ["The duty 'viewCopy' is overdue."] };
+  assert.match(problemsOf({ health: health({ duties }) })[0]?.text ?? "", /viewCopy/);
 });
 
 test("what a later version calls DOWN is named", () => {
@@ -93,7 +93,7 @@ test("a blocked commit is told from a failed one", () => {
 
 test("an expiring certificate and a late backup are listed", () => {
   const degraded = (problem: string) => ({ status: "DEGRADED", problems: [problem] });
-  const found = problemsOf({ health: health({ certificates: degraded("expires"), backup: degraded("late") }) });
+  const found = problemsOf({ health: health({ certificates: degraded("expires"), duties: degraded("late") }) });
   assert.deepEqual(
     found.map(({ text }) => text),
     ["expires", "late"],

@@ -1,8 +1,8 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
 from suite.rows import (access, again, author, backup, before, build, busy, cluster, connections, copy, count, cpu, crossing, curve, finder, get, growth,
-                        inflight, instances, isolation, kafka, messages, outage, overload, pages, paid, post, profile, query, reconcile, restore, rival,
-                        scale, scan, single, stored, strangers, subscriptions, waiting)
+                        inflight, instances, isolation, kafka, messages, microservices, outage, overload, pages, paid, post, profile, query, reconcile,
+                        restore, rival, scale, scan, single, stored, strangers, subscriptions, waiting)
 
 ROWS = {
     "post": post.measure,
@@ -43,6 +43,7 @@ ROWS = {
     "outage": outage.measure,
     "messages": messages.measure,
     "crossing": crossing.measure,
+    "microservices": microservices.measure,
     "instances": instances.measure,
     "copy": copy.measure,
     "kafka": kafka.measure,

@@ -1,8 +1,15 @@
-"""Continuous backup to a directory: what it costs, and what is lost with the only node's disk."""
+"""Continuous backup to a directory: what it costs, and what is lost with a cluster's disks. Then the restore of a day from a distant bucket."""
 
+import contextlib
+import http.server
+import os
 import pathlib
 import re
+import subprocess
 import tempfile
+import threading
+import time
+import urllib.parse
 from concurrent.futures import ThreadPoolExecutor, wait
 
 import crema
@@ -26,6 +33,71 @@ def highest_age(backed_up, load):
     return age_ms / 1000
 
 
+class DistantBucket(http.server.BaseHTTPRequestHandler):
+    """Serves a directory for reading, as S3 would: after 30 ms, and 1,000 keys at a time."""
+
+    protocol_version, disable_nagle_algorithm = "HTTP/1.1", True
+
+    def do_GET(self):
+        time.sleep(0.03)
+        url = urllib.parse.urlsplit(self.path)
+        query = dict(urllib.parse.parse_qsl(url.query))
+        if "list-type" in query:
+            keys = [key for key in self.server.keys if key.startswith(query["prefix"]) and key > query.get("continuation-token", "")]
+            more = f"<IsTruncated>true</IsTruncated><NextContinuationToken>{keys[999]}</NextContinuationToken>" if keys[1000:] else ""
+            body = f"<ListBucketResult>{more}{''.join(f'<Contents><Key>{key}</Key></Contents>' for key in keys[:1000])}</ListBucketResult>".encode()
+        else:
+            body = (self.server.root / url.path.removeprefix("/bucket/")).read_bytes()
+        self.send_response(200)
+        self.send_header("Content-Length", len(body))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+@contextlib.contextmanager
+def distant_bucket(root):
+    with type("Server", (http.server.ThreadingHTTPServer,), {"request_queue_size": 128})(("127.0.0.1", 0), DistantBucket) as server:
+        server.root, server.keys = root, sorted(str(path.relative_to(root)) for path in root.rglob("*") if path.is_file())
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            yield {**os.environ, "AWS_ENDPOINT_URL": f"http://127.0.0.1:{server.server_port}", "AWS_ACCESS_KEY_ID": "bench", "AWS_SECRET_ACCESS_KEY": "bench"}
+        finally:
+            server.shutdown()
+
+
+def commits_of(place):
+    return max(int(batch.name[:16], 16) for batch in place.glob("*/shard-0/commits/*-*"))
+
+
+def a_day(bench):
+    with tempfile.TemporaryDirectory(dir=bench.directory) as directory:
+        work = pathlib.Path(directory).resolve()
+        (work / "source").mkdir()
+        with node(work / "node", {**bench.settings, "backup.url": work / "source"}) as source:
+            crema.await_backup(source)
+            while commits_of(work / "source") < 87_000:
+                run(source.port, "post", connections=1, seconds=2)
+        bench.progress("backup: writing a day")
+        idle_requests = int(subprocess.run([bench.binary("backup_day"), work / "source", work / "places"], stdout=subprocess.PIPE, check=True).stdout)
+
+        def restore(place):
+            def side(number, _seconds):
+                began = time.monotonic()
+                restored = crema.run("restore", f"s3://bucket/{place}", "--data", work / f"{place}-{number}", env=variables, timeout=600)
+                if restored.returncode != 0:
+                    raise MeasuredWrongly(restored.stderr)
+                return time.monotonic() - began
+            return side
+        with distant_bucket(work / "places") as variables:
+            rounds = measure_in_turn(bench, "backup, restores", restore("base"), restore("day"))
+    return [Metric("restoring a day of commits / a base backup", "", [day / base for base, day in rounds], at_most(3)),
+            Metric("restoring a day of commits", "s", [day for _, day in rounds]),
+            Metric("requests of 64 idle shards in a day", "", [64 * idle_requests], at_most(10_000))]
+
+
 def measure(bench):
     ages = []
     with (node(bench.directory / "plain", bench.settings) as plain, tempfile.TemporaryDirectory(dir=bench.directory) as place,
@@ -42,4 +114,5 @@ def measure(bench):
         Metric("orders / without backup", "", ratios(pairs), at_least(0.9)),
         Metric("highest age of the backup at full load", "s", ages[1:], at_most(2)),
         Metric("orders lost with the disk are from the last", "s", [lost_seconds(bench) for _ in range(bench.rounds)], at_most(2)),
+        *a_day(bench),
     ])

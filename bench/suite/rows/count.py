@@ -121,7 +121,7 @@ def paid_order(bench, directory):
             crema.wait_until(lambda: provider.health()["payments"] == total, DEADLINE_S, "the payment pages")
             wait_for(node, "checkouts", total)
             provider.settle()
-            wait_for(node, "receipts", total)
+            wait_for(node, "testReceipts", total)
 
         return count_orders(node, place, min(BATCH, bench.scaled(BATCH)))
 

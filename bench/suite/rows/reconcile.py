@@ -33,13 +33,18 @@ def shop(bench, binary):
         yield own, provider
 
 
+def receipts(own):
+    """Earlier commits list test receipts among the others."""
+    return crema.total(own, "testReceipts" if own.get("/testReceipts?size=1").ok else "receipts")
+
+
 def sell(own, provider, count):
     """Returns when each of the orders has its receipt."""
-    expected = crema.total(own, "receipts") + count
+    expected = receipts(own) + count
     load.measure(own.port, "orders", "/orders", count, connections=min(count, 100), seconds=DEADLINE_S, order=BASKET)
     crema.wait_until(lambda: calls_waiting(own) == 0, 60, "the payment pages", pause_s=0.01)  # nobody can pay before the page is shown
     provider.settle()
-    crema.wait_until(lambda: crema.total(own, "receipts") == expected, 60, "the receipts", pause_s=0.01)
+    crema.wait_until(lambda: receipts(own) == expected, 60, "the receipts", pause_s=0.01)
 
 
 def paid_orders(bench, binary, _, seconds):

@@ -1,21 +1,28 @@
-"""What strangers can do to a café's staff and memory with the default budgets, and what each of their requests costs."""
+"""What strangers can do to a café's staff, guests and memory with the default budgets, what those cost customers, and what each request costs."""
 
+import concurrent.futures
 import contextlib
 import http.client
 import pathlib
 import re
+import ssl
 import statistics
 import time
+import types
 
 import crema
 from cafe import GUEST, WAIT, add_product, basket, create, open_cafe, sell_to_a_guest
-from hostile import Hostile
+from hostile import CONNECTIONS, Hostile
+from people import People
 from public_cafe import PAGE, Client, PublicCafe, exceeded_budgets
 from sandbox import Sandbox
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_least, at_most
+from suite.load import measure as run
+from suite.pairs import measure_in_turn, ratios
 from suite.servers import node
 
 COUNTER = "127.0.2.1"
+CUSTOMERS = 10_000
 SALE_INTERVAL_S = 0.01
 RAMP_UP_S = 5  # in which the hostile client opens its connections
 SETTLING_S = 1  # for what follows a response; asking the node would add to its processor time
@@ -57,24 +64,54 @@ def sell_for(cafe, barista, seconds):
     return 100 * len(took_ms) / attempts, statistics.quantiles(took_ms, n=100, method="inclusive")[98], peak
 
 
+def guests_served(port, authority, seconds):
+    """Two guests a second, each from another network, read the menu and order. Returns whether each was served."""
+    cafe = types.SimpleNamespace(port=port, tls=ssl.create_default_context(cafile=authority))
+
+    def is_served(n):
+        guest = Client(cafe, f"127.{10 + n}.0.1", GUEST)
+        with contextlib.suppress(OSError, http.client.HTTPException), contextlib.closing(guest):
+            return [guest.ask("GET", "/products").status, guest.ask("POST", "/orders", basket()).status] == [200, 201]
+        return False
+
+    with concurrent.futures.ThreadPoolExecutor(20) as pool:
+        visits = [time.sleep(0.5) or pool.submit(is_served, n) for n in range(2 * seconds)]
+    return [visit.result() for visit in visits]
+
+
 def one_round(bench, **attack):
-    with public_cafe(bench) as (cafe, _):
+    with public_cafe(bench, {"http.trustedProxies": "127.0.1.1"} if attack.get("forwards") else {}) as (cafe, _), \
+            concurrent.futures.ProcessPoolExecutor(1) as elsewhere:
         barista, seconds = cafe.new_barista(), RAMP_UP_S + 2 * bench.seconds
         _, quiet_ms, quiet_mib = sell_for(cafe, barista, seconds)
         with Hostile([cafe.port], basket(), FREE, order=1, tls=True, **attack):
+            guests = elsewhere.submit(guests_served, cafe.port, cafe.authority, seconds)
             sold, p99_ms, peak_mib = sell_for(cafe, barista, seconds)
-            guest = Client(cafe, "127.0.2.2", GUEST).ask("POST", "/orders", basket())
-        if guest.status != 201 or not exceeded_budgets(cafe):
-            raise MeasuredWrongly(f"an honest guest got {guest.status}, and these budgets were exceeded: {exceeded_budgets(cafe)}")
-        return sold, p99_ms / quiet_ms, p99_ms, peak_mib - quiet_mib
+            served = guests.result()
+        if not exceeded_budgets(cafe):
+            raise MeasuredWrongly("the attack has exceeded no budget")
+        return sold, p99_ms / quiet_ms, p99_ms, peak_mib - quiet_mib, served
+
+
+def customers_against_staff(bench):
+    people = People(bench.directory)
+    for role in ("manager", "customer"):
+        (bench.directory / role).write_text(people.many(role, CUSTOMERS))
+    with contextlib.ExitStack() as nodes:
+        def orders_of(role):
+            port = nodes.enter_context(node(bench.directory / f"{role}s", {**people.settings, **bench.settings})).port
+            return lambda n, seconds: run(port, "users", bench.directory / role, seed=n, seconds=seconds)
+        return ratios(measure_in_turn(bench, "customers", orders_of("manager"), orders_of("customer")))
 
 
 def measure(bench):
-    attacks = {"1 address": {}, "50 addresses": {"addresses": 50}, "50 that only read slowly": {"addresses": 50, "connections": {"read_slowly": 1000}}}
-    metrics = []
+    attacks = {"1 address": {}, "one /48": {"forwards": True, "connections": {**CONNECTIONS, "stay_silent": 0}}, "50 addresses": {"addresses": 50},
+               "50 that only read slowly": {"addresses": 50, "connections": {"read_slowly": 1000}}}
+    metrics = [Metric(f"orders of {CUSTOMERS:,} signed-in customers / of staff", "", customers_against_staff(bench), at_least(0.9))]
     for name, attack in attacks.items():
-        sold, ratio, p99_ms, mib = map(list, zip(*(one_round(bench, **attack) for _ in range(bench.rounds))))
+        sold, ratio, p99_ms, mib, served = map(list, zip(*(one_round(bench, **attack) for _ in range(bench.rounds))))
         metrics += [Metric(f"{name}: staff sales that succeed, in the worst round", "%", [min(sold)], at_least(100)),
+                    Metric(f"{name}: honest guests served", "%", [100 * statistics.mean(sum(served, []))], at_least(99)),
                     Metric(f"{name}: p99 of a sale / on a quiet node", "", ratio, at_most(3)),
                     Metric(f"{name}: p99 of a sale", "ms", p99_ms),
                     Metric(f"{name}: memory added", "MiB", mib, at_most(128))]

@@ -63,6 +63,9 @@ spread: preferred
 nodeSelector: {}
 tolerations: []
 
+# An existing service account, such as one with an EKS role for the bucket of backup.url.
+serviceAccountName: ""
+
 networkPolicy:
   enabled: true
   # NetworkPolicy peers that may reach the HTTP API. Empty allows all; with security.insecure, only `kubectl port-forward`.

@@ -4,9 +4,8 @@ import { anyEventOf, useLoaded } from "crema-web/core/live";
 import { type Numbered, readAll } from "crema-web/core/rows";
 import { PrintReceipt, Receipt, type ReceiptData } from "./receipt";
 
-/** Order 0 has the payments that belong to no order. */
-export function OrderReceipts({ orderId }: { orderId: number }) {
-  const [found] = useLoaded(`/receipts/search/findByOrderId?orderId=${orderId}`, {
+function Listed({ collection, orderId }: { collection: string; orderId: number }) {
+  const [found] = useLoaded(`/${collection}/search/findByOrderId?orderId=${orderId}`, {
     read: readAll<ReceiptData & Numbered>,
     after: anyEventOf("order"),
   });
@@ -21,3 +20,11 @@ export function OrderReceipts({ orderId }: { orderId: number }) {
     </>
   );
 }
+
+/** Order 0 has the payments that belong to no order. */
+export const OrderReceipts = ({ orderId }: { orderId: number }) => (
+  <>
+    <Listed collection="receipts" orderId={orderId} />
+    <Listed collection="testReceipts" orderId={orderId} />
+  </>
+);

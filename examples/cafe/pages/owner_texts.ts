@@ -207,5 +207,6 @@ export const say = texts({
   salesFile: ["Sales by day and product", "일별·상품별 매출"],
   receiptsFile: ["All receipts", "영수증 전체"],
   linesFile: ["Receipt lines", "영수증 품목별 내역"],
+  nonSalesFile: ["Losses and other currencies", "손실 및 외화 결제"],
   taxesFile: ["Tax by receipt and rate", "영수증별·세율별 세액"],
 });

@@ -59,8 +59,11 @@ function OfDay({ day }: { day: string }) {
     ...(Number(pickup) > 0 && { pickupNumber: `${Number(pickup)}` }),
     ...(amount !== undefined && { amount: `${amount}` }),
   });
-  const path = amount === undefined ? "/receipts" : "/receipts/search/findByAmount";
-  const found = useRows<Row>(`${path}?${filter}`, { after: anyEventOf("order") });
+  const query = `${amount === undefined ? "" : "/search/findByAmount"}?${filter}`;
+  const found = useRows<Row>(`/receipts${query}`, { after: anyEventOf("order") });
+  const ofTests = useRows<Row>(`/testReceipts${query}`, { after: anyEventOf("order") });
+  const hasTests = ofTests.rows.length > 0;
+  const none = <Empty>{say(pickup || amount !== undefined ? "noSuchReceipt" : "noReceipts")}</Empty>;
   return (
     <>
       <search class="receipt-search">
@@ -99,15 +102,17 @@ function OfDay({ day }: { day: string }) {
           </label>
         )}
       </search>
-      <List of={found} empty={<Empty>{say(pickup || amount !== undefined ? "noSuchReceipt" : "noReceipts")}</Empty>}>
-        <ul class="card entries">
-          {found.rows.map(row => (
-            <li key={row.id}>
-              <Entry row={row} showsDay={onAllDays} />
-            </li>
-          ))}
-        </ul>
-      </List>
+      {(hasTests ? [found, ofTests] : [found]).map(list => (
+        <List key={list === found} of={list} empty={hasTests ? null : none}>
+          <ul class="card entries">
+            {list.rows.map(row => (
+              <li key={row.id}>
+                <Entry row={row} showsDay={onAllDays} />
+              </li>
+            ))}
+          </ul>
+        </List>
+      ))}
     </>
   );
 }

@@ -212,6 +212,7 @@ const FILES = [
   { name: "lines", label: "linesFile", path: "/receipts", items: "lines" },
   { name: "taxes", label: "taxesFile", path: "/receipts", items: "taxes" },
   { name: "days", label: "closedDays", path: "/closedDays" },
+  { name: "other", label: "nonSalesFile", path: "/nonSales" },
 ] as const;
 
 /** `name`: for the names of files. */

@@ -30,7 +30,7 @@ export type components = {
                 fees: number;
                 /**
                  * Format: int64
-                 * @description Movements of the kind Other.
+                 * @description All other movements, such as reserves and failed payouts.
                  */
                 other: number;
                 /** Format: int64 */
@@ -50,10 +50,14 @@ export type components = {
             readonly createdAt: string;
             /** @description The provider's name for this type of movement. */
             readonly description: string;
+            /** @description In the provider's words. */
+            readonly explanation: string;
+            /** @description Of a payout: its amount is back in the balance. */
+            readonly hasFailed: boolean;
             /** Format: int64 */
             readonly id: number;
             /** @enum {string} */
-            kind: "Payout" | "Fee" | "Other";
+            kind: "Payout" | "Fee" | "Other" | "Reserve" | "Unreadable";
             /**
              * @description Test: no real money moves.
              * @enum {string}
@@ -71,15 +75,16 @@ export type components = {
                     /** @example EUR */
                     currency: string;
                 };
+                /** @description In the provider's words, if it has any. */
+                explanation: string;
                 /** @enum {string} */
-                kind: "UnmatchedPayment" | "MissingPayment" | "ProviderRefund" | "ExcessRefund" | "Dispute" | "RefundDue" | "RefundHeld" | "PayoutDifference" | "OtherMovement";
+                kind: "UnmatchedPayment" | "MissingPayment" | "ProviderRefund" | "ExcessRefund" | "Dispute" | "RefundDue" | "RefundHeld" | "PayoutDifference" | "OtherMovement" | "RefundStalled" | "FailedPayout" | "UnreadableMovement";
                 /** @description The usual one is first. */
                 resolutions: ("Accept" | "Refund" | "Offset" | "Waive" | "Exclude")[];
             }[];
             /** @description stripe or toss. */
             readonly provider: string;
             readonly providerId: string;
-            readonly reason: string;
         };
         /** cashFloat */
         cashFloat: {
@@ -178,8 +183,10 @@ export type components = {
                     /** @example EUR */
                     currency: string;
                 };
+                /** @description In the provider's words, if it has any. */
+                explanation: string;
                 /** @enum {string} */
-                kind: "UnmatchedPayment" | "MissingPayment" | "ProviderRefund" | "ExcessRefund" | "Dispute" | "RefundDue" | "RefundHeld" | "PayoutDifference" | "OtherMovement";
+                kind: "UnmatchedPayment" | "MissingPayment" | "ProviderRefund" | "ExcessRefund" | "Dispute" | "RefundDue" | "RefundHeld" | "PayoutDifference" | "OtherMovement" | "RefundStalled" | "FailedPayout" | "UnreadableMovement";
                 /** @description The usual one is first. */
                 resolutions: ("Accept" | "Refund" | "Offset" | "Waive" | "Exclude")[];
             }[];
@@ -234,6 +241,7 @@ export type components = {
                  * @example 2021-02-25T04:28:24.716Z
                  */
                 requestedAt: string;
+                stallReason: string;
                 /** @enum {string} */
                 status: "Requested" | "Unknown" | "Pending" | "Succeeded" | "Failed";
                 /** Format: int64 */
@@ -1067,6 +1075,11 @@ export type components = {
                         currency: string;
                     };
                 }[];
+                /**
+                 * @description By the shop's clock.
+                 * @example 2021-02-25 13:00:05
+                 */
+                localTime: string;
                 /** Format: int64 */
                 orderId: number;
                 /** @enum {string} */
@@ -1082,7 +1095,7 @@ export type components = {
                 reason: string;
                 /**
                  * Format: int64
-                 * @description 1, 2, 3 and so on, without gaps.
+                 * @description 1, 2, 3 and so on, without gaps. Test receipts have numbers of their own.
                  */
                 receiptNumber: number;
                 seller: {
@@ -1158,6 +1171,48 @@ export type components = {
             /** @enum {string} */
             readonly status: "Ordered" | "Receipted" | "Made" | "OrderCanceled" | "HandedOver" | "AwaitingPayment" | "Expired" | "PaymentFailed";
         };
+        /** nonSale */
+        nonSale: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @description Negative: it has left. */
+            readonly amt: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            /**
+             * Format: date
+             * @description The business day.
+             */
+            readonly day: string | null;
+            /** Format: int64 */
+            readonly id: number;
+            /** @enum {string} */
+            readonly kind: "Loss" | "OtherCurrency";
+            /**
+             * @description By the shop's clock.
+             * @example 2021-02-25 13:00:05
+             */
+            readonly localTime: string;
+            /**
+             * Format: int64
+             * @description 0: it belongs to no order.
+             */
+            readonly orderId: number;
+            /** @enum {string} */
+            readonly paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter";
+            readonly reason: string;
+        };
         /** openItem */
         openItem: {
             readonly _links?: {
@@ -1179,10 +1234,12 @@ export type components = {
             };
             /** @description POST /{collection}/{number}/resolve resolves the item. */
             readonly collection: string;
+            /** @description In the provider's words, if it has any. */
+            readonly explanation: string;
             /** Format: int64 */
             readonly id: number;
             /** @enum {string} */
-            readonly kind: "UnmatchedPayment" | "MissingPayment" | "ProviderRefund" | "ExcessRefund" | "Dispute" | "RefundDue" | "RefundHeld" | "PayoutDifference" | "OtherMovement";
+            readonly kind: "UnmatchedPayment" | "MissingPayment" | "ProviderRefund" | "ExcessRefund" | "Dispute" | "RefundDue" | "RefundHeld" | "PayoutDifference" | "OtherMovement" | "RefundStalled" | "FailedPayout" | "UnreadableMovement";
             /**
              * @description Test: no real money moves.
              * @enum {string}
@@ -1450,6 +1507,11 @@ export type components = {
                         currency: string;
                     };
                 }[];
+                /**
+                 * @description By the shop's clock.
+                 * @example 2021-02-25 13:00:05
+                 */
+                localTime: string;
                 /** Format: int64 */
                 orderId: number;
                 /** @enum {string} */
@@ -1465,7 +1527,7 @@ export type components = {
                 reason: string;
                 /**
                  * Format: int64
-                 * @description 1, 2, 3 and so on, without gaps.
+                 * @description 1, 2, 3 and so on, without gaps. Test receipts have numbers of their own.
                  */
                 receiptNumber: number;
                 seller: {
@@ -1839,6 +1901,11 @@ export type components = {
                     currency: string;
                 };
             }[];
+            /**
+             * @description By the shop's clock.
+             * @example 2021-02-25 13:00:05
+             */
+            readonly localTime: string;
             /** Format: int64 */
             readonly orderId: number;
             /** @enum {string} */
@@ -1854,7 +1921,7 @@ export type components = {
             readonly reason: string;
             /**
              * Format: int64
-             * @description 1, 2, 3 and so on, without gaps.
+             * @description 1, 2, 3 and so on, without gaps. Test receipts have numbers of their own.
              */
             readonly receiptNumber: number;
             readonly seller: {
@@ -1913,6 +1980,18 @@ export type components = {
              * @example 2021-02-25T04:28:24.716Z
              */
             readonly beganAt: string;
+            /**
+             * Format: date-time
+             * @description All movements up to this time have been read.
+             * @example 2021-02-25T04:28:24.716Z
+             */
+            readonly comparedUntil: string | null;
+            /**
+             * Format: date-time
+             * @description When a run must have completed. Null: the last one has.
+             * @example 2021-02-25T04:28:24.716Z
+             */
+            readonly dueAt: string | null;
             /** Format: int64 */
             readonly id: number;
             /**
@@ -2045,6 +2124,182 @@ export type components = {
              * @example Europe/Berlin
              */
             timeZone: string | null;
+        };
+        /** testReceipt */
+        testReceipt: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @description Negative in a refund. */
+            readonly amt: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            readonly cashReceived?: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            } | null;
+            /**
+             * Format: date
+             * @description The business day on which it counts.
+             */
+            readonly day: string | null;
+            /** Format: int64 */
+            readonly id: number;
+            /** @description Money has moved at the provider, but no items. If such a refund is positive, it reverses an earlier one. */
+            readonly isAdjustment: boolean;
+            /**
+             * Format: date-time
+             * @example 2021-02-25T04:28:24.716Z
+             */
+            readonly issuedAt: string;
+            /** @enum {string} */
+            readonly kind: "Sale" | "Refund";
+            readonly lines: {
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                options: {
+                    /** @description Options of one group exclude each other. */
+                    group?: string | null;
+                    /** @example iced */
+                    name: string;
+                    /** @description The surcharge per unit. */
+                    price: {
+                        /**
+                         * Format: int64
+                         * @description In minor units of the currency: 1250 is 12.50 EUR.
+                         * @example 1250
+                         */
+                        amount: number;
+                        /** @example EUR */
+                        currency: string;
+                    };
+                }[];
+                /** Format: int64 */
+                productId: number;
+                productName: string;
+                /** Format: int64 */
+                qty: number;
+                /** @description It needs no making. */
+                readyMade: boolean;
+                /** Format: int64 */
+                refundedQty: number;
+                /** @description Included in amt. */
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /**
+                 * Format: double
+                 * @description In percent.
+                 */
+                taxRate: number;
+                /** @description Including options. */
+                unitPrice: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+            }[];
+            /**
+             * @description By the shop's clock.
+             * @example 2021-02-25 13:00:05
+             */
+            readonly localTime: string;
+            /** Format: int64 */
+            readonly orderId: number;
+            /** @enum {string} */
+            readonly paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter";
+            /**
+             * @description Of an online payment. Test money does not count as a sale.
+             * @enum {string|null}
+             */
+            readonly paymentMode?: "Test" | "Live" | null;
+            /** Format: int64 */
+            readonly pickupNumber: number;
+            /** @description The reason for a refund. */
+            readonly reason: string;
+            /**
+             * Format: int64
+             * @description 1, 2, 3 and so on, without gaps. Test receipts have numbers of their own.
+             */
+            readonly receiptNumber: number;
+            readonly seller: {
+                address: string;
+                name: string;
+                taxId: string;
+            };
+            /** @description Included in amt. */
+            readonly tax: {
+                /**
+                 * Format: int64
+                 * @description In minor units of the currency: 1250 is 12.50 EUR.
+                 * @example 1250
+                 */
+                amount: number;
+                /** @example EUR */
+                currency: string;
+            };
+            readonly taxes: {
+                amt: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                tax: {
+                    /**
+                     * Format: int64
+                     * @description In minor units of the currency: 1250 is 12.50 EUR.
+                     * @example 1250
+                     */
+                    amount: number;
+                    /** @example EUR */
+                    currency: string;
+                };
+                /** Format: double */
+                taxRate: number;
+            }[];
+            /** @example 202102 */
+            readonly yyyymm: string;
         };
         /** till */
         till: {

@@ -4,6 +4,7 @@
 // Pure; called by the order's entity and by the till's.
 #pragma once
 
+#include "non_sale.hpp"
 #include "order.hpp"
 #include "till.hpp"
 
@@ -26,9 +27,13 @@ struct confirm_adjustment : command<"confirm_adjustment", issued_receipt> {};
 struct adjustment_confirmed : event<"AdjustmentConfirmed", issued_receipt> {};
 
 inline void evolve(order&, const adjustment_confirmed&) {}
+inline void evolve(till&, const non_sale_entered&) {}
+
+/// The part of an adjustment that gets no receipt. Test money is never a loss.
+inline std::int64_t loss_in(const adjustment_facts& a) { return a.mode == payments::payment_mode::live ? a.loss : 0; }
 
 result<outcome> decide(const order&, const adjust_order&, const given&);        // → order_adjusted
-result<outcome> decide(const till&, const issue_adjustment&, const given&);     // → receipt_issued
+result<outcome> decide(const till&, const issue_adjustment&, const given&);     // → receipt_issued, non_sale_entered
 result<outcome> decide(const order&, const confirm_adjustment&, const given&);  // → adjustment_confirmed
 
 /// One receipt, or two for a refund that was paid at the counter: the amount stays at the provider, and leaves the drawer.

@@ -104,4 +104,8 @@ result<outcome> decide(const drink& s, const confirm_made& c, const given&) {
                                       "아직 만들지 않은 주문입니다. 주문을 취소해 주세요.");
 }
 
+result<outcome> decide(const drink& s, const tell_whether_made&, const given& g) {
+  return g.exists && was_ever_made(s) ? nothing().answering<made>(s) : nothing().answering<drink_ordered>(s);
+}
+
 }  // namespace cafe

@@ -50,17 +50,20 @@ struct void_drink : command<"void_drink"> {};
 // The order asks these before a void and before a refund. They record nothing.
 struct confirm_unmade : command<"confirm_unmade", language> {};
 struct confirm_made : command<"confirm_made", language> {};
+/// For money that is gone already, so it is never refused.
+struct tell_whether_made : command<"tell_whether_made"> {};
 
 bool can_be_reopened(const drink&);
 
-result<outcome> decide(const drink&, const make_drink&, const given&);       // nothing → drink_ordered
-result<outcome> decide(const drink&, const receipt_drink&, const given&);    // PaymentApproved → receipted
-result<outcome> decide(const drink&, const finish_drink&, const given&);     // Receipted → made
-result<outcome> decide(const drink&, const put_back_drink&, const given&);   // Receipted → put_back
-result<outcome> decide(const drink&, const reopen_drink&, const given&);     // Made → reopened
-result<outcome> decide(const drink&, const hand_over_drink&, const given&);  // Made → handed_over
-result<outcome> decide(const drink&, const void_drink&, const given&);       // → drink_voided
-result<outcome> decide(const drink&, const confirm_unmade&, const given&);   // never made → answers drink_ordered
-result<outcome> decide(const drink&, const confirm_made&, const given&);     // ever made → answers made
+result<outcome> decide(const drink&, const make_drink&, const given&);         // nothing → drink_ordered
+result<outcome> decide(const drink&, const receipt_drink&, const given&);      // PaymentApproved → receipted
+result<outcome> decide(const drink&, const finish_drink&, const given&);       // Receipted → made
+result<outcome> decide(const drink&, const put_back_drink&, const given&);     // Receipted → put_back
+result<outcome> decide(const drink&, const reopen_drink&, const given&);       // Made → reopened
+result<outcome> decide(const drink&, const hand_over_drink&, const given&);    // Made → handed_over
+result<outcome> decide(const drink&, const void_drink&, const given&);         // → drink_voided
+result<outcome> decide(const drink&, const confirm_unmade&, const given&);     // never made → answers drink_ordered
+result<outcome> decide(const drink&, const confirm_made&, const given&);       // ever made → answers made
+result<outcome> decide(const drink&, const tell_whether_made&, const given&);  // → answers made, drink_ordered
 
 }  // namespace cafe

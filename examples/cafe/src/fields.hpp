@@ -41,6 +41,7 @@ field_spec phone_field() {
       .length(1, 32)
       .with_format(phone_numbers::format)
       .is_personal()
+      .identifies_person()
       .described_as("The customer's phone number, also used for notifications. Any common format is accepted.")
       .with_example("\"01012345678\"");
 }
@@ -149,6 +150,11 @@ struct tender {
 template <auto Member>
 field_spec payment_mode_field() {
   return field<Member>("paymentMode").omitted_if_null().described_as("Of an online payment. Test money does not count as a sale.");
+}
+
+template <auto Member>
+field_spec local_time_field() {
+  return field<Member>("localTime").length(0, 19).described_as("By the shop's clock.").with_example("\"2021-02-25 13:00:05\"");
 }
 
 struct paid_in_mode {

@@ -1,6 +1,7 @@
 #include "guest_quota.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include "wording.hpp"
 
@@ -8,21 +9,34 @@ namespace cafe {
 
 namespace {
 
-bool has_place(const take_quota& c, std::int64_t of_address, std::int64_t of_all, const given& g) {
-  const auto all_max = g.setting<std::int64_t>("guests.unpaidMax"), address_max = g.setting<std::int64_t>("guests.unpaidPerAddressMax");
-  if (c.guest_network == crema::guest_network::on_site && all_max > 0) return of_address < address_max && of_all < quota_places_max;
-  const bool is_crowded = 2 * of_all >= all_max;  // a few addresses must not take the rest
-  return of_all < all_max && of_address * (is_crowded ? 10 : 1) < address_max;
+// The oldest place of the network that has the most, if that has more than the guest's would have. Networks are compared from the widest
+// to the single address, so many addresses of one network count as one.
+std::optional<quota_place> place_that_yields(std::vector<quota_place> places, std::int32_t guest) {
+  std::erase_if(places, [](const auto& p) { return p.guest_network == crema::guest_network::on_site; });
+  bool is_found = false;
+  for (const auto shift : crema::guest_network::shifts) {
+    std::map<std::int32_t, std::size_t> counts{{guest >> shift, 0}};
+    for (const auto& p : places) ++counts[p.guest_network >> shift];
+    const auto [heaviest, most] = *std::ranges::max_element(counts, {}, [](const auto& count) { return count.second; });
+    is_found = is_found || most > counts[guest >> shift] + 1;
+    std::erase_if(places, [&, kept = is_found ? heaviest : guest >> shift](const auto& p) { return p.guest_network >> shift != kept; });
+  }
+  return is_found ? std::optional(places.front()) : std::nullopt;
 }
 
 }  // namespace
 
 result<outcome> decide(const guest_quota& s, const take_quota& c, const given& g) {
-  const auto from_there = std::ranges::count(s.places, c.guest_network, &quota_place::guest_network);
-  if (!has_place(c, from_there, std::ssize(s.places), g))
-    return wording{c.language}.conflict({}, "Too many orders are waiting to be paid. Please order at the counter.",
-                                        "결제를 기다리는 주문이 너무 많습니다. 카운터에서 주문해 주세요.");
-  return record_event<quota_taken>(c, reached_limit{!has_place(c, from_there + 1, std::ssize(s.places) + 1, g)});
+  const auto all_max = g.setting<std::int64_t>("guests.unpaidMax");
+  const auto room_there =
+      g.setting<std::int64_t>("guests.unpaidPerAddressMax") - std::ranges::count(s.places, c.guest_network, &quota_place::guest_network);
+  const auto room = (c.guest_network == crema::guest_network::on_site && all_max > 0 ? quota_places_max : all_max) - std::ssize(s.places);
+  const reached_limit is_last{std::min(room, room_there) <= 1};
+  if (room_there > 0 && room > 0) return record_event<quota_taken>(c, is_last);
+  if (const auto other = room_there > 0 && all_max > 0 ? place_that_yields(s.places, c.guest_network) : std::nullopt)
+    return record_event<quota_taken>(c, is_last).also<quota_yielded>(*other);  // the first is the reply
+  return wording{c.language}.conflict({}, "Too many orders are waiting to be paid. Please order at the counter.",
+                                      "결제를 기다리는 주문이 너무 많습니다. 카운터에서 주문해 주세요.");
 }
 
 result<outcome> decide(const guest_quota& s, const release_quota& c, const given&) {
@@ -34,6 +48,8 @@ result<outcome> decide(const guest_quota&, const release_quota_later& c, const g
 }
 
 void evolve(guest_quota& s, const quota_taken& e) { s.places.push_back(e); }
+
+void evolve(guest_quota& s, const quota_yielded& e) { evolve(s, compose<quota_released>(e)); }
 
 // Removes only one entry: the next order may reuse a failed order's number, and take its slot before the undo arrives.
 void evolve(guest_quota& s, const quota_released& e) {

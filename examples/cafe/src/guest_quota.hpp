@@ -24,11 +24,14 @@ struct quota_places {
 
 struct quota_taken : event<"GuestQuotaTaken", quota_place> {};
 struct quota_released : event<"GuestQuotaReleased", order_id> {};
+/// The quota was full, and the order has lost its place to a guest whose network has fewer.
+struct quota_yielded : event<"GuestQuotaYielded", order_id> {};
 
 struct guest_quota : state<"guestQuota", quota_places> {};
 
 void evolve(guest_quota&, const quota_taken&);
 void evolve(guest_quota&, const quota_released&);
+void evolve(guest_quota&, const quota_yielded&);
 inline bool archived(const guest_quota& s) { return s.places.empty(); }
 
 struct take_quota : command<"take_quota", order_id, guest_network, language> {};
@@ -36,7 +39,7 @@ struct release_quota : command<"release_quota", order_id> {};
 /// Releases the slot after a minute. Otherwise a guest could bypass the limit by ordering and canceling repeatedly.
 struct release_quota_later : command<"release_quota_later", order_id> {};
 
-result<outcome> decide(const guest_quota&, const take_quota&, const given&);           // below both limits → quota_taken
+result<outcome> decide(const guest_quota&, const take_quota&, const given&);           // → quota_taken, and perhaps quota_yielded
 result<outcome> decide(const guest_quota&, const release_quota&, const given&);        // → quota_released
 result<outcome> decide(const guest_quota&, const release_quota_later&, const given&);  // sets a timer
 

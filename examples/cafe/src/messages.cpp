@@ -16,13 +16,6 @@ std::string pickup_line(std::int64_t number, const wording& words) {
   return number == 0 ? "" : words("Pickup number ", "픽업 번호 ") + std::to_string(number) + "\n";
 }
 
-// "2021-02-25 13:00"
-std::string minute_text(timestamp local) {
-  const auto minutes = local.ms / 60'000;
-  auto digits = std::to_string(day_of(local).yyyymmdd * std::int64_t{10'000} + minutes / 60 % 24 * 100 + minutes % 60);
-  return digits.insert(10, ":").insert(8, " ").insert(6, "-").insert(4, "-");
-}
-
 std::string percent_text(decimal rate) {
   std::string text;
   append_text(text, rate);
@@ -31,7 +24,7 @@ std::string percent_text(decimal rate) {
 
 std::string receipt_text(const receipt& r, const wording& words) {
   auto text = own_line(r.sold_by.name) + own_line(r.sold_by.address) + own_line(r.sold_by.tax_id) + pickup_line(r.pickup_number, words) +
-              words("Receipt ", "영수증 ") + std::to_string(r.number) + ", " + minute_text(r.local_time) + "\n" + own_line(r.reason) +
+              words("Receipt ", "영수증 ") + std::to_string(r.number) + ", " + r.local_time.substr(0, 16) + "\n" + own_line(r.reason) +
               "\n" + itemized(r.lines, words);
   for (const auto& t : r.taxes) text += words("\nIncluded tax ", "\n포함된 부가세 ") + percent_text(t.tax_rate) + ": " + words(t.tax);
   if (r.method == payment_method::cash) text += words("\nCash", "\n현금");

@@ -1,5 +1,7 @@
 #include "order.hpp"
 
+#include "drink.hpp"
+
 namespace cafe {
 
 namespace {
@@ -63,10 +65,16 @@ result<outcome> decide(const order& s, const close_order& c, const given& g) {
       g);
 }
 
-result<outcome> decide(const order& s, const cancel_refunded_order&, const given&) {
+result<outcome> decide(const order& s, const cancel_unpaid_order&, const given&) {
+  return s.status == order_status::awaiting_payment ? record_event<order_closed>(s, status{order_status::order_canceled}) : nothing();
+}
+
+result<outcome> decide(const order& s, const cancel_refunded_order&, const given& g) {
   if (s.receipts_due == 0 || s.method != payment_method::provider || s.refunded == s.amt) return nothing();
+  if (!s.refunded && !g.reply<made>() && !g.reply<drink_ordered>()) return ask(tell_whether_made{});
   const auto rest = return_of_rest(s, {wording{s.language}("Refunded at the payment provider", "결제사에서 환불")});
-  return s.refunded ? record_event<order_refunded>(rest) : record_event<order_voided>(rest, status{order_status::order_canceled});
+  return s.refunded || g.reply<made>() ? record_event<order_refunded>(rest)
+                                       : record_event<order_voided>(rest, status{order_status::order_canceled});
 }
 
 result<outcome> decide(const order& s, const note_refund& c, const given& g) {

@@ -111,6 +111,7 @@ bool is_pending(const order&);
 struct cancel_order : command<"cancel_order"> {};
 // Commands from the checkout.
 struct show_payment_page : command<"show_payment_page", payments::page_url> {};
+struct cancel_unpaid_order : command<"cancel_unpaid_order"> {};
 struct confirm_order : command<"confirm_order"> {};
 struct close_order : command<"close_order", status<payments::checkout_status>, or_default<payments::failure>> {};
 struct note_decline : command<"note_decline", payments::failure> {};
@@ -124,6 +125,7 @@ result<outcome> decide(const order&, const cancel_order&, const given&);        
 result<outcome> decide(const order&, const show_payment_page&, const given&);      // AwaitingPayment → payment_page_ready
 result<outcome> decide(const order&, const confirm_order&, const given&);          // AwaitingPayment → ordered
 result<outcome> decide(const order&, const close_order&, const given&);            // AwaitingPayment → order_closed
+result<outcome> decide(const order&, const cancel_unpaid_order&, const given&);    // AwaitingPayment → order_closed
 result<outcome> decide(const order&, const note_decline&, const given&);           // AwaitingPayment → online_payment_failed
 result<outcome> decide(const order&, const note_refund&, const given&);            // → refund_changed
 result<outcome> decide(const order&, const cancel_refunded_order&, const given&);  // Ordered → order_voided, order_refunded

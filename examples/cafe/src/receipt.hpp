@@ -20,7 +20,8 @@ struct receipt {
   calendar_date day{};
   std::string yyyymm{};
   std::int64_t pickup_number = 0;
-  timestamp issued_at{}, local_time{};
+  timestamp issued_at{};
+  std::string local_time{};
   seller sold_by{};
   payment_method method{};
   std::optional<payments::payment_mode> payment_mode{};
@@ -34,25 +35,26 @@ struct receipt {
   bool is_test() const { return payment_mode == payments::payment_mode::test; }
 
   static field_list fields() {
-    return {field<&receipt::number>("receiptNumber").described_as("1, 2, 3 and so on, without gaps."),
-            field<&receipt::kind>("kind"),
-            field<&receipt::order_id>("orderId"),
-            field<&receipt::day>("day").described_as("The business day on which it counts."),
-            field<&receipt::yyyymm>("yyyymm").length(6, 6).with_example("\"202102\""),
-            field<&receipt::pickup_number>("pickupNumber"),
-            field<&receipt::issued_at>("issuedAt"),
-            field<&receipt::local_time>("localTime").hide(),
-            field<&receipt::sold_by>("seller"),
-            field<&receipt::method>("paymentMethod"),
-            payment_mode_field<&receipt::payment_mode>(),
-            field<&receipt::amt>("amt").described_as("Negative in a refund."),
-            field<&receipt::tax>("tax").described_as("Included in amt."),
-            field<&receipt::cash_received>("cashReceived").omitted_if_null(),
-            field<&receipt::reason>("reason").described_as("The reason for a refund."),
-            field<&receipt::lines>("lines").items(0, lines_max),
-            field<&receipt::taxes>("taxes").items(0, lines_max),
-            field<&receipt::is_adjustment>("isAdjustment")
-                .described_as("Money has moved at the provider, but no items. If such a refund is positive, it reverses an earlier one.")};
+    return {
+        field<&receipt::number>("receiptNumber").described_as("1, 2, 3 and so on, without gaps. Test receipts have numbers of their own."),
+        field<&receipt::kind>("kind"),
+        field<&receipt::order_id>("orderId"),
+        field<&receipt::day>("day").described_as("The business day on which it counts."),
+        field<&receipt::yyyymm>("yyyymm").length(6, 6).with_example("\"202102\""),
+        field<&receipt::pickup_number>("pickupNumber"),
+        field<&receipt::issued_at>("issuedAt"),
+        local_time_field<&receipt::local_time>(),
+        field<&receipt::sold_by>("seller"),
+        field<&receipt::method>("paymentMethod"),
+        payment_mode_field<&receipt::payment_mode>(),
+        field<&receipt::amt>("amt").described_as("Negative in a refund."),
+        field<&receipt::tax>("tax").described_as("Included in amt."),
+        field<&receipt::cash_received>("cashReceived").omitted_if_null(),
+        field<&receipt::reason>("reason").described_as("The reason for a refund."),
+        field<&receipt::lines>("lines").items(0, lines_max),
+        field<&receipt::taxes>("taxes").items(0, lines_max),
+        field<&receipt::is_adjustment>("isAdjustment")
+            .described_as("Money has moved at the provider, but no items. If such a refund is positive, it reverses an earlier one.")};
   }
 };
 

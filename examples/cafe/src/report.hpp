@@ -2,6 +2,7 @@
 #pragma once
 
 #include <crema/declaration.hpp>
+#include "non_sale.hpp"
 #include "till.hpp"
 
 namespace cafe {
@@ -45,10 +46,18 @@ struct daily_sale : row<"dailySale", takings, row_number> {};
 void apply(rows<daily_sale>&, const receipt_issued&, const event_meta&);
 
 struct receipt_row : row<"receipt", receipt> {};
+struct test_receipt_row : row<"testReceipt", receipt> {};
+struct non_sale_row : row<"nonSale", non_sale> {};
 struct drawer_count : row<"drawerCount", interim_count> {};
 struct closed_day : row<"closedDay", day_totals, closing, open_orders> {};
 
-inline void apply(rows<receipt_row>& all, const receipt_issued& e, const event_meta&) { all.append(compose<receipt_row>(e.issued)); }
+inline void apply(rows<receipt_row>& all, const receipt_issued& e, const event_meta&) {
+  if (!e.issued.is_test()) all.append(compose<receipt_row>(e.issued));
+}
+inline void apply(rows<test_receipt_row>& all, const receipt_issued& e, const event_meta&) {
+  if (e.issued.is_test()) all.append(compose<test_receipt_row>(e.issued));
+}
+inline void apply(rows<non_sale_row>& all, const non_sale_entered& e, const event_meta&) { all.append(compose<non_sale_row>(e.entered)); }
 inline void apply(rows<drawer_count>& all, const drawer_counted& e, const event_meta&) { all.append(compose<drawer_count>(e.count)); }
 inline void apply(rows<closed_day>& all, const day_closed& e, const event_meta&) { all.append(compose<closed_day>(e)); }
 

@@ -42,6 +42,14 @@ const shop_setup& shop_of(const given& g) {
 
 timestamp time_in_shop(const given& g) { return wall_clock(shop_of(g), g); }
 
+std::string time_text_in_shop(const given& g) {
+  const auto local = time_in_shop(g);
+  const auto seconds = local.ms / 1000;
+  auto digits = std::to_string(day_of(local).yyyymmdd * std::int64_t{1'000'000} + seconds / 3600 % 24 * 10'000 + seconds / 60 % 60 * 100 +
+                               seconds % 60);
+  return digits.insert(12, ":").insert(10, ":").insert(8, " ").insert(6, "-").insert(4, "-");
+}
+
 bool is_open(const given& g) {
   const auto& hours = shop_of(g).opening_hours;
   if (!hours) return true;

@@ -99,5 +99,7 @@ calendar_date business_day(const shop_facts&, const given&);
 
 /// The shop's local time.
 timestamp time_in_shop(const given&);
+/// The same as "2021-02-25 13:00:05".
+std::string time_text_in_shop(const given&);
 
 }  // namespace cafe

@@ -75,12 +75,13 @@ void declare_orders(system_builder& s) {
   s.context<order>("order", "order", "orders")
       .handles<place_order, cancel_order, pay_order, amend_order, void_order, refund_order>()
       .handles<show_payment_page, confirm_order, note_decline, close_order, note_refund, cancel_refunded_order, adjust_order>()
-      .handles<attach_receipt, confirm_adjustment>()
+      .handles<attach_receipt, confirm_adjustment, cancel_unpaid_order>()
       .records<payment_requested, payment_page_ready, online_payment_failed, unpaid_order_amended, order_closed>()
       .records<ordered, receipt_attached, order_voided, order_refunded, refund_changed, order_adjusted, adjustment_confirmed>()
-      .asks<payments::open_checkout, take_quota, confirm_unmade, confirm_made>()
+      .asks<payments::open_checkout, take_quota, confirm_unmade, confirm_made, tell_whether_made>()
       .lives_with<place_order>(home_of_customer{})
       .pending_while(is_pending)
+      .keeps_timers_after_erasure()
       .on_create<place_order>()
       .on_status<cancel_order>("OrderCanceled")
       .on_action<pay_order>("pay", can_be_paid)
@@ -101,7 +102,7 @@ void declare_orders(system_builder& s) {
 void declare_drinks(system_builder& s) {
   s.context<drink>("drink", "drink", "drinks")
       .handles<make_drink, receipt_drink, finish_drink, put_back_drink, reopen_drink, hand_over_drink>()
-      .handles<void_drink, confirm_unmade, confirm_made>()
+      .handles<void_drink, confirm_unmade, confirm_made, tell_whether_made>()
       .records<drink_ordered, receipted, made, put_back, reopened, handed_over, drink_voided>()
       .on_status<receipt_drink>("Receipted")
       .on_status<finish_drink>("Made")
@@ -133,7 +134,8 @@ void declare_till(system_builder& s) {
   s.context<till>("till", "till", "tills")
       .handles<prepare_till, issue_receipt, issue_adjustment, list_unpaid_order, list_unmade_order, unlist_open_order, count_drawer,
                close_day, correct_day>()
-      .records<day_opened, receipt_issued, unpaid_order_listed, unmade_order_listed, open_order_unlisted, drawer_counted, day_closed>()
+      .records<day_opened, receipt_issued, unpaid_order_listed, unmade_order_listed, open_order_unlisted, drawer_counted, day_closed,
+               non_sale_entered>()
       .on_action<count_drawer>("count")
       .on_action<close_day>("close")
       .on_action<correct_day>("correct-day");
@@ -208,7 +210,7 @@ void declare_adjustments(system_builder& s) {
 
   const auto online = [](const issued_receipt& e) { return e.issued.method == payment_method::provider ? e.issued.amt.amount : 0; };
   s.book("money", "The online receipts of an order equal the takings of its payment.")
-      .left("receipts", adds<receipt_attached, adjustment_confirmed>(online))
+      .left("receipts", adds<receipt_attached, adjustment_confirmed>(online), adds<order_adjusted>(loss_in))
       .right("takings", adds<payments::checkout_paid>([](const auto& e) { return e.price.amount; }),
              adds<payments::balance_changed>([](const auto& e) { return payments::has_order(e) ? e.takings : 0; }));
 }
@@ -216,19 +218,19 @@ void declare_adjustments(system_builder& s) {
 void declare_guest_quota(system_builder& s) {
   s.setting({"guests.unpaidMax", std::int64_t{400}, "Maximum number of unpaid orders of all guests. 0 disables guest orders.", 0,
              quota_places_max});
-  s.setting({"guests.unpaidPerAddressMax", std::int64_t{40},
-             "Maximum number of unpaid guest orders per network address. A tenth of it applies while half of guests.unpaidMax is in use.",
-             1, quota_places_max});
+  s.setting(
+      {"guests.unpaidPerAddressMax", std::int64_t{40}, "Maximum number of unpaid guest orders per network address.", 1, quota_places_max});
 
   s.context<guest_quota>("guestQuota", "guestQuota", "guestQuotas")
       .handles<take_quota, release_quota, release_quota_later>()
-      .records<quota_taken, quota_released>()
+      .records<quota_taken, quota_released, quota_yielded>()
       .keyed_by<take_quota, release_quota, release_quota_later>([](const auto&) { return "guests"; })
       .lives_with<take_quota, release_quota, release_quota_later>(the_till);
 
   const auto is_by_guest = [](const guest_digest& e) { return e.guest_digest.has_value(); };
   s.whenever<ordered>().when(is_by_guest).tell<release_quota>(of_order);
   s.whenever<order_closed>().when(is_by_guest).tell<release_quota_later>(of_order);
+  s.whenever<quota_yielded>().tell<cancel_unpaid_order>().at([](const quota_yielded& e) { return e.order_id; });
 }
 
 void declare_customer_center(system_builder& s) {
@@ -254,12 +256,11 @@ void declare_customer_center(system_builder& s) {
   s.whenever<made>().notify("customercenter", ready_message);
 }
 
-void declare_reports(system_builder& s) {
-  s.context("report");
-
-  s.view<receipt_row>("report", "receipt", "receipts")
+template <class Row>
+void declare_receipt_list(system_builder& s, std::string name, std::string collection) {
+  s.view<Row>("report", std::move(name), std::move(collection))
       .append_only()
-      .projects<receipt_issued>()
+      .template projects<receipt_issued>()
       .finder("findByYyyymm", &receipt::yyyymm)
       .finder("findByDay", &receipt::day)
       .finder("findByDayAndPickupNumber", &receipt::day, &receipt::pickup_number)
@@ -267,6 +268,15 @@ void declare_reports(system_builder& s) {
       .finder("findByAmount", inside(&receipt::amt, &money::amount))
       .index(&receipt::day)
       .permits("barista", {"read"});
+}
+
+void declare_reports(system_builder& s) {
+  s.context("report");
+
+  declare_receipt_list<receipt_row>(s, "receipt", "receipts");
+  declare_receipt_list<test_receipt_row>(s, "testReceipt", "testReceipts");
+
+  s.view<non_sale_row>("report", "nonSale", "nonSales").append_only().projects<non_sale_entered>().index(&non_sale::day);
 
   s.view<drawer_count>("report", "drawerCount", "drawerCounts").append_only().projects<drawer_counted>().index(&drawer_count::day);
 
@@ -299,6 +309,7 @@ void declare_reports(system_builder& s) {
 
 system_declaration declare() {
   system_builder s("cafe");
+  s.staff_roles({"barista", "display"});
   declare_shop(s);
   declare_menu(s);
   declare_orders(s);

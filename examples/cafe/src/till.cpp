@@ -22,10 +22,7 @@ day_totals empty_day(calendar_date day, const std::string& currency, const shop_
   return {day, std::to_string(day.yyyymmdd / 100), cash, cash, zero, zero, zero};
 }
 
-calendar_date current_day(const till& s, const shop_setup& setup, const given& g) {
-  const auto by_clock = business_day(setup, g);
-  return by_clock < s.confirmed_day ? s.day : by_clock;
-}
+bool has_receipts(const day_totals& d) { return d.first_receipt != 0 || d.test_payments; }
 
 // The first day is confirmed, and so is one that follows the open day. A longer jump may be a holiday or a wrong clock, so the clock may
 // take it back.
@@ -60,12 +57,12 @@ day_opened opening_of(calendar_date day, const std::string& currency, const till
 outcome turn_to(const day_opened& next, const till& s, const given& g, const std::string& why = {}) {
   closing end{.closed_at = g.now, .note = why};
   if (next.day < s.day) end.corrected_to = next.day;
-  return (s.first_receipt != 0 || end.corrected_to ? record_event<day_closed>(s, end) : nothing()).also(next);
+  return (has_receipts(s) || end.corrected_to ? record_event<day_closed>(s, end) : nothing()).also(next);
 }
 
 // The report that a count of the drawer on this day is compared with.
 till opened_on(calendar_date day, const till& s, const shop_setup& setup) {
-  return day > s.day && s.first_receipt == 0 ? compose<till>(s, opening_of(day, s.sales.currency, s, setup)) : s;
+  return day > s.day && !has_receipts(s) ? compose<till>(s, opening_of(day, s.sales.currency, s, setup)) : s;
 }
 
 void add_open_order(open_orders& s, std::vector<open_order>& list, const open_order& o) {
@@ -77,12 +74,12 @@ void add_open_order(open_orders& s, std::vector<open_order>& list, const open_or
 }
 
 void add_receipt(day_totals& s, const receipt& r) {
-  if (s.first_receipt == 0) s.first_receipt = r.number;
-  s.last_receipt = r.number;
   if (r.is_test()) {
     s.test_payments = s.test_payments.value_or(money{}) + r.amt;
     return;
   }
+  if (s.first_receipt == 0) s.first_receipt = r.number;
+  s.last_receipt = r.number;
   auto of_method = std::ranges::lower_bound(s.by_method, r.method, {}, &method_total::method);
   if (of_method == s.by_method.end() || of_method->method != r.method)
     of_method = s.by_method.insert(of_method, {r.method, zero_like(r.amt), zero_like(r.amt)});
@@ -107,10 +104,15 @@ std::int64_t known_pickup_number(const till& s, const issue_receipt& c) {
 
 }  // namespace
 
+calendar_date current_day(const till& s, const shop_setup& setup, const given& g) {
+  const auto by_clock = business_day(setup, g);
+  return by_clock < s.confirmed_day ? s.day : by_clock;
+}
+
 result<outcome> decide(const till& s, const prepare_till& c, const given& g) {
-  if (s.first_receipt != 0) return nothing();
+  if (has_receipts(s)) return nothing();
   // A new shop may still correct its time zone.
-  if (s.receipts_issued == 0) return record_event(opening_of(business_day(c, g), c.currency, till{}, c));
+  if (s.receipts_issued + s.test_receipts_issued == 0) return record_event(opening_of(business_day(c, g), c.currency, till{}, c));
   return turn_to(opening_of(current_day(s, c, g), c.currency, s, c), s, g);
 }
 
@@ -122,14 +124,14 @@ result<outcome> decide(const till& s, const issue_receipt& c, const given& g) {
   auto o = today.day != s.day || total.currency != s.sales.currency ? turn_to(today, s, g) : nothing();
 
   const bool is_sale = c.order_count > 0;
-  receipt r{.number = s.receipts_issued + 1,
+  receipt r{.number = 1 + (c.payment_mode == payments::payment_mode::test ? s.test_receipts_issued : s.receipts_issued),
             .kind = is_sale ? receipt_kind::sale : receipt_kind::refund,
             .order_id = c.order_id,
             .day = today.day,
             .yyyymm = today.yyyymm,
             .pickup_number = is_sale && !c.is_adjustment ? today.pickups_today + 1 : known_pickup_number(s, c),
             .issued_at = g.now,
-            .local_time = time_in_shop(g),
+            .local_time = time_text_in_shop(g),
             .sold_by = {setup.name, setup.address.value_or(""), setup.tax_id.value_or("")},
             .method = *c.method,
             .payment_mode = c.payment_mode,
@@ -171,10 +173,10 @@ result<outcome> decide(const till& s, const close_day& c, const given& g) {
   if (s.day > today)
     return say.conflict("day", "The till's business day is in the future. Correct it first.",
                         "영업일이 미래 날짜입니다. 먼저 영업일을 바로잡아 주세요.");
-  if (c.day < s.day || (c.day == s.day && s.was_closed && s.first_receipt == 0))
+  if (c.day < s.day || (c.day == s.day && s.was_closed && !has_receipts(s)))
     return say.conflict("day", "This day is closed already.", "이미 마감한 영업일입니다.");
   if (c.day > today) return say.conflict("day", "This day has not begun yet.", "아직 시작하지 않은 영업일입니다.");
-  if (c.day > s.day && s.first_receipt != 0)
+  if (c.day > s.day && has_receipts(s))
     return say.conflict("day", "An earlier day is still open. Close it first.",
                         "마감하지 않은 이전 영업일이 있습니다. 먼저 마감해 주세요.");
   const auto open = opened_on(c.day, s, setup);
@@ -200,7 +202,7 @@ result<outcome> decide(const till& s, const correct_day& c, const given& g) {
 void evolve(till& s, const receipt_issued& e) {
   const auto& r = e.issued;
   add_receipt(s, r);
-  s.receipts_issued = r.number;
+  (r.is_test() ? s.test_receipts_issued : s.receipts_issued) = r.number;
   if (r.kind == receipt_kind::refund || r.is_adjustment) return;
   s.pickups_today = r.pickup_number;
   if (needs_making(r.lines))

@@ -15,8 +15,11 @@ namespace cafe {
 inline constexpr std::uint64_t till_number = 1;
 
 struct receipt_counter {
-  std::int64_t receipts_issued = 0;
-  static field_list fields() { return {field<&receipt_counter::receipts_issued>("receiptsIssued")}; }
+  std::int64_t receipts_issued = 0, test_receipts_issued = 0;
+  static field_list fields() {
+    return {field<&receipt_counter::receipts_issued>("receiptsIssued"),
+            field<&receipt_counter::test_receipts_issued>("testReceiptsIssued")};
+  }
 };
 
 /// What the till needs to return to a day that it left in error.
@@ -109,6 +112,9 @@ struct unlist_open_order : command<"unlist_open_order", order_id> {};
 struct count_drawer : command<"count_drawer", cash_count> {};
 struct close_day : command<"close_day", day_to_close, cash_count, language> {};
 struct correct_day : command<"correct_day", day_correction, language> {};
+
+/// The business day on which money counts now.
+calendar_date current_day(const till&, const shop_setup&, const given&);
 
 result<outcome> decide(const till&, const prepare_till&, const given&);       // no receipt since the last closing → day_opened
 result<outcome> decide(const till&, const issue_receipt&, const given&);      // → receipt_issued, after closing a day that is over

@@ -268,7 +268,7 @@ TEST_CASE("opening hours hold to the minute, also across the end of the week") {
 TEST_CASE("guests have a limited number of unpaid orders, and none reaches the board") {
   test_cafe c(json::object(), {{"guests.unpaidMax", std::int64_t{3}}, {"guests.unpaidPerAddressMax", std::int64_t{2}}});
   const auto orders = [&](std::int32_t network) { return c.node.try_create(milk_for_guest(network)).ok(); };
-  CHECK((orders(1) && orders(1) && !orders(1) && orders(2) && !orders(3)));
+  CHECK((orders(1) && orders(1) && !orders(1) && orders(2) && !orders(2)));
   CHECK(c.get("/drinks")["page"]["totalElements"] == 0);
   CHECK(c.refusal("/orders/1/pay", {{"paymentMethod", "Cash"}, {"amt", 1}}) == "409 amt");
   c.post("/orders/1/pay", {{"paymentMethod", "Terminal"}, {"amt", 2000}});
@@ -283,12 +283,16 @@ TEST_CASE("guests have a limited number of unpaid orders, and none reaches the b
   CHECK((orders(1) && orders(1)));
 }
 
-TEST_CASE("a few addresses cannot take all places for unpaid orders") {
-  test_cafe c(json::object(), {{"guests.unpaidMax", std::int64_t{20}}, {"guests.unpaidPerAddressMax", std::int64_t{5}}});
-  std::vector<int> placed(5);
-  for (std::size_t network = 0; network < placed.size(); ++network)
-    while (c.node.try_create(milk_for_guest(static_cast<std::int32_t>(network)))) ++placed[network];
-  CHECK(placed == std::vector{5, 5, 1, 1, 1});
+TEST_CASE("given a full quota, then the oldest unpaid order of the network with the most yields to a guest elsewhere") {
+  test_cafe c(json::object(), {{"guests.unpaidMax", std::int64_t{5}}});
+  const auto orders = [&](std::int32_t network) { return c.node.try_create(milk_for_guest(network)).ok(); };
+  for (const auto network : {0x200, 0x100, 0x111, 0x122, 0x133}) REQUIRE(orders(network));
+  CHECK_FALSE(orders(0x144));  // a further address of that network
+  CHECK(orders(0x300));
+  CHECK(c.get("/orders/1")["status"] == "AwaitingPayment");
+  CHECK(c.get("/orders/2")["status"] == "OrderCanceled");
+  CHECK((orders(0x400) && orders(0x500) && !orders(0x600)));
+  c.node.verify();
 }
 
 TEST_CASE("only staff can say that an order is paid") {

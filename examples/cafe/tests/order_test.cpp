@@ -5,6 +5,7 @@
 
 #include <crema/payments.hpp>
 #include <crema/testing/given_when_then.hpp>
+#include "examples/cafe/src/drink.hpp"
 #include "examples/cafe/src/system.hpp"
 #include "examples/cafe/tests/samples.hpp"
 
@@ -93,9 +94,11 @@ TEST_CASE("order: a refund's status comes with its own sum, and each change of e
   partly.when(balance(100, 200, 400)).then(changed(refund_state::failed, 400));
 }
 
-TEST_CASE("order: given a valid order, when it is fully refunded, then it is canceled") {
+TEST_CASE("order: given a valid order, when it is fully refunded, then it is canceled unless it is made") {
   CHECK(policy_command_names(declare(), payments::checkout_refunded{}) == std::vector<std::string>{"cancel_refunded_order"});
-  CHECK(only<order_voided>(waiting().followed_by(was_ordered).when(cancel_refunded_order{})).refunded == krw(1000));
+  const auto paid = waiting().followed_by(was_ordered);
+  CHECK(only<order_voided>(paid.with(drink_ordered{}).when(cancel_refunded_order{})).refunded == krw(1000));
+  CHECK(only<order_refunded>(paid.with(made{}).when(cancel_refunded_order{})).refunded == krw(1000));
   waiting().followed_by(closed_as(order_status::expired)).when(cancel_refunded_order{}).then_nothing();
 }
 

@@ -152,7 +152,7 @@ TEST_CASE("paying: provider and receipts agree on what is refunded, wherever tha
   }
   const auto o = node.row<order>(id);
   std::int64_t kept = 0;
-  for (const auto& [number, r] : node.rows<receipt_row>()) kept += r.amt.amount;
+  for (const auto& [number, r] : node.rows<test_receipt_row>()) kept += r.amt.amount;
   CHECK(stripe.refunded[id] == due);
   CHECK(kept == 1000 - due);
   CHECK(o.refund == refund_state::refunded);
@@ -197,6 +197,25 @@ TEST_CASE("paying: the resolution of an open item reaches the till") {
     resolve(payments::item_resolution::accept);
     node.send(id, compose<void_order>(required_reason{"Wrong order"}, language{}));
     CHECK(resolve(payments::item_resolution::offset) == amounts{1000, 1000, 0});
+  }
+  SECTION("a dispute after a void, which is a loss") {
+    node.send(id, compose<void_order>(required_reason{"Wrong order"}, language{}));
+    told.disputes = {{"du_1", 1000, 1000, payments::dispute_status::lost, 1}};
+    CHECK(resolve(payments::item_resolution::accept) == amounts{1000, 1000, 0});
+    CHECK(node.rows<non_sale_row>().at(1).amt.amount == -1000);
+  }
+  SECTION("a payment in another currency") {
+    told.payment_id = "pi_foreign";
+    told.price = {2500, "USD"};
+    CHECK(resolve(payments::item_resolution::accept) == amounts{1000, 0, 0});
+    CHECK((node.rows<non_sale_row>().at(1).amt == told.price && node.rows<closed_day>().empty()));
+  }
+  SECTION("a refund in the dashboard of a drink that is made") {
+    node.send(id, receipt_drink{});
+    node.send(id, finish_drink{});
+    told.refunds = {{.provider_id = "re_9", .amount = 1000, .status = payments::refund_status::succeeded}};
+    CHECK(resolve(payments::item_resolution::accept) == amounts{1000, 1000, 0});
+    CHECK((node.row<drink>(id).status == drink_status::made && node.row<order>(id).status == order_status::ordered));
   }
   SECTION("a payment without an order") {
     told.payment_id = "pi_lost";

@@ -1,4 +1,4 @@
-"""Strangers exceed each budget. Staff at the same address, and guests at another, are still served."""
+"""Strangers use up each budget. Staff at the same address, and guests at another, are still served."""
 
 import hmac
 import json
@@ -38,7 +38,7 @@ def check_that_others_are_served(cafe, budget):
     assert sells(Client(cafe, WIFI, cafe.barista))
     assert Client(cafe, ELSEWHERE, GUEST).ask("POST", "/orders", basket()).status == 201
     assert exceeded_budgets(cafe)[budget] == WIFI
-    assert cafe.get("/actuator/health").json()["status"] == "UP"
+    assert cafe.get("/actuator/health").json()["status"] == "DEGRADED"
 
 
 def count_closed(sockets):
@@ -49,68 +49,90 @@ def count_closed(sockets):
 
 
 def test_silent_connections_displace_only_each_other(serve):
-    cafe = serve({"http.connectionsMax": 40})  # 10 for strangers, so 5 for one address
+    cafe = serve({"http.connectionsMax": 20})  # half of them for strangers
     counter, silent = Client(cafe, WIFI, cafe.barista), []
     assert sells(counter) and not exceeded_budgets(cafe)
     for _ in range(10):
         silent += [socket.create_connection((cafe.host, cafe.port), source_address=(WIFI, 0)) for _ in range(5)]
-        wait_until(lambda: count_closed(silent) == len(silent) - 5, 5)
+        wait_until(lambda: count_closed(silent) == max(len(silent) - 10, 0), 5)
     assert sells(counter)
     check_that_others_are_served(cafe, "connections")
 
 
 def test_unread_responses_are_dropped(serve):
-    cafe = serve(bufferBytes=3_000_000)
+    cafe = serve(memoryBytes=2_500_000)
     cafe.add_pictures(40)
     too_large = Client(cafe, WIFI, GUEST).ask("GET", "/pictures?size=40")
-    assert too_large.status == 429 and b"'size'" in too_large.body
+    assert too_large.status == 400 and json.loads(too_large.body)["field"] == "size"
     readers = [Client(cafe, WIFI, GUEST) for _ in range(5)]
     for reader in readers:
         reader.request("GET", "/pictures?size=30", headers=GUEST)
     wait_until(lambda: count_closed(reader.sock for reader in readers) == 4)
     assert Client(cafe, WIFI, cafe.barista).ask("GET", "/pictures?size=40").status == 200
-    check_that_others_are_served(cafe, "bufferBytes")
+    check_that_others_are_served(cafe, "memoryBytes")
 
 
-def test_a_stranger_gets_smaller_pages(serve):
-    cafe = serve(pageSizeMax=2)
-    cafe.add_pictures(3)
-    for who, rows in [(GUEST, 2), (cafe.barista, 3), (GUEST | {"Accept": "text/csv"}, 3)]:
-        assert Client(cafe, WIFI, who).ask("GET", "/pictures").body.count(b"data:image") == rows
+def test_a_guest_gets_the_whole_menu(serve):
+    cafe = serve()
+    for n in range(119):
+        add_product(cafe, f"tea {n}")
+    assert len(json.loads(Client(cafe, WIFI, GUEST).ask("GET", "/products?size=1000").body)["_embedded"]["products"]) == 120
 
 
 @pytest.mark.parametrize("peer", [WIFI, PROXY])
 def test_unfinished_uploads_count_as_buffers(serve, peer):
-    cafe = serve({"http.trustedProxies": PROXY}, bufferBytes=500_000)
+    cafe = serve({"http.trustedProxies": PROXY}, memoryBytes=500_000)
     senders = [Client(cafe, peer) for _ in range(3)]
     for sender in senders:
         sender.request("POST", "/webhooks/stripe", "{", headers={"Content-Length": 200_000, "X-Forwarded-For": WIFI})
     wait_until(lambda: count_closed(sender.sock for sender in senders) == 2, 5)
-    check_that_others_are_served(cafe, "bufferBytes")
+    check_that_others_are_served(cafe, "memoryBytes")
 
 
-def test_processor_time_runs_out_except_for_probes_and_staff(serve):
-    cafe = serve(processorMsPerSecond=2)
+def test_lists_of_one_address_wait_behind_those_of_others(serve):
+    cafe = serve({"runtime.requestTimeoutMs": 2000})
+    cafe.add_pictures(30)
+    flood = [Client(cafe, WIFI, GUEST) for _ in range(100)]
+    for client in flood:
+        client.connect()
+    for client in flood:
+        client.request("GET", "/pictures?size=30", headers=GUEST | {"Accept-Encoding": "gzip"})
+    assert all(Client(cafe, ELSEWHERE, GUEST).ask("GET", "/products").status == 200 for _ in range(5))
+    assert Client(cafe, WIFI).ask("GET", "/actuator/health/liveness").status == 200
+    last = flood[-1].getresponse()
+    assert last.status == 429 and int(last.headers["Retry-After"]) >= 1
+    check_that_others_are_served(cafe, "processor")
+
+
+def test_an_idle_node_refuses_nobody(serve):
+    cafe = serve()
     stranger = Client(cafe, WIFI)
-    wait_until(lambda: stranger.ask("GET", "/openapi.json").status == 429, 30)  # made on a background thread
-    assert stranger.ask("GET", "/actuator/health/liveness").status == 200
-    assert Client(cafe, WIFI, cafe.barista).ask("GET", "/").status == 200
-    check_that_others_are_served(cafe, "processorMsPerSecond")
+    assert sells(Client(cafe, WIFI, cafe.barista))
+    assert all(stranger.ask("GET", "/openapi.json").status == 200 and Client(cafe, WIFI).ask("GET", "/").status == 200 for _ in range(100))
+    assert not exceeded_budgets(cafe)
 
 
-def test_handshakes_wait_and_those_of_staff_are_free(serve):
-    cafe = serve(handshakesPerSecond=2)
-    assert all(sells(Client(cafe, WIFI, cafe.barista)) for _ in range(30)) and not exceeded_budgets(cafe)
-    wait_until(lambda: Client(cafe, WIFI).ask("GET", "/").status == 200 and exceeded_budgets(cafe), 30)
-    check_that_others_are_served(cafe, "handshakesPerSecond")
+def test_a_proxy_that_is_not_trusted_is_named(serve):
+    cafe = serve()
+    assert Client(cafe, PROXY, GUEST | {"X-Forwarded-For": "203.0.113.1"}).ask("GET", "/products").status == 200
+    assert exceeded_budgets(cafe) == {"trustedProxies": PROXY}
+
+
+def test_strangers_do_not_use_up_the_audit_log(serve):
+    cafe = serve()
+    stranger = Client(cafe, ELSEWHERE)
+    assert {stranger.ask("GET", "/orders").status for _ in range(100)} == {401}
+    assert Client(cafe, WIFI, cafe.barista).ask("GET", "/reversals").status == 403
+    wait_until(lambda: "/reversals" in (cafe.data / "logs/audit.log").read_text())
+    assert (cafe.data / "logs/audit.log").read_text().count(ELSEWHERE) < 70
 
 
 def test_an_unfinished_handshake_is_evicted_and_does_not_delay_a_stop(serve):
-    cafe = serve({"http.drainTimeoutMs": 100, "http.drainIdleMs": 0, "http.requestReadTimeoutMs": 600_000}, connections=2)
+    cafe = serve({"http.drainTimeoutMs": 100, "http.drainIdleMs": 0, "http.requestReadTimeoutMs": 600_000}, memoryBytes=262_144)
     hello, unfinished = ssl.MemoryBIO(), []
     with pytest.raises(ssl.SSLWantReadError):
         cafe.tls.wrap_bio(ssl.MemoryBIO(), hello, server_hostname="localhost").do_handshake()
-    for first_message in [hello.read()] * 2:
+    for first_message in [hello.read()] * 4:
         unfinished.append(socket.create_connection((cafe.host, cafe.port), 30, (WIFI, 0)))
         unfinished[-1].sendall(first_message)
         assert unfinished[-1].recv(1)
@@ -119,12 +141,12 @@ def test_an_unfinished_handshake_is_evicted_and_does_not_delay_a_stop(serve):
 
 
 def test_writes_run_out_except_for_authentic_webhooks(serve, sandbox):
-    cafe = serve(sandbox.settings("stripe"), writesPerMinute=4)
+    cafe = serve(sandbox.settings("stripe"), writesPerMinute=5)  # two were spent on sign-ins
     guest = Client(cafe, WIFI, GUEST | WAIT)
-    answers = [guest.ask("POST", "/orders", basket()) for _ in range(3)]
-    assert [answer.status for answer in answers] == [201, 201, 429]
-    assert b"http.budget.writesPerMinute" in answers[2].body and answers[2].headers["Retry-After"]
-    assert guest.ask("GET", "/orders/1").status == 200 and len(sandbox.payments()) == 2
+    answers = [guest.ask("POST", "/orders", basket()) for _ in range(4)]
+    assert [answer.status for answer in answers] == [201, 201, 201, 429]
+    assert b"http.budget.writesPerMinute" in answers[3].body and int(answers[3].headers["Retry-After"]) > 10
+    assert guest.ask("GET", "/orders/1").status == 200 and len(sandbox.payments()) == 3
 
     page = json.loads(answers[0].body)["paymentUrl"]
     returned = Client(cafe, WIFI).ask("GET", sandbox.pay(page, returns=False).headers["Location"].removeprefix(cafe.base))
@@ -146,19 +168,21 @@ def test_a_basket_that_cannot_be_paid_online_records_nothing(serve, sandbox):
 
 
 def test_behind_a_proxy_open_requests_count_for_the_forwarded_address(serve):
-    cafe = serve({"http.trustedProxies": PROXY, "http.eventStreamsMax": 1}, connections=4)
-    senders = [("2001:db8::1", GUEST), ("2001:db8::2", GUEST), ("2001:db8::3", GUEST), ("192.0.2.1", GUEST), ("2001:db8::1", cafe.barista)]
+    cafe = serve({"http.trustedProxies": PROXY, "http.eventStreamsMax": 1}, memoryBytes=262_144)  # for three connections
+    senders = [*((f"2001:db8::{n}", GUEST) for n in range(4)), ("192.0.2.1", GUEST), ("2001:db8::1", cafe.barista)]
     streams = [Client(cafe, PROXY, who | {"X-Forwarded-For": address}).begin("GET", STREAM) for address, who in senders]
-    assert [stream.status for stream in streams] == [200, 200, 429, 200, 200]
+    assert [stream.status for stream in streams] == [200, 200, 200, 429, 200, 200]
     add_product(cafe, "tea")
-    assert any(b'"tea"' in line for line in streams[0])
+    assert any(b'"tea"' in line for line in streams[-2])
 
 
 def test_forty_guests_on_the_staffs_wifi_order_after_fifty_addresses_filled_the_quota(serve):
     cafe = serve({"guests.unpaidMax": 50})
     assert sells(Client(cafe, WIFI, cafe.barista))
-    orders = [Client(cafe, f"127.0.4.{n}", GUEST).ask("POST", "/orders", basket()).status for n in range(1, 52)]
-    assert orders == [201] * 50 + [409]
+    orders = [Client(cafe, f"127.0.4.{n}", GUEST).ask("POST", "/orders", basket()).status for n in range(1, 51)]
+    assert orders == [201] * 50
+    assert Client(cafe, "127.9.0.1", GUEST).ask("POST", "/orders", basket()).status == 201
+    wait_until(lambda: len(all_events(cafe, type="OrderClosed")) == 1, what="an order that yields")
     phones = [[Client(cafe, WIFI, GUEST) for _ in range(6)] for _ in range(40)]  # a browser opens six connections
     assert all(connection.ask("GET", "/products").status == 200 for phone in phones for connection in phone)
     assert all(phone[0].ask("POST", "/orders", basket()).status == 201 for phone in phones)

@@ -62,7 +62,7 @@ def test_open_items_are_no_damage_and_are_resolved_in_three_shards(paying_node, 
         for item in items:
             resolution = {"kind": item["kind"], "amount": item["amount"], "resolution": "Accept"}
             assert shop.node.post(f"/{item['collection']}/{item['number']}/resolve", json=resolution).ok
-        wait_until(lambda: len(all_rows(shop.node, "receipts")) == 9 and not shop.open_items(), what="a receipt for each payment's item")
+        wait_until(lambda: len(all_rows(shop.node, "testReceipts")) == 9 and not shop.open_items(), what="a receipt for each payment's item")
         books_balance(shop.node)
     finally:
         cluster.end()

@@ -26,7 +26,7 @@ def payment_url(node, number):
 
 def operate(node, *arguments):
     done = run(*arguments, "--url", node.base, "--token", node.settings.get("http.managementToken", "none"), binary=CAFE)
-    assert done.returncode == 0, done.stderr
+    assert done.returncode == (1 if done.stdout.startswith("DEGRADED") else 0), done.stderr
     return done.stdout
 
 

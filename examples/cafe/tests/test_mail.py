@@ -113,7 +113,7 @@ def test_forgotten_guests_are_in_no_file_and_no_answer_and_get_no_mail(post_offi
     sell_to_a_guest(node, basket(), email="leonora@example.com", note="nut allergy")
     sell_to_a_guest(node, basket(), email="Nobody.Kimberly@example.com", note="no sugar")
     sell(node, basket(), email="nobody.kimberly@example.com", phoneNumber="01098765432", note="for Kimberly")
-    sell_to_a_guest(node, basket(), email="waldemar@example.com", note="no sugar")
+    sell_to_a_guest(node, basket(), {"Crema-Guest-Key": "5f" * 16}, email="waldemar@example.com", note="no sugar")
     wait_until(lambda: len(box.mails) == 3 and node.get("/actuator/deadletters").json(), what="three e-mails and a dead letter")
     receipts = all_rows(node.restart(), "receipts")
     assert all("data.mdb, unpacked" in files_with(node.data, text) for text in theirs)

@@ -45,7 +45,7 @@ def advance_clock(shop, **by):
 def expect_items(shop, *expected):
     """The till and these items, given as (kind, amount), add up to the provider's net. The books are green exactly if there is none."""
     def observed():
-        till = sum(r["amt"]["amount"] for _, r in all_rows(shop.node, "receipts") if r["paymentMethod"] == "Provider")
+        till = sum(r["amt"]["amount"] for _, r in all_rows(shop.node, "testReceipts") if r["paymentMethod"] == "Provider")
         items = shop.open_items()
         explained = till + sum(item["amount"]["amount"] for item in items if item["collection"] == "checkouts")
         seen[:] = (sorted((item["kind"], item["amount"]["amount"]) for item in items), shop.sandbox.ledger()["net"] - explained,
@@ -59,7 +59,7 @@ def expect_items(shop, *expected):
 
 
 def receipts(shop):
-    return [(r["kind"], r["paymentMethod"], r["amt"]["amount"]) for _, r in all_rows(shop.node, "receipts")]
+    return [(r["kind"], r["paymentMethod"], r["amt"]["amount"]) for _, r in all_rows(shop.node, "testReceipts")]
 
 
 def test_a_lost_dispute_is_recorded_with_its_deadline_and_nothing_is_owed(shop):
@@ -201,3 +201,31 @@ def test_a_payment_that_the_provider_lacks_has_altered_or_has_alone_is_an_item(s
     sandbox.post("/sandbox/payments", json={"provider": provider, "reference": "invoice", "amount": 7000})
     shop.reconcile()
     expect_items(shop, ("MissingPayment", -100), ("MissingPayment", -1000), ("UnmatchedPayment", 7000))
+
+
+def test_a_payment_for_an_order_that_a_restore_has_lost_is_an_item_at_once(shop, sandbox, restore):
+    shop.paid_order(9000)
+    _, page = shop.order(5000)
+    restore("CheckoutPaid")
+    wait_until(lambda: [run["status"] for _, run in all_rows(shop.node, "reconciliations")] == ["Completed"], what="the comparison")
+    sandbox.pay(page, returns=False)
+    expect_items(shop, ("UnmatchedPayment", 5000))
+    assert [run["run"] for _, run in all_rows(shop.node, "reconciliations")] == [1]
+
+
+def test_books_are_not_balanced_while_the_list_cannot_be_read(shop, sandbox):
+    def reconciliation():
+        return shop.node.get("/actuator/health", headers=shop.node.as_manager).json()["components"]["duties"]["details"]["reconciliation"]
+
+    shop.paid_order()
+    shop.reconcile()
+    sandbox.faults(refuseKeys=True)
+    assert shop.node.post("/reconciliations", json={}).ok
+    wait_until(lambda: "401" in reconciliation().get("lastError", ""), what="Stripe's words")
+    advance_clock(shop, minutes=61)
+    wait_until(lambda: reconciliation()["status"] == "DEGRADED", what="the deadline")
+    books = run("books", "--url", shop.node.base, binary=CAFE)
+    assert books.returncode == 1 and "'reconciliation' is overdue" in books.stdout
+    sandbox.faults()
+    shop.reconcile()
+    expect_items(shop)

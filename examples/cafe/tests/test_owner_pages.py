@@ -140,7 +140,7 @@ def test_a_phone_shows_what_a_tap_has_done(make_node, visit):
 def test_the_owner_is_told_when_guests_are_limited(make_node, visit, check_accessibility):
     node = make_node({"http.budget.writesPerMinute": 2, "guests.unpaidPerAddressMax": 1})
     order = open_cafe(node)
-    assert [node.post("/orders", json=order, headers=GUEST).status_code for _ in range(2)] == [201, 429]
+    assert [node.post("/orders", json=order, headers=GUEST).status_code for _ in range(3)] == [201, 409, 429]
     page = visit(node, "day")
     warning = page.get_by_role("region", name="Some guests may be unable to order online")
     expect(warning.get_by_role("paragraph")).to_contain_text(["too much traffic", "limit of unpaid orders"])
@@ -154,6 +154,9 @@ def test_the_owner_has_a_guest_forgotten(make_node, visit, check_accessibility):
     page.get_by_label("E-mail address").fill("Kim@example.com")
     staff.button(page, "Continue").tap()
     expect(page.get_by_text("This cannot be undone.")).to_be_visible()
+    with page.expect_download() as download:
+        staff.button(page, "Save a copy").tap()
+    assert "for Kim" in download.value.path().read_text()
     staff.button(page, "Forget this person").tap()
     expect(page.get_by_role("cell", name="Forgotten")).to_be_visible(timeout=30_000)
     check_accessibility(page)

@@ -16,7 +16,7 @@ def test_an_order_is_paid_then_voided_and_refunded(paying_node, sandbox, provide
     answer = node.post("/orders", json=open_cafe(node) | {"phoneNumber": phone}, headers=WAIT)
     assert (answer.status_code, answer.json()["status"]) == (201, "AwaitingPayment")
     number = id_of(answer.headers["Location"])
-    assert total(node, "receipts") == total(node, "drinks") == 0
+    assert total(node, "testReceipts") == total(node, "drinks") == 0
     sandbox.pay(answer.json()["paymentUrl"])
     drink_of(node, number)
     paid = node.get(f"/orders/{number}").json()

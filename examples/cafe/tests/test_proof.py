@@ -197,7 +197,7 @@ def differences(shop):
     found += [f"order {number} has no checkout" for number in orders.keys() - checkouts.keys()]
     found += [f"order {number} is lost or changed" for number, amount in shop.amounts.items() if orders.get(number, {}).get("amt") != won(amount)]
     found += [f"{reference} belongs to no order: {theirs}" for reference, theirs in unexplained.items() if theirs["net"]]
-    if (sales := sum(receipt["amt"]["amount"] for receipt in shop.rows("receipts").values())) != kept:
+    if (sales := sum(receipt["amt"]["amount"] for receipt in shop.rows("testReceipts").values())) != kept:
         found.append(f"sales are {sales}, and the orders that stand are worth {kept}")
     return found
 

@@ -29,7 +29,7 @@ def test_each_role_lists_only_what_it_needs(roles):
     everything = node.get("/profile").json()["_links"].keys() - {"self"} | {"dailySales/search/sum"}
     listed = {role: {name for name in everything if node.get(f"/{name}", headers=own).ok} for role, own in headers.items()}
     assert listed == {"guest": MENU, "customer": MENU, "display": {"shops", "pickups"},
-                      "barista": MENU | {"orders", "drinks", "pickups", "receipts"}, "manager": everything}
+                      "barista": MENU | {"orders", "drinks", "pickups", "receipts", "testReceipts"}, "manager": everything}
 
 
 def test_staff_take_money_and_only_managers_give_it_back_or_set_prices(roles):

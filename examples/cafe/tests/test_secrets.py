@@ -7,6 +7,7 @@ import pytest
 
 from cafe import open_cafe
 from crema import CAFE, run, wait_until
+from erasure import unpack
 from paying_shop import PayingShop, quick
 from sandbox import STRIPE_KEY, STRIPE_WEBHOOK_SECRET, TOSS_KEY
 
@@ -43,10 +44,10 @@ def test_no_secret_is_stored_logged_or_shown(make_node, sandbox, tmp_path, provi
     assert b"KeyFile" in shown["explain"]
     assert run("backup", tmp_path / "backup", "--url", node.base, binary=CAFE).returncode == 0
     node.kill9()
-    files = [node.output, *node.data.rglob("*"), *(tmp_path / "backup").rglob("*")]
+    files = [node.output, *node.data.rglob("*"), unpack(tmp_path / "backup", tmp_path / "unpacked") / "data.mdb"]
     shown.update({file: file.read_bytes() for file in files if file.is_file()})
     # The journal is compressed. The request that waits in the outbox is not, and shows that this search can find a header.
-    assert any(b"Idempotency-Key" in content for where, content in shown.items() if str(where).startswith(str(tmp_path / "backup")))
+    assert any(b"Idempotency-Key" in content for where, content in shown.items() if str(where).startswith(str(tmp_path / "unpacked")))
     assert [(where, secret) for where, content in shown.items() for secret in SECRETS if secret.encode() in content] == []
 
 

@@ -25,6 +25,12 @@ def paid_event(reference, session="cs_1"):
     return json.dumps({"type": "checkout.session.completed", "data": {"object": paid}}, indent=3).encode()
 
 
+def expired_event(reference):
+    event = json.loads(paid_event(reference))
+    event["data"]["object"].update(status="expired", payment_status="unpaid")
+    return json.dumps(event).encode()
+
+
 def event_of(node, number):
     checkout = node.get(f"/checkouts/{number}").json()
     return paid_event(checkout["reference"], checkout["sessionId"])
@@ -81,12 +87,14 @@ def test_without_its_secret_a_webhook_gets_503(make_node):
     assert counted(node) == {"unavailable": 1}
 
 
-def test_money_without_an_order_is_a_dead_letter_and_disturbs_nothing(make_node, sandbox, tmp_path):
+def test_a_webhook_without_an_order_is_an_item_or_a_dead_letter_and_disturbs_nothing(make_node, sandbox, tmp_path):
     node = make_node({**sandbox.settings("stripe"), **ONLY_WEBHOOKS})
     shop = PayingShop(node, sandbox)
     first, _ = shop.order()
     for number in (2**62, 1000):
-        assert send(node, paid_event(f"{number}-{'0' * 32}")).status_code == 200
+        for event in (expired_event(f"{number}-{'0' * 32}"), paid_event(f"{number}-{'0' * 32}", f"cs_{number}")):
+            assert send(node, event).status_code == 200
+    wait_until(lambda: [item["kind"] for item in shop.open_items()] == 2 * ["UnmatchedPayment"], what="an item for each payment")
     dropped, kept = node.get("/actuator/deadletters").json()
     assert kept["error"] == "There is no checkout 1000."
     assert node.post(f"/actuator/deadletters/drop?id={dropped['id']}", json={}).json()["done"] == 1
@@ -125,8 +133,11 @@ def test_any_node_of_a_cluster_takes_webhooks_and_waits_for_results(tmp_path, sa
             event = event_of(receiver, number)
             assert answered(lambda: send(receiver, event)).status_code == 200  # Stripe retries after 503 too
             PayingShop(reader, sandbox).wait_for(f"/orders/{number}", status="Ordered")
-        assert send(nodes[0], paid_event(f"9000-{'0' * 32}")).status_code == send(nodes[0], paid_event(f"9001-{'0' * 32}")).status_code == 200
-        assert len(from_all_shards(nodes[1], "/actuator/deadletters").json()) == 2
+        for number in range(9000, 9003):  # one in each shard
+            for event in (expired_event(f"{number}-{'0' * 32}"), paid_event(f"{number}-{'0' * 32}", f"cs_{number}")):
+                assert send(nodes[0], event).status_code == 200
+        assert len(from_all_shards(nodes[1], "/actuator/deadletters").json()) == 3
+        wait_until(lambda: len(PayingShop(nodes[2], sandbox).open_items()) == 3, what="an item for each payment")
     finally:
         cluster.end()
 

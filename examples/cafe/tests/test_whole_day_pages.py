@@ -225,8 +225,9 @@ def sums_of(sales):
 def check_receipts(cafe):
     """Returns the tax on the receipts of real money."""
     expected = [(sale.number, sale.pickup, sale.method, amount) for sale in cafe.sales for amount in (price_of(sale.lines), -price_of(sale.refunded)) if amount]
-    receipts = [row for _, row in all_rows(cafe.site, "receipts")]
-    assert sorted(r["receiptNumber"] for r in receipts) == list(range(1, len(expected) + 1))
+    real, of_tests = ([row for _, row in all_rows(cafe.site, name)] for name in ("receipts", "testReceipts"))
+    assert all(sorted(r["receiptNumber"] for r in series) == list(range(1, len(series) + 1)) for series in (real, of_tests))
+    receipts = real + of_tests
     assert sorted((r["orderId"], r["pickupNumber"], r["paymentMethod"], r["amt"]["amount"]) for r in receipts) == sorted(expected)
     assert {r["day"] for r in receipts} == {str(cafe.day)}
     assert len({datetime.datetime.fromisoformat(r["issuedAt"]).astimezone(SEOUL).date() for r in receipts}) == 2

@@ -163,6 +163,7 @@ std::map<std::uint64_t, std::int64_t> online_receipts(const testing::system_data
   std::map<std::uint64_t, std::int64_t> by_order;
   for (const auto& [id, r] : end.rows<receipt_row>())
     if (r.method == payment_method::provider) by_order[static_cast<std::uint64_t>(r.order_id)] += r.amt.amount;
+  for (const auto& [id, n] : end.rows<non_sale_row>()) by_order[static_cast<std::uint64_t>(n.order_id)] += n.amt.amount;
   return by_order;
 }
 

@@ -7,7 +7,7 @@ namespace domain {
 
 struct customer {
   std::string email;
-  static field_list fields() { return {field<&customer::email>("email").mandatory().length(3, 254).is_personal()}; }
+  static field_list fields() { return {field<&customer::email>("email").mandatory().length(3, 254).is_personal().identifies_person()}; }
 };
 struct terms {
   std::int64_t plan_id = 0;

@@ -12,7 +12,7 @@ using namespace crema;
 
 struct customer {
   std::string customer;
-  static field_list fields() { return {field<&customer::customer>("buyer").stored_as("customer").mandatory().length(1, 80)}; }
+  static field_list fields() { return {field<&customer::customer>("buyer").stored_as("customer").mandatory().length(1, 80).is_personal()}; }
 };
 struct seats {
   std::vector<std::string> seats;

@@ -94,7 +94,7 @@ TEST_CASE("guests: a malformed key is rejected only where a grant names guests")
 
 TEST_CASE("guests: the hidden parts come from the request and never from its body") {
   setup s;
-  s.r.network = guest_network::count + 7;
+  s.r.network = {{http::client_id::strangers, 16, 16, 5, 7}};
   const auto made = *s.create(her_key).command.as<begin_visit>();
   CHECK(made.guest_digest == identity::digest_of(her_key));
   CHECK(made.guest_network == 7);
@@ -125,7 +125,7 @@ TEST_CASE("guests: an idempotency key belongs to one guest on any network") {
   s.r.has_idempotency_key = true;
   s.r.idempotency_key = "once";
   const auto first = s.create(her_key).idempotency.value();
-  ++s.r.network;
+  ++s.r.network.groups.back();
   const auto again = s.create(her_key).idempotency.value();
   CHECK((first.key == again.key && first.fingerprint == again.fingerprint));
   CHECK(s.create(other_key).idempotency.value().key != first.key);

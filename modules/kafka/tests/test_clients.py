@@ -1,14 +1,16 @@
 """Real Kafka clients consume in groups, while nodes and members are stopped and killed."""
 
+import json
 import shutil
 import subprocess
 
 import pytest
 from confluent_kafka.admin import AdminClient
 
-from cluster import Cluster
+from cluster import Cluster, place_with_key
 from crema import REPOSITORY, Node, free_port, nothing_under_way, order_body, run, wait_until
 from kafka_clients import SOURCES, address_of, java, listening
+from microservices import Microservices
 from samples import Sample
 from topics import committed_of, event_lines, group_of, order
 from wrk import wrk
@@ -127,6 +129,31 @@ def test_a_reader_survives_the_loss_of_any_node(make_cluster, make_readers, clie
         read_all(readers, cluster.followers()[0])
         lost.start()
         cluster.wait_for_members(cluster.nodes)
+
+
+def test_the_events_of_running_microservices_are_read_while_one_is_down(tmp_path, make_consumer):
+    system = Microservices(tmp_path)
+    for node in system.nodes.values():
+        node.settings |= listening()
+    try:
+        door = system.start().gateway
+        order(door, 1)
+        system.nodes["drink"].kill9()
+        wait_until(lambda: system.down() == {"drink"}, what="the gateway misses drink")
+        place_with_key(door)
+        consumer, seen = make_consumer(door), []
+
+        def has_read(kind, count):
+            seen.extend(message for message in consumer.consume(100, 0.05) if not message.error())
+            return sum(json.loads(message.value())["eventType"] == kind for message in seen) == count
+
+        consumer.subscribe(["cafeteria"])
+        wait_until(lambda: has_read("Ordered", 2), 30, "both orders")
+        assert not any(partition.error for partition in consumer.commit(asynchronous=False))
+        system.nodes["drink"].start()
+        wait_until(lambda: has_read("DrinkOrdered", 2), 30, "both drinks")
+    finally:
+        system.end()
 
 
 def test_a_dead_node_stays_a_replica_and_is_not_in_sync(make_cluster):

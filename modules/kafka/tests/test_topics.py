@@ -1,5 +1,6 @@
 """Topic contents, authorization, and the limits of the Kafka listener."""
 
+import http.client
 import json
 import select
 import signal
@@ -11,6 +12,7 @@ from confluent_kafka import OFFSET_END, KafkaError, KafkaException, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from crema import REPOSITORY, nothing_under_way, order_body, run, wait_until
+from erasure import SMALL_FILES, answers_with, files_with
 from kafka_clients import address_of, listening
 from people import People
 from samples import Sample
@@ -316,3 +318,48 @@ def test_in_a_cooperative_rebalance_a_member_gives_up_only_what_moves(make_node,
     second.subscribe(["cafeteria.order"])
     wait_until(lambda: first.poll(0) is second.poll(0) is None and len(second.assignment()) == 4, 30)
     assert sorted(p.partition for p in revoked) == sorted(p.partition for p in second.assignment())
+
+
+def test_strangers_do_not_keep_consumers_out(make_node, tmp_path):
+    machines = tmp_path / "machines.json"
+    key = run("key", machines, "billing", "--role", "manager").stdout.strip()
+    node = make_node({**listening(), "security.machinesFile": machines, "kafka.connectionsMax": 1, "http.connectionsMax": 10})
+    silent = [Wire(node) for _ in range(20)]
+    assert silent[0].receive() is None
+    assert Wire(node).sign_in(key).fetch("cafeteria")[0] == 0
+
+
+def test_nothing_that_a_forgotten_customer_sent_is_in_any_file_or_leaves_by_any_way(make_node, make_consumer, tmp_path):
+    people, phone, address = People(tmp_path), "01098765432", "127.0.7.77"
+    manager, operator = people.token("manager"), people.token("operator")
+    node = make_node({**listening(), **SMALL_FILES, **people.settings, "kafka.joinDelayMs": 0})
+    node.session.headers["Authorization"] = f"Bearer {manager}"
+    hers = {"Authorization": f"Bearer {people.token('customer', sub='kim@example.com', phoneNumber=phone)}", "User-Agent": "HerPhone/1",
+            "Content-Type": "application/json"}
+    her_connection = http.client.HTTPConnection(node.host, node.port, source_address=(address, 0))
+    for spelling in (phone, "+82 10-9876-5432"):
+        her_connection.request("POST", "/orders", json.dumps(order_body(spelling)), hers)
+        assert b"orders" in her_connection.getresponse().read()
+    sent = ["98765432", "9876-5432", "kim@example.com", "HerPhone", address]
+
+    def consumed(group):
+        events = wait_until(lambda: (lines := list(event_lines(node))) and sum(b"PaymentApproved" in line for line in lines) >= 2 and lines)
+        consumer = make_consumer(node, group_id=group, security_protocol="SASL_PLAINTEXT", sasl_mechanism="PLAIN", sasl_username="-", sasl_password=manager)
+        consumer.assign(partitions("cafeteria"))
+        batches = b""
+        while receipt := (batch := node.get("/events", params={"group": f"{group}-http"})).headers.get("Crema-Receipt"):
+            batches += batch.content
+            assert node.post("/events/acknowledgements", json={"group": f"{group}-http", "receipt": receipt}).ok
+        return b"".join(message.value() for message in take(consumer, len(events))).decode(), batches.decode()
+
+    assert all(phone in way and "kim@example.com" in way for way in consumed("before"))
+    assert run("forget", "order/1", "--url", node.base, "--token", operator).returncode == 0
+    wait_until(lambda: len(list(event_lines(node, type="PersonForgotten"))) == 7, what="the events for consumers")
+    ways = consumed("after")
+    assert all("PersonForgotten" in way for way in ways)
+    assert [text for text in sent if any(text in way for way in ways)] == []
+    assert not answers_with(node, *sent)
+    node.session.headers["Authorization"] = f"Bearer {operator}"
+    assert not [text for text in sent if text in node.get("/actuator/traces").text]
+    node.stop()
+    assert not files_with(node.data, *sent)

@@ -22,10 +22,14 @@ export interface Item extends Numbered {
     | "RefundDue"
     | "RefundHeld"
     | "PayoutDifference"
-    | "OtherMovement";
+    | "OtherMovement"
+    | "RefundStalled"
+    | "FailedPayout"
+    | "UnreadableMovement";
   /** The provider's amount less ours. */
   readonly amount: Money;
   readonly resolutions: readonly Resolution[];
+  readonly explanation: string;
   readonly providerId: string;
   readonly mode: Mode;
 }
@@ -38,7 +42,7 @@ function describe({ kind, amount }: Item): string {
 }
 
 function wordingOf({ collection, kind }: Item, resolution: Resolution) {
-  if (collection === "accountMovements") return "Acknowledge";
+  if (collection === "accountMovements" || kind === "RefundStalled") return "Acknowledge";
   return resolution === "Refund" && kind === "RefundHeld" ? "RefundAnyway" : resolution;
 }
 
@@ -51,7 +55,7 @@ export function OpenItem({ item, host, onSent }: { item: Item; host: Host; onSen
   return (
     <li class="row">
       <div>
-        {describe(item)} <TestBadge mode={mode} />
+        {describe(item)} {item.explanation && <q>{item.explanation}</q>} <TestBadge mode={mode} />
         <Subject number={number} providerId={providerId} host={host} />
       </div>
       {resolutions.map(resolution => (

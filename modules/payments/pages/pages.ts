@@ -10,11 +10,8 @@ export const booksInKorean = {
   "Each open item has been resolved.": "미결 항목은 모두 처리되었습니다.",
   "Each payout equals its parts, and each other movement has been accepted.":
     "정산금은 내역의 합계와 일치하고, 그 밖의 변동은 모두 확인되었습니다.",
-  "The last reconciliation has not failed.": "마지막 대사가 실패하지 않았습니다.",
   "The takings of each payment equal the provider's net.": "결제마다 매출이 결제사의 순액과 일치합니다.",
   closed: "처리",
-  failed: "실패",
-  recovered: "복구",
   opened: "발생",
   provider: "결제사",
   takings: "매출",

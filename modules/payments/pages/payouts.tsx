@@ -20,6 +20,7 @@ interface Payout extends Numbered {
   readonly createdAt: string;
   readonly mode: Mode;
   readonly amount: Money;
+  readonly hasFailed: boolean;
   /** Null while the provider has not itemized it. */
   readonly breakdown: Readonly<Record<(typeof parts)[number][0], number>> | null;
 }
@@ -29,6 +30,9 @@ const columnOf = ([part, sign]: (typeof parts)[number]): Column<Payout> => ({
   class: "number",
   cell: ({ amount, breakdown }) => (breakdown ? money({ ...amount, amount: sign * breakdown[part] || 0 }) : "–"), // not -0
 });
+
+const paidOut = ({ amount, hasFailed }: Payout) =>
+  hasFailed ? <b class="bad">{say("payoutFailed")}</b> : <b>{money(amount)}</b>;
 
 export function Payouts({ host }: { host: Host }) {
   const { data } = useLoaded("/accountMovements?kind=Payout&sort=createdAt,desc&size=7", {
@@ -51,7 +55,7 @@ export function Payouts({ host }: { host: Host }) {
         columns={[
           { title: say("date"), cell: date },
           ...parts.map(columnOf),
-          { title: say("paidOut"), class: "number", cell: ({ amount }) => <b>{money(amount)}</b> },
+          { title: say("paidOut"), class: "number", cell: paidOut },
         ]}
       />
     </details>

@@ -17,6 +17,7 @@ import "./provider_book.css";
 interface Run extends Numbered {
   readonly status: "Running" | "Completed" | "Failed";
   readonly beganAt: string;
+  readonly comparedUntil: string | null;
   readonly reason: string;
 }
 
@@ -34,6 +35,9 @@ function Comparison({ openItems, host }: { openItems: number | undefined; host: 
         </h2>
         <small class={run?.status === "Failed" ? "bad" : ""}>
           {run && say(run.status, { time: exactTime(parseTime(run.beganAt), host.timeZone), reason: run.reason })}
+          {run?.status !== "Completed" &&
+            run?.comparedUntil &&
+            ` ${say("lastCompared", { time: exactTime(parseTime(run.comparedUntil), host.timeZone) })}`}
           {!run && data !== undefined && say("neverCompared")}
         </small>
       </div>

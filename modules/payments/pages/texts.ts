@@ -7,6 +7,7 @@ export const say = texts({
   Running: ["Comparing with the provider…", "결제사와 대사하는 중…"],
   Completed: ["Compared with the provider on {time}.", "마지막 대사: {time}"],
   Failed: ["The comparison of {time} failed: {reason}", "대사에 실패했습니다 ({time}): {reason}"],
+  lastCompared: ["The last complete comparison was on {time}.", "마지막으로 완료된 대사: {time}"],
   openItems: ["Open items", "미결 항목"],
   openCount: ["{count} to resolve", "미결 {count}건"],
   noneOpen: ["No open items", "미결 항목 없음"],
@@ -42,6 +43,12 @@ export const say = texts({
   OtherMovement: [
     "The provider has changed your balance by {signed}, outside any payment.",
     "결제와 관계없이 결제사 잔액이 바뀌었습니다: {signed}",
+  ],
+  RefundStalled: ["A refund is stuck at the provider.", "환불이 결제사에서 멈춰 있습니다."],
+  FailedPayout: ["A payout of {amt} did not reach your bank.", "정산금 {amt} 입금에 실패했습니다."],
+  UnreadableMovement: [
+    "A movement could not be read. Check it at the provider.",
+    "읽을 수 없는 거래가 있습니다. 결제사에서 확인해 주세요.",
   ],
   disputeReversed: ["The bank has returned {amt} after a dispute.", "이의 제기가 끝나 카드사가 {amt} 돌려주었습니다."],
   refundReversed: [
@@ -87,5 +94,6 @@ export const say = texts({
   refunds: ["Refunds", "환불"],
   fees: ["Fees", "수수료"],
   other: ["Other", "기타"],
+  payoutFailed: ["Failed", "실패"],
   paidOut: ["Paid out", "지급액"],
 });

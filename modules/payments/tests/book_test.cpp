@@ -249,6 +249,10 @@ struct random_history {
       if (e.as<checkout_refunded>() != nullptr) of_order = 0;
     auto explained = of_order + c.adjusted();
     REQUIRE(c.difference("provider-net") == explained - net());
+    std::int64_t loss = 0;
+    for (const auto& e : c.events)
+      if (const auto* const a = e.as<takings_adjusted>()) loss += a->loss;
+    REQUIRE(loss == std::min<std::int64_t>(0, explained - c.s.waived));  // so no sale is negative
     for (const auto& item : c.s.open_items) explained += item.amount.amount;
     REQUIRE(explained == net());
   }
@@ -305,24 +309,86 @@ TEST_CASE("account movement: a payout that cannot be listed keeps its book from 
 
 TEST_CASE("account movement: a fee is no item, and an unknown movement is one") {
   running<account_movement> m;
-  const auto kind = GENERATE(movement_kind::fee, movement_kind::other);
+  const auto kind = GENERATE(movement_kind::fee, movement_kind::reserve, movement_kind::other, movement_kind::unreadable);
   m.tell(compose<note_movement>(provider{"stripe"}, mode{}, movement{kind, "txn_1", "", {}, {-5, "EUR"}}));
-  CHECK(m.difference("provider-account") == (kind == movement_kind::other ? 1 : 0));
+  CHECK(m.difference("provider-account") == (kind == movement_kind::other || kind == movement_kind::unreadable ? 1 : 0));
   m.settings["payment.mode"] = "live";
   m.tell(audit_movement{});
   CHECK(m.difference("provider-account") == 0);
 }
 
-TEST_CASE("reconciliation: after failed runs, the book differs until one completes") {
-  running<reconciliation> r;
-  r.tell(reconcile{});
-  for (const std::int64_t number : {1, 2}) {
-    r.tell(stripe_dispute_came);
-    CHECK(r.tell(compose<note_list_failed>(run{number}, reason{})) == "ReconciliationFailed ReconciliationBegan list_movements");
-    CHECK(r.difference("provider-list") == 1);
+TEST_CASE("account movement: a payout that fails is an item with the provider's words, whichever of its movements comes first") {
+  running<account_movement> m;
+  movement payout{movement_kind::payout, "po_1", "payout", {}, {700, "EUR"}, true};
+  const auto paid = compose<note_movement>(provider{"stripe"}, mode{}, payout);
+  payout.has_failed = true;
+  payout.explanation = "account_closed";
+  if (GENERATE(true, false)) m.tell(paid);
+  m.tell(compose<note_movement>(paid, payout));
+  CHECK(m.tell(paid) + m.tell(compose<note_payout_page>(paid, breakdown{payout_breakdown{}}, cursor{})) == "");
+  CHECK(m.s.open_items == std::vector<open_item>{{item_kind::failed_payout, {700, "EUR"}, {how::accept}, "account_closed"}});
+}
+
+TEST_CASE("account movement: a payout that is not itemized after a week is an item") {
+  running<account_movement> m;
+  m.tell(compose<note_movement>(provider{"stripe"}, mode{}, movement{movement_kind::payout, "po_1", "", m.now, {700, "EUR"}, true}));
+  const auto late_ms = GENERATE(0, 1);
+  m.now.ms += 7 * day_ms + late_ms;
+  m.tell(note_payout_unlisted{});
+  CHECK(m.difference("provider-account") == late_ms);
+}
+
+TEST_CASE("book: a request that the provider has carried out twice is two refunds") {
+  auto c = paid_one();
+  c.order_returns(1500);
+  REQUIRE(amount_sent(c) == 1500);
+  auto told = c.about_refund(from::list, c.s.refunds.at(0), refund_status::succeeded, "re_1");
+  if (GENERATE(true, false)) c.hear(told);
+  told.refunds.push_back(told.refunds.at(0));
+  told.refunds.back().provider_id = "re_2";
+  c.hear(told);
+  CHECK(c.hear(told).empty());
+  CHECK(c.items() == "ProviderRefund -1500");
+}
+
+TEST_CASE("book: a stalled refund is an item until it moves, or a manager has seen it") {
+  auto c = paid_one();
+  c.order_returns(1500);
+  c.answer_check();
+  auto told = c.about_refund(from::refund, c.s.refunds.at(0), refund_status::pending, "re_1");
+  c.hear(told);
+  told.refunds.at(0).stall_reason = "insufficient_funds";
+  c.hear(told);
+  CHECK(c.s.open_items.at(0).explanation == "insufficient_funds");
+  GENERATE(true, false) ? c.resolve(item_kind::refund_stalled, how::accept)
+                        : c.hear(c.about_refund(from::fetch, {.amount = 1500}, refund_status::succeeded, "re_1"));
+  CHECK(c.is_green());
+}
+
+TEST_CASE("checkout: after an error of a confirm it confirms again, and in the end fails but keeps watching") {
+  auto c = open_one("toss");
+  CHECK(c.hear(from::fetch, is::authorized) == "PaymentConfirmRequested confirm_payment_session");
+  for (std::int64_t n = 1; n <= confirms_max; ++n) {
+    CHECK(c.hear(from::confirm, is::authorized) == "PaymentConfirmFailed");
+    CHECK(c.tell(repeat_confirm{}) == (n < confirms_max ? "confirm_payment_session" : "CheckoutExpiryBegan close_payment_session"));
   }
+  c.hear(from::close, is::authorized);
+  CHECK((c.s.status == checkout_status::failed && c.s.failure == payment_failure::unavailable));
+  CHECK(c.hear(from::close, is::paid).starts_with("CheckoutPaidLate RefundRequested"));
+}
+
+TEST_CASE("reconciliation: a run that replaces another one keeps its deadline, and a failure is overdue until a run completes") {
+  running<reconciliation> r;
+  const auto first = r.now;
+  r.tell(reconcile{});
+  r.now.ms += day_ms;
+  r.tell(reconcile{});
+  CHECK(r.s.due_at == timestamp{first.ms + run_ms_max});
+  r.tell(stripe_dispute_came);
+  CHECK(r.tell(compose<note_list_failed>(run{2}, reason{"HTTP 403"})) == "ReconciliationFailed ReconciliationBegan list_movements");
+  CHECK((r.s.due_at == r.now && r.s.last_error == "HTTP 403" && !r.s.compared_until));
   r.tell(compose<note_page>(run{3}, entries{}, cursor{}));
-  CHECK(r.difference("provider-list") == 0);
+  CHECK((!r.s.due_at && r.s.last_error.empty() && r.s.compared_until == r.now));
 }
 
 TEST_CASE("reconciliation: after a change of provider, a dispute lists the old one, and each continues where it was") {

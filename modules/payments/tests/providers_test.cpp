@@ -297,6 +297,54 @@ TEST_CASE("stripe: a dispute's movements tell what is withdrawn, in the payment'
   CHECK(read("appeal_needs_response", {transaction("dispute", -300)}) == "NeedsResponse 4500");
   CHECK(read("something_new", {transaction("dispute", -300)}) == "UnderReview 4500");
   CHECK(read("won", {transaction("dispute", -300), transaction("dispute_reversal", 290)}) == "Won 0");
+  CHECK(read("lost", {transaction("dispute", -300), transaction("dispute_reversal", 100)}) == "Lost 3000");
+  const auto at_rate = [](int amount, double rate) { return changed(transaction("dispute", amount), {{"exchange_rate", rate}}); };
+  CHECK(read("under_review", {at_rate(-315, 0.07), at_rate(270, 0.06)}) == "UnderReview 0");
+  CHECK(read("lost", {at_rate(-315, 0.07), at_rate(90, 0.06)}) == "Lost 3000");
+}
+
+note_page page_of(const std::vector<json>& transactions) {
+  return testing::as<note_page>(exchange<list_movements>("stripe").read(200, stripe_list(transactions)).result);
+}
+
+TEST_CASE("stripe: a transaction belongs to a payment only if its source names it, whatever its label") {
+  const auto listed_with = [](const json& named, const char* category) {
+    const auto refund = changed(changed(stripe_refund, {{"object", "refund"}, {"payment_intent", stripe_intent}}), named);
+    return page_of({transaction(category, 100, 0, refund)});
+  };
+  CHECK(listed_with({{"failure_balance_transaction", "txn_1"}}, "adjustment").entries.size() == 1);
+  CHECK(listed_with({{"balance_transaction", "txn_0"}}, "refund").others.at(0).kind == movement_kind::other);
+}
+
+TEST_CASE("stripe: a failed payout has Stripe's words, and a minimum balance is routine") {
+  const json payout{{"id", "po_1"}, {"status", "failed"}, {"failure_code", "account_closed"}, {"failure_message", "It is closed."}};
+  const auto others = page_of({transaction("payout_failure", 170, 0, payout), transaction("payout", -170, 0, payout),
+                               transaction("payout_minimum_balance_hold", -50)})
+                          .others;
+  for (const auto& m : {others.at(0), others.at(1)})
+    CHECK((m.provider_id == "po_1" && m.amount.amount == 170 && m.has_failed && m.explanation == "account_closed: It is closed."));
+  CHECK(others.at(2).kind == movement_kind::reserve);
+}
+
+TEST_CASE("payments: an entry that cannot be read is reported, and the others count") {
+  const auto page = page_of({transaction("charge", 300, 0, {{"payment_intent", changed(stripe_intent, {{"amount_received", "all"}})}}),
+                             transaction("charge", 300, 0, {{"payment_intent", stripe_intent}})});
+  CHECK(page.entries.size() == 1);
+  CHECK((page.others.at(0).kind == movement_kind::unreadable && page.others.at(0).amount == money{300, "EUR"}));
+  CHECK_THAT(page.others.at(0).explanation, Contains("amount_received"));
+
+  const std::vector<json> at_toss{{{"transactionKey", "t1"}, {"status", "SOMETHING_NEW"}}};
+  CHECK(testing::as<note_page>(exchange<list_movements>("toss").read(200, at_toss).result).others.at(0).kind == movement_kind::unreadable);
+}
+
+TEST_CASE("stripe: a refund without a status is pending, and one that needs a person says why") {
+  const auto read = [](const json& patch) {
+    return told_in(exchange<fetch_refunds>("stripe").read(200, stripe_list({changed(stripe_refund, patch)}))).refunds.at(0);
+  };
+  CHECK(read({{"status", nullptr}}).status == refund_status::pending);
+  CHECK(read({{"pending_reason", "processing"}}).stall_reason.empty());
+  CHECK(read({{"pending_reason", "insufficient_funds"}}).stall_reason == "insufficient_funds");
+  CHECK(read({{"status", "requires_action"}}).stall_reason == "requires_action");
 }
 
 TEST_CASE("stripe: a listed payment gets the checkout's session only if it came from that") {
@@ -339,6 +387,8 @@ TEST_CASE("toss: the settlements of a day that is over are one payout") {
   CHECK(testing::as<note_payout_page>(exchange<list_payout>("toss").read(200, std::vector<json>(page_size, sale)).result).cursor == "2");
   const auto page = testing::as<note_payout_page>(exchange<list_payout>("toss").read(200, all).result);
   CHECK((page.amount.amount == 2900 && page.breakdown.value().total() == 2900 && page.breakdown->refunds == 1500));
+  const std::vector<json> as_in_the_guide{changed(sale, {{"fee", nullptr}, {"fees", {{{"fee", 100}}, {{"fee", 50}}}}})};
+  CHECK(testing::as<note_payout_page>(exchange<list_payout>("toss").read(200, as_in_the_guide).result).breakdown.value().fees == 150);
 }
 
 TEST_CASE("toss: a confirm has the stored amount, and its code tells the result") {
@@ -346,10 +396,10 @@ TEST_CASE("toss: a confirm has the stored amount, and its code tells the result"
   CHECK(json::parse(x.request().body) == json{{"paymentKey", "pk_1"}, {"orderId", own_reference}, {"amount", 4500}});
   const std::tuple<unsigned, const char*, verdict> rows[] = {{403, "REJECT_CARD_COMPANY", verdict::failed},
                                                              {400, "ALREADY_PROCESSED_PAYMENT", verdict::look_up},
-                                                             {400, "PROVIDER_ERROR", verdict::look_up},
-                                                             {403, "FORBIDDEN_CONSECUTIVE_REQUEST", verdict::look_up},
+                                                             {400, "PROVIDER_ERROR", verdict::unknown},
+                                                             {403, "FORBIDDEN_CONSECUTIVE_REQUEST", verdict::unknown},
                                                              {404, "NOT_FOUND_PAYMENT_SESSION", verdict::failed},
-                                                             {500, "UNKNOWN_PAYMENT_ERROR", verdict::look_up},
+                                                             {500, "UNKNOWN_PAYMENT_ERROR", verdict::unknown},
                                                              {400, "", verdict::look_up},
                                                              {409, "IDEMPOTENT_REQUEST_PROCESSING", verdict::retry},
                                                              {400, "INVALID_API_KEY", verdict::unauthorized},

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "storage/write_set.hpp"
+
 namespace crema::storage {
 
 class commit_buffer {
@@ -18,6 +20,7 @@ class commit_buffer {
   /// Log indexes. The buffer has the commits after `start`, up to `end`.
   struct range {
     std::uint64_t start = 0, end = 0;
+    std::uint64_t last_change = 0;  ///< later commits are only a cluster's housekeeping, which a restore does not need
   };
 
   /// Counted for each commit: its pointer, control block and string, and the allocator's headers and padding.
@@ -29,13 +32,15 @@ class commit_buffer {
   void restart(std::uint64_t index) {
     const std::lock_guard lock(mutex_);
     while (!commits_.empty()) drop_oldest();
-    start_ = index;
+    start_ = last_change_ = index;
   }
   /// Adds the next commit.
   void add(std::string_view changes) {
     auto copy = std::make_shared<const std::string>(changes);
+    const bool is_change = changes_data(changes);
     const std::lock_guard lock(mutex_);
     commits_.push_back(std::move(copy));
+    if (is_change) last_change_ = start_ + commits_.size();
     for (bytes_ += changes.size() + overhead_bytes; bytes_ > bytes_max_;) drop_oldest();
   }
   void drop_before(std::uint64_t index) {
@@ -45,7 +50,7 @@ class commit_buffer {
 
   range held() const {
     const std::lock_guard lock(mutex_);
-    return {start_, start_ + commits_.size()};
+    return {start_, start_ + commits_.size(), last_change_};
   }
   /// The commits after `index`, until they have `bytes`. Nothing: the index is outside held().
   std::optional<write_sets> after(std::uint64_t index, std::uint64_t bytes) const {
@@ -58,6 +63,14 @@ class commit_buffer {
   }
 
  private:
+  static bool changes_data(std::string_view changes) {
+    if (!changes.empty() && (static_cast<std::uint8_t>(changes.front()) & ~erased_flag) != static_cast<std::uint8_t>(table::applied))
+      return true;
+    bool found = false;
+    visit_changes(changes, [&](const change& c) { found = found || c.where != table::applied; });
+    return found;
+  }
+
   void drop_oldest() {
     bytes_ -= commits_.front()->size() + overhead_bytes;
     commits_.pop_front();
@@ -67,7 +80,7 @@ class commit_buffer {
   const std::uint64_t bytes_max_;
   mutable std::mutex mutex_;
   std::deque<std::shared_ptr<const std::string>> commits_;
-  std::uint64_t start_ = 0, bytes_ = 0;
+  std::uint64_t start_ = 0, last_change_ = 0, bytes_ = 0;
 };
 
 }  // namespace crema::storage

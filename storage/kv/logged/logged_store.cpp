@@ -51,6 +51,7 @@ class ageing_cursor final : public cursor {
   bool seek_before(std::string_view key) override { return age_.check(), at_->seek_before(key); }
   std::string_view key() const override { return at_->key(); }
   std::string_view value() const override { return at_->value(); }
+  void stop_at(std::string_view end) override { at_->stop_at(end); }
 
  private:
   const std::unique_ptr<cursor> at_;
@@ -354,7 +355,6 @@ class logged_store final : public replica_store {
       throw;
     }
     write_purge_mark(directory, purged);
-    purger_.note_backup(directory);
   }
 
   // Retained log segments are deleted when the state needs their space.

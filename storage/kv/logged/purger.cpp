@@ -73,18 +73,6 @@ void purger::stop() {
   if (loop_) loop_->stop();
 }
 
-// A backup must also succeed when the node's own disk is full.
-void purger::note_backup(const fs::path& backup) const try {
-  const auto is_inside = [&](const fs::path& leftover) { return backup == leftover || backup.parent_path() == leftover; };
-  if (options_.directory.empty() || std::ranges::any_of(options_.leftovers, is_inside)) return;
-  register_backup(options_.directory, backup);
-  const auto lines = read_lines(std::ifstream(options_.directory / erasure_list_file_name));  // a purge may have overtaken the copy
-  if (!lines.empty()) add_lines(backup / erasure_list_file_name, lines);
-} catch (const storage_error& e) {
-  if (e.code() != storage_errc::full) throw;
-  options_.on_error(e.what());
-}
-
 void purger::poll() noexcept try {
   const std::lock_guard lock(mutex_);
   if (options_.directory.empty() || is_working_ || requested_purge(*of_.whole.read()) <= purged_) return;

@@ -58,7 +58,6 @@ class purger {
   /// Starts or continues a requested purge. Call it periodically.
   void poll() noexcept;
   std::uint64_t purged() const noexcept { return purged_; }
-  void note_backup(const std::filesystem::path& backup) const;
   /// No call of poll() may follow.
   void stop();
 

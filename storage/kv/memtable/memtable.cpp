@@ -65,6 +65,7 @@ class merged_cursor final : public cursor {
   }
   std::string_view key() const override { return key_; }
   std::string_view value() const override { return here_ != nullptr ? *here_->value() : below_.at->value(); }
+  void stop_at(std::string_view end) override { end_ = end; }
 
  private:
   enum class place : std::uint8_t { before_first, on_entry, at_end };
@@ -98,6 +99,7 @@ class merged_cursor final : public cursor {
       if (!is_below && here_ == nullptr) break;
       if (is_below) here_ = nullptr;
       key_ = is_below ? below_.key() : here_->key();
+      if (end_ && key_ >= *end_) break;
       if (is_below || here_->value()) {  // the state's value is not read: a step over a damaged one goes on
         place_ = place::on_entry;
         return true;
@@ -113,6 +115,7 @@ class merged_cursor final : public cursor {
   state_walk below_;
   const memtable_walk* here_ = nullptr;  // the one that has the entry; null: below_
   std::string key_;
+  std::optional<std::string> end_;
   place place_ = place::before_first;
   way way_ = way::up;
 };

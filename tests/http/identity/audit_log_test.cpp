@@ -18,7 +18,7 @@ struct audited {
   const std::filesystem::path file = directory.path / "audit.log";
 
   void note(int count, unsigned status = 200, std::int64_t at_ms = 1000) const {
-    audit_log log(file);
+    audit_log log(file, [](const audit_entry&) { return true; });
     for (int i = 0; i < count; ++i) REQUIRE(log.note({at_ms, "kim", "10.0.0.1", "POST", "/actuator/x", status, ""}));
   }
   std::vector<std::string> lines() const {
@@ -84,7 +84,7 @@ TEST_CASE("audit: given a crash in the middle of a line, then the next run conti
 
 TEST_CASE("audit: given a flood of denials, then some are only counted, but changes to the node are always logged") {
   const audited a;
-  audit_log log(a.file);
+  audit_log log(a.file, [left = 60](const audit_entry& e) mutable { return left-- > 0 || e.at_ms > 60'000; });
   const auto note = [&](unsigned status, std::int64_t at_ms) { REQUIRE(log.note({at_ms, "", "10.0.0.1", "GET", "/orders", status, ""})); };
   for (int i = 0; i < 100; ++i) note(i % 2 == 0 ? 401 : 405, 1000);
   CHECK(a.lines().size() == 60);

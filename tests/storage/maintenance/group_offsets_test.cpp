@@ -129,7 +129,7 @@ TEST_CASE("group offsets: given a backup with shards at different positions, the
   put_note(*three[0], std::string(next_sequence_key()), number_key(118));  // before the last cup, which is in shard 1
   restore_report report;
   CHECK(unread(restored(three, 3, {}, &report), of_cups).empty());
-  CHECK_THAT(to_text(report), Catch::Contains(" events that were recorded after the last moment that all shards have"));
+  CHECK_THAT(to_text(report), Catch::Contains(" events that were recorded after the last moment at which the shards agree"));
 }
 
 TEST_CASE("restore: what is not kept is listed") {

@@ -1,4 +1,3 @@
-// A backup of several shards is checked against its manifest.
 #include "storage/maintenance/shard_set.hpp"
 
 #include <catch2/catch.hpp>
@@ -31,15 +30,14 @@ struct backed_up {
   tests::temporary_directory scratch;
   const fs::path data = scratch.path / "data", backup = scratch.path / "backup";
 
-  explicit backed_up(std::uint64_t cups_made, std::uint64_t history = the_history) {
+  explicit backed_up(std::uint64_t cups_made) {
     const auto one = make_memory_store();
     hand h(*one);
     for (std::uint64_t id = 1; id <= cups_made; ++id) h.write(hand::step(cups, id, {made("010", 1)}));
     std::vector<std::unique_ptr<store>> three;
     for (std::size_t s = 0; s < 3; ++s) three.push_back(open_node_store(data / name_of_shard(s), small_store(false)));
-    restore(*one, data_target(three), the_system(), history, {}, quiet);
+    restore(*one, data_target(three), the_system(), the_history, {}, quiet);
     for (std::size_t s = 0; s < 3; ++s) three[s]->copy_to(backup / name_of_shard(s), {});
-    write_manifest(backup, small_store(true));
   }
 };
 
@@ -63,25 +61,11 @@ TEST_CASE("shard set: given a backup or a node's directory that lacks any one sh
   CHECK_THROWS_WITH(check_all(b.backup / "shard-1"), Contains("is shard 1 of 3; give a directory that has all"));
 }
 
-TEST_CASE("shard set: given a backup with a shard of another moment or another history, then it is refused") {
-  const backed_up b(6), earlier(5), foreign(6, 4711);
-  for (const auto* const other : {&earlier, &foreign}) {
-    fs::remove_all(b.backup / "shard-1");
-    fs::rename(other->backup / "shard-1", b.backup / "shard-1");
-    CHECK_THROWS_WITH(check_all(b.backup), Contains("shard-1 is from another backup"));
-  }
-}
-
-TEST_CASE("shard set: given a backup with a shard too many, shards that were exchanged, or no manifest, then it is refused") {
+TEST_CASE("shard set: given a shard in the place of another, then it is refused") {
   const backed_up b(6);
-  fs::copy(b.backup / "shard-0", b.backup / "shard-3");
-  CHECK_THROWS_WITH(check_all(b.backup), Contains("shard-3 is not in the manifest"));
   fs::remove_all(b.backup / "shard-1");
-  fs::rename(b.backup / "shard-3", b.backup / "shard-1");
+  fs::copy(b.backup / "shard-0", b.backup / "shard-1");
   CHECK_THROWS_WITH(check_all(b.backup), Contains("is shard 0 of 3, not 1 of 3"));
-  fs::remove(b.backup / manifest_file_name);
-  CHECK_THROWS_WITH(check_all(b.backup), Contains("its manifest is missing"));
-  CHECK_THROWS_WITH(write_manifest(b.backup, small_store(true)), Contains("is shard 0 of 3, not 1 of 3"));
 }
 
 }  // namespace crema::shard_set_test

@@ -18,6 +18,7 @@ export function agreementOf({ books }: Pick<CountedBooks, "books">): VerdictProp
   const count = (status: string) => books.filter(book => book.status === status).length;
   const [broken, pending, all] = [count("broken"), count("pending"), books.length];
   if (broken > 0) return { tone: "bad", text: say("someBroken", { count: broken, all }) };
+  if (books.some(book => book.overdue)) return { tone: "busy", text: say("notCompared") };
   if (pending > 0) return { tone: "busy", text: say("somePending", { count: pending, all }) };
   return { tone: "good", text: say("allAgree") };
 }
@@ -59,7 +60,8 @@ function Balance({ left, right, status }: Book) {
 
 const tones = { balanced: "good", pending: "busy", broken: "bad" } as const;
 
-function stateOf({ status, open, broken }: Book): string {
+function stateOf({ status, open, broken, overdue }: Book): string {
+  if (overdue && status === "pending") return say("notCompared");
   if (status === "balanced") return say("agrees");
   return status === "broken" ? say("broken", { count: number(broken) }) : say("pending", { count: number(open) });
 }
@@ -115,6 +117,12 @@ function BookCard({ book, at }: { book: Book; at: Date }) {
       <p class="state">
         <Badge tone={tones[book.status]}>{stateOf(book)}</Badge>
       </p>
+      {book.comparedUntil && (
+        <p class="muted">
+          {say("comparedUntil")} <Time at={book.comparedUntil} />
+        </p>
+      )}
+      {book.overdue && <p class="busy">{book.overdue}</p>}
       <Differences book={book} at={at} />
     </li>
   );

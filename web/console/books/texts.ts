@@ -20,6 +20,8 @@ export const say = texts({
   agrees: ["balanced", "일치"],
   pending: ["{count} pending", "{count}건 진행 중"],
   broken: ["{count} unbalanced", "{count}건 불일치"],
+  comparedUntil: ["Compared with outside records up to", "외부 기록과 대사한 시점:"],
+  notCompared: ["The comparison with outside records is overdue", "외부 기록과의 대사가 늦어지고 있습니다"],
   underWay: ["pending", "진행 중"],
   where: ["Where", "대상"],
   since: ["Since", "발생"],

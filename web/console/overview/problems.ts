@@ -51,8 +51,11 @@ function meaningOf(components: Components): Readonly<Record<string, Wrong | unde
   };
 }
 
+const ofBudget = ([name, address]: [string, string]) =>
+  busy(say(name === "trustedProxies" ? "untrustedProxy" : "overBudget", { name, address }), "settings");
+
 function ofComponents(components: Components): Wrong[] {
-  const { storage, notifications, viewCopy, clock, backup, certificates, cluster, threads } = components;
+  const { storage, notifications, duties, clock, certificates, cluster, threads } = components;
   const meanings = meaningOf(components);
   const found = Object.entries(components)
     .filter(([name]) => name !== "builds") // each context names its own
@@ -66,11 +69,9 @@ function ofComponents(components: Components): Wrong[] {
   const receivers = notifications?.failingReceivers ?? 0;
   if (receivers > 0) found.push(busy(say("receiversFail", { count: number(receivers) }), "stuck"));
   if (clock?.machineOffsetMs || clock?.recordsAheadMs) found.push(busy(say("wrongClock"), "settings"));
-  for (const [name, address] of Object.entries(components.budgets?.details ?? {}))
-    found.push(busy(say("overBudget", { name, address }), "settings"));
-  if (viewCopy?.connected === false) found.push(busy(say("viewsNotCopied"), "settings"));
+  found.push(...Object.entries(components.budgets?.details ?? {}).map(ofBudget));
   const expiring = cluster ? [] : (certificates?.problems ?? []); // a cluster lists those of all its nodes
-  return [...found, ...[...expiring, ...(backup?.problems ?? [])].map(text => busy(text, "settings"))];
+  return [...found, ...[...expiring, ...(duties?.problems ?? [])].map(text => busy(text, "settings"))];
 }
 
 function ofCluster(cluster: Components["cluster"]): Wrong[] {

@@ -107,12 +107,12 @@ export const say = texts({
     "알림을 받지 못하는 수신자: {count}명. 다시 시도하고 있습니다.",
   ],
   overBudget: [
-    "{address} has exceeded its share of http.budget.{name}.",
-    "{address} 주소가 http.budget.{name} 한도를 초과했습니다.",
+    "The budget {name} is used up, and {address} was refused because it uses most.",
+    "{name} 한도가 소진되어, 가장 많이 사용한 {address} 주소를 거부했습니다.",
   ],
-  viewsNotCopied: [
-    "Copying views to PostgreSQL failed, and is retried. The node's log has the cause.",
-    "지금은 뷰를 PostgreSQL로 복사하지 못하고 있습니다. 이유는 노드의 로그에 있으며, 다시 시도하고 있습니다.",
+  untrustedProxy: [
+    "All clients of the proxy {address} count as one. If it is yours, add it to http.trustedProxies.",
+    "프록시 {address}의 모든 클라이언트가 하나로 계산됩니다. 직접 운영하는 프록시라면 http.trustedProxies에 추가하세요.",
   ],
   down: ["{name} is DOWN.", "{name} 상태가 DOWN입니다."],
   contextStopped: [

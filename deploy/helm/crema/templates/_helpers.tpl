@@ -51,6 +51,9 @@ securityContext:
 
 {{- define "crema.pod" -}}
 automountServiceAccountToken: false
+{{- with .Values.serviceAccountName }}
+serviceAccountName: {{ . }}
+{{- end }}
 # Otherwise Kubernetes sets CREMA_PORT and others for the Services here, which look like settings.
 enableServiceLinks: false
 {{- with .Values.image.pullSecrets }}

@@ -7,6 +7,7 @@
 // A command that has these parts gets them from the HTTP API, never from the request's body.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -22,13 +23,16 @@ struct guest_digest {
 
   std::optional<std::string> guest_digest{};  ///< null: the request had no key
 
-  static field_list fields() { return {field<&guest_digest::guest_digest>(field_name).hide()}; }
+  static field_list fields() { return {field<&guest_digest::guest_digest>(field_name).hide().identifies_person()}; }
 };
 
 /// For limits: requests from one address (IPv6: one /64) have the same number. Many addresses share each, so it identifies nobody.
+/// Addresses of one network have the same leading bits.
 struct guest_network {
   static constexpr std::string_view field_name = "guestNetwork";
   static constexpr std::int32_t count = 4096;
+  /// `guest_network >> shift` is the same within a provider, a site, a household and an address.
+  static constexpr std::array<int, 4> shifts{8, 4, 2, 0};
   static constexpr std::int32_t on_site = count;  ///< any address that staff have used recently
 
   std::int32_t guest_network = 0;  ///< below `count`, or `on_site`

@@ -79,7 +79,7 @@ struct refund_balance_changed : event<"RefundBalanceChanged", refund_balance> {}
 
 // A checkout without an order records the following events, too. Its number is 2^48 or more, and is no order's.
 
-/// The takings have changed by a manager's decision. A system that keeps accounts enters the amount.
+/// The takings have changed by a manager's decision. A system that keeps accounts enters the amount. That is 0 if only `loss` has changed.
 struct takings_adjusted : event<"TakingsAdjusted", adjustment, status<checkout_status>, mode, payment_id> {};
 /// For books: by how much the balance has changed, for any cause but checkout_paid.
 struct balance_changed : event<"PaymentBalanceChanged", payment_balance, status<checkout_status>> {};

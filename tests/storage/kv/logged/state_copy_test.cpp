@@ -11,7 +11,9 @@
 #include "storage/backup/backup_writer.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
+#include "storage/backup/end_marker.hpp"
 #include "storage/backup/interruptible_store.hpp"
+#include "storage/backup/retrying_store.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
@@ -78,17 +80,33 @@ struct bed {
 struct watched_store final : object_store {
   explicit watched_store(const fs::path& root) : below(root, 0) {}
   void put(const std::string& key, std::string bytes) override {
+    ++requests;
+    if (key.ends_with(end_marker)) return below.put(key, std::move(bytes));
     CHECK(written.insert(key).second);
     below.put(key, std::move(bytes));
     if (failures-- > 0) throw std::runtime_error("no answer");
   }
-  std::string get(const std::string& key) override { return below.get(key); }
-  std::vector<std::string> list(const std::string& folder, const std::string& after) override { return below.list(folder, after); }
-  void remove(const std::string& key) override { below.remove(key); }
+  std::string get(const std::string& key) override {
+    ++requests;
+    if (gets_left-- == 0) throw std::runtime_error("no answer");
+    return below.get(key);
+  }
+  std::vector<std::string> list(const std::string& folder, const std::string& after) override {
+    ++requests;
+    auto keys = below.list(folder, after);
+    std::erase_if(keys, is_unlisted);
+    return keys;
+  }
+  void remove(const std::string& key) override {
+    if (refuses_removal) throw store_refusal("denied");
+    below.remove(key);
+  }
 
   directory_store below;
   std::set<std::string> written;
-  int failures = 0;
+  int failures = 0, requests = 0, gets_left = -1;
+  bool refuses_removal = false;
+  std::function<bool(const std::string&)> is_unlisted = [](const std::string&) { return false; };
 };
 
 // A store with a continuous backup, which has its first base backup. Time advances by 1 ms with each use.
@@ -121,8 +139,17 @@ struct backed_up : bed {
     lead(directory);
   }
   void lead(const fs::path& directory) {
-    writer.emplace(backup_writer::parts{objects, "", history_of(*live), 0, *live, *options.log.recent_commits, directory, options,
-                                        [this] { return ++ids; }, ++writers});
+    writer.emplace(backup_writer::parts{objects,
+                                        "",
+                                        history_of(*live),
+                                        0,
+                                        *live,
+                                        *options.log.recent_commits,
+                                        directory,
+                                        options,
+                                        [this] { return ++ids; },
+                                        ++writers,
+                                        {3, [] { return 0; }, [](auto, const auto&) {}}});
   }
   bool send(int commits) {
     commit(*live, commits);
@@ -135,7 +162,8 @@ struct backed_up : bed {
   }
   rows restored(std::optional<timestamp> needed = {}) {
     fs::remove_all(copy);
-    until = static_cast<std::uint64_t>(download_backup(objects, copy, small_store(), needed).until.ms);
+    const auto found = download_backup(objects, find_backup(objects).value(), copy, {small_store(), needed, above.path / "cache"});
+    until = static_cast<std::uint64_t>(found.until().ms);
     return all_of(*open_state_store(copy, small_store()));
   }
   void remove_writer(std::string_view id) {
@@ -143,8 +171,14 @@ struct backed_up : bed {
       if (key.find(id) != std::string::npos) objects.remove(key);
   }
   bool is_complete() { return restored() == all_of(*live); }
-  std::string newest(const std::string& folder) { return std::ranges::max(objects.list("0000000000000001/shard-0/" + folder, {})); }
-  std::size_t bases() { return objects.list("0000000000000001/shard-0/bases/", {}).size(); }
+  std::vector<std::string> keys_in(const std::string& folder) {
+    auto keys = objects.list("0000000000000001/shard-0/" + folder, {});
+    std::erase_if(keys, [](const std::string& key) { return key.ends_with(end_marker); });
+    return keys;
+  }
+  std::string newest(const std::string& folder) { return std::ranges::max(keys_in(folder)); }
+  std::size_t batches() { return keys_in("commits/").size(); }
+  std::size_t bases() { return keys_in("bases/").size(); }
 
   const fs::path place = above.path / "place";
   watched_store objects{place};
@@ -314,7 +348,7 @@ TEST_CASE("continuous backup: a part of a backlog does not claim the time at whi
   CHECK(b.until == b.now);
 }
 
-TEST_CASE("continuous backup: a failed part is sent again, and the next writer removes a failed base backup before it writes") {
+TEST_CASE("continuous backup: a failed part is sent again, and the next writer removes a failed base backup without writing") {
   backed_up b;
   b.objects.failures = 2;
   b.take_base();
@@ -323,30 +357,110 @@ TEST_CASE("continuous backup: a failed part is sent again, and the next writer r
   CHECK_THROWS(b.writer->send_base(b.now, {}));
   fs::copy(b.place / b.newest("bases/"), b.place / (b.newest("bases/") + ".new"));
   b.lead(b.data);
-  CHECK(b.writer->expire(b.now + 5, 1h) == b.now);
+  CHECK(b.writer->expire(b.now + 3'599'999, 2h) == b.now);
+  CHECK(b.bases() > kept);  // it is complete, so its writer might still name it
+  CHECK(b.writer->expire(b.now + 3'600'000, 2h) == b.now);
   CHECK(b.bases() == kept);
   CHECK(b.is_complete());
 }
 
-TEST_CASE("continuous backup: an idle writer advances the restorable time, and notices an emptied store") {
+TEST_CASE("continuous backup: housekeeping is sent once an hour, or by the last call") {
   backed_up b;
   b.now += backup_writer::check_interval.count();
   CHECK(b.send(0));
+  const auto sent_at = b.now - backup_writer::check_interval.count() - 1;
+  b.put(table::applied, "comparison", "1");
+  b.objects.requests = 0;
+  CHECK(b.writer->send_commits(sent_at + backup_writer::idle_interval.count() - 1));
+  CHECK(b.objects.requests == 0);
+  const bool is_last = GENERATE(false, true);
+  CHECK(b.writer->send_commits(sent_at + backup_writer::idle_interval.count() - (is_last ? 1 : 0), is_last));
+  CHECK(b.objects.requests == 1);
+  b.start(b.data);
+  CHECK(b.send(1));
   CHECK(b.is_complete());
-  CHECK(b.until == b.now);
-  fs::remove_all(b.place / history_of(*b.live));
+}
+
+TEST_CASE("continuous backup: a writer notices that the store does not list what it has accepted") {
+  backed_up b;
+  const auto hidden = b.newest(GENERATE("commits/", "bases/"));
+  b.objects.is_unlisted = [&](const std::string& key) { return key == hidden; };
   b.now += backup_writer::check_interval.count();
   CHECK_FALSE(b.send(0));
-  CHECK_FALSE(b.writer->expire(b.now, 1h));
+  CHECK(b.writer->has_lost_objects());
   b.take_base();
+  CHECK_FALSE(b.writer->has_lost_objects());
   CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: a listing that is cut short is refused, and the commits are still sent") {
+  backed_up b;
+  const auto last_listed = b.newest("commits/");
+  b.send(1);
+  const auto omitted = GENERATE(as<std::string>(), "", "commits/");  // all that follows, or only the rest of its folder
+  b.objects.is_unlisted = [&](const std::string& key) { return key > last_listed && key.find(omitted) != std::string::npos; };
+  CHECK_THROWS_WITH(b.restored(), Contains("lists only a part"));
+  b.now += backup_writer::check_interval.count();
+  CHECK_THROWS_WITH(b.send(1), Contains("lists only a part"));
+  CHECK_THROWS_WITH(b.writer->expire(b.now, 0s), Contains("lists only a part"));
+  b.objects.is_unlisted = [](const std::string&) { return false; };
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: small batches are merged, so a restore needs few of them") {
+  constexpr int batches = 1200;
+  backed_up b;
+  for (int i = 0; i < batches; ++i, b.now += 1000) REQUIRE(b.send(1));
+  b.objects.requests = 0;
+  CHECK(b.is_complete());
+  CHECK(std::cmp_less(b.objects.requests, 2 * backup_writer::merged_batches));
+
+  b.objects.refuses_removal = true;
+  CHECK(b.writer->expire(b.now, 1h));
+  CHECK(b.writer->is_append_only());
+  CHECK(b.batches() > batches);
+  b.objects.refuses_removal = false;
+  CHECK(b.writer->expire(b.now, 1h));
+  CHECK(b.batches() < 4 * backup_writer::merged_batches);
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: a download outlasts errors, or the next one resumes") {
+  backed_up b;
+  for (int i = 0; i < 10; ++i) b.send(1);
+  b.objects.gets_left = 8;
+  SECTION("resumes") {
+    CHECK_THROWS_WITH(b.restored(), "no answer");
+    b.objects.gets_left = 5;
+    CHECK(b.is_complete());
+  }
+  SECTION("outlasts") {
+    int pauses = 0;
+    retrying_store patient(b.objects, {2, [] { return 0; }, [&](auto, const auto&) { ++pauses; }});
+    download_backup(patient, find_backup(patient).value(), b.copy, {small_store(), {}, b.above.path / "cache"});
+    CHECK_THROWS_AS(patient.get("absent"), store_refusal);
+    CHECK(pauses == 1);
+  }
+}
+
+TEST_CASE("continuous backup: a conflict does not hide the time before it") {
+  backed_up b;
+  const auto agreed = bed::all_of(*b.live);
+  const timestamp then{static_cast<std::int64_t>(b.now)};
+  cloned_node clone(b);
+  CHECK(clone.writer->send_commits(b.now));
+  b.send(2);
+  clone.commit(*clone.live, 3);
+  clone.writer->send_commits(++b.now);
+  CHECK_THROWS_WITH(b.restored(timestamp{then.ms + 1}), Contains("restore what they agree on with --to 1970-01-01T00:00:01"));
+  CHECK(b.restored(then) == agreed);
 }
 
 TEST_CASE("continuous backup: a new history replaces its ancestor once it has a base backup, and removes it after the retention") {
   backed_up b;
   b.begin_next_history();
   b.writer->expire(b.now, 0s);
-  CHECK_THROWS_WITH(b.restored(), Contains("several histories") && Contains("2/  has no complete base backup"));
+  CHECK(find_backup(b.objects)->folder() == "0000000000000001/");
   b.take_base();
   CHECK(b.is_complete());
   b.writer->expire(b.now + 999, 1s);

@@ -9,6 +9,8 @@
 #include <thread>
 #include <vector>
 
+#include "storage/kv/memory/memory_store.hpp"
+
 namespace crema::storage::memtable_test {
 
 namespace {
@@ -32,6 +34,19 @@ entries backward(const memtable& m, std::uint64_t number) {
 std::string key_of(std::uint64_t n) { return "key " + std::to_string(n); }
 
 }  // namespace
+
+TEST_CASE("memtable: a cursor that stops at a key does not walk over the erased keys behind it") {
+  memtable m(0);
+  m.insert(table::state, "a", "1", 1);
+  m.insert(table::state, "b", std::nullopt, 1);
+  m.insert(table::state, "c", "3", 1);
+  const auto below = make_memory_store();
+  const auto now = below->read();
+  const auto at = open_merged(now->open(table::state), {{&m, 1}}, table::state, false);
+  at->stop_at("b");
+  CHECK(at->seek("a"));
+  CHECK_FALSE(at->next());
+}
 
 TEST_CASE("memtable: a new memtable is empty, and a commit becomes visible atomically") {
   memtable m(41);

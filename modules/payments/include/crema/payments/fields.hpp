@@ -144,9 +144,12 @@ constexpr auto texts(adjustment_cause) { return one_of("Sale", "Refund", "Disput
 struct adjustment {
   money adjustment{};
   adjustment_cause cause{};
+  std::int64_t loss = 0;
   static field_list fields() {
     return {field<&adjustment::adjustment>("adjustment").described_as("Added to the takings. It may reverse an earlier one."),
-            field<&adjustment::cause>("cause")};
+            field<&adjustment::cause>("cause"),
+            field<&adjustment::loss>("loss").described_as(
+                "The part that changes no sale, because more than the price has left. The rest does.")};
   }
 };
 
@@ -157,13 +160,19 @@ struct refund_entry {
   refund_status status = refund_status::requested;
   refund_cause cause = refund_cause::provider;
   timestamp requested_at{};
-  std::int64_t tax_free = 0;  ///< the part of the amount that is exempt from tax
-  bool is_unsent = false;     ///< it waits for the provider's list of refunds
+  std::int64_t tax_free = 0;   ///< the part of the amount that is exempt from tax
+  bool is_unsent = false;      ///< it waits for the provider's list of refunds
+  std::string stall_reason{};  ///< the provider's code for why a pending refund needs a person
   static field_list fields() {
-    return {field<&refund_entry::key>("key"),          field<&refund_entry::provider_id>("providerId"),
-            field<&refund_entry::amount>("amount"),    field<&refund_entry::status>("status"),
-            field<&refund_entry::cause>("cause"),      field<&refund_entry::requested_at>("requestedAt"),
-            field<&refund_entry::tax_free>("taxFree"), field<&refund_entry::is_unsent>("isUnsent").hide()};
+    return {field<&refund_entry::key>("key"),
+            field<&refund_entry::provider_id>("providerId"),
+            field<&refund_entry::amount>("amount"),
+            field<&refund_entry::status>("status"),
+            field<&refund_entry::cause>("cause"),
+            field<&refund_entry::requested_at>("requestedAt"),
+            field<&refund_entry::tax_free>("taxFree"),
+            field<&refund_entry::is_unsent>("isUnsent").hide(),
+            field<&refund_entry::stall_reason>("stallReason")};
   }
   friend bool operator==(const refund_entry&, const refund_entry&) = default;
 };

@@ -1,0 +1,176 @@
+// The background duties of one shard. Where the store shows how far a duty has come, it is read from there, so an actor that hangs cannot
+// hide it.
+#include <algorithm>
+
+#include "actors/background/duty_names.hpp"
+#include "actors/background/scheduler.hpp"
+#include "actors/reports/reports.hpp"
+#include "actors/supervision/services.hpp"
+#include "base/text/text.hpp"
+#include "core/microservices.hpp"
+#include "storage/journal/stored_journal.hpp"
+#include "storage/tables/layout.hpp"
+#include "storage/tables/projection.hpp"
+#include "storage/tables/schedule_marks.hpp"
+
+namespace crema::actors {
+
+using namespace std::chrono_literals;
+using telemetry::duty, telemetry::duty_with_age;
+
+namespace {
+
+constexpr milliseconds follower_age_max = 1min, schedule_delay_max = 1min, sweep_page_age_max = 10min, scheduled_work_time_max = 1h;
+constexpr milliseconds scrub_pause_max = between_scrubs + 10min;
+
+milliseconds age_of(const services& shared, timestamp t) { return milliseconds(shared.time.wall().ms - t.ms); }
+
+duty noted(const services& shared, const std::string& name, milliseconds age_max) {
+  return shared.duties.report(name, shared.time.steady_ms(), age_max);
+}
+
+// Of the first record from this offset on; 0 if there is none.
+milliseconds age_of_record(const services& shared, const storage::snapshot& now, std::uint64_t offset) {
+  storage::journal_reader reader(now, offset);
+  const auto r = reader.next();
+  return r ? std::max(0ms, age_of(shared, storage::decode_head(r->sequence, r->body, shared.types).at)) : 0ms;
+}
+
+// `position`: its first record that is not applied.
+duty follower(const services& shared, std::string name, std::uint64_t position, std::string error) try {
+  if (storage::journal_follower::lag(position, shared.journal.durable()) == 0) return duty_with_age(std::move(name), 0ms, follower_age_max);
+  return duty_with_age(name, age_of_record(shared, *shared.store.read(), position), follower_age_max, std::move(error));
+} catch (const std::exception& e) { return {std::move(name), {}, -1ms, e.what()}; }
+
+duty local_view(const services& shared, const view_declaration& view) {
+  const auto& context = shared.system.contexts[view.context];
+  const auto& status = shared.contexts[context.index];
+  auto projector = noted(shared, duty_names::projector(context.name), follower_age_max);
+  projector.name = duty_names::view(view.resource.collection);
+  if (!status.running) projector.last_error = "The context '" + context.name + "' is stopped.";
+  const auto position = status.views_position.load();  // 0: it has applied nothing since the start
+  if (position != 0 || !projector.last_error.empty())
+    return follower(shared, projector.name, std::max<std::uint64_t>(position, 1), projector.last_error);
+  return projector.age ? duty_with_age(projector.name, 0ms, follower_age_max) : projector;
+}
+
+duty global_view(const services& shared, const view_declaration& view) {
+  auto d = noted(shared, duty_names::view(view.resource.collection), follower_age_max);
+  const auto status = shared.global_views[view.index].get();
+  if (!status.silent.empty())
+    d.last_error = capitalized(describe_shard(shared.system, {status.silent.front(), shared.settings.place.shards})) + " does not answer.";
+  if (!shared.contexts[view.context].running) d.last_error = "The context '" + shared.system.contexts[view.context].name + "' is stopped.";
+  return d;
+}
+
+// A build has no deadline, since it takes as long as the data is large. One that has failed is overdue.
+void add_views(std::vector<duty>& all, const services& shared) {
+  const auto builds = readable_builds(shared.store);
+  for (const auto& b : builds) {
+    auto& d = all.emplace_back(duty{duty_names::view(b.name)});
+    if (!b.failed) continue;
+    d.last_error = noted(shared, d.name, {}).last_error;
+    d.make_overdue();
+  }
+  const auto in = shared.settings.place;
+  const auto is_built = [&](const view_declaration& v) {
+    return std::ranges::count(builds, v.resource.collection, &storage::build_state::name) == 0;
+  };
+  for (const auto& c : shared.system.contexts) {
+    if (shared.locations.is_foreign(c) || !is_shown(shared, c)) continue;
+    for (const auto* const view : storage::views_of(shared.system, c.index, in))
+      if (is_built(*view)) all.push_back(local_view(shared, *view));
+  }
+  for (const auto& view : shared.system.views)
+    if (storage::follows_all_shards(view, in) && is_built(view)) all.push_back(global_view(shared, view));
+}
+
+duty schedule_duty(const services& shared, const storage::snapshot& now, const schedule_declaration& schedule) {
+  const auto result = noted(shared, duty_names::schedule(schedule.name), milliseconds::max() / 2);
+  const auto mark = storage::read_schedule_mark(now, schedule.name).value_or(storage::schedule_mark{shared.time.wall()}).at;
+  duty d{result.name, std::max(0ms, age_of(shared, mark)), {}, result.last_error};
+  // Due times may be skipped without a mark, so a scheduler that runs is due again from now.
+  const auto looked = noted(shared, duty_names::scheduler, {}).age;
+  const auto since = looked ? std::max(mark, timestamp{shared.time.wall().ms - looked->count()}) : mark;
+  if (const auto next = next_due_time(schedule, shared.system, shared.settings, since))
+    d.time_left = schedule_delay_max - age_of(shared, *next);
+  if (result.is_overdue()) d.make_overdue();
+  return d;
+}
+
+// Each page is a new message, so the age of the oldest one is the time without progress.
+duty sweeps_duty(const services& shared, const storage::snapshot& now, const context_declaration& context) {
+  const auto result = noted(shared, duty_names::sweeps(context.name), milliseconds::max() / 2);
+  const auto lane = storage::lane_prefix({context.index, storage::sweep_partition}, shared.types);
+  const auto at = storage::open_lane(now, lane);
+  const bool is_waiting = at->seek(lane) && at->key().starts_with(lane);
+  const auto age = is_waiting ? age_of_record(shared, now, storage::parse_outbox_key(at->key(), shared.types).id.sequence) : 0ms;
+  auto d = duty_with_age(result.name, age, sweep_page_age_max, result.last_error);
+  if (is_waiting && !shared.contexts[context.index].running) d.last_error = "The context '" + context.name + "' is stopped.";
+  if (result.is_overdue()) d.make_overdue();
+  return d;
+}
+
+std::string error_of_a_call(const services& shared, const storage::snapshot& now, const context_declaration& caller) {
+  constexpr std::size_t examined_max = 100;
+  for (const auto& [ref, failure] : shared.failed.first(examined_max))
+    if (const auto bytes = now.get(storage::table::outbox, storage::outbox_key(ref, shared.types)))
+      if (decode_waiting(*bytes, shared.types).from.context == caller.index) return failure.last_error;
+  return {};
+}
+
+// Reading one duty must not hide the others.
+template <class Read>
+void add_stored(std::vector<duty>& all, const services& shared, const std::string& name, const Read& read) try {
+  if (std::optional<duty> d = read(*shared.store.read())) all.push_back(std::move(*d));
+} catch (const std::exception& e) { all.push_back({name, {}, -1ms, e.what()}); }
+
+std::optional<duty> work_of(const services& shared, const storage::snapshot& now, const schedule_declaration& schedule) {
+  const auto& context = *shared.system.receiver_of(*schedule.command);
+  const auto prefix = storage::collection_prefix(context.resource->id);
+  const auto at = now.open(storage::table::state);
+  if (!at->seek(prefix) || !at->key().starts_with(prefix)) return std::nullopt;  // it has not begun, or another shard has it
+  const auto state = storage::decode_row(*schedule.progress_state, storage::tail_number(at->key()), at->value());
+  auto [until, due_at, error] = schedule.progress(state.row.data());
+  duty d{schedule.name, {}, {}, error.empty() ? error_of_a_call(shared, now, context) : error};
+  if (until) d.age = std::max(0ms, age_of(shared, *until));
+  if (const auto next = until ? next_due_time(schedule, shared.system, shared.settings, *until) : std::nullopt) {
+    const timestamp by_schedule{next->ms + scheduled_work_time_max.count()};
+    due_at = std::min(due_at.value_or(by_schedule), by_schedule);
+  }
+  if (due_at) d.time_left = -age_of(shared, *due_at) - 1ms;
+  return d;
+}
+
+bool is_used(const services& shared, const schedule_declaration& schedule) {
+  return shared.system.receiver_of(*schedule.command)->is_used(shared.settings.system);
+}
+
+}  // namespace
+
+std::vector<duty> scheduled_work_report(const services& shared) {
+  std::vector<duty> all;
+  for (const auto& s : shared.system.schedules)
+    if (s.progress && is_used(shared, s)) add_stored(all, shared, s.name, [&](const auto& now) { return work_of(shared, now, s); });
+  return all;
+}
+
+std::vector<duty> duties_report(services& shared) {
+  const auto& system = shared.system;
+  auto all = scheduled_work_report(shared);
+  add_views(all, shared);
+  if (!system.books.empty())
+    all.push_back(follower(shared, duty_names::books, shared.books.look({}, {}).position, noted(shared, duty_names::books, {}).last_error));
+  for (const auto& s : system.schedules)
+    if (s.has_calendar && fires_in(system, s, shared.settings.place) && is_used(shared, s))
+      add_stored(all, shared, duty_names::schedule(s.name), [&](const auto& now) { return schedule_duty(shared, now, s); });
+  for (const auto& c : system.contexts)
+    if (std::ranges::count(system.sweeps, c.index, &sweep_declaration::receiver) > 0 && !shared.locations.is_foreign(c) &&
+        is_shown(shared, c))
+      add_stored(all, shared, duty_names::sweeps(c.name), [&](const auto& now) { return sweeps_duty(shared, now, c); });
+  add_stored(all, shared, duty_names::erasures, [&](const auto& now) { return erasures_duty(now, shared.time.wall()); });
+  if (shared.settings.scrub_bytes_per_s > 0) all.push_back(noted(shared, duty_names::scrub, scrub_pause_max));
+  return all;
+}
+
+}  // namespace crema::actors

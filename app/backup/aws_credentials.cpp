@@ -1,0 +1,151 @@
+#include "app/backup/aws_credentials.hpp"
+
+#include <curl/curl.h>
+
+#include <cstdlib>
+#include <fstream>
+#include <nlohmann/json.hpp>
+
+#include "app/backup/parse_xml.hpp"
+#include "base/process/c_deleter.hpp"
+#include "storage/backup/object_store.hpp"
+
+namespace crema::offsite {
+
+namespace {
+
+// AWS has new credentials five minutes before the old ones expire.
+constexpr std::chrono::seconds renew_after{120};
+
+std::string token_in(const std::string& file) {
+  std::string token;
+  if (!std::getline(std::ifstream(file), token))
+    throw storage::store_refusal("The token file " + file + " cannot be read; check its permissions.");
+  return token;
+}
+
+aws_credentials complete(aws_credentials found, const std::string& source) {
+  if (found.key_id.empty() || found.secret.empty()) throw std::runtime_error(source + " has answered without credentials.");
+  return found;
+}
+
+aws_credentials credentials_in_json(const std::string& text, const std::string& source) {
+  auto document = nlohmann::json::parse(text, nullptr, false);
+  const auto text_at = [&](const char* name) {
+    return document.is_object() && document[name].is_string() ? document[name].get<std::string>() : "";
+  };
+  return complete({text_at("AccessKeyId"), text_at("SecretAccessKey"), text_at("Token")}, source);
+}
+
+}  // namespace
+
+std::string first_variable(std::initializer_list<const char*> names, const std::string& otherwise) {
+  for (const auto* const name : names)
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
+    if (const char* const set = std::getenv(name); set != nullptr && *set != '\0') return set;
+  return otherwise;
+}
+
+std::string query_value(const std::string& text) {
+  const std::unique_ptr<char, process::c_deleter<curl_free>> escaped(curl_easy_escape(nullptr, text.c_str(), 0));
+  if (!escaped) throw std::bad_alloc();
+  return escaped.get();
+}
+
+aws_credential_chain::aws_credential_chain(std::string file, std::string region, sender send)
+    : file_(std::move(file)), region_(std::move(region)), send_(std::move(send)) {
+  if (!file_.empty()) (void)from_file();
+}
+
+aws_credentials aws_credential_chain::get() {
+  if (!file_.empty()) return from_file();
+  if (auto id = first_variable({"AWS_ACCESS_KEY_ID"}); !id.empty())
+    return {std::move(id), first_variable({"AWS_SECRET_ACCESS_KEY"}), first_variable({"AWS_SESSION_TOKEN"})};
+  const std::lock_guard lock(mutex_);
+  const auto now = std::chrono::steady_clock::now();
+  if (!of_role_ || now >= renews_at_) try {
+      of_role_ = from_role();
+      renews_at_ = now + renew_after;
+    } catch (const std::runtime_error&) {
+      if (!of_role_ || now >= renews_at_ + renew_after) throw;
+    }
+  return *of_role_;
+}
+
+// Read for each request, so that a key can be rotated.
+aws_credentials aws_credential_chain::from_file() const {
+  std::string line;
+  std::ifstream(file_) >> line;
+  const auto colon = line.find(':');
+  if (colon == std::string::npos)
+    throw std::invalid_argument("backup.s3.credentialsFile must name a readable file with one line, ACCESS_KEY_ID:SECRET_ACCESS_KEY");
+  return {line.substr(0, colon), line.substr(colon + 1)};
+}
+
+aws_credentials aws_credential_chain::from_role() const {
+  if (const auto file = first_variable({"AWS_WEB_IDENTITY_TOKEN_FILE"}); !file.empty()) return from_web_identity(file);
+  if (const auto path = first_variable({"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"}); !path.empty())
+    return from_container("http://169.254.170.2" + path);
+  if (const auto url = first_variable({"AWS_CONTAINER_CREDENTIALS_FULL_URI"}); !url.empty()) return from_container(url);
+  return from_instance();
+}
+
+std::string aws_credential_chain::fetch(outbound::request r, const std::string& source) const {
+  auto a = send_(std::move(r));
+  if (a.error.empty() && a.status == 200) return std::move(a.body);
+  const auto error =
+      source + " gives no credentials (" + (a.error.empty() ? std::to_string(a.status) : a.failure_reason) + "); check the role.";
+  if (a.status / 100 == 4 && a.status != 429) throw storage::store_refusal(error);
+  throw std::runtime_error(error);
+}
+
+aws_credentials aws_credential_chain::from_web_identity(const std::string& token_file) const {
+  const std::string source = "AWS STS", result = "AssumeRoleWithWebIdentityResponse.AssumeRoleWithWebIdentityResult.Credentials.";
+  const auto answer = parse_xml(
+      fetch({.url = first_variable({"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"}, "https://sts." + region_ + ".amazonaws.com"),
+             .body = "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=" + query_value(first_variable({"AWS_ROLE_ARN"})) +
+                     "&RoleSessionName=" + query_value(first_variable({"AWS_ROLE_SESSION_NAME"}, "crema")) +
+                     "&WebIdentityToken=" + query_value(token_in(token_file)),
+             .content_type = "application/x-www-form-urlencoded"},
+            source));
+  return complete(
+      {answer.get(result + "AccessKeyId", ""), answer.get(result + "SecretAccessKey", ""), answer.get(result + "SessionToken", "")},
+      source);
+}
+
+aws_credentials aws_credential_chain::from_container(const std::string& url) const {
+  const std::string source = "The container's credentials endpoint";
+  outbound::request r{.method = "GET", .url = url, .bypasses_proxies = true};
+  const auto file = first_variable({"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"});
+  if (const auto token = file.empty() ? first_variable({"AWS_CONTAINER_AUTHORIZATION_TOKEN"}) : token_in(file); !token.empty())
+    r.secret_headers.push_back("Authorization: " + token);
+  return credentials_in_json(fetch(std::move(r), source), source);
+}
+
+// IMDSv2. Outside EC2, nothing answers.
+aws_credentials aws_credential_chain::from_instance() const {
+  const std::string source = "The instance metadata service";
+  auto service = first_variable({"AWS_EC2_METADATA_SERVICE_ENDPOINT"}, "http://169.254.169.254");
+  if (!service.ends_with('/')) service += '/';
+  const auto session = first_variable({"AWS_EC2_METADATA_DISABLED"}) == "true"
+                           ? outbound::answer()
+                           : send_({.method = "PUT",
+                                    .url = service + "latest/api/token",
+                                    .headers = {"X-aws-ec2-metadata-token-ttl-seconds: 60"},
+                                    .time_limit = std::chrono::seconds(1),
+                                    .bypasses_proxies = true});
+  if (session.status != 200)
+    throw storage::store_refusal(
+        "There are no credentials for the bucket; set backup.s3.credentialsFile or AWS_ACCESS_KEY_ID, or give this machine a role.");
+  const auto read = [&](const std::string& role) {
+    return fetch({.method = "GET",
+                  .url = service + "latest/meta-data/iam/security-credentials/" + role,
+                  .secret_headers = {"X-aws-ec2-metadata-token: " + session.body},
+                  .bypasses_proxies = true},
+                 source);
+  };
+  const auto roles = read({});
+  return credentials_in_json(read(roles.substr(0, roles.find('\n'))), source);
+}
+
+}  // namespace crema::offsite

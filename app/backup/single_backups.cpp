@@ -1,0 +1,73 @@
+#include "app/backup/single_backups.hpp"
+
+#include <fstream>
+
+#include "actors/backups.hpp"
+#include "app/backup/continuous_backup.hpp"
+#include "base/process/process.hpp"
+#include "base/telemetry/log.hpp"
+#include "storage/backup/data_copy.hpp"
+#include "storage/backup/download.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+
+namespace crema::offsite {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// From now on, a purge tells the backup. The result has those that have overtaken its copy. It must succeed on a full disk, too.
+std::string subscribe_to_erasures(const std::vector<fs::path>& shards, const fs::path& backup) {
+  std::string lists;
+  for (const auto& shard : shards) {
+    try {
+      if (fs::exists(shard / storage::data_file_name)) storage::register_backup(shard, backup);
+    } catch (const storage::storage_error& e) {
+      if (e.code() != storage::storage_errc::full) throw;
+      telemetry::log(telemetry::level::warn, "the backup will not get later erasures", {{"reason", e.what()}});
+    }
+    std::ifstream in(shard / storage::erasure_list_file_name);
+    lists.append(std::istreambuf_iterator<char>(in), {});
+  }
+  return lists;
+}
+
+void store(const single_backups::parts& p, const fs::path& directory, std::uint64_t at_ms, const std::stop_token& stop) {
+  auto place = p.settings;
+  place.url = directory.string();
+  const auto copies = directory / storage::unfinished_backup_name;
+  storage::store_copies(copies, *open_object_store(place, p.store.state.reserve_bytes, {}), p.store, at_ms, process::random_number() | 1U,
+                        subscribe_to_erasures(p.shards, directory), stop);
+  fs::remove_all(copies);
+  storage::sync_path(directory);
+}
+
+void remove_contents(const fs::path& directory) {
+  std::error_code ignored;  // what stays is refused as unfinished
+  for (const auto& entry : std::vector(fs::directory_iterator(directory, ignored), {})) fs::remove_all(entry, ignored);
+}
+
+}  // namespace
+
+// The directory may be on a disk that hangs, so not even its check runs on the caller's thread.
+void single_backups::start(const fs::path& directory, done_handler done) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(starting_, [](const auto& s) { return s.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
+  starting_.push_back(std::async(std::launch::async, [p = parts_, directory, stop = stop_.get_token(), done = std::move(done)]() mutable {
+    const auto tell = std::exchange(done, nullptr);  // the task outlives this call
+    const auto copies = directory / storage::unfinished_backup_name;
+    const auto claim = [&] {
+      storage::make_empty_directory(directory);
+      if (!fs::create_directory(copies)) throw storage::storage_error(storage::storage_errc::locked, "Another backup is written there.");
+    };
+    if (auto why = actors::attempt_backup(claim)) return tell(std::move(why));
+    p->node.backup({copies}, [=, at_ms = static_cast<std::uint64_t>(p->time.wall().ms)](std::optional<rejection> why) {
+      if (!why) why = actors::attempt_backup([&] { store(*p, directory, at_ms, stop); });  // on the thread of the last copy
+      if (why) remove_contents(directory);
+      tell(std::move(why));
+    });
+  }));
+}
+
+}  // namespace crema::offsite

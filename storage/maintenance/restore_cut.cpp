@@ -1,0 +1,79 @@
+#include "storage/maintenance/restore_cut.hpp"
+
+#include <algorithm>
+#include <limits>
+
+#include "core/json.hpp"
+#include "storage/maintenance/maintenance.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+std::vector<record_ref> dependencies_of(const journal_record& r) {
+  auto all = r.causes;
+  if (r.arrived_from) all.push_back({*r.arrived_from, r.messages.back().first_id.sequence});
+  if (r.held && r.held->asker) all.push_back({r.held->asker->shard, r.held->asker->ask.epoch});  // which has reserved the asker's number
+  return all;
+}
+
+class time_span {
+ public:
+  void add(timestamp at) {
+    first_ms_ = std::min(first_ms_, at.ms);
+    last_ms_ = std::max(last_ms_, at.ms);
+  }
+  bool is_long() const { return first_ms_ < last_ms_ && std::chrono::milliseconds(last_ms_ - first_ms_) > restore_cut::omitted_max; }
+
+ private:
+  std::int64_t first_ms_ = std::numeric_limits<std::int64_t>::max(), last_ms_ = std::numeric_limits<std::int64_t>::min();
+};
+
+std::string describe_inconsistency(const journal_record& r, shard_id lost, const system_declaration& system) {
+  const auto name = [&](const address& a) {
+    return context_name(system, a.context) + "/" + (a.key.empty() ? std::to_string(a.id) : a.key);
+  };
+  std::string subjects = r.arrived_from ? "" : name(r.subject);
+  if (r.arrived_from)
+    for (const auto& m : r.messages) subjects.append(subjects.empty() ? "" : ", ").append(name(m.to));
+  return subjects + " at " + to_iso_text(r.at) + " depends on what shard " + std::to_string(lost) + " has lost";
+}
+
+}  // namespace
+
+// A record follows its dependencies in the merged order, so one pass finds all that must go.
+restore_cut choose_cut(std::span<const store* const> shards, const system_declaration& system, cut_choice choice) try {
+  const auto types = system.catalog();
+  restore_cut all;
+  for (const auto* const s : shards) all.ends.push_back(next_sequence(*s->read()));
+  const auto common = std::ranges::min(all.ends);
+  if (common == std::ranges::max(all.ends)) return all;
+
+  data_source source(std::vector(shards.begin(), shards.end()));
+  source.cut = all;
+  restore_cut consistent = all;
+  time_span omitted, inconsistent;
+  for (merged_log log(source, common); const auto next = log.next();) {
+    const auto& [shard, raw] = *next;
+    if (raw.sequence < common) continue;
+    if (!raw.intact()) return {};
+    const auto r = decode_body(raw.sequence, raw.partition, raw.body, types);
+    const auto needed = dependencies_of(r);
+    const auto lacking_in = [&](const restore_cut& cut) {
+      return std::ranges::find_if(needed, [&](const record_ref& d) { return d.sequence >= cut.ends.at(d.shard); });
+    };
+    if (lacking_in(consistent) != needed.end()) consistent.ends[shard] = std::min(consistent.ends[shard], r.sequence);
+    if (r.sequence >= consistent.ends[shard] && !r.events.empty()) omitted.add(r.at);
+    const auto lost = lacking_in(all);
+    if (lost == needed.end()) continue;
+    inconsistent.add(r.at);
+    all.inconsistencies.push_back({log.offset_of(*next), describe_inconsistency(r, lost->shard, system)});
+    const auto note = [&](const address& a) { all.last_numbers[a.context] = std::max(all.last_numbers[a.context], a.id); };
+    note(r.correlation);
+    if (r.held && r.held->asker) note({r.held->asker->context, r.held->asker->id, {}});
+    for (const auto& m : r.messages) note(m.correlation), note(m.from);
+  }
+  return choice == cut_choice::keeps_all || (omitted.is_long() && !inconsistent.is_long()) ? all : consistent;
+} catch (const std::runtime_error&) { return {}; }  // the restore reports the damage, unless its target is earlier
+
+}  // namespace crema::storage

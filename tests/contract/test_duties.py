@@ -1,0 +1,62 @@
+"""Duties that depend on the world outside are broken in turn, and health names each. tests/actors has the others, in virtual time."""
+
+import datetime
+import os
+import shutil
+
+import pytest
+
+from crema import free_port, place, run, wait_until
+
+
+def duty(node, name):
+    return node.get("/actuator/health", headers=node.as_manager).json()["components"]["duties"]["details"][name]
+
+
+def await_overdue(node, name, words):
+    """Waits no longer than the deadline that the duty has stated."""
+    due_at = duty(node, name).get("dueAt")
+    left_s = (datetime.datetime.fromisoformat(due_at) - datetime.datetime.now(datetime.UTC)).total_seconds() if due_at else 0
+    wait_until(lambda: duty(node, name)["status"] == "DEGRADED", max(left_s, 0) + 20, f"{name} to be overdue")
+    said = run("health", "--url", node.base)
+    assert said.returncode == 1 and said.stdout.startswith("DEGRADED")
+    assert any(f"'{name}' is overdue" in line and words in line for line in said.stdout.splitlines()), said.stdout
+    wait_until(lambda: f'crema_duty_deadline_seconds{{duty="{name}"}} -' in node.get("/actuator/prometheus").text, what="the metric")
+    assert [node.get(f"/actuator/health/{probe}").json()["status"] for probe in ("liveness", "readiness")] == ["UP", "UP"]
+
+
+@pytest.mark.one_process
+def test_a_backup_a_copy_and_a_collector_that_are_away(make_node, tmp_path):
+    node = make_node({"backup.url": tmp_path / "unmounted", "backup.autoRestore": "false", "trace.otlp.url": f"http://127.0.0.1:{free_port()}/v1/traces",
+                      "postgresql.url": f"postgresql://127.0.0.1:{free_port()}/none"})
+    place(node)
+    wait_until(lambda: all("lastError" in duty(node, name) for name in ("backup", "spanExport", "viewCopy")), 30, "the errors")
+    await_overdue(node, "backup", "create or mount it")
+    await_overdue(node, "viewCopy", "refused")
+    await_overdue(node, "spanExport", "onnect")
+
+
+@pytest.mark.one_process
+def test_new_rules_for_a_zone_in_use_need_a_restart(make_node, tmp_path):
+    zones = tmp_path / "zoneinfo"
+    (zones / "America").mkdir(parents=True)
+
+    def install(version, **rules):
+        for name, like in rules.items():
+            shutil.copy(f"/usr/share/zoneinfo/America/{like}", zones / "new")
+            os.replace(zones / "new", zones / "America" / name)
+        (zones / "tzdata.zi").write_text(f"# version {version}\n")
+
+    def version():
+        return node.get("/actuator/info").json()["timeZoneRules"]
+
+    install("2025b", Vancouver="Los_Angeles", Edmonton="Denver")
+    node = make_node({"node.timeZone": "America/Vancouver"}, environment={"TZDIR": str(zones)})
+    assert version() == "2025b"
+    install("2026a", Edmonton="Regina")
+    wait_until(lambda: version() == "2026a", 20, "the new version")
+    assert node.get("/actuator/health").json()["status"] == "UP"
+    install("2026b", Vancouver="Phoenix")
+    await_overdue(node, "timeZoneRules", "2026b has changed America/Vancouver. Restart")
+    assert version() == "2026a"
+    assert node.restart().get("/actuator/health").json()["status"] == "UP" and version() == "2026b"

@@ -1,0 +1,78 @@
+// A system whose microservices are deployed one by one (test_microservices.py). BAKERY_VERSION chooses "1" or "2". Version 2 adds the field
+// `topping` everywhere and the event `Preheated`, and bakes for 20 minutes instead of 10.
+#include <cstdlib>
+
+#include <crema/serve.hpp>
+#include <crema/system_builder.hpp>
+
+namespace {
+
+using namespace crema;
+
+const bool is_new = [] {
+  const char* const set = std::getenv("BAKERY_VERSION");  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
+  return set != nullptr && std::string_view(set) == "2";
+}();
+
+struct recipe {
+  std::int64_t minutes = 0;
+  std::string topping;
+  static field_list fields() {
+    field_list all{field<&recipe::minutes>("minutes")};
+    if (is_new) all.push_back(field<&recipe::topping>("topping"));
+    return all;
+  }
+};
+
+struct order : state<"order", recipe> {};
+struct place : command<"place", recipe> {};
+struct placed : event<"Placed", recipe> {};
+
+struct payment : state<"payment", recipe> {};
+struct pay : command<"pay", recipe> {};
+struct refund : command<"refund"> {};
+struct paid : event<"Paid", recipe> {};
+struct refunded : event<"Refunded"> {};
+
+struct loaf : state<"loaf", recipe> {};
+struct bake : command<"bake", recipe> {};
+struct preheated : event<"Preheated"> {};
+struct baked : event<"Baked", recipe> {};
+
+struct page : row<"page", recipe> {};
+
+result<outcome> decide(const order&, const place& c, const given& g) {
+  if (!g.reply<paid>()) return ask<pay>(recipe{}).undone_by<refund>();
+  return record_event(compose<placed>(c));
+}
+
+result<outcome> decide(const payment&, const pay&, const given&) { return record_event(compose<paid>(recipe{0, is_new ? "none" : ""})); }
+result<outcome> decide(const payment&, const refund&, const given&) { return record_event(refunded{}); }
+void evolve(payment&, const refunded&) {}
+
+result<outcome> decide(const loaf&, const bake& c, const given&) {
+  if (!is_new) return record_event(compose<baked>(recipe{10, {}}));
+  auto both = record_event(compose<baked>(recipe{20, c.topping.empty() ? "flour" : c.topping}));
+  both.events.push_back(value::of(preheated{}));
+  return both;
+}
+void evolve(loaf&, const preheated&) {}
+
+system_declaration bakery() {
+  system_builder s("bakery");
+  s.context<order>("order", "order", "orders").handles<place>().records<placed>().asks<pay>().on_create<place>();
+  s.context<payment>("payment", "payment", "payments").handles<pay, refund>().records<paid, refunded>();
+  auto oven = s.context<loaf>("oven", "loaf", "loaves");
+  oven.handles<bake>().records<baked>();
+  if (is_new) oven.records<preheated>();
+  s.whenever<placed>().tell<bake>();
+  s.context("office");
+  s.view<page>("office", "page", "pages").per_aggregate().on<baked>([](rows<page>& all, const baked& b, const event_meta& m) {
+    all.put(m.id, compose<page>(b));
+  });
+  return std::move(s).build();
+}
+
+}  // namespace
+
+int main(int argc, char** argv) { return crema::serve(argc, argv, {.name = "bakery", .systems = {bakery}}); }

@@ -1,0 +1,365 @@
+#include "tests/sim/backup.hpp"
+
+#include <fstream>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <sstream>
+
+#include "storage/backup/backup_scheduler.hpp"
+#include "storage/backup/download.hpp"
+#include "storage/erasure/restored_erasures.hpp"
+#include "storage/journal/journal_follower.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/memory/memory_store.hpp"
+#include "storage/maintenance/maintenance.hpp"
+#include "storage/maintenance/shard_set.hpp"
+#include "testkit/sim/cluster/simulated_cluster.hpp"
+#include "testkit/sim/simulation.hpp"
+#include "tests/sim/workloads.hpp"
+
+namespace crema::sim {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::int64_t backup_clock_speed = 10;
+
+enum class store_fault : std::uint8_t { none, slow, refuses, loses_answers, cuts_listings, lists_late };
+
+struct bucket {
+  std::map<std::string, std::pair<std::string, std::uint64_t>> objects;  // with the number of its write
+  std::uint64_t writes = 0;
+};
+
+// A process's access to the bucket. `wait` returns false once the process is killed.
+class faulty_bucket final : public storage::object_store {
+ public:
+  faulty_bucket(bucket& all, const store_fault& fault, std::uint64_t seed, std::function<bool(std::chrono::milliseconds)> wait)
+      : bucket_(all), fault_(fault), random_(seed), wait_(std::move(wait)) {}
+
+  void put(const std::string& key, std::string bytes) override {
+    travel();
+    bucket_.objects[key] = {std::move(bytes), ++bucket_.writes};
+    if (strikes(store_fault::loses_answers)) throw std::runtime_error("no answer");
+    travel();
+  }
+  std::string get(const std::string& key) override {
+    travel();
+    const auto found = bucket_.objects.find(key);
+    if (found == bucket_.objects.end()) throw storage::store_refusal(key + " does not exist");
+    return found->second.first;
+  }
+  std::vector<std::string> list(const std::string& folder, const std::string& after) override {
+    travel();
+    const auto listed_writes = bucket_.writes - (strikes(store_fault::lists_late) ? std::min<std::uint64_t>(bucket_.writes, 5) : 0);
+    std::vector<std::string> keys;
+    for (const auto& [key, object] : bucket_.objects)
+      if (key.starts_with(folder) && key > after && object.second <= listed_writes) keys.push_back(key);
+    if (fault_ == store_fault::cuts_listings && !keys.empty()) omit_rest_of_a_folder(keys);
+    travel();
+    return keys;
+  }
+  void remove(const std::string& key) override {
+    travel();
+    bucket_.objects.erase(key);
+  }
+
+ private:
+  void omit_rest_of_a_folder(std::vector<std::string>& keys) {
+    const auto first = keys[random_.below(keys.size())];
+    const auto folder = random_.one_in(2) ? std::string() : first.substr(0, first.rfind('/') + 1);
+    std::erase_if(keys, [&](const std::string& key) { return key >= first && key.starts_with(folder); });
+  }
+  bool strikes(store_fault kind) { return fault_ == kind && random_.one_in(2); }
+  void travel() {
+    if (!wait_(moment * (strikes(store_fault::slow) ? random_.below(100) : 0))) throw storage::store_refusal("the process has ended");
+    if (strikes(store_fault::refuses)) throw std::runtime_error("slow down");
+  }
+
+  bucket& bucket_;
+  const store_fault& fault_;
+  testing::rng random_;
+  const std::function<bool(std::chrono::milliseconds)> wait_;
+};
+
+// Within a task. Returns false once the process is killed.
+bool sleep_in(process& life, std::chrono::milliseconds time) {
+  std::promise<void> never, done;
+  if (time > 0ms) life.wait(never.get_future().share(), time);
+  done.set_value();
+  return life.wait(done.get_future().share(), 0ms);
+}
+
+class backup_check {
+ public:
+  backup_check(std::uint64_t seed, backup_run& out)
+      : random_(seed), shards_(seed % 2 == 0 ? 1 : 3), out_(out), cluster_(plan(), out.found) {}
+
+  void run() {
+    constexpr int rounds = 8;
+    cluster_.calm();
+    await("the first backup", [&] { return reported_ms_ > 0; });
+    for (int round = 0; round < rounds && out_.found.none(); ++round) {
+      is_open_ = !random_.one_in(4);
+      fault_ = static_cast<store_fault>(random_.below(6));
+      live(moment * random_.below(100));
+      maintain();
+      live(moment * random_.below(400));
+      if (random_.one_in(3)) skipped_ms_ += std::chrono::milliseconds(1h).count();
+      check_restore();
+    }
+    is_open_ = false;
+    fault_ = store_fault::none;
+    skipped_ms_ += std::chrono::milliseconds(1h).count();  // ends each back-off
+    await("rest", [&] { return !cluster_.has_work() && cluster_.why_not_converged().empty(); });
+    await("a complete backup", [this, now_ms = clock_ms()] { return reported_ms_ > now_ms; });
+    check_restore();
+    fault_ = store_fault::cuts_listings;
+    faulty_bucket objects(bucket_, fault_, random_.below(simulated_cluster::never), [](auto) { return true; });
+    try {
+      storage::find_backup(objects);
+      out_.found.add("a listing that was cut short is accepted");
+    } catch (const storage::store_refusal&) {}
+  }
+
+ private:
+  using machine = simulated_cluster::machine;
+  struct node_backup {
+    std::vector<std::shared_ptr<storage::commit_buffer>> commits;
+    std::optional<faulty_bucket> objects;
+    std::optional<storage::backup_scheduler> scheduler;
+    std::vector<std::uint64_t> compared;  // by shard: a log index
+  };
+  struct customer {
+    exchange_ptr order;
+    std::optional<std::int64_t> ordered_ms = {}, erased_ms = {};
+    bool may_be_erased = false;
+  };
+
+  simulated_cluster::plan plan() {
+    simulated_cluster::plan p{system_, {}, random_.below(simulated_cluster::never), 3, shards_};
+    for (const auto& setting : system_->settings) p.actors.system[setting.name] = setting.default_value;
+    p.actors.partitions = 1;
+    p.before_start = [this](machine& m, cluster::member_dependencies& parts) {
+      auto& backup = *(backups_[m.index] = std::make_unique<node_backup>());
+      while (backup.commits.size() < shards_) backup.commits.push_back(std::make_shared<storage::commit_buffer>(1U << 20U));
+      backup.compared.resize(shards_);
+      parts.recent_commits = backup.commits;
+    };
+    return p;
+  }
+  static system_declaration without_placements() {
+    auto system = workload_of("cafeteria").declare();
+    remove_placements(system);
+    return system;
+  }
+
+  std::int64_t clock_ms() const {
+    return 1 + backup_clock_speed * static_cast<std::int64_t>(cluster_.now()) * moment.count() + skipped_ms_;
+  }
+
+  void start_backup(machine& m, node_backup& backup) {
+    auto& life = *m.life;
+    std::vector<storage::backup_scheduler::source> shards;
+    for (shard_id shard = 0; shard < shards_; ++shard) {
+      auto& host = m.member->host(shard);
+      const auto directory = cluster_.directory_of(m) / (shards_ > 1 ? storage::name_of_shard(shard) : "");
+      shards.push_back({host.state(), *backup.commits[shard], directory, [&host] { return host.leads(); }});
+    }
+    const auto clock = std::bind_front(&backup_check::clock_ms, this);
+    const auto pause = [&life](std::chrono::milliseconds time, const std::string& /*error*/ = {}) {
+      return sleep_in(life, time / backup_clock_speed);
+    };
+    auto& objects = backup.objects.emplace(bucket_, fault_, life.random(), std::bind_front(sleep_in, std::ref(life)));
+    auto& scheduler = backup.scheduler.emplace(storage::backup_scheduler::parts{objects,
+                                                                                1h,
+                                                                                1h,
+                                                                                simulated_cluster::store_options(),
+                                                                                "",
+                                                                                [&m] { return std::string(m.member->facade().history()); },
+                                                                                shards,
+                                                                                clock,
+                                                                                clock,
+                                                                                {3, [&life] { return life.random(); }, pause}});
+    const auto repeat = [&](std::function<void()> work) {
+      life.start_task([pause, work = std::move(work)] {
+        while (pause(storage::backup_scheduler::send_interval)) work();
+      });
+    };
+    for (shard_id shard = 0; shard < shards_; ++shard) {
+      repeat([&scheduler, shard] { scheduler.follow_commits(shard); });
+      repeat([&scheduler, shard] { scheduler.maintain(shard); });
+    }
+  }
+
+  void maintain() {
+    auto& machines = cluster_.machines();
+    auto& m = machines[random_.below(machines.size())];
+    if (!m.is_up()) return;
+    switch (random_.below(6)) {
+      case 0: return cluster_.kill(m);
+      case 1: return m.stopping.valid() ? void() : simulated_cluster::stop(m);
+      case 2:
+        await("all replicas",
+              [&] { return std::ranges::all_of(machines, [](auto& one) { return one.is_up() && one.member->facade().ready(); }); });
+        cluster_.kill(m);
+        return (void)std::filesystem::remove_all(cluster_.directory_of(m));
+      case 3: return machines.size() < 4 ? cluster_.add_machine(name_of_node(3)).clock().jump(moment * cluster_.now()) : void();
+      case 4:
+        for (auto& one : machines) cluster_.kill(one);
+        return;
+      default: return erase_a_customer(m);
+    }
+  }
+
+  static std::string phone_of(std::size_t customer) { return "010" + std::to_string(70'000'000 + customer); }
+
+  void place_order(machine& m) {
+    const auto body = R"({"productName":"coffee","qty":1,"amt":10,"phoneNumber":")" + phone_of(customers_.size()) + "\"}";
+    customers_.push_back({m.http->send("POST /orders HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: " +
+                                       std::to_string(body.size()) + "\r\n\r\n" + body)});
+  }
+  void erase_a_customer(machine& m) {
+    const auto found = std::ranges::find_if(customers_, [](const customer& c) { return c.ordered_ms && !c.may_be_erased; });
+    if (found == customers_.end()) return;
+    found->may_be_erased = true;
+    const auto number = static_cast<std::size_t>(found - customers_.begin());
+    m.member->facade().shard(0).forget({"phoneNumber=" + phone_of(number)}, false, [this, number](const auto& accepted) {
+      if (accepted) customers_[number].erased_ms = clock_ms(), ++out_.erasures;
+    });
+  }
+
+  void live(std::chrono::milliseconds time) {
+    constexpr std::uint64_t order_one_in = 15, commit_one_in = 100;
+    auto& machines = cluster_.machines();
+    for (auto left = time / moment; left > 0; --left) {
+      if (auto& m = machines[random_.below(machines.size())]; is_open_ && m.runs() && random_.one_in(order_one_in)) place_order(m);
+      while (cluster_.take_step(random_, commit_one_in)) {}
+      cluster_.run_briefly();
+      for (auto& m : machines) {
+        if (!m.is_up()) continue;
+        auto& backup = *backups_.at(m.index);
+        if (!backup.scheduler) start_backup(m, backup);
+        compare_commits(m, backup);
+      }
+      for (auto& c : customers_)
+        if (!c.ordered_ms && c.order->answer && c.order->answer->status == 201) c.ordered_ms = clock_ms(), ++out_.orders;
+      read_health();
+    }
+  }
+  void await(const std::string& what, const std::function<bool()>& is_there) {
+    for (auto left = 1min / (5 * moment); !is_there(); live(5 * moment))
+      if (--left == 0) throw std::runtime_error("a minute has passed without " + what + ". " + cluster_.why_not_converged() + errors());
+  }
+  std::string errors() {
+    std::string all;
+    for (auto& m : cluster_.machines())
+      if (m.is_up())
+        all +=
+            " " + m.name + ": " + backups_.at(m.index)->scheduler->errors().commits + backups_.at(m.index)->scheduler->errors().maintenance;
+    for (auto& m : cluster_.machines())
+      if (m.is_up()) all += " " + m.name + ": " + m.member->facade().cluster_status().at("problems").dump();
+    return all;
+  }
+
+  // As an operator reads it: the highest age that a node reports, while each shard has a leader.
+  void read_health() {
+    std::int64_t age_ms = 0;
+    for (shard_id shard = 0; shard < shards_; ++shard) {
+      const auto* const leader = cluster_.leader(shard);
+      const auto age = leader == nullptr ? std::nullopt : backups_.at(leader->index)->scheduler->age_ms();
+      if (!age) return;
+      age_ms = std::max(age_ms, *age);
+    }
+    reported_ms_ = std::max(reported_ms_, clock_ms() - age_ms);
+  }
+
+  void compare_commits(const machine& m, node_backup& backup) {
+    for (shard_id shard = 0; shard < shards_; ++shard) {
+      auto& index = backup.compared[shard] = std::max(backup.compared[shard], backup.commits[shard]->held().start);
+      for (const auto& commit : backup.commits[shard]->after(index, 1U << 30U).value_or(storage::commit_buffer::write_sets())) {
+        const auto digest = storage::checksum(*commit, 0);
+        const auto first = digests_.try_emplace({shard, ++index}, digest).first->second;
+        out_.found.expect(first == digest, m.name, " has another commit ", index, " in shard ", shard);
+      }
+    }
+  }
+
+  void check_restore() {
+    ++out_.restores;
+    const tests::temporary_directory work(testing::scratch_root());
+    const auto healthy = store_fault::none;
+    faulty_bucket objects(bucket_, healthy, 0, [](auto) { return true; });
+    const auto history = storage::find_backup(objects);
+    if (!history) throw std::runtime_error("there is no backup");
+    auto options = simulated_cluster::store_options();
+    storage::download_backup(objects, *history, work.path / "backup", {options, {}, work.path / "cache"});
+
+    options.state.read_only = true;
+    const storage::shard_set backup(work.path / "backup");
+    std::vector<std::unique_ptr<storage::store>> from, to;
+    std::ostringstream erasure_lists;
+    for (const auto& directory : backup.directories()) {
+      from.push_back(backup.open_source(from.size(), options));
+      to.push_back(storage::make_memory_store());
+      erasure_lists << std::string(std::istreambuf_iterator<char>(std::ifstream(directory / storage::erasure_list_file_name).rdbuf()), {});
+    }
+    const storage::job_options quietly = [](const std::string&, std::uint64_t) {};
+    storage::data_source source(from);
+    source.cut = storage::choose_cut(source, *system_);
+    const storage::data_target restored(to);
+    const auto report = storage::restore(source, restored, *system_, 1, {}, quietly);
+    const auto erasures = storage::erasures_to_restore(source, erasure_lists.str(), shards_, "secret");
+    for (const auto& s : to)
+      for (const auto& fault : storage::verify(*s, *system_, quietly).faults) out_.found.add("in restored data: ", fault);
+    if (shards_ > 1 && report.inconsistent.empty())
+      for (const auto& fault : storage::verify_across_shards(storage::data_source(to), *system_, quietly).faults)
+        out_.found.add("in restored data: ", fault);
+    check_customers(restored, erasures);
+  }
+
+  // A person counts as erased if the node that serves the data has still to do it.
+  void check_customers(const storage::data_target& restored, const storage::erasures_by_id& erasures) {
+    const auto types = system_->catalog();
+    const auto unfinished = storage::restore_erasures(restored, *system_, erasures, {1});
+    std::string orders;
+    for (const auto* const s : restored)
+      storage::journal_follower(types).for_each(*s->read(), [&](const storage::record_ptr& r) {
+        for (const auto& e : r->events)
+          if (e.type().name == "Ordered") encode_value(e, orders);
+      });
+    std::size_t erased = 0;
+    for (std::size_t number = 0; number < customers_.size(); ++number) {
+      const auto& c = customers_[number];
+      const bool is_there = orders.find(phone_of(number)) != std::string::npos;
+      if (c.ordered_ms && *c.ordered_ms < reported_ms_ && !c.may_be_erased)
+        out_.found.expect(is_there, "the order of customer ", number, " is not restored");
+      if (!c.erased_ms || *c.erased_ms >= reported_ms_) continue;
+      ++erased;
+      out_.found.expect(!is_there || unfinished > 0, "customer ", number, " was erased, and is restored");
+    }
+    out_.found.expect(erasures.size() >= erased, "of ", erased, " erasures, ", erasures.size(), " are restored");
+  }
+
+  testing::rng random_;
+  const shard_id shards_;
+  backup_run& out_;
+  const std::shared_ptr<const system_declaration> system_ = std::make_shared<const system_declaration>(without_placements());
+  bucket bucket_;
+  store_fault fault_ = store_fault::none;
+  bool is_open_ = true;
+  std::int64_t skipped_ms_ = 0, reported_ms_ = 0;
+  std::deque<customer> customers_;
+  std::map<std::pair<shard_id, std::uint64_t>, std::uint64_t> digests_;
+  std::map<std::size_t, std::unique_ptr<node_backup>> backups_;  // by machine, of its last process
+  simulated_cluster cluster_;                                    // last: its tasks use the above
+};
+
+}  // namespace
+
+void run_backup(std::uint64_t seed, backup_run& out) try { backup_check(seed, out).run(); } catch (const std::runtime_error& e) {
+  out.found.add(e.what());
+}
+
+}  // namespace crema::sim
