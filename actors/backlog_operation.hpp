@@ -1,4 +1,4 @@
-// One retry or drop of the entries that a filter selects, in one shard (docs/adr/0134).
+// One retry or drop of the entries that a filter selects, in one shard (docs/adr/0048).
 //
 // select() decides from a snapshot which entries are attempted; a dry run ends there. start() hands each of them to its owner. Their
 // callbacks keep the operation alive, and its destructor answers the operator. So there is exactly one answer, even if an actor terminates.

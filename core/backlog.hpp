@@ -1,5 +1,5 @@
 // A backlog is a list of unfinished work: dead letters, calls or waiting messages. One filter selects the entries that an operator lists,
-// retries or drops (docs/adr/0134). Plain data.
+// retries or drops (docs/adr/0048). Plain data.
 #pragma once
 
 #include <array>

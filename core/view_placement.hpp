@@ -1,4 +1,4 @@
-// Keeps a placed view's answers the same for any number of shards (docs/adr/0119). Each shard projects only its own events into it, so it
+// Keeps a placed view's answers the same for any number of shards (docs/adr/0094). Each shard projects only its own events into it, so it
 // declares which rows an event may use. The declaration is checked when the system is built, and again with each event, also with one
 // shard. Pure.
 #pragma once

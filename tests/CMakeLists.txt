@@ -16,7 +16,7 @@ add_library(test_support STATIC ${CMAKE_SOURCE_DIR}/tests/support/source_directo
 target_link_libraries(test_support PUBLIC crema_flags)
 target_compile_definitions(test_support PRIVATE CREMA_SOURCE_DIRECTORY="${CMAKE_SOURCE_DIR}")
 
-# ./test.sh builds these, and runs the tests whose label contains "default" (docs/adr/0114). With --all, it builds everything.
+# ./test.sh builds these, and runs the tests whose label contains "default" (docs/adr/0068). With --all, it builds everything.
 set(default_binaries behaviors_tests flow_tests actors_tests actors_threads_tests testkit_tests)
 add_custom_target(default_tests)
 add_dependencies(default_tests crema crema-sim ${default_binaries})

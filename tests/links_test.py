@@ -45,7 +45,7 @@ def is_there(folder, path):
     wanted = re.sub(r"<\w+>|\b[A-Z]{2,}\b", "*", path)
     if wanted.endswith("/"):
         return any(found.is_dir() for found in folder.glob(wanted.rstrip("/")))
-    # A prefix matches too: docs/adr/0027, or http/message/problem, which is a pair of files.
+    # A prefix matches too: docs/adr/0069, or http/message/problem, which is a pair of files.
     return any(folder.glob(wanted)) or any(folder.glob(wanted + "[-.]*"))
 
 

@@ -131,7 +131,7 @@ function writeDepfile({ inputs }) {
   return writeFile(options.depfile, `${escaped(path.join(out, "index.html"))}: ${all.map(escaped).join(" ")}\n`);
 }
 
-const FIRST_VISIT_BYTES_MAX = 150_000; // ADR 112
+const FIRST_VISIT_BYTES_MAX = 150_000;
 
 function checkSizes({ outputs }) {
   const gzipped = file => gzipSync(readFileSync(path.resolve(here, file)), { level: 9 }).length;

@@ -1,4 +1,4 @@
-// Message passing and dispatch for actors (docs/adr/0076). A message is one value of any type.
+// Message passing and dispatch for actors (docs/adr/0069). A message is one value of any type.
 //
 // CAF's own send() compiles 250 functions for each type, to print, copy and serialise it; these messages never leave the process. Streams,
 // receive time-outs and skipped messages are not supported, which saves CAF's checks for them on each message. Sending is thread-safe.

@@ -1,6 +1,6 @@
 #include "app/cli/cli.hpp"
 
-// A program may link another version of CLI11, so this copy has a namespace of its own (docs/adr/0117).
+// A program may link another version of CLI11, so this copy has a namespace of its own (docs/adr/0095).
 #define CLI crema_cli11
 #include <CLI/CLI.hpp>
 #undef CLI

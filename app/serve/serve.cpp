@@ -395,7 +395,7 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
 
 int run_node(const commands::system_catalog& catalog, const std::string& version, const cli::serve_options& options) {
   const process::signals signals;                                     // before any thread is started
-  if (process::available_cores() == 1) process::schedule_as_batch();  // all threads inherit it: docs/adr/0081
+  if (process::available_cores() == 1) process::schedule_as_batch();  // all threads inherit it: docs/adr/0138
   int exit_code = cli::ok;
   try {
     serve_until_signal(catalog, version, options, signals);

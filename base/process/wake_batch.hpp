@@ -1,4 +1,4 @@
-// Coalesces the wake-ups of other threads (docs/adr/0081).
+// Coalesces the wake-ups of other threads (docs/adr/0138).
 //
 // A thread woken for the first of fifty messages finishes it before the second arrives, and sleeps again. A wake-up or a socket write costs
 // more than handling a message. So a thread that works in rounds defers its wake-ups to the end of the round. No timer is involved: under

@@ -2,7 +2,7 @@
 //
 // Workers share one FIFO queue. While it is empty, a worker continues with the job that it has just submitted, because waking another
 // thread takes longer than most jobs. Under load, that job goes to the end of the queue, so chains of jobs that start together advance
-// together while their code is in the processor's cache (docs/adr/0027).
+// together while their code is in the processor's cache (docs/adr/0069).
 //
 // A worker that spends 20 ms in the steps of one group is replaced, and ends after its job. The group is then isolated: its jobs run on
 // threads of its own, until its steps have been quick for a second.

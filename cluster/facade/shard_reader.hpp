@@ -1,4 +1,4 @@
-// Reads a shard's state from the local replica or, if there is none, from the shard's leader (ADR 80).
+// Reads a shard's state from the local replica or, if there is none, from the shard's leader (ADR 72).
 //
 // Remote reads are linearizable. Calls through the store interface block, and each call sees the latest state rather than a fixed snapshot.
 // That suffices for single rows and for the append-only journal. Pages are built on the remote node from one snapshot.

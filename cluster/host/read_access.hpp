@@ -8,7 +8,7 @@
 
 namespace crema::cluster {
 
-/// What a shard's state machine shares with readers, so that they need not wait for its next step (ADR 81). Thread-safe.
+/// What a shard's state machine shares with readers, so that they need not wait for its next step (ADR 138). Thread-safe.
 struct read_access {
   explicit read_access(std::uint64_t seed) : reads(seed) {}
 

@@ -6,7 +6,7 @@
 //                                            actor_runner ──▶ the actors, and the command forwarder
 //
 // Reads and commands bypass the state machine, which waits for the disk. The calling thread forwards them, and the transport
-// thread receives the responses (ADR 81). It also receives fitness reports and injected faults.
+// thread receives the responses (ADR 138). It also receives fitness reports and injected faults.
 //
 // A term is a fence: actors belong to one, and commit through commit(), which refuses once it is over.
 //

@@ -23,7 +23,7 @@ struct stored_session {
 };
 
 /// Sessions that are aggregates of the served system. The server reads the aggregate for each request, linearizably, so no node accepts a
-/// session after its revocation was acknowledged (docs/adr/0108). Changes to these aggregates are audited. Called on any thread.
+/// session after its revocation was acknowledged (docs/adr/0059). Changes to these aggregates are audited. Called on any thread.
 class session_store {
  public:
   virtual ~session_store() = default;

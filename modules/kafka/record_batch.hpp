@@ -1,6 +1,6 @@
 // Events of one partition as a record batch: https://kafka.apache.org/documentation/#recordbatch. Pure.
 //
-// The only bytes of the protocol that the crate does not write: this runs for each event (docs/adr/0078).
+// The only bytes of the protocol that the crate does not write: this runs for each event (docs/adr/0077).
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Wraps a store with a Bloom filter that rules out absent index keys without a read (docs/adr/0032).
+// Wraps a store with a Bloom filter that rules out absent index keys without a read (docs/adr/0003).
 //
 // New aggregates and rows are looked up by key or finder too, and each such miss descends the tree of a large table. The filter holds the
 // index key groups (storage/tables/layout: index_group) that may exist. Each transaction adds its groups before it commits. Existing groups

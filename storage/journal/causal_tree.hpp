@@ -4,7 +4,7 @@
 // the caller's record confirms its partners' holds or sends them its verdict, and an undo consumes an unconfirmed hold. From each of the
 // aggregate's records, the search climbs to the start of the conversation and then descends.
 //
-// A timer ends its conversation, and starts a new one when it fires (docs/adr/0134). Only the aggregate's own timers are followed.
+// A timer ends its conversation, and starts a new one when it fires (docs/adr/0016). Only the aggregate's own timers are followed.
 //
 // A backward edge is a lookup. A forward edge needs a scan of the receiving partition's journal, starting after the sender's record. A
 // message to another shard is consumed by its relay, and found in that shard by its id. So the cost does not depend on the aggregate's age.

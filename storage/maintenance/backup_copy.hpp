@@ -1,4 +1,4 @@
-// Copies a backup's data files into a new data directory, for a restore by copy. docs/adr/0110
+// Copies a backup's data files into a new data directory, for a restore by copy. docs/adr/0130
 #pragma once
 
 #include <deque>

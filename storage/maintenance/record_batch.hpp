@@ -1,4 +1,4 @@
-// Records on their way through a pipeline: decoded once, on several cores, and read by every stage. docs/adr/0110
+// Records on their way through a pipeline: decoded once, on several cores, and read by every stage. docs/adr/0130
 #pragma once
 
 #include <cstddef>

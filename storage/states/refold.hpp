@@ -1,4 +1,4 @@
-// Folds stored states again from their events, in bounded steps. docs/adr/0132
+// Folds stored states again from their events, in bounded steps. docs/adr/0094
 //
 // A row names its last record, and each record the one before it. The chains of all aggregates are followed together, from the newest
 // record back, so a journal block that several of them share is unpacked once. Memory: the encoded events of these aggregates.

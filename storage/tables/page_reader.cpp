@@ -1,4 +1,4 @@
-// Plans and reads one page of one shard: list_rows and find_rows of queries.hpp. The reasons are in ADR 109 and ADR 121.
+// Plans and reads one page of one shard: list_rows and find_rows of queries.hpp. The reasons are in ADR 109.
 //
 // There are two plans: walk a path that is in the wanted order and pass over what does not match, or read all of a narrow path and sort
 // it. There are no statistics to choose by. So both are tried with a budget of rows, which grows up to `sort_rows_max`. Beyond

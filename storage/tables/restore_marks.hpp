@@ -1,7 +1,7 @@
 // The marks that a restore leaves, in the table `meta` of each shard. Format: docs/formats/tables.md.
 //
 // A restore only notes that it happened. The first node that serves the data knows the settings: it pauses the services in use, and notes
-// which schedules have to fire (docs/adr/0102).
+// which schedules have to fire (docs/adr/0089).
 #pragma once
 
 #include <optional>

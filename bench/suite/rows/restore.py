@@ -1,4 +1,4 @@
-"""A full restore, a replaying restore, and verify, each with a million orders: this program against that of the commit before ADR 110, or
+"""A full restore, a replaying restore, and verify, each with a million orders: this program against that of an earlier commit, or
 the one that --before names. Their data formats may differ, so each program creates its own orders."""
 
 import contextlib

@@ -55,7 +55,7 @@ void remove_file(const std::filesystem::path& path);
 /// Gives a file its final name and makes that durable. Throws storage_error (io).
 void rename_durably(const std::filesystem::path& from, const std::filesystem::path& to);
 
-// Large writes that do not make a commit wait (docs/adr/0079).
+// Large writes that do not make a commit wait (docs/adr/0044).
 //
 // Problem: a sync hands all dirty pages of its file to the device at once, and the log's next sync waits behind them. Solution: they are
 // written back in pieces first, one at a time.
