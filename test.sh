@@ -47,7 +47,7 @@ test_and_exit() {
 slow='^testkit:kit: given an ask without its undo'
 # Only --soak runs these. tests/nightly.txt has such a list for the tests within Python suites.
 soaks='^(simulation: (1000|900|300|(100|50) seeds of large)|contract:(replicas|microservices)|library:subproject|kafka$|crash$|cafe:proof$|tools:schemathesis$)'
-soaks+='|^model:|^tools:(breakfast|cafe|hotel|preorder|rewards)$|^actors:faults: given any link|^web:day$'
+soaks+='|^model:|^tools:(breakfast|cafe|hotel|preorder|rewards)$|^actors:faults: given any link|^web:day$|^site$'
 soaks+='|^actors:(kill|stopped context|failing disk): given orders being|^actors:crash: given orders being canceled'
 soaks+='|^sim:(shards: given replicas that move among five|simulation: given a rule is broken)'
 if [[ -n $soak ]]; then unset CREMA_SKIP_NIGHTLY; else export CREMA_SKIP_NIGHTLY=yes; fi

@@ -7,6 +7,7 @@
 #   tools/install-deps.sh bench   also what the benchmarks take
 #   tools/install-deps.sh package also what a Debian package takes
 #   tools/install-deps.sh sandbox also what the payment sandbox takes
+#   tools/install-deps.sh site    also what the documentation site takes
 # With CREMA_INSTALL=no it installs nothing: you provide the dependencies.
 set -euo pipefail
 
@@ -54,11 +55,13 @@ bench_packages=(
 )
 
 package_packages=(dpkg-dev file git python3)
+site_packages=(doxygen doxygen-awesome-css git python3 python3-venv)
 
 wanted=("${build_packages[@]}")
 [[ "${1:-}" =~ ^(test|all|soak)$ ]] && wanted+=("${test_packages[@]}")
 [[ "${1:-}" =~ ^(all|soak)$ ]] && wanted+=("${all_packages[@]}" "${package_packages[@]}")
 [[ "${1:-}" == soak ]] && wanted+=("${soak_packages[@]}")
+[[ "${1:-}" =~ ^(site|soak)$ ]] && wanted+=("${site_packages[@]}")
 [[ "${1:-}" == bench ]] && wanted+=("${bench_packages[@]}")
 [[ "${1:-}" == package ]] && wanted+=("${package_packages[@]}")
 # For the payment sandbox and the Helm chart. Any Go from 1.19 on will do.

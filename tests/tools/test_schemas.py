@@ -7,7 +7,7 @@ import pytest
 from crema import REPOSITORY
 from tools import TOOLS, run_tool
 
-FILES = [("compose-spec", "docker-compose.yml"), ("github-workflows", ".github/workflows/test.yml"), ("github-workflows", ".github/workflows/release.yml")]
+FILES = [("compose-spec", "docker-compose.yml"), *(("github-workflows", f".github/workflows/{name}.yml") for name in ("test", "release", "site"))]
 
 
 def check(schema, file):
