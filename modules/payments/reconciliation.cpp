@@ -31,8 +31,9 @@ outcome begin_run(outcome so_far, const reconciliation& s, const run_request& wa
     other = next_since(s, g.now);
   }
   const auto since = std::min(unread_since, wanted.since.value_or(g.now));
-  const auto began = compose<reconciliation_began>(run{s.run + 1}, chosen, mode{mode_in(*g.settings)},
-                                                   period{std::max(since, timestamp{}), g.now}, other_since{other});
+  const auto began =
+      compose<reconciliation_began>(run{s.run + 1}, chosen, mode{mode_in(*g.settings)}, period{std::max(since, timestamp{}), g.now},
+                                    other_since{other}, is_former_provider{chosen.provider != provider_in(*g.settings)});
   return std::move(so_far).also(began).then_call_at<list_movements>(began.provider, began, cursor{});
 }
 
@@ -50,7 +51,7 @@ bool is_present_run(const reconciliation& s, const run& told) { return s.status 
 
 void evolve(reconciliation& s, const reconciliation_began& e) {
   const comparison_progress so_far{s.mode == e.mode ? s.compared_until : std::nullopt,
-                                   s.due_at.value_or(timestamp{e.began_at.ms + run_ms_max}), s.last_error};
+                                   s.due_at || e.is_former_provider ? s.due_at : timestamp{e.began_at.ms + run_ms_max}, s.last_error};
   s = compose<reconciliation>(reconciliation{}, e, next_provider{s.next_provider == e.provider ? "" : s.next_provider}, so_far);
 }
 void evolve(reconciliation& s, const page_listed& e) {
@@ -58,7 +59,9 @@ void evolve(reconciliation& s, const page_listed& e) {
   s.listed += std::ssize(e.entries) + std::ssize(e.others);
 }
 void evolve(reconciliation& s, const reconciliation_completed& e) {
-  s = compose<reconciliation>(s, e, status{reconciliation_status::completed}, comparison_progress{e.began_at});
+  const auto proven =
+      s.is_former_provider ? comparison_progress{s.compared_until, s.due_at, s.last_error} : comparison_progress{e.began_at};
+  s = compose<reconciliation>(s, e, status{reconciliation_status::completed}, proven);
 }
 // Nothing repeats it before the next due time, so it is overdue at once.
 void evolve(reconciliation& s, const reconciliation_failed& e) {

@@ -35,6 +35,12 @@ struct comparison_progress {
   }
 };
 
+/// The run lists another provider than payment.provider, so it proves nothing about that one.
+struct is_former_provider {
+  bool is_former_provider = false;
+  static field_list fields() { return {field<&is_former_provider::is_former_provider>("isFormerProvider").hide()}; }
+};
+
 /// Where the next run for the other provider starts, if that was ever listed in this mode.
 struct other_since {
   std::optional<timestamp> other_since{};
@@ -47,7 +53,7 @@ struct next_provider {
   static field_list fields() { return {field<&next_provider::next_provider>("nextProvider").hide()}; }
 };
 
-struct reconciliation_began : event<"ReconciliationBegan", run, provider, mode, period, other_since> {};
+struct reconciliation_began : event<"ReconciliationBegan", run, provider, mode, period, other_since, is_former_provider> {};
 struct page_listed : event<"MovementsPageListed", run, provider, mode, entries, cursor> {};
 struct rerun_requested : event<"ReconciliationRerunRequested", next_provider> {};
 struct reconciliation_completed : event<"ReconciliationCompleted", provider, period> {};
@@ -61,7 +67,7 @@ struct reconciliation_progress {
   }
 };
 struct reconciliation : state<"reconciliation", status<reconciliation_status>, run, provider, mode, period, reconciliation_progress, reason,
-                              other_since, next_provider, comparison_progress> {};
+                              other_since, is_former_provider, next_provider, comparison_progress> {};
 
 /// It has only passed on statements.
 inline bool archived(const reconciliation& s) { return s.run == 0; }

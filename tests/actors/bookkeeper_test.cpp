@@ -9,6 +9,7 @@
 #include "storage/tables/layout.hpp"
 #include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_node.hpp"
+#include "tests/support/damaged_store.hpp"
 
 namespace crema::bookkeeper_test {
 
@@ -208,6 +209,22 @@ TEST_CASE("duties: views that miss an event for a minute are overdue") {
   CHECK_THAT(testing::overdue_duties(n), Catch::Contains("views/mypages: The context 'customercenter' is stopped."));
   n.switch_context("customercenter", true);
   n.advance(std::chrono::seconds(1));
+  CHECK(testing::overdue_duties(n).empty());
+}
+
+TEST_CASE("duties: books that cannot read the journal are overdue, in the store's words") {
+  stepped_node before(crema::cafeteria::cafeteria(), patient());
+  before.run_until_idle();
+  for (int i = 0; i < 2; ++i) REQUIRE_FALSE(before.ask("order", {}, coffee()).refused);
+  before.advance(std::chrono::seconds(1));
+  before.stop();
+  const auto disk = std::make_shared<testing::damaged_store>(before.disk());
+  disk->damage(storage::table::journal, storage::journal_key(1));
+  stepped_node n(crema::cafeteria::cafeteria(), patient(), disk);
+  n.advance(std::chrono::seconds(1));
+  CHECK_THAT(testing::overdue_duties(n), Catch::Contains("books: a value in 'journal' is damaged"));
+  disk->heal();
+  n.advance(std::chrono::seconds(10));
   CHECK(testing::overdue_duties(n).empty());
 }
 

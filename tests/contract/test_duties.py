@@ -26,6 +26,16 @@ def await_overdue(node, name, words):
 
 
 @pytest.mark.one_process
+def test_a_base_backup_that_cannot_be_made(make_node, tmp_path):
+    node = make_node({"backup.url": tmp_path / "store", "backup.autoRestore": "false"})
+    wait_until(lambda: "lastError" in duty(node, "backup"), 30, "the error")
+    node.data.rename(tmp_path / "moved")  # open files stay usable, but the temporary copy has no place
+    node.data.symlink_to(tmp_path / "missing")
+    (tmp_path / "store").mkdir()
+    await_overdue(node, "backup/maintenance", "No such file")
+
+
+@pytest.mark.one_process
 def test_a_backup_a_copy_and_a_collector_that_are_away(make_node, tmp_path):
     node = make_node({"backup.url": tmp_path / "unmounted", "backup.autoRestore": "false", "trace.otlp.url": f"http://127.0.0.1:{free_port()}/v1/traces",
                       "postgresql.url": f"postgresql://127.0.0.1:{free_port()}/none"})

@@ -404,7 +404,9 @@ TEST_CASE("reconciliation: after a change of provider, a dispute lists the old o
   CHECK(r.tell(compose<reconcile>(run_request{.provider = "toss"})) == "refused");  // without a key, its run would never end
   r.settings["payment.provider"] = "toss";
   CHECK(complete(reconcile{}) == "toss 8");
+  const auto compared_until = r.s.compared_until;
   CHECK(complete(stripe_dispute_came) == "stripe -2");
+  CHECK((r.s.compared_until == compared_until && !r.s.due_at));
   CHECK(complete(reconcile{}) == "toss 8");
   CHECK(complete(compose<reconcile>(run_request{.provider = "stripe"})) == "stripe 18");
 }
